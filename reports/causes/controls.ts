@@ -8,6 +8,8 @@ export type Control =
   | { readonly kind: 'without-crash'; readonly crash: number; readonly keptFaults: readonly number[] }
   /** Only this record and the earlier steps of its entity are sent, without faults, to new processes. */
   | { readonly kind: 'record-alone'; readonly id: number }
+  /** The processes of these hosts are started again when the faults end. */
+  | { readonly kind: 'restart'; readonly hosts: readonly string[] }
   /** All input is sent with pauses and without faults, so that no batches build up. */
   | { readonly kind: 'spread-input' }
   /** One more record like this one is sent long after `readAt`. */

@@ -1,7 +1,7 @@
 /**
  * Names the causes of a finding about a user's code. Each detector looks for the evidence of some entries of the
  * catalogue of mistakes (checkers/catalogue/mistakes.ts). To name a further mistake, add its entry and its detector,
- * and say in `refinements.ts` which causes it explains.
+ * and say in `refinements.ts` which causes it explains, and in `service-predictions.ts` what would refute it.
  */
 import { callEvidenceOf, serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { refines } from '../../checkers/catalogue/refinements.ts'
@@ -11,7 +11,7 @@ import { recordCase, type ServiceRun } from '../story/service-steps.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { workLog } from '../story/work-log.ts'
-import { firstDifferenceCause, isContradicted, overtakenWrite, repeatedWrite } from './first-difference.ts'
+import { firstDifferenceCause, overtakenWrite, repeatedWrite } from './first-difference.ts'
 import { abortedRead } from './aborted-read.ts'
 import { chooseClaims } from './choose-claims.ts'
 import { withClientAdvice } from './client-advice.ts'
@@ -31,6 +31,7 @@ import { passedByCursor } from './relays.ts'
 import { repeatedByKafka } from './repeated-by-kafka.ts'
 import { repeatedWork } from './repeated-work.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
+import { isConfirmed } from './service-predictions.ts'
 import { slowHandler } from './slow-handler.ts'
 import { staleView } from './stale-view.ts'
 import { staleWrite } from './stale-write.ts'
@@ -120,7 +121,7 @@ export function findCauses(
     state === undefined
       ? DETECTORS
       : [() => stateCauses(state, scene), storeUpdatedTwice, repeatedWrite, overtakenWrite, uncommittedOutput]
-  const claims = arrange(named).flatMap(detect => detect(scene).filter(({ cause }) => !isContradicted(cause, scene)))
+  const claims = arrange(named).flatMap(detect => detect(scene).filter(({ cause }) => isConfirmed(cause, scene)))
   // Several mistakes end in a stale write, so it is the cause only if it explains all the other claims.
   const stale = claims.every(({ cause }) => refines('stale-write', cause.code)) ? staleWrite(scene) : []
   const chosen = chooseClaims([...claims, ...stale], finding.anomaly === 'no-progress').map(one =>

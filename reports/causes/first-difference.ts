@@ -2,18 +2,15 @@
  * Explains a failure by the first difference from the reference run, which has the same input and no faults. This also
  * works for mistakes that are not in the catalogue.
  */
-import { type Cause, causeOf, losesWork } from '../../checkers/catalogue/mistakes.ts'
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { evidenceFor, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
-import { idsFound } from '../chain/input-trails.ts'
 import { resultOf } from '../story/compare-runs.ts'
 import { differenceSteps, removalSteps } from '../story/difference-steps.ts'
 import { isOfMissingResult } from '../story/finding-fields.ts'
 import { type FirstDifference, idsInQuestion, isEqualRepeat, removalOf } from '../story/first-difference.ts'
 import { setsActualValue, touchesSink } from '../story/row-match.ts'
-import { isDelete, isInsert } from '../story/service-queries.ts'
 import { accessStep } from '../story/state-steps.ts'
-import { isSameProcess } from '../story/user-facts.ts'
-import { mayBeOf, mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
+import { mayBeOf, mayHaveChanged, type Work, workLog } from '../story/work-log.ts'
 import {
   differenceText,
   isBeforeRedelivery,
@@ -23,7 +20,6 @@ import {
   vainWrite,
   writesLike,
 } from './difference-text.ts'
-import { claim } from './proofs.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 import { changelogsIn } from './state-store.ts'
 
@@ -69,9 +65,10 @@ export const overtakenWrite: Detector = scene => {
 
 export const firstDifferenceCause: Detector = scene => {
   const { difference } = scene
-  const found = removedRecord(scene) ?? overtakenRetry(scene)
+  const found = removedRecord(scene)
   if (found !== undefined) return [found]
-  if (difference === undefined) return []
+  // The comparison counts writes, and would mistake a late retry for a duplicate. The chain shows the order.
+  if (difference === undefined || evidenceFor('out-of-order', scene.finding) !== undefined) return []
   const { kind, write, reason } = difference
   const [made, usual] = [workLog(scene), difference.comparison.reference].map(
     log => writesLike(difference, log).filter(mayHaveChanged).length,
@@ -113,34 +110,6 @@ export const firstDifferenceCause: Detector = scene => {
   return [{ cause, steps: vain && vain !== decisive ? [accessStep(vain, scene), ...steps] : steps }]
 }
 
-/**
- * Returns whether the run refutes a cause. For example, a write was not lost if the service chose to skip it because of
- * data that it had written for another record.
- */
-export function isContradicted(cause: Cause, scene: Scene): boolean {
-  if (cause.code === 'applied-twice') return hasLostItsMark(String(cause.evidence['id']), workLog(scene).works)
-  const { difference } = scene
-  const other = difference?.reason?.other
-  const whose = other && writerOf((other.own ?? other.usual)!)
-  if (whose === undefined || difference!.kind !== 'missing' || difference!.reason!.work.isInterrupted) return false
-  return (
-    losesWork(cause) && String(cause.evidence['id']) === difference!.writer.id && whose.id !== difference!.writer.id
-  )
-}
-
-/**
- * Returns whether the service inserted the record's id, deleted rows from that table, and inserted the id again. Such a
- * service already stores ids, so the advice to do so would not help.
- */
-function hasLostItsMark(id: string, works: readonly Work[]): boolean {
-  const changes = works.filter(({ query, effect, isWrite }) => query !== undefined && isWrite && effect === 'done')
-  const marks = changes.filter(({ query, ids }) => isInsert(query!.data) && ids.includes(id))
-  return changes.some(({ query, place, index }) => {
-    const own = isDelete(query!.data) ? marks.filter(mark => mark.place === place) : []
-    return own.some(mark => mark.index < index) && own.some(mark => mark.index > index)
-  })
-}
-
 const fieldsOf = ({ writer, delivery }: FirstDifference): Cause['evidence'] => ({
   id: Number(writer.id),
   ...delivery?.record,
@@ -166,40 +135,4 @@ function removedRecord(scene: Scene): FoundCause | undefined {
     (vain === undefined ? '' : ` For this record, ${nameOfWrite(vain)} had no effect.`)
   const evidence = { id: Number(id), difference: 'removed', place: removal.place }
   return { cause: causeOf('first-difference', text, evidence, removal.event), steps: removalSteps(found, scene) }
-}
-
-/**
- * Detects a failed write whose retry came after the write for a later record. A comparison that only counts writes
- * would mistake that retry for a duplicate.
- */
-function overtakenRetry(scene: Scene): FoundCause | undefined {
-  const order = evidenceFor('out-of-order', scene.finding)
-  if (order === undefined) return undefined
-  const { id, later, place } = order
-  const { works } = workLog(scene)
-  const [own = [], others = []] = [id, later.id].map(it =>
-    works.filter(one => one.isWrite && one.ids.includes(String(it)) && touchesSink(one, place)),
-  )
-  const [retry, overtaking] = [own, others].map(writes => writes.find(({ effect }) => effect === 'done'))
-  if (retry === undefined || overtaking === undefined || retry.index <= overtaking.index) return undefined
-  const failed = own.findLast(one => one.error !== undefined && one.settled < overtaking.index)
-  if (failed === undefined) return undefined
-  // An outbox relay selects its next row with a statement that contains no record id.
-  const choice = works
-    .filter(one => one.index > failed.settled && one.index < overtaking.index && isSameProcess(one, overtaking))
-    .findLast(one => one.ids.length === 0 && idsFound(one).includes(String(later.id)))
-  const noun = 'request' in order ? 'request' : 'record'
-  const text =
-    `For ${noun} ${id}, ${nameOfWrite(failed)} got ${failed.error}. Before a retry succeeded, the service went on ` +
-    `with the later ${noun} ${later.id}${choice ? `, which ${quoted(choice.contents[0]!)} had returned` : ''}.`
-  const decisive = choice ?? overtaking
-  const evidence = {
-    id,
-    ...failed.during.find(({ writer }) => writer.id === String(id))?.record,
-    laterId: later.id,
-    difference: 'late',
-    place,
-  }
-  const cause = causeOf('first-difference', text, evidence, decisive.event)
-  return claim(cause, accessStep(decisive, scene), ...[failed, overtaking, retry].map(one => accessStep(one, scene)))
 }

@@ -7,7 +7,7 @@ import { stepAt } from '../story/story.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, hasSucceeded, attemptText, withTransactionEnd } from '../story/attempts.ts'
 import { workLog } from '../story/work-log.ts'
-import { writesWithoutCrash } from './needed-crash.ts'
+import { goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
 import { attemptStep, claim, endStep } from './proofs.ts'
 import { isRelayed } from './relays.ts'
@@ -95,9 +95,10 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, s
   )
   const write = last && attemptStep(last, scene)
   const end = endOfProcess(request, scene)
+  const told = { id: String(id), isInQuestion: (place: string) => place === (last?.place ?? place) }
+  const accepted = { told, read: request, commit: response, end }
   if (last?.error !== undefined && last.end!.index < response.index) {
-    const told = { id: String(id), isInQuestion: (place: string) => place === last.place }
-    if (end !== undefined && writesWithoutCrash({ told, read: request, commit: response, end }, scene)?.length) {
+    if (end !== undefined && writesWithoutCrash(accepted, scene)?.length) {
       const text =
         `${responded} before its ${attemptText(last)} had succeeded. Then it ${end.text}. In a control run without ` +
         'that fault, a retry succeeded.'
@@ -110,7 +111,7 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, s
   }
   const isPending =
     last === undefined
-      ? end !== undefined && isEarly !== false
+      ? end !== undefined && (isEarly ?? goesOnWithoutCrash(accepted, scene) ?? true)
       : last.index > response.index ||
         last.end !== undefined ||
         isEarly === true ||

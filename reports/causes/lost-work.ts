@@ -13,9 +13,10 @@ import { isMissing, type RecordCase } from '../story/service-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
 import { type Act, type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts.ts'
+import { workLog } from '../story/work-log.ts'
 import { droppingReset } from './dropping-reset.ts'
 import { metMark } from './met-mark.ts'
-import { crashOf, writesWithoutCrash } from './needed-crash.ts'
+import { crashOf, goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
 import { outboxOf } from './outbox.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
@@ -72,6 +73,19 @@ export const lostWork: Detector = scene => {
     return []
   // Once the row is in an outbox, the handler is right to commit its offset.
   if (outboxOf(scene) !== undefined) return []
+  return lostAfter(lastCopyOf(told, scene), scene)
+}
+
+/** If the handler has passed the record on to a retry topic, it is the copy there that was lost. */
+function lastCopyOf(told: RecordCase, scene: Scene): RecordCase {
+  const usual = scene.difference?.comparison.reference.deliveries
+  const { record, route } = workLog(scene).deliveries.findLast(({ writer }) => writer.id === told.id) ?? {}
+  if (record === undefined || usual === undefined || usual.some(one => one.route === route)) return told
+  const reads = scene.reads.filter(read => holds(read, record))
+  return { ...told, record, reads, elsewhere: told.elsewhere.filter(({ index }) => index > reads[0]!.index) }
+}
+
+function lostAfter(told: RecordCase, scene: Scene): FoundCause[] {
   const delivery = countedDelivery(told, scene)
   const samples = samplesBeside(told, scene)
   if (delivery === undefined) return failedEarlyCommit(told, samples, scene)
@@ -362,16 +376,17 @@ const isDoubtful = (write: Attempt, commit: ServiceCommit, early: readonly Sampl
   faultsDuring(write.event.time, commit.event.time - 1, timeline).length > 0
 
 /** Whether only the end of the process kept it from writing. Otherwise it may have dropped the record on purpose. */
-function wouldHaveWritten({ told, commit, writes, end }: Delivery, samples: readonly Sample[], scene: Scene): boolean {
+function wouldHaveWritten(delivery: Delivery, samples: readonly Sample[], scene: Scene): boolean {
+  const { told, commit, writes, end } = delivery
   if (end === undefined || writes.length > 0) return false
   const early = samples.filter(({ isEarly }) => isEarly)
-  // Without samples, rely on the checker. It reports a trial without any side effects only if the baseline has some,
-  // and it names a sink only if this record reaches that sink without faults.
-  if (samples.length === 0)
-    return (
-      scene.finding.anomaly === 'never-handled' &&
-      (told.where !== '' || !scene.attempts.some(one => one.isWrite && one.ids.length > 0 && one.end !== undefined))
-    )
+  if (samples.length === 0) {
+    if (scene.finding.anomaly !== 'never-handled') return false
+    // Without a control run, rely on the checker. It reports a trial without any side effects only if the baseline has
+    // some, and it names a sink only if this record reaches that sink without faults.
+    const hasNoEffects = !scene.attempts.some(one => one.isWrite && one.ids.length > 0 && one.end !== undefined)
+    return goesOnWithoutCrash(delivery, scene) ?? (told.where !== '' || hasNoEffects)
+  }
   const longestUs = Math.max(0, ...early.map(({ afterUs }) => afterUs))
   if (early.length === 0) return false
   const dueAt = commit.event.time + 2 * longestUs

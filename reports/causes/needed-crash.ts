@@ -23,14 +23,22 @@ export function crashOf({ read, end }: AcknowledgedInput, { timeline }: Scene): 
   )
 }
 
-/** Returns the writes that the process completes for the input if it does not crash. Undefined means unknown. */
-export function writesWithoutCrash(delivery: AcknowledgedInput, scene: Scene): readonly Attempt[] | undefined {
+/** Returns the process's writes to the sinks in question that end after the commit, if it does not crash. */
+function laterWrites(delivery: AcknowledgedInput, scene: Scene): readonly Attempt[] | undefined {
   const { told, read, commit } = delivery
   const crash = crashOf(delivery, scene)
   if (crash === undefined) return undefined
   const keptFaults = scene.timeline.faults.flatMap(({ id, from }) => (id !== crash.id && from <= crash.from ? id : []))
   return scene
     .control?.({ kind: 'without-crash', crash: crash.id, keptFaults })
-    ?.attempts.filter(one => one.isWrite && one.ids.includes(told.id) && told.isInQuestion(one.place))
-    .filter(one => isSameProcess(one, read) && hasSucceeded(one) && (one.end ?? one).event.time > commit.event.time)
+    ?.attempts.filter(one => one.isWrite && told.isInQuestion(one.place) && isSameProcess(one, read))
+    .filter(one => (one.end ?? one).event.time >= commit.event.time)
 }
+
+/** Returns the writes that the process completes for the input if it does not crash. Undefined means unknown. */
+export const writesWithoutCrash = (delivery: AcknowledgedInput, scene: Scene): readonly Attempt[] | undefined =>
+  laterWrites(delivery, scene)?.filter(one => one.ids.includes(delivery.told.id) && hasSucceeded(one))
+
+/** Whether only the crash kept the process from beginning a write, which need not contain the input's id. */
+export const goesOnWithoutCrash = (delivery: AcknowledgedInput, scene: Scene): boolean | undefined =>
+  laterWrites(delivery, scene)?.some(({ ids }) => ids.length === 0 || ids.includes(delivery.told.id))

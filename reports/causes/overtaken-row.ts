@@ -25,8 +25,9 @@ export const overtakenRow: Detector = scene => {
   const { id, later, place } = order
   const [first, second] = inputTrails([String(id), String(later.id)], scene).map(trail => relayed(trail, place))
   if (first === undefined || second === undefined) return []
-  // The rows were stored in the right order, and the earlier one was taken first, but not yet written.
-  const isInOrder = first.stored.settled < second.stored.settled && first.read.ended! < second.read.index
+  // The rows were stored in the right order, and the earlier one was taken, but not yet written. A statement runs at
+  // some time between its request and its response, so the one that was sent first need not have run first.
+  const isInOrder = first.stored.settled <= second.stored.settled && first.read.index < second.read.ended!
   const isPassed = second.read.index < first.write.settled && !second.read.got.includes(String(id))
   if (!isInOrder || !isPassed || first.read.shape !== second.read.shape) return []
   const [one, other] = [first, second].map(({ read }) => scene.nameOf(read.event.host))

@@ -11,21 +11,8 @@ import type { Detector, Scene } from './scene.ts'
 import { hasValue } from '../story/row-match.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
 
-/** How the two writes came about, each with its fix. */
-const FIXES = {
-  'other-batch':
-    'A redelivered batch can end at another offset. Name each object after its first and its last offset, so that ' +
-    'one URL always gets the same content.',
-  'same-batch':
-    'Apply the records of one key in the order of their offsets, or keep only the last record of each key in a batch.',
-  'same-record':
-    "Store the record's id under a unique key in the same transaction, and skip a record whose id is already there.",
-  'older-record':
-    'Store a version or the offset with the value, keep it after a deletion too, and write only if ' +
-    'the stored one is lower.',
-} as const
-
-function relationOf({ right, replacing }: Replacement, { finding, timeline }: Scene): keyof typeof FIXES | undefined {
+/** Says how the two writes came about. */
+function relationOf({ right, replacing }: Replacement, { finding, timeline }: Scene) {
   const partition = right.during[0]?.record?.partition
   const [first, second] = [right.during[0], replacing.during.find(({ record }) => record?.partition === partition)]
   if (!first?.record || !second?.record) return undefined
@@ -76,7 +63,7 @@ export const overwritten: Detector = scene => {
   const read = scene.difference?.write.index === replacing.index ? scene.difference.reason?.work : undefined
   return [
     claim(
-      relation === undefined ? cause : { ...cause, fix: FIXES[relation] },
+      cause,
       accessStep(replacing, scene),
       accessStep(right, scene),
       read && accessStep(read, scene),

@@ -1,7 +1,7 @@
 /** Detects races in which a handler acted on a row that it had read, although another handler had written it since. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
-import type { StateEvidence } from '../../checkers/sinks.ts'
+import type { ChangedValue, StateEvidence } from '../../checkers/sinks.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { WriterDelivery } from '../story/deliveries.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
@@ -63,6 +63,13 @@ const mayRepeat = (first: Work, second: Work): boolean =>
     first.contents[0] === second.contents[0] &&
     first.during.some(({ writer }) => mayBeOf(second, writer)))
 
+/** A write can be computed from a read only if that returns the value. A lock on any other read would not help. */
+function returnsWrongValue({ query, contents }: Work, { values }: StateEvidence): boolean {
+  const text = `${contents[0]} ${query!.end!.data.result}`.toLowerCase()
+  const isSelected = ({ column }: ChangedValue): boolean => text.includes(/\w*/.exec(column)![0].toLowerCase())
+  return !/^\s*select\s[^*]*\sfrom\s/.test(text) || values.some(isSelected)
+}
+
 export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): FoundCause | undefined {
   const { place, difference, drift } = evidence
   if (difference !== 'changed' || drift === 'surplus') return undefined
@@ -77,7 +84,7 @@ export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): Found
     const { read, write } = pair
     const isOverwritten = (other: Work): boolean => other.settled < write.settled && !mayRepeat(other, write)
     const other = pairs.find(one => overlap(one, pair) && isOverwritten(one.write))
-    if (other === undefined || holdsLock(read.query!)) continue
+    if (other === undefined || holdsLock(read.query!) || !returnsWrongValue(read, evidence)) continue
     const text =
       `${handlerOf(other.write, scene)} and ${handlerOf(write, scene)} read the same value from ${place} before ` +
       'either had committed its write. The second write then overwrote the first.'

@@ -10,7 +10,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { shapeOf } from '../../src/base/text-shape.ts'
 import { listed } from '../../src/base/words.ts'
-import { hasSucceeded } from '../story/attempts.ts'
+import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 import { holds, type PartitionOffset } from '../story/find-subject.ts'
 import { stepAt } from '../story/story.ts'
 import { type Act, factsOf, idsIn, isSameProcess } from '../story/user-facts.ts'
@@ -129,6 +129,9 @@ function isDueToRecord(stand: Stand, proof: Failure, scene: Scene): boolean {
   const failed = attempts.findLast(
     one => one.index < proof.index && one.error !== undefined && one.ids.includes(id ?? ''),
   )
+  // Nor is it if that request once succeeded for it, as an INSERT does before a redelivery.
+  const isSame = (one: Attempt): boolean => one.place === failed?.place && one.work === failed.work
+  if (attempts.some(one => isSame(one) && one.ids.includes(id!) && one.isWrite && hasSucceeded(one))) return false
   const later = attempts.filter(one => one.index > proof.index && one.place === failed?.place && !one.ids.includes(id!))
   return later.length === 0 || later.some(hasSucceeded)
 }

@@ -3,10 +3,11 @@
  * allow duplicates.
  */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
-import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { OwnOffsetCommits } from '../../checkers/groups/own-offset-commits.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
+import { controlsIn } from '../story/client-calls.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
 import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
 import { isSameWork, type RecordCase } from '../story/service-steps.ts'
@@ -15,7 +16,8 @@ import { accessStep } from '../story/state-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
-import { workLog } from '../story/work-log.ts'
+import { mayHaveChanged, type Work, workLog } from '../story/work-log.ts'
+import { claim } from './proofs.ts'
 import { decisive, type Detector, type FoundCause, recordBefore, recordFields, type Scene } from './scene.ts'
 import { IDEMPOTENCY_HEADER } from '../../src/base/idempotency-header.ts'
 
@@ -29,16 +31,14 @@ const COPIES =
 export const repeatedWork: Detector = scene => {
   const { told, finding } = scene
   if (!isOfDuplicate(finding)) return []
-  if (told === undefined) return retriedForRequest(scene)
+  if (told === undefined) return retriedWrite(scene)
   const done = told.writes.filter(({ isDone }) => isDone)
   const second = done.find((write, nth) => done.slice(0, nth).some(earlier => isSameWork(earlier, write)))
   if (second === undefined) return []
   const first = done.find(write => isSameWork(write, second))!
-  return [
-    offByOne(told, scene),
-    deliveredAgain(told, first, second, scene),
-    retried(told, first, second, scene),
-  ].filter(found => found !== undefined)
+  return [offByOne(told, scene), deliveredAgain(told, first, second, scene), ...retriedWrite(scene)].filter(
+    found => found !== undefined,
+  )
 }
 
 const writeStep = (write: ServiceWrite, again: string, { name }: RecordCase, { nameOf }: Scene): StoryStep =>
@@ -115,7 +115,9 @@ function deliveredAgain(
     steps.push(stepAt(commitFact(commit, told.record), text, commit.index, commit.event))
   }
   const { onlyBaselineCommits = false } = serviceEvidence(scene.finding)
-  if (!onlyBaselineCommits && factsOf('service-commits', 'call', timeline, trace).length === 0) {
+  // A service that seeks may keep its offsets in its database.
+  const seeks = controlsIn(scene).some(({ data }) => data.call === 'seek')
+  if (!onlyBaselineCommits && !seeks && factsOf('service-commits', 'call', timeline, trace).length === 0) {
     const { host } = (isOvertaken ? read : again).event
     const text = `No process ever asked to commit an offset, so ${nameOf(host)} read ${told.name} again.`
     return { cause: causeOf('never-commits', text, recordFields(told)), steps }
@@ -157,31 +159,28 @@ function changedHeaders(first: ServiceWrite, second: ServiceWrite, attempts: rea
     .filter(name => IDEMPOTENCY_HEADER.test(name))
 }
 
-function retried(told: RecordCase, first: ServiceWrite, second: ServiceWrite, scene: Scene): FoundCause | undefined {
-  if (readBefore(first, told) !== readBefore(second, told)) return undefined
-  const attempt = scene.attempts.find(({ index, ids }) => index === first.index && ids.includes(told.id))
-  if (attempt === undefined || (attempt.end !== undefined && attempt.error === undefined)) return undefined
-  return {
-    cause: retriedWrite(attempt, told.name, { ...recordFields(told), place: first.place }, scene.nameOf),
-    steps: [writeStep(first, '', told, scene), decisive(writeStep(second, ' again', told, scene))],
-  }
-}
-
-/** Detects a write that the service retried while handling an HTTP request that the caller sent only once. */
-function retriedForRequest(scene: Scene): FoundCause[] {
-  const { id, request, place } = serviceEvidence(scene.finding)
-  if (request === undefined || id === undefined || place === undefined) return []
-  const [first, second] = workLog(scene).works.filter(
-    one => one.isWrite && one.ids.includes(String(id)) && isSameSink(one.place, place),
+/** Detects a write that may have taken effect without a successful response, and was repeated within one delivery. */
+function retriedWrite(scene: Scene): FoundCause[] {
+  const { told, finding, nameOf } = scene
+  const { id = told?.id, place } = serviceEvidence(finding)
+  const isInQuestion = told?.isInQuestion ?? ((sink: string) => isSameSink(sink, place ?? ''))
+  const writes = workLog(scene).works.filter(
+    one => mayHaveChanged(one) && one.ids.includes(String(id)) && isInQuestion(one.place),
   )
-  if (second === undefined || (first!.end !== undefined && first!.error === undefined)) return []
-  const steps = [accessStep(first!, scene), decisive(accessStep(second, scene))]
-  return [{ cause: retriedWrite(first!, `request ${id}`, { id, place }, scene.nameOf), steps }]
-}
-
-function retriedWrite(attempt: Attempt, name: string, evidence: Cause['evidence'], nameOf: Scene['nameOf']): Cause {
-  const { error = null, event } = attempt
+  const deliveryOf = ({ during }: Work) => during.find(({ writer }) => writer.id === String(id))
+  const second = writes.find((one, at) => writes.slice(0, at).some(({ step }) => step === one.step))
+  const first = writes.find(({ step }) => step === second?.step)
+  const delivery = first && deliveryOf(first)
+  if (delivery === undefined || delivery !== deliveryOf(second!) || !first!.isInterrupted) return []
+  const { error = null, event } = first!
   const text =
-    `The ${attemptText(attempt)} for ${name} took effect, ` + `but ${nameOf(event.host)} got ${error ?? 'no response'}.`
-  return causeOf('retried-write', `${text} It was repeated.`, { ...evidence, error }, event)
+    `The ${attemptText(first!)} for ${delivery.writer.name} took effect, but ${nameOf(event.host)} got ` +
+    `${error ?? 'no response'}. It was repeated.`
+  const cause = causeOf(
+    'retried-write',
+    text,
+    { id: Number(id), ...delivery.record, place: first!.place, error },
+    event,
+  )
+  return [claim(cause, accessStep(second!, scene), accessStep(first!, scene))]
 }

@@ -36,7 +36,7 @@ export const slowHandler: Detector = scene => {
 function silenceBefore(
   refusal: Fact<'service-refused'>,
   reads: readonly Fact<'client-polled'>[],
-  { timeline, trace, nameOf }: Scene,
+  { timeline, trace, nameOf, attempts }: Scene,
 ): FoundCause | undefined {
   const { host, time } = refusal.event
   const join = factsOf('service-joins', 'call', timeline, trace).findLast(
@@ -63,7 +63,12 @@ function silenceBefore(
       (fault.kind === 'half-open' || (fault.to ?? fault.from) >= since) &&
       (fault.hosts.includes(host) || !fault.hosts.every(other => reads.some(one => one.event.host === other))),
   )
-  if (isHit) return undefined
+  // A longer session would only hide that a call has no timeout.
+  const isWaiting = attempts.some(
+    one =>
+      !one.end && one.kind === 'call' && isSameProcess(one, refusal) && one.event.time >= since && one.event.time < to,
+  )
+  if (isHit || isWaiting) return undefined
   const [who, silence] = [nameOf(host), duration(to - from)]
   const text =
     `${who} sent no heartbeat for ${silence} while it worked on its records. Its session ends after ` +

@@ -9,14 +9,18 @@ import { duration, timeSpan } from '../../src/base/words.ts'
 import { COMMIT_REQUEST } from '../../src/sim-api/observations/service.ts'
 import { attemptText } from '../story/attempts.ts'
 import { withProgram } from '../story/host-names.ts'
+import { touchesSink } from '../story/row-match.ts'
 import { loggedErrors } from '../story/service-failures.ts'
+import { holdsLock } from '../story/service-queries.ts'
+import { accessStep } from '../story/state-steps.ts'
 import { stepAt, untimed } from '../story/story.ts'
 import { type Act, factsOf, isSameProcess, requestsOf } from '../story/user-facts.ts'
+import { type Work, workLog } from '../story/work-log.ts'
 import { neverResumed } from './fetch-controls.ts'
 import { lateStart } from './late-start.ts'
 import { gaveUpOnCoordinator } from './lost-coordinator.ts'
 import { repeatedErrors } from './repeated-errors.ts'
-import type { Detector, FoundCause, Scene } from './scene.ts'
+import { type Detector, faultsDuring, type FoundCause, type Scene } from './scene.ts'
 import { decisiveAt, endOf, fieldsOf, NEVER_US, readStep, SHUTDOWN_US, silentSince } from './stands.ts'
 import { type Stand, standOf, standsText } from './stands.ts'
 import { type Failure, failuresIn } from './thrown-errors.ts'
@@ -48,7 +52,7 @@ function ofPartitions(
     ...stands.flatMap(stand => waitsAt(stand, stands, failures, scene)),
     ...stands.flatMap(stand => neverResumed(stand, scene)),
     ...stoppedConsumer(failures, scene),
-    ...(stall?.evidence === 'stopped-fetching' && unfetched.length > 0 ? [notFetching(stands[0]!)] : []),
+    ...(stall?.evidence === 'stopped-fetching' && unfetched.length === stands.length ? [notFetching(stands[0]!)] : []),
     ...gaveUpOnCoordinator(scene),
     ...differingSubscriptions(unfetched, scene),
     ...stands.map(stand => standing(stand, stall, scene)),
@@ -99,7 +103,7 @@ function refusedStep({ id, isRequest, refusal, waitedMs }: Stall, scene: Scene):
 }
 
 function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Failure[], scene: Scene): FoundCause[] {
-  const { attempts } = scene
+  const attempts = workLog(scene).works
   const waiting = attempts.findLast(one => {
     if (one.end !== undefined || one.kind === 'send') return false
     const read = scene.reads.findLast(other => other.index < one.index && isSameProcess(other, one))
@@ -118,11 +122,36 @@ function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Fail
   })
   if (waiting === undefined) return []
   const [who, waited] = [scene.nameOf(waiting.event.host), duration(endOf(waiting, scene) - waiting.event.time)]
-  const text = `${standsText(stand)}: the ${attemptText(waiting)} of ${who} has had no response for ${waited}.`
+  const holder = lockHolder(waiting, scene)
+  const text =
+    `${standsText(stand)}: the ${attemptText(waiting)} of ${who} has had no response for ${waited}.` +
+    (holder ? ` Transaction ${holder.transaction!.number} has locks in that table, and is never ended.` : '')
   const evidence = { ...fieldsOf(stand), operation: waiting.kind, text: waiting.detail }
   const step = decisiveAt(`${who} begins its ${attemptText(waiting)}, which never returns.`, waiting)
-  const cause = causeOf('never-returns', text, evidence, waiting.event)
-  return [{ cause, steps: [...readStep(stand, waiting, scene), step] }]
+  const cause = causeOf('never-returns', text, evidence, (holder ?? waiting).event)
+  const steps = [...readStep(stand, waiting, scene), ...(holder ? [accessStep(holder, scene)] : []), step]
+  return [{ cause: holder ? { ...cause, fix: OPEN_TRANSACTION_FIX } : cause, steps }]
+}
+
+const OPEN_TRANSACTION_FIX =
+  'End each transaction on every path, also after an error or an early return, and run all its statements on its ' +
+  'own connection. A timeout would not release its locks.'
+
+/** Finds a write or a locking read of the same table, in a transaction that a running process has left open. */
+function lockHolder(waiting: Work, scene: Scene): Work | undefined {
+  const isLeftOpen = ({ transaction }: Work): boolean =>
+    transaction !== waiting.transaction && transaction?.queries.at(-1)!.end?.data.isOpen === true
+  const { time } = waiting.event
+  if (waiting.isInjected || faultsDuring(time, time, scene.timeline).length > 0) return undefined
+  return workLog(scene).works.findLast(
+    one =>
+      one.index < waiting.index &&
+      isLeftOpen(one) &&
+      endOf(one, scene) - time > NEVER_US &&
+      (one.isWrite
+        ? touchesSink(waiting, one.place)
+        : holdsLock(one.query!) && (one.step === waiting.step || touchesSink(one, waiting.place))),
+  )
 }
 
 function failingProcess(failures: readonly Failure[], scene: Scene): FoundCause[] {
@@ -160,7 +189,9 @@ function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause
   const sign = signs.findLast(one => one.event.time <= leftAt || one.source !== null) ?? signs[0]
   // A consumer that has fetched again since the error is alive, and its handler waits.
   const hasResumed = sign !== undefined && scene.reads.some(one => one.index > sign.index && isSameProcess(one, join))
-  if (!hasLeft && (sign === undefined || hasResumed)) return []
+  // So is one whose handler has caught the error itself. A client that stops in the simulation says so, or leaves.
+  const isOfClient = scene.isReal === true || [...refused, ...logged.filter(one => one.isOfClient)].some(isThen)
+  if (!hasLeft && (sign === undefined || hasResumed || !isOfClient)) return []
   const [who, after] = [scene.nameOf(join.event.host), sign === undefined ? '' : `, after ${sign.error}`]
   const text = `The consumer of ${who} stopped for ever${after}. The process went on without it.`
   const stops = `The consumer of ${who} stops, and never fetches again${after}.`

@@ -4,6 +4,7 @@ import type { Workload } from '../../workloads/contract.ts'
 import { inVariant } from '../../workloads/in-variant.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { inputGroups, isInputOperation } from '../config/input.ts'
+import type { Fault } from '../nemesis/fault.ts'
 import { applyConditions } from '../plan/conditions/apply-conditions.ts'
 import type { Plan } from '../plan/plan.ts'
 import { ColumnarTrace } from '../trace/columnar-trace.ts'
@@ -17,6 +18,8 @@ const MAX_RUNS = 4
 const QUIET_US = 60_000_000
 /** The time that a service gets to join its group before spread input begins. */
 const START_US = 15_000_000
+/** A restart comes this long before the end of the faults, so that none of them hits the new processes. */
+const RESTART_US = 2_000
 
 /** Detectors are synchronous. So `describe` collects their questions, and runs again until they have no new ones. */
 export async function withControls<T>(plan: Plan, workload: Workload, describe: (ask: AskControl) => T): Promise<T> {
@@ -62,6 +65,15 @@ function controlPlan(control: Control, plan: Plan, firstId: number): Plan | unde
       ...plan,
       faults: faults.map(one => (control.keptFaults.includes(one.id) ? one : { ...one, isMoment: true })),
     }
+  }
+  if (control.kind === 'restart') {
+    const at = Math.max(0, timing.chaosUs - RESTART_US)
+    const firstFault = Math.max(-1, ...faults.map(({ id }) => id)) + 1
+    const kills = control.hosts.map((host, nth): Fault => {
+      const action = { kind: 'crash', machine: false, target: { host }, durationUs: RESTART_US / 2 } as const
+      return { id: firstFault + nth, when: { at }, action }
+    })
+    return { ...plan, faults: [...faults, ...kills] }
   }
   if (control.kind === 'spread-input') {
     const inputs = operations.filter(isInputOperation).sort((a, b) => a.at - b.at)

@@ -12,7 +12,7 @@ import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
-import { isContradicted } from '../../reports/causes/first-difference.ts'
+import { isConfirmed } from '../../reports/causes/service-predictions.ts'
 import type { Scene } from '../../reports/causes/scene.ts'
 import { LONG } from '../long.ts'
 
@@ -112,7 +112,7 @@ describe('two handlers that check the stock without a lock', () => {
       causeOf('commit-before-work', '', { id: FIRST }),
       causeOf('not-idempotent', '', { id: SECOND }),
     ]
-    expect(causes.map(cause => isContradicted(cause, scene))).toEqual([true, false, false])
+    expect(causes.map(cause => !isConfirmed(cause, scene))).toEqual([true, false, false])
   })
 
   it('have a column each beside the reference run', () => {

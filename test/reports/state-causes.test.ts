@@ -88,6 +88,7 @@ const balance = (actual: number, more: Partial<StateEvidence> = {}): StateEviden
 })
 const get = (host: string, cents: number, account = 7) =>
   sql(host, `SELECT cents FROM balances WHERE account = ${account}`, `SELECT 1 {"cents":${cents}}`)
+const exists = (host: string) => sql(host, 'SELECT account FROM balances WHERE account = 7', 'SELECT 1 {"account":7}')
 const set = (host: string, cents: number, account = 7) =>
   sql(host, `UPDATE balances SET cents = ${cents} WHERE account = ${account}`)
 const add = (host: string, cents: number, result?: string | null, isOpen?: boolean) =>
@@ -128,6 +129,7 @@ describe('a lost update', () => {
   it.each([
     ['one handler follows the other', [...BOTH, get(A, 100), set(A, 100), get(B, 100), set(B, 120)]],
     ['the writes are increments', [...BOTH, get(A, 100), get(B, 100), add(A, 5), add(B, 15)]],
+    ['the reads do not return the value', [...BOTH, exists(A), exists(B), set(A, 110), set(B, 120)]],
     ['the rows differ', [...BOTH, get(A, 100, 8), get(B, 100), set(A, 7, 8), set(B, 120)]],
     ['both have one record', [read(A, 1), read(B, 1), get(A, 100), get(B, 100), set(A, 120), set(B, 120)]],
   ])('is not named if %s', (_, steps) => {

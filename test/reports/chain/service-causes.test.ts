@@ -70,6 +70,21 @@ it.each([
   expect(causesOf(run, { anomaly: 'out-of-order', evidence }).map(({ code }) => code)).toEqual(codes)
 })
 
+it('blames a statement that was sent first, but ran after the other relay had taken the earlier row', () => {
+  const TAKE = 'SELECT * FROM outbox FOR UPDATE SKIP LOCKED'
+  const ended = { kind: 'service-query-ended', id: 0, error: null, isOpen: false, source: null } as const
+  const run = new ServiceTrace()
+    .query(10_000, A, `INSERT INTO outbox VALUES (${ID})`, 'INSERT 0 1')
+    .query(20_000, A, `INSERT INTO outbox VALUES (${LATER})`, 'INSERT 0 1')
+    .query(30_000, B, TAKE, null)
+    .query(35_000, A, TAKE, `SELECT 1 {"id":${ID}}`)
+    .observe(40_000, B, { ...ended, result: `SELECT 1 {"id":${LATER}}` })
+    .bill(50_000, B, 0, `${LATER}`)
+    .bill(60_000, A, 1, `${ID}`)
+  const evidence = { id: ID, later: { id: LATER }, place: 'topic bills' }
+  expect(causesOf(run, { anomaly: 'out-of-order', evidence })).toMatchObject([{ code: 'row-overtaken' }])
+})
+
 describe('a service that begins at the end', () => {
   const joins = (run: ServiceTrace, time: number, host: string, groupId: string) =>
     run.observe(time, host, { kind: 'service-joins', groupId, sessionTimeoutMs: 1_000, topics: ['orders'] })
