@@ -7,6 +7,7 @@ import { earlyLines } from '../replay/early-lines.ts'
 import { type Home, homeOf, reproduceLines, seedCommand } from '../replay/reproduce-lines.ts'
 import { LONGEST_UNSHRUNK_TOKEN, type SeededFailure } from '../replay/run-store/report-failure.ts'
 import type { CampaignOutput } from '../subjects/core/output.ts'
+import { isMinor, MIN_TRIALS_BEFORE_MINOR } from '../subjects/simulation/simulated-subject.ts'
 import type { TrialSummary } from '../subjects/trial-summary.ts'
 import { reasonOf } from '../trial/same-failure.ts'
 import { firstBad } from '../trial/trial-result.ts'
@@ -22,6 +23,7 @@ export class Announcer {
   private readonly reasons = new Set<string>()
   /** The indices of the announced trials. */
   private readonly announced = new Set<number>()
+  private hasToldWhy = false
 
   constructor(request: CampaignRequest, output: CampaignOutput, signal: AbortSignal | undefined) {
     this.request = request
@@ -42,7 +44,22 @@ export class Announcer {
       this.printed.add(command)
       this.output.warn(earlyLines(failure, workload, command, early?.causes, this.request.shrinkBudget > 0))
     }
+    this.tellWhyGoingOn(summary)
     this.update(summary)
+  }
+
+  private tellWhyGoingOn({ index, failure, countsFrom = 0 }: TrialSummary): void {
+    const { maxFailures, trials } = this.request
+    if (maxFailures === 0 || this.hasToldWhy) return
+    const isDuplicate = countsFrom > 0
+    const least = isMinor(failure!.finding.anomaly) ? MIN_TRIALS_BEFORE_MINOR : 0
+    const last = Math.min(trials, Math.max(countsFrom, least))
+    if (last <= index + 1) return
+    this.hasToldWhy = true
+    this.output.warn(
+      `${isDuplicate ? 'a duplicate may hide a loss' : 'this anomaly may hide a worse one'}, so it counts towards ` +
+        `the limit of failures only after trial ${last}; the campaign goes on to look for other anomalies`,
+    )
   }
 
   failsAlways(workload: string): void {

@@ -1,4 +1,4 @@
-/** Tests that a campaign says when the trial that it has announced is not the one that it reports. */
+/** Tests that a campaign says when it reports another trial than it has announced, and why it goes on. */
 import { expect, it } from 'vitest'
 import { Announcer } from '../../src/campaign/announcer.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
@@ -20,10 +20,26 @@ function failing(index: number, isRepeated: boolean): TrialSummary {
 
 it.each([true, false])('names an announced seed again only if its trial is replaced: %s', isReplaced => {
   const lines: string[] = []
-  const request = { workloads: [workload] }
+  const request = { workloads: [workload], maxFailures: 0 }
   const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never, undefined)
   announcer.found(failing(0, false))
   announcer.finished(failing(0, isReplaced))
   announcer.finished(failing(1, true))
   expect(lines.map(line => /seed-\d/.exec(line)?.[0])).toEqual(isReplaced ? ['seed-0', 'seed-0'] : ['seed-0'])
 })
+
+it.each([
+  [1, 12, 1],
+  [0, 12, 0],
+  [1, undefined, 0],
+])(
+  'with a limit of %i failures and a duplicate that counts from trial %s, says %i times why it goes on',
+  (maxFailures, countsFrom, times) => {
+    const lines: string[] = []
+    const request = { workloads: [workload], maxFailures, trials: Infinity }
+    const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never, undefined)
+    for (const index of [0, 1]) announcer.found({ ...failing(index, false), ...(countsFrom && { countsFrom }) })
+    expect(lines.filter(line => line.includes('trial 12'))).toHaveLength(times)
+    expect(lines).toHaveLength(1 + times)
+  },
+)

@@ -20,7 +20,7 @@ import { blockOf } from './search/blocks.ts'
 import { LearningSearch } from './search/learning-search.ts'
 
 /** A failure that only a first deployment has ends no campaign before this many trials: it would hide worse ones. */
-const MIN_TRIALS_BEFORE_MINOR = 20
+export const MIN_TRIALS_BEFORE_MINOR = 20
 export const isMinor = (anomaly: string | undefined): boolean => anomaly === 'skipped-by-new-group'
 
 /** Runs a campaign that has no other subject. */
