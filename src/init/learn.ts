@@ -3,7 +3,7 @@
  * a short run without faults, asks the learners in turn for an improvement, and tries the first proposal. It ends when
  * no learner proposes anything, or when the tries are used up.
  */
-import type { Draft, Learner, Observed, Proposal, Run } from './draft.ts'
+import type { Draft, DraftFeed, Learner, Observed, Proposal, Run } from './draft.ts'
 import type { GivenInput, GivenRecords } from './given/given-input.ts'
 import { CandidatesLearner, type RecordGuesses } from './learners/candidates-learner.ts'
 import { ChecksLearner } from './learners/checks-learner.ts'
@@ -20,6 +20,7 @@ import { GivenLearner } from './learners/given-learner.ts'
 import { failedStage, stageNumber } from './stages.ts'
 import { checked } from './try-draft.ts'
 import { SamplesLearner } from './learners/samples-learner.ts'
+import { isForFailures } from './records/outcome.ts'
 import { lostInputs } from './lost-inputs.ts'
 
 /** A `command` gets fewer tries, because a real process takes real time. */
@@ -186,7 +187,13 @@ function withoutLosses(draft: Draft, observed: Observed, checks: ChecksLearner, 
   const lossyInputs = [...new Set(lost.map(({ topic }) => topic))]
   if (lost.length === 0) return { draft, observed, lossyInputs }
   const rest = { ...observed, records: observed.records.filter(one => !lost.includes(one)) }
-  return { draft: withChecks(draft, rest, own), observed: rest, lossyInputs }
+  // The probe of a sample may have met the loss too, and taken its results for reports of failures.
+  const isSampled = ({ topic, records }: DraftFeed): boolean =>
+    lossyInputs.includes(topic) &&
+    records?.samples !== undefined &&
+    rest.records.every(one => one.topic !== topic || one.sideEffects.every(({ place }) => !isForFailures(place)))
+  const feeds = withChecks(draft, rest, own).feeds.map(feed => (isSampled(feed) ? checked(feed) : feed))
+  return { draft: { ...draft, feeds }, observed: rest, lossyInputs }
 }
 
 /** Tells whether a try got further. A different error counts as progress, since it may come from later code. */

@@ -29,8 +29,9 @@ export async function tryService(workload: Workload, metadata?: MetadataMode): P
   const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, families: [], ...(metadata && { metadata }) }
   const result = await runTrial(generatePlan(SEED, options, workload), workload, { coverage: false })
   const bad = result.findings.filter(({ status }) => status === 'bad')
-  // Work that is done twice matters less than work that is not done.
-  const finding = bad.find(({ anomaly }) => anomaly !== 'handled-twice') ?? bad[0] ?? result.findings[0]
+  // Work that is done twice matters less than work that is not done, and a wrong state may follow from a loss.
+  const loss = bad.find(({ anomaly }) => anomaly === 'never-handled')
+  const finding = loss ?? bad.find(({ anomaly }) => anomaly !== 'handled-twice') ?? bad[0] ?? result.findings[0]
   return {
     verdict: result.verdict,
     records: result.history.filter(({ f, type }) => (f === 'send' || f === 'request') && type === 'ok').length,

@@ -39,3 +39,13 @@ it('finishes the config of a service that drops its second record, with the mode
   expect(configIn(cwd)).toContain("metadata: 'zookeeper'")
   expect(configIn(cwd)).not.toMatch(/unfinished|checked: false|filtered: true/)
 })
+
+it.each(['++seen % 9 !== 0', '++seen % 3 === 1'])('reports a loss among two samples, if %s', LONG, async isHandled => {
+  const handler = `if (${isHandled}) await fetch('http://labels.example/', { method: 'POST', body: record.id })`
+  const samples = '{ "id": "p-17", "size": "small" }\n{ "id": "p-18", "size": "large" }'
+  const cwd = installed({ 'main.js': program({ before: 'let seen = 0', handler }), 'parcels.jsonl': samples })
+  const { code, stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=parcels.jsonl')
+  expect(code, stdout + stderr).toBe(0)
+  expect(stdout).toMatch(/--faults none[^]*filtered: true/)
+  expect(configIn(cwd)).not.toMatch(/unfinished|checked: false|filtered: true|dead-letter/)
+})

@@ -256,7 +256,9 @@ function confirmed(tried: TriedService, learned: LearnedService, inputs: string,
   // Not done for the user: a loss without faults may be the worst finding of all.
   const topic = finding?.anomaly === 'never-handled' ? serviceEvidence(finding).topic : undefined
   const buffers = verdict === 'invalid' && bufferedTopics.some(one => one === topic)
-  const loses = losesInput(learned, tried)
+  // Some records have their results, so the config is right, even if the service drops the others on purpose.
+  const hasResults = sideEffects?.places.some(({ isRequired, reached }) => isRequired && reached > 0) === true
+  const loses = losesInput(learned, tried) || (finding?.anomaly === 'never-handled' && hasResults)
   // With a reason, the trial would be unknown even without its duplicates.
   const works =
     verdict === 'valid' || loops || stalls || buffers || loses || isRace(finding) || (repeats && reason === undefined)
