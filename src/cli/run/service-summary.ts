@@ -78,7 +78,10 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     const isReal = sweeps.length > 0
     if (conditions !== undefined) printField('conditions', conditionParts(conditions, isReal), output)
     if (isReal || tables.has(name) || faultsAtWork !== undefined)
-      printFaults(tables.get(name), isReal ? undefined : shownFaults(totals), output, conditions?.errorPaths)
+      printFaults(tables.get(name), isReal ? undefined : shownFaults(totals), output, {
+        errorPaths: conditions?.errorPaths,
+        trials: sweep?.otherTrials && outcome.totals.trials,
+      })
     const spared = isReal ? untriedPrograms(joinShards(sweeps).programsWithoutFaults) : []
     printEach('not tried', [...spared, ...untriedInput(conditions)], output)
     printEach('never ran', untriedWrites(code), output)
@@ -131,12 +134,13 @@ function verdictWord(name: string, outcome: CampaignOutcome): string {
  * @param atWork the faults of a simulated service, which has random trials beside its sweep
  * @param errorPaths the faults that were injected while the service handled an error, each with the reason if it
  * has no verdict
+ * @param trials the length of a campaign that has run its whole schedule
  */
 export function printFaults(
   table: SweepTable | undefined,
   atWork: MarkCounts | undefined,
   output: CliOutput,
-  errorPaths: ConditionTotals['errorPaths'] = {},
+  { errorPaths = {}, trials }: { errorPaths?: ConditionTotals['errorPaths']; trials?: number | undefined } = {},
 ): void {
   const { faults = [], rows = [], cutShort } = table ?? {}
   const hasFired = (cell?: SweepCell): boolean => cell !== undefined && !['missed', 'not tried'].includes(cell.outcome)
@@ -159,10 +163,11 @@ export function printFaults(
     ...never.map(kind => (fired.some(fault => fault === kind) ? `${kind} while the service is busy` : kind)),
   ]
   const limit = cutShort === 'time' || cutShort === 'rounds' ? `--${cutShort}` : undefined
-  const remedy =
-    limit === undefined && atWork === undefined
-      ? 'choose them with --faults'
-      : `raise ${limit ?? '--seeds'} without --faults or --scenario`
+  const longer =
+    trials === undefined
+      ? 'run without --seeds, --faults and --scenario'
+      : `for more random faults, set --seeds above ${trials}`
+  const remedy = limit ? `raise ${limit} without --faults or --scenario` : atWork ? longer : 'choose them with --faults'
   printField('faults', tried.length === 0 ? ['none in a sweep'] : tried, output)
   if (output.verbose) printField('error paths', paths, output)
   if (untried.length > 0)
