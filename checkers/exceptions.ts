@@ -201,6 +201,12 @@ export const VALUE_EXCEPTIONS = {
     limit: 'Such a write does not show that a step was handled.',
     beyond: '`never-handled`',
   },
+  'per-process': {
+    label: 'called once by each process',
+    evidence: 'Without faults, only the first step of its kind calls the endpoint, with no id or value of the input.',
+    limit: 'No process makes it twice, unless its response was lost, or it returns a credential.',
+    beyond: '`handled-twice`',
+  },
   intermediate: {
     label: 'input of a service',
     evidence: 'One of your programs reads the topic or gets the call.',

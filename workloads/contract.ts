@@ -103,9 +103,12 @@ export interface PlanFacts {
   readonly awaitedPoints?: readonly string[] | undefined
   /** No second run can repeat this one. What a workload would learn from a longer one, it must wait for now. */
   readonly isOnlyRun?: boolean
-  /** This field and the next are those of the plan. */
+  /** This field and the following are those of the plan. */
   readonly readsItems?: boolean
   readonly waitsForTimers?: boolean
+  readonly mayLeaveTopics?: true | undefined
+  readonly refusesOldCredentials?: true | undefined
+  readonly longestPauseMs?: number | undefined
 }
 
 /** Input of a client script, which runs as a process on its own machine. */

@@ -36,7 +36,7 @@ export interface ConditionOptions {
   readonly recordSize?: number | string | false
   /** The longest time for which all brokers are down. */
   readonly kafkaOutage?: Duration | false
-  /** The longest time without input. A trial pauses for at most 11 minutes; beyond that, only producers expire. */
+  /** The longest time without input. A trial pauses for 11 minutes at most, or until a token has expired. */
   readonly idleTime?: Duration | false
   /** The longest time for which the service is down after a crash, while records, offsets and keys expire. */
   readonly downtime?: Duration | false
@@ -46,6 +46,8 @@ export interface ConditionOptions {
   readonly clockSkew?: Duration | false
   /** The input has tombstones and broken values, which must not block other records. */
   readonly brokenRecords?: boolean
+  /** Free texts are empty, very long, or have characters that databases refuse. They must not block other records. */
+  readonly awkwardTexts?: boolean
   /** The records of each key must take effect in the order of their partition. */
   readonly ordered?: boolean
   /** A sample that is a step of an entity overtakes an earlier step in another topic or partition. */
@@ -64,7 +66,7 @@ export interface ConditionOptions {
   readonly lateTopics?: boolean
 }
 
-/** A trial lets no more time pass without input, whatever `idleTime` is. */
+/** Unless a token is to expire, a trial lets no more time pass without input, whatever `idleTime` is. */
 export const LONGEST_PAUSE_MS = 11 * 60_000
 
 export type ConditionName = keyof ConditionOptions
@@ -112,6 +114,8 @@ export interface ServiceFacts {
   readonly keepsLogStarts?: boolean
   /** Its `cluster` has too few brokers for the transaction topic, or a producer without idempotence. */
   readonly lacksTransactions?: boolean
+  /** For how long the cluster keeps committed offsets, and the records of each feed. */
+  readonly retentionsMs?: readonly number[]
   /** The hosts of its database servers. */
   readonly databases: readonly string[]
   /** False: one of its programs has `restart: 'never'`. */
@@ -137,6 +141,8 @@ export interface InputFacts {
   entity(number: number, firstId: number, seed: number): readonly InputOperation[]
   /** Undefined: its value has no place for more text. */
   enlarged(send: SendOperation, bytes: number): SendOperation | undefined
+  /** The record with this text in place of each free text. It needs no side effect. Undefined: it has none. */
+  withText(send: SendOperation, text: string): SendOperation | undefined
 }
 
 export const conditionEntries = (conditions: Conditions = {}): readonly (readonly [ConditionName, number])[] =>

@@ -123,6 +123,8 @@ export interface SurveyedPoints {
   readonly aims?: InputAims
   /** By file, in the order of the code. */
   readonly guards?: readonly Guard[]
+  /** The lifetimes of the tokens that the service has obtained and used. */
+  readonly tokenLifetimesMs?: readonly Millis[] | undefined
   /** The number of its steps, the time that one took, and how many records of a partition fit into a fetch. */
   readonly load?: { readonly steps: number; readonly stepMs: Millis; readonly recordsPerFetch: number }
 }

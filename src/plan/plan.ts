@@ -98,6 +98,12 @@ export interface Plan {
   readonly triesPlannedOrder?: true
   /** If a timer of the service has written a result, the trial waits long enough to see the timer's next tick. */
   readonly waitsForTimers?: true
+  /** A topic that a process loads at its start, and then leaves, need not be read to its end. */
+  readonly mayLeaveTopics?: true
+  /** Hosts go on refusing a credential that the service has obtained: after a 401, or if it expires in `idleTime`. */
+  readonly refusesOldCredentials?: true
+  /** The condition `idleTime` pauses for up to this time, so that a token expires. By default, for 11 minutes. */
+  readonly longestPauseMs?: number
   /** A quick reference run ends when the service has been idle for longer than any work took in the baseline. */
   readonly hasShortReferences?: true
   /** The condition `brokenRecords` sends each form of a kind. Plans of version 0.4.0 have one record of each kind. */

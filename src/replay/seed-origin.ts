@@ -116,7 +116,14 @@ export const planBitsOf = ({ seed: _seed, swarm: _swarm, ...plan }: Plan): numbe
 
 /** Leaves out the fields that plans have had only since format 2 of seeds. */
 export const asInFirstFormat = (plan: Plan): Plan =>
-  without(plan, ['waitsForTimers', 'hasShortReferences', 'hasFurtherRounds'])
+  without(plan, [
+    'waitsForTimers',
+    'hasShortReferences',
+    'hasFurtherRounds',
+    'mayLeaveTopics',
+    'refusesOldCredentials',
+    'longestPauseMs',
+  ])
 
 /**
  * The plan as the campaign ran it, before shrinking.

@@ -56,6 +56,8 @@ export interface SideEffect {
   readonly position?: { readonly partition: string; readonly offset: number }
   /** When a host accepted the call. */
   readonly time?: Micros
+  /** Set only for calls: the machine of the calling process, and the number of its earlier starts. */
+  readonly process?: string
   /** Present if it is a change of a seeded row: its table, and the column unless the row was deleted. */
   readonly seeded?: { readonly sink: string; readonly column?: string }
 }

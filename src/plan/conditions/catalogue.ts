@@ -2,6 +2,7 @@
 import type { ConditionName } from '../../config/conditions.ts'
 import { abortedRecords } from './catalogue/aborted-records.ts'
 import { addedPartitions } from './catalogue/added-partitions.ts'
+import { awkwardTexts } from './catalogue/awkward-texts.ts'
 import { backlog } from './catalogue/backlog.ts'
 import { brokenRecords } from './catalogue/broken-records.ts'
 import { clockSkew } from './catalogue/clock-skew.ts'
@@ -34,6 +35,7 @@ export const CATALOGUE: readonly Condition[] = [
   keyBursts,
   backlog,
   brokenRecords,
+  awkwardTexts,
   idlePartitions,
   recordSize,
   recordAge,

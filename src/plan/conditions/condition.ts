@@ -11,7 +11,7 @@ import type { Unit } from './units.ts'
 export type ConditionRuntime = 'entry' | 'command' | 'client'
 
 /** What a run without faults has shown. Only a simulated service has the counts and the load. */
-export interface ConditionBaseline extends Pick<SurveyedPoints, 'load'> {
+export interface ConditionBaseline extends Pick<SurveyedPoints, 'load' | 'tokenLifetimesMs'> {
   readonly points: readonly (InjectionPoint & { readonly count?: number })[]
   /** The session timeouts and rebalance timeouts of real processes. */
   readonly groupTimeoutsMs?: readonly number[]

@@ -19,6 +19,7 @@ import {
   SLOW,
 } from './combinations.ts'
 import type { ConditionBaseline, ConditionRuntime } from './condition.ts'
+import { beyondLifetimes } from './lifetimes.ts'
 import { limitOf, whyNotTried } from './named-conditions.ts'
 import { slowBatchProbe } from './slow-batch-probe.ts'
 import { hasLegalTombstones } from './broken-kinds.ts'
@@ -114,7 +115,8 @@ export function planConditions(
   return { ...common, ...casesOf(service, { ...baseline, ...capabilities, possible, bound, most }) }
 }
 
-function inVirtualTime({ restarts }: ServiceFacts, { points, faults, possible, bound, most }: Planning): Cases {
+function inVirtualTime(service: ServiceFacts, planning: Planning): Cases {
+  const [{ restarts }, { points, faults, possible, bound, most }] = [service, planning]
   // The first experiment of a fault comes when most of the work on a record is done.
   const first = (fault: ExperimentFault) =>
     faults.includes(fault) ? planSweep(points, { faults: [fault], seed: '' }).firstTier.slice(0, 1) : []
@@ -140,15 +142,25 @@ function inVirtualTime({ restarts }: ServiceFacts, { points, faults, possible, b
   const control = withValues(among(possible, CROWDING), most)
   const calls = points.filter(one => one.name.startsWith('before') && one.protocol !== 'kafka' && !isOfStart(one))
   const probesOrder = possible.includes('ordered') && bound('ordered') === 0
+  // Unlike a longer downtime, a longer pause hides nothing.
+  const outlasting = beyondLifetimes(service, planning).filter(
+    ([name, ms]) => possible.includes(name) && (name === 'downtime' || ms > Math.max(most(name), bound(name))),
+  )
+  const lasting = (isBeyond: boolean): readonly ConditionCase[] =>
+    outlasting
+      .filter(([name, ms]) => (isBeyond ? ms > bound(name) : ms < bound(name)))
+      .flatMap(([name, ms]) => eachAlone({ [name]: ms }))
   return {
     ofInput: [],
-    withinBounds: within.flatMap(names =>
-      names.length > 0 ? { conditions: withValues(names, bound), experiments } : [],
-    ),
+    withinBounds: within
+      .flatMap<ConditionCase>(names => (names.length > 0 ? { conditions: withValues(names, bound), experiments } : []))
+      .concat(lasting(false)),
     probes: [
       ...(slow.some(name => whenSlow(name) > bound(name)) ? [withValues(slow, whenSlow)] : []),
       ...[...sorts.values()].flatMap(names => inGroups(names)).map(names => withValues(names, most)),
-    ].map(probeOf),
+    ]
+      .map(probeOf)
+      .concat(lasting(true)),
     ...(probesOrder && { forOrder: { conditions: { ...control, ordered: 1 }, experiments, control } }),
     forVariant: { ...probeOf(control), control },
     // All calls of a record share the latency, because a long run of a service that polls is expensive.

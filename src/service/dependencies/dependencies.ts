@@ -35,6 +35,8 @@ export class Dependencies {
   readonly outsideOrigins = new Set<string>()
   /** The responses of faults that have hit a call, with the origin of that call. */
   readonly responses = new Map<InjectedResponse, string>()
+  /** The calls whose response a fault has delayed or dropped, so that their process cannot know of their effect. */
+  readonly lostResponses: { readonly process: string; readonly place: string }[] = []
   private readonly reads = new Map<string, { readonly env: Env; readonly time: Micros }>()
 
   /** Watches a connection to a broker, to note when this process last fetched records. */

@@ -9,7 +9,7 @@ import type { RecordData } from './definition.ts'
 import { jsonIn } from './responses.ts'
 
 /** Matches a JSON string, with its colon if it is the name of a field. */
-const STRINGS = /"(?:[^"\\]|\\.)*"(?:\s*:)?/g
+export const STRINGS = /"(?:[^"\\]|\\.)*"(?:\s*:)?/g
 /** Matches a string of at least three words, which ids, dates, names and the values of enums rarely have. */
 const FREE_TEXT = /^"(?![[{<]).*\p{L} \p{L}+ \p{L}.*"$/u
 /** The filler has no digit, so it cannot be mistaken for an id. */

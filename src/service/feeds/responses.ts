@@ -1,9 +1,10 @@
 /** Computes the responses to a service's HTTP calls to hosts outside the trial, from `responses` in its definition. */
 import { TrialError } from '../../base/trial-error.ts'
 import { shownValue } from '../../base/shown-value.ts'
+import { atVirtualTime } from '../../../workloads/user/globals/replace-globals.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import { plainName, portOf } from '../registry/addresses.ts'
-import type { HttpRequest, OutsideAnswer } from '../runtime/runtime.ts'
+import type { HttpRequest, OutsideAnswer, OutsideCall } from '../runtime/runtime.ts'
 import type { HttpCall, HttpResponse, ResponseDefinition } from './definition.ts'
 import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { isPromise } from '../../base/kinds.ts'
@@ -36,7 +37,7 @@ export class Responses {
   }
 
   /** @returns undefined if no pattern matches @throws TrialError('config') when the user's function fails */
-  to({ method, headers, body }: HttpRequest, url: URL): OutsideAnswer | undefined {
+  to({ method, headers, body, nowMs }: HttpRequest & Pick<OutsideCall, 'nowMs'>, url: URL): OutsideAnswer | undefined {
     const rule = this.rules.find(
       one =>
         (one.method ?? method) === method &&
@@ -46,7 +47,8 @@ export class Responses {
     )
     if (rule === undefined) return undefined
     try {
-      return respond(rule.response, { method, url, headers, body, json: jsonIn(body) })
+      const answer = () => respond(rule.response, { method, url, headers, body, json: jsonIn(body) })
+      return nowMs === undefined ? answer() : atVirtualTime(nowMs, answer)
     } catch (error) {
       const place = thrownAt(error)
       throw new TrialError(

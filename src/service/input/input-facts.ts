@@ -10,6 +10,7 @@ import { storedParts } from '../../../workloads/user/input/store-input.ts'
 import { storeData } from '../../../workloads/user/input/stored-data.ts'
 import type { RecordData } from '../feeds/definition.ts'
 import { encodePart, partOf, textOfKey } from '../feeds/fed-records.ts'
+import { withFreeTexts } from '../feeds/free-texts.ts'
 import { largeValue } from '../feeds/large-values.ts'
 import { repeatsKeys } from '../feeds/option-problems.ts'
 import { brokenKindsOf } from '../feeds/options.ts'
@@ -71,6 +72,13 @@ export function inputFacts(service: InputDefinition): InputFacts {
       feeds[send.size]!.configs?.['cleanup.policy']?.includes('compact') === true || isChangeEvent(valueOf(send)),
     withValues: (send, seed) => generate([send], seed)[0] as SendOperation,
     entity,
+    withText(send, text) {
+      const feed = feeds[send.size]!
+      const value = withFreeTexts(valueOf(send), text, data => encodePart(schemas, feed.name, 'value', data))
+      if (value === undefined) return undefined
+      const data = storeData({ ...storedParts(send), value, checked: false })
+      return { ...send, input: { seed: 0, ...send.input, data } }
+    },
     enlarged(send, bytes) {
       const [feed, stored] = [feeds[send.size]!, storedParts(send)]
       const encode = (data: RecordData) => encodePart(schemas, feed.name, 'value', data)

@@ -118,6 +118,11 @@ export interface RunObservation {
   readonly undeclared: readonly string[]
   /** The origins of the outside hosts that have received a call. */
   readonly outsideOrigins?: readonly string[]
+  /** The sinks of the calls by which the service has obtained its credentials, and the lifetimes of those. */
+  readonly logins?: readonly string[]
+  readonly tokenLifetimesMs?: readonly Millis[]
+  /** The calls whose response a fault has delayed or dropped. */
+  readonly lostResponses?: readonly Pick<SideEffect, 'place' | 'process'>[]
   /** A fault has refused a call with a response that `failureResponses` does not list, as a probe does. */
   readonly hasUnlistedResponse?: boolean
   readonly backwardCommits?: readonly BackwardCommit[]

@@ -21,12 +21,13 @@ import { EXPIRED_SEGMENTS } from '../../../workloads/user/expired-records.ts'
 import { callsIn } from '../../../checkers/consistency/calls.ts'
 import { isListed } from '../definition/failure-responses.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
+import { OBTAINED_CREDENTIALS } from '../dependencies/obtained-credentials.ts'
 
 export function observeRun(definition: ResolvedService, run: RunToCheck & { isDrained: boolean }): RunObservation {
   const { history, facts, outside, isDrained } = run
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const { neverRead = [], wasRebalancing = false, readTopics = new Set<string>(), reads = 0 } = traffic ?? {}
-  const { outsideOrigins, responses } = DEPENDENCIES.in(outside)
+  const { outsideOrigins, responses, lostResponses } = DEPENDENCIES.in(outside)
   const groups = [...OPERATIONS.in(outside).groups]
   const isStuck = !isDrained || neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
   const { backlog, fullBatches, keyBursts } = facts.conditions
@@ -44,6 +45,9 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
       isOwnTopic(topic, groups) ? [] : OPERATIONS.in(outside).unreadIn(topic),
     ),
     outsideOrigins: [...outsideOrigins],
+    logins: [...OBTAINED_CREDENTIALS.in(outside).sources],
+    tokenLifetimesMs: [...OBTAINED_CREDENTIALS.in(outside).lifetimesMs],
+    lostResponses,
     hasUnlistedResponse: [...responses].some(([response, origin]) => !isListed(definition, origin, response)),
     backwardCommits: OPERATIONS.in(outside).backwardCommits,
     groups,

@@ -89,6 +89,8 @@ export interface OutsideCall extends HttpRequest {
   readonly status?: number | undefined
   /** The time at which the last byte of the request arrived, on the monotonic clock of the calling machine. */
   readonly time: Micros
+  /** The wall clock of a simulated caller, which the functions in `responses` then read. */
+  readonly nowMs?: number
   /** `host` and `incarnation` identify the calling process: its machine, and the number of earlier starts. */
   readonly host: string
   readonly incarnation: number

@@ -13,6 +13,8 @@ export interface Expectations extends LateWorkOptions {
    * new, and `LateWork` is not used.
    */
   readonly deployment: Deployment | undefined
+  /** The feeds whose records need side effects, so that no program may stop reading them. */
+  readonly checkedFeeds?: readonly string[]
   readonly lateTopics?: readonly string[]
   /** The partitions that an operator adds, as `topic-partition`. */
   readonly addedPartitions?: readonly string[]

@@ -12,6 +12,8 @@ import { SERVICE_CALLS } from '../../../workloads/user/scripts/service-calls.ts'
 import { DELAYED_CALLS, MAX_CALL_US } from '../dependencies/delayed-calls.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import { type ReadRequest, RequestReader, statusIn } from '../dependencies/http-requests.ts'
+import { OBTAINED_CREDENTIALS } from '../dependencies/obtained-credentials.ts'
+import { refusalResponse } from '../dependencies/refusal-response.ts'
 import { jsonIn } from '../feeds/responses.ts'
 import type { ProcessPoints } from '../injection/process-points.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
@@ -29,6 +31,7 @@ import { NO_LINE, type OfLine, uncutField } from '../../sim-api/observations/ser
 
 /** Calls that change nothing, so they show no work. */
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
+const UNAUTHORIZED = 401
 const NOT_FOUND = 404
 const CONFLICT = 409
 
@@ -57,14 +60,23 @@ const CALLERS = new OutsideKey('service-callers', () => new Map<string, NoteCall
 
 type Context = Pick<ClientContext, 'env' | 'outside'>
 
+const processOf = ({ node, incarnation }: Context['env']): string => `${node} ${incarnation}`
+
 interface Caller {
   readonly name: string
   readonly points: ProcessPoints | undefined
 }
 
 /** @param line returns the current line of the user's code */
-export function followCalls(context: Context, { name, points }: Caller, traffic: ServiceTraffic, line: () => OfLine) {
-  const { env, outside } = context
+export function followCalls(
+  context: Context & Pick<ClientContext, 'facts'>,
+  { name, points }: Caller,
+  traffic: ServiceTraffic,
+  line: () => OfLine,
+) {
+  const { env, outside, facts } = context
+  const [credentials, process] = [OBTAINED_CREDENTIALS.of(outside), processOf(env)]
+  const expiresCredentials = facts.refusesOldCredentials === true && 'idleTime' in facts.conditions
   const noteCall = noteCalls(context, name, traffic)
   // A call is observed when it arrives, and by then the line that began it is no longer on the stack.
   const lines = new Map<string, { readonly line: OfLine; pending: number }>()
@@ -87,11 +99,18 @@ export function followCalls(context: Context, { name, points }: Caller, traffic:
     calls(request) {
       if (isTelemetry(request)) return undefined
       points?.call('before', request)
-      return fateOf(context, request, note)
+      const fate = fateOf(context, request, note)
+      if (fate?.error === 'late' || fate?.error === 'reset-after')
+        DEPENDENCIES.of(outside).lostResponses.push({ process, place: sideEffectOfCall(request).place })
+      if (fate?.response?.status === UNAUTHORIZED && facts.refusesOldCredentials) credentials.revoke(process, request)
+      return fate
     },
     called(call) {
-      const { response, isOfRegistry } = TRIAL_FEEDS.in(outside)!.respond(call)
-      if (isOfRegistry || isTelemetry(call)) return response
+      const { response: usual, isOfRegistry } = TRIAL_FEEDS.in(outside)!.respond(call)
+      if (isOfRegistry || isTelemetry(call)) return usual
+      const isRefused = credentials.isRefused(process, call, expiresCredentials ? traffic.now() : undefined)
+      const response = isRefused ? refusalResponse({ status: UNAUTHORIZED }) : usual
+      credentials.got(process, call, response, traffic.now())
       SERVICE_WATCH.in(outside)?.calls.push(call)
       DEPENDENCIES.of(outside).outsideOrigins.add(originOf(call))
       traffic.works()
@@ -105,6 +124,7 @@ export function followCalls(context: Context, { name, points }: Caller, traffic:
     surroundings,
     /** Observes a connection that a server of the process has accepted, if another program of the trial opened it. */
     followAccepted({ peer }: Connection): ByteTap | undefined {
+      traffic.loadedTopics?.serves(env)
       const ofCaller = peer === env.node ? undefined : CALLERS.in(outside).get(peer)
       return ofCaller && followServed(ofCaller, env.isTraced)
     },
@@ -121,7 +141,7 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
     SERVICE_CALLS.of(outside).push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
     if (env.isTraced) observeCall({ env, outside }, request, status, details)
     if (READS.has(method.toUpperCase()) || status === null) return
-    const trace = { ...sideEffectOfCall(request), time: traffic.now() }
+    const trace = { ...sideEffectOfCall(request), time: traffic.now(), process: processOf(env) }
     const operation = { sink: trace.place, ids: idsIn(trace.text), time: trace.time }
     const { writes, errors } = OPERATIONS.of(outside)
     // A redirect is followed, and the next call shows the outcome.

@@ -2,6 +2,9 @@
  * Collects the facts about a service, such as its feeds and databases, from which the plan generator decides which
  * conditions (a backlog, a rewind, and so on) apply to it.
  */
+import type { Millis } from '../../base/time.ts'
+import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
+import { resolveTopicConfig } from '../../config/topic.ts'
 import type { ServiceFacts } from '../../config/conditions.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { Program } from '../definition/programs.ts'
@@ -37,6 +40,7 @@ export function factsOf(
       feeds.length > 0 && feeds.every(({ configs }) => configs?.['cleanup.policy']?.includes('delete') === false),
     onlyForwards: databases.length === 0 && hasOnlyTopics(definition),
     lacksTransactions: cluster !== undefined && !hasTransactions(cluster),
+    retentionsMs: retentionsOf(definition, { ...DEFAULT_SERVER_CONFIG, ...cluster?.server }),
     databases: databases.map(({ name }) => name),
     restarts: programs.every(program => program.definition.restart !== 'never'),
   }
@@ -61,6 +65,15 @@ function smallInputOf({
   // Feeds and requests each get the whole number.
   const sums = [feeds, requests].map(all => all.map(needs).reduce((sum, count) => sum + count, 0))
   return Math.min(Math.max(RECORDS_PER_SOURCE, ...sums), inputCounts.records[1])
+}
+
+function retentionsOf({ feeds }: ResolvedService, server: ServerConfig): readonly Millis[] {
+  const ofFeeds = feeds
+    .map(({ configs = {} }) => resolveTopicConfig(server, new Map(Object.entries(configs))))
+    .flatMap(({ cleanupPolicy, retentionMs }) =>
+      cleanupPolicy.includes('delete') && retentionMs >= 0 ? retentionMs : [],
+    )
+  return [server.offsetsRetentionMs, ...ofFeeds]
 }
 
 function hasOnlyTopics(definition: ResolvedService): boolean {

@@ -19,6 +19,7 @@ const REMEDIES: Readonly<Record<UncomparedReason, string>> = {
   generated: 'derive it from the input',
   batched: 'write one result for each record',
   idle: 'add input that changes it',
+  'per-process': 'check that call with a `check`',
   intermediate: 'test its writer alone',
   'per-instance': 'set `instances: 1`',
   undeclared: 'add it to `writes` or `redis.results`',

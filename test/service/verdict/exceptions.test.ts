@@ -46,6 +46,17 @@ const forwarding = (handle: Handler): Model => ({
   reads: ['work'],
   handle: (one, world) => (one.fault === 'down' || world.send('work', one.id), handle(one, world)),
 })
+const REGISTRY = 'https://registry.test/instances'
+/** Each process registers once, with its first record from number `from` on, and again after the fault `down`. */
+const registering = (from = 0, body = 'billing'): Model => ({
+  value: '{"customer":"ada"}',
+  handle(one, world) {
+    const isDue = one.fault === 'down' || (one.n >= from && !world.memory.includes(world.process))
+    if (isDue) world.call(REGISTRY, { name: body })
+    if (isDue) world.memory.push(world.process)
+    bills(one, world)
+  },
+})
 const claims: Handler = ({ id }, world) => world.claim('bills', id)
 
 const ignoring = (log: boolean): Model => ({
@@ -202,6 +213,7 @@ const VALUES: Record<UncomparedReason, Pair> = {
     'wrong-state',
   ),
   idle: both({ handle: bills, start: world => world.send('starts', 'up') }, at2('restart'), DROP, 'never-handled'),
+  'per-process': both(registering(), at2('restart'), at2('down'), 'handled-twice'),
   intermediate: both(forwarding(claims), TWICE, DOWN, 'never-handled'),
   'per-instance': both({ handle: bills, trial: { state: inOwnFiles } }, SIX, TWICE, 'handled-twice'),
   undeclared: both({ handle: bills, trial: { undeclared: ['key lock:*'] } }, SIX, DROP, 'never-handled'),
@@ -420,4 +432,20 @@ describe('a committed offset', () => {
     log.beginCommit('shop')('orders-0', 2)
     expect(log.backwardCommits).toEqual([])
   })
+})
+
+const PLACE = `POST ${REGISTRY}`
+
+it.each<[string, Model, readonly Delivery[], string]>([
+  ['only a later record leads to it', registering(1), at2('restart'), 'handled-twice'],
+  ['it has a value of the input', registering(0, 'ada'), at2('restart'), 'handled-twice'],
+  [
+    'its response was lost',
+    { ...registering(), trial: { lostResponses: [{ place: PLACE, process: '0' }] } },
+    DOWN,
+    'nothing',
+  ],
+  ['it is a login', { ...registering(), baseline: { logins: [PLACE] } }, DOWN, 'nothing'],
+])('a call without an id that is repeated, if %s', async (_, model, deliveries, expected) => {
+  expect(await told([model, deliveries])).toBe(expected)
 })

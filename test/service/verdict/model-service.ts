@@ -48,6 +48,8 @@ export const upTo = (count: number): number[] => Array.from({ length: count }, (
 
 export class World {
   now = 0
+  /** The number of restarts so far. */
+  process = 0
   readonly memory: number[] = []
   readonly writes: SinkWrite[] = []
   readonly errors: SinkError[] = []
@@ -111,7 +113,8 @@ export class World {
   }
 
   call(url: string, body: unknown, headers: Record<string, string> = {}, method = 'POST'): void {
-    this.sent.push({ ...sideEffectOfCall({ method, url, headers, body: JSON.stringify(body) }), time: this.now })
+    const call = sideEffectOfCall({ method, url, headers, body: JSON.stringify(body) })
+    this.sent.push({ ...call, time: this.now, process: `${this.process}` })
     this.wrote(this.sent.at(-1)!.place, body)
   }
 
@@ -182,6 +185,7 @@ function observe(model: Model, all: readonly Timed[], variant: number, hasWaited
   const commits = new Map<number, { committedAt: number }>()
   const intervals = all.map((record, count): StepInterval => {
     const from = (world.now = Math.max(world.now + 100, record.at))
+    if (record.fault === 'restart') world.process++
     if (record.fault === 'restart') model.start?.(world)
     if (record.fault !== 'drop') model.handle(record, world)
     world.transaction = undefined

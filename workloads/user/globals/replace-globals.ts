@@ -79,10 +79,27 @@ export function watchRealCalls(watcher: Watcher): () => void {
   return () => void watchers.delete(watcher)
 }
 
-function virtualFunctions(name: string, trap: Function): VirtualFunctions | undefined {
-  const running = VIRTUAL_CONTEXT.getStore()
-  if (running === undefined) for (const watcher of watchers) watcher(name, trap)
-  return running?.functions
+type WallClock = Partial<VirtualFunctions> & Pick<VirtualFunctions, 'Date'>
+
+let fixedClock: WallClock | undefined
+
+/** Synchronous code needs no asynchronous context, whose hooks would slow down every `await` before Node 24. */
+export function atVirtualTime<T>(nowMs: number, code: () => T): T {
+  const outer = fixedClock
+  fixedClock = { Date: { now: () => nowMs } }
+  try {
+    return code()
+  } finally {
+    fixedClock = outer
+  }
+}
+
+const currentFunctions = (): WallClock | undefined => fixedClock ?? VIRTUAL_CONTEXT.getStore()?.functions
+
+function virtualFunctions(name: string, trap: Function): WallClock | undefined {
+  const functions = currentFunctions()
+  if (functions === undefined) for (const watcher of watchers) watcher(name, trap)
+  return functions
 }
 
 function callHandler(group: Group, name: string, shown: string): ProxyHandler<Function> {
@@ -116,7 +133,7 @@ const DATE_HANDLER: ProxyHandler<Function> = {
   },
 }
 
-const virtualWallClock = (): number => VIRTUAL_CONTEXT.getStore()!.functions.Date.now()
+const virtualWallClock = (): number => currentFunctions()!.Date.now()
 
 /** `virtual` belongs to the same realm as the original, so that its results are instances of that realm's classes. */
 function temporalHandler(name: string, virtual: Function): ProxyHandler<Function> {

@@ -13,9 +13,10 @@ const MIN_BATCH = 10
 
 export function metConditions(run: RunToCheck): Pick<CheckResult, 'reducedConditions' | 'writesBatches'> {
   const { idleTime = 0, backlog } = run.facts.conditions
+  const { longestPauseMs = LONGEST_PAUSE_MS } = run.facts
   const reducedConditions = {
     ...REDUCED_CONDITIONS.in(run.outside),
-    ...(idleTime > LONGEST_PAUSE_MS && { idleTime: LONGEST_PAUSE_MS }),
+    ...(idleTime > longestPauseMs && { idleTime: longestPauseMs }),
   }
   const { writes } = OPERATIONS.in(run.outside)
   const writesBatches = backlog !== undefined && writes.some(({ ids }) => ids.size >= MIN_BATCH)

@@ -26,6 +26,7 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { findMismatches } from './shared-values.ts'
 import { learnPositions, withTrialOffsets } from './stored-positions.ts'
 import { classifyDifferences } from './classify-differences.ts'
+import { isWorkOfProcess } from './process-calls.ts'
 import { unnamedCopies } from './unnamed-copies.ts'
 
 interface ComparisonOptions {
@@ -108,6 +109,7 @@ class StateComparison {
     // A run with an equal state is proof, whereas leaving out a column or a sink weakens the check. So the stages that
     // seek such a run come early, and among them the short runs come before the long ones.
     const stages = [
+      this.followProcesses,
       // A shared run has another order or other steps, so it cannot be the base of the later stages.
       this.runQuickly,
       // Stored offsets would differ in every further run, and hide one that is otherwise equal.
@@ -134,6 +136,13 @@ class StateComparison {
       suspects = this.suspects()
     }
     return this.result(suspects)
+  }
+
+  private async followProcesses(suspects: Suspects): Promise<void> {
+    const { comparer, baseline, expected, actual } = this
+    for (const sink of suspects.keys())
+      if (isWorkOfProcess(run => comparer.rowsOf(run, sink), { baseline, expected, actual }))
+        comparer.exclude(sink, 'per-process')
   }
 
   private async runQuickly(): Promise<void> {

@@ -83,6 +83,7 @@ function answer(request: IncomingMessage, response: ServerResponse, bytes: Buffe
     body: bytes.toString(),
     bytes,
     time: env.now(),
+    nowMs: Math.floor(env.wallClock()),
     host: env.node,
     incarnation: env.incarnation,
   })

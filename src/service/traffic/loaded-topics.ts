@@ -1,0 +1,124 @@
+/**
+ * Recognizes the topics that a process loads at its start and then leaves on purpose, as it does with a table. It must
+ * have got all that the topic had when it asked, and have stopped fetching before it began its other work. A consumer
+ * that stops halfway or later has stalled, and so has one that leaves a feed whose records need side effects.
+ */
+import { partitionName } from '../../base/partition-name.ts'
+import { type Micros, msToUs } from '../../base/time.ts'
+import { batchPositions, lastOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
+import type { LogNames } from '../../kafka/wire/tap/log-names.ts'
+import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
+import type { Env } from '../../sim-api/env.ts'
+import type { BrokerConnection } from './broker-connection.ts'
+import type { LogShapes } from './log-shapes.ts'
+
+/** A consumer that works fetches each of its partitions more often than this. */
+const FETCH_WITHIN_US = msToUs(6_000)
+/** The timestamp with which ListOffsets asks for the end of a log. */
+const LATEST = -1
+
+interface Reading {
+  /** By `topic-partition`, the first end that the process was told, and the offset that it has reached. */
+  readonly ends: Map<string, number>
+  readonly reached: Map<string, number>
+  firstFetchAt?: Micros
+  /** When it last fetched, or first asked for an end. A process need not fetch a topic that it finds empty. */
+  lastAt: Micros
+}
+
+interface Reader {
+  readonly program: string
+  readonly topics: Map<string, Reading>
+}
+
+const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
+/** Removes the topic id from the name of a log. */
+const partitionOf = (log: string): string => log.replace(/@.*(?=-\d+$)/, '')
+
+export class LoadedTopics {
+  private readonly now: () => Micros
+  private readonly shapes: Pick<LogShapes, 'startOf' | 'nextRecord'>
+  private readonly checkedFeeds: readonly string[]
+  private readonly readers = new Map<Env, Reader>()
+  /** When each process accepted its first connection. */
+  private readonly servingSince = new Map<Env, Micros>()
+
+  constructor(now: () => Micros, shapes: LoadedTopics['shapes'], checkedFeeds: readonly string[] = []) {
+    this.now = now
+    this.shapes = shapes
+    this.checkedFeeds = checkedFeeds
+  }
+
+  /** @param connection must come first among the subscribers, so that it knows the offsets of each fetch */
+  follow(program: string, env: Env, connection: Pick<BrokerConnection, 'offsets'>, names: LogNames): Subscriber {
+    const { topics } = this.readers.get(env) ?? this.readers.set(env, { program, topics: new Map() }).get(env)!
+    const readingOf = (partition: string): Reading => {
+      const topic = topicOf(partition)
+      if (!topics.has(topic)) topics.set(topic, { ends: new Map(), reached: new Map(), lastAt: this.now() })
+      return topics.get(topic)!
+    }
+    const hasEnd = (partition: string, end: number): void => {
+      const { ends } = readingOf(partition)
+      if (end >= 0 && !ends.has(partition)) ends.set(partition, end)
+    }
+    const reaches = (partition: string, offset: number): void => {
+      const { reached } = readingOf(partition)
+      reached.set(partition, Math.max(offset, reached.get(partition) ?? 0))
+    }
+    return {
+      listOffsets: ({ request, onResponse }) =>
+        onResponse(response => {
+          for (const { name, partitions } of response.topics) {
+            const asked = request.topics.find(one => one.name === name)?.partitions ?? []
+            for (const { partitionIndex: index, offset } of partitions)
+              if (asked.some(one => one.partitionIndex === index && Number(one.timestamp) === LATEST))
+                hasEnd(partitionName(name, index), Number(offset))
+          }
+        }),
+      read: ({ onResponse }) => {
+        for (const [log, offset] of connection.offsets) {
+          const reading = readingOf(partitionOf(log))
+          reading.firstFetchAt ??= this.now()
+          reading.lastAt = this.now()
+          reaches(partitionOf(log), offset)
+        }
+        onResponse(({ fetched }) => {
+          for (const { data, ...named } of fetched) {
+            const log = data.records?.length ? names.partition(named) : undefined
+            const last = log === undefined ? undefined : batchPositions(data.records!).at(-1)
+            if (last === undefined) continue
+            hasEnd(partitionOf(log!), data.highWatermark)
+            reaches(partitionOf(log!), lastOffsetOf(data.records!, last) + 1)
+          }
+        })
+      },
+    }
+  }
+
+  serves(env: Env): void {
+    if (!this.servingSince.has(env)) this.servingSince.set(env, this.now())
+  }
+
+  /** The programs of which some process has loaded and left the topic, as have all that still run and have read it. */
+  leftBy(topic: string): readonly string[] {
+    if (this.checkedFeeds.includes(topic)) return []
+    const all = [...this.readers]
+      .filter(([, { topics }]) => topics.has(topic))
+      .map(([env, { program, topics }]) => ({ program, env, hasLeft: this.hasLeft(env, topics, topic) }))
+    const reading = all.flatMap(({ program, env, hasLeft }) => (env.isAlive && !hasLeft ? program : []))
+    return all.flatMap(({ program, hasLeft }) => (hasLeft && !reading.includes(program) ? program : []))
+  }
+
+  private hasLeft(env: Env, topics: Reader['topics'], topic: string): boolean {
+    const { ends, reached, lastAt } = topics.get(topic)!
+    const { shapes } = this
+    const isLoaded = [...ends].every(
+      ([partition, end]) => shapes.nextRecord(partition, reached.get(partition) ?? shapes.startOf(partition)) >= end,
+    )
+    const goesOn = (from: Micros = 0, until: Micros): boolean => from > lastAt && until > lastAt + FETCH_WITHIN_US
+    const hasOtherWork =
+      goesOn(this.servingSince.get(env), this.now()) ||
+      [...topics.values()].some(other => goesOn(other.firstFetchAt, other.lastAt))
+    return isLoaded && hasOtherWork
+  }
+}

@@ -1,0 +1,29 @@
+/** Tests that a topic which a process loads at its start may be left, and that no other topic may. */
+import { expect, it } from 'vitest'
+import { without } from '../../../src/base/without.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import type { Experiment } from '../../../src/plan/sweep/experiment.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
+import { LONG } from '../../long.ts'
+import { collector, EVENTS } from '../conditions/collector.ts'
+import { runUnder } from '../conditions/run-under.ts'
+
+const KILL: Experiment = [{ fault: 'kill', point: 'before OffsetCommit' }]
+const loading = (mistake: string, checked = false) =>
+  collector(mistake, { feeds: [EVENTS, { name: 'rates', checked }], records: [24, 24], env: { TABLE: 'rates' } })
+
+it('passes a service that loads a table at each start, but not in an older plan', LONG, async () => {
+  const workload = loading('none')
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: KILL }
+  const plan = await planOfSeed('1', options, workload)
+  expect(await runTrial(plan, workload)).toMatchObject({ verdict: 'valid', findings: [] })
+  expect((await runTrial(without(plan, ['mayLeaveTopics']), workload)).findings[0]?.anomaly).toBe('no-progress')
+})
+
+it.each([
+  ['whose records need side effects', 'none', true],
+  ['that it stops following after its other work has begun', 'stops-following', false],
+])('fails a service that leaves a topic %s', LONG, async (_, mistake, checked) => {
+  expect((await runUnder(loading(mistake, checked), {})).findings[0]?.anomaly).toBe('no-progress')
+})
