@@ -187,17 +187,15 @@ export function printHeader(request: RunRequest, output: CliOutput): void {
   const names = simulated.length > MAX_NAMED && !output.verbose ? `${simulated.length} workloads` : namesOf(simulated)
   const until = maxFailures > 0 ? `until ${count(maxFailures, 'failure')}` : 'until stopped'
   const all = `${endsWithSchedule(request) ? 'the whole schedule' : count(trials, 'trial')} of ${names}`
-  const planned = Number.isFinite(trials)
-    ? maxFailures > 0 && maxFailures < trials
-      ? `up to ${all} ${until}`
-      : all
-    : `trials of ${names} ${timeMs > 0 ? `for ${timeSpan(timeMs)}` : until}`
+  const planned = Number.isFinite(trials) ? all : `trials of ${names} ${timeMs > 0 ? `for ${timeSpan(timeMs)}` : until}`
   const subjects = [
     ...(real.length === 0 ? [] : [`real processes of ${namesOf(real)}`]),
     ...(simulated.length === 0 ? [] : [planned]),
   ]
   const title = `kafka-trial ${packageVersion()}: ${subjects.join(' and ')}, seed ${baseSeed}`
-  output.note([title, ...settingTexts(request, output.verbose)].join('; '))
+  const mayStopEarly = simulated.length > 0 && Number.isFinite(trials) && maxFailures > 0 && maxFailures < trials
+  const limit = mayStopEarly ? [`the campaign stops after ${count(maxFailures, 'failure')}`] : []
+  output.note([title, ...settingTexts(request, output.verbose), ...limit].join('; '))
   if (simulated.length === 0) return
   printDisabledParts(request, output)
   if (request.search === 'learning' && isShardWithoutBlock(request))
