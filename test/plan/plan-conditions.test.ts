@@ -18,7 +18,7 @@ const ALL_ON = Object.fromEntries(CATALOGUE.map(one => [one.name, one.kind !== '
 /** This service can meet every condition. */
 function planOf(runtime: ConditionRuntime, fields: object, faults: readonly ExperimentFault[] = EXPERIMENT_FAULTS) {
   const conditions = resolveConditions({ name: 'shop', ...fields })
-  const input = { ...facts!.input, mayOvertake: () => true }
+  const input = { ...facts!.input, mayOvertake: () => true, withText: <T>(send: T) => send }
   return planConditions({ ...facts!, input, hasRequests: true, databases: ['db'], conditions }, BASELINE, {
     runtime,
     faults,

@@ -52,7 +52,7 @@ export function toStored(failure: ReportedFailure, cause: string | undefined): S
 /**
  * A token brings its own cluster, faults, conditions and input, so it would still fail after the user has ruled them
  * out. The name of the file therefore depends on all of them, but not on the code under test. It leaves out what
- * later releases have added to every plan, so that they still find the failures that an earlier one has stored.
+ * later releases have added to every plan or service, so that they still find the failures of an earlier one.
  */
 export function storeFile(folder: string, request: CampaignRequest, workload: Workload): string {
   const { configFile, checkers, commands, switches } = request
@@ -62,7 +62,7 @@ export function storeFile(folder: string, request: CampaignRequest, workload: Wo
     ? asInFirstFormat(generatePlan('sample', generate, workload))
     : [commands.faults, commands.scenario, commands.words, switches.isolate === true]
   const config = configFile && relative(folder, configFile)
-  const settings = [FORMAT, config, generate, checkers, given, facts, trials]
+  const settings = [FORMAT, config, generate, checkers, given, facts && without(facts, ['retentionsMs']), trials]
   return join(folder, '.seeds', `failures-${hashOf(settings)}.json`)
 }
 
