@@ -3,21 +3,55 @@ import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'
 import { chainOf, isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
 import { effectsOf, isAcknowledged, isRequest } from '../chain/effects.ts'
-import { operationSteps, type PlannedRun } from '../chain/operation-steps.ts'
+import { operationSteps } from '../chain/operation-steps.ts'
 import { pendingRequests } from '../chain/pending.ts'
 import { lateStartOf } from '../chain/positions.ts'
-import { operationOf } from '../chain/suite-question.ts'
-import { isDirect } from '../chain/trails.ts'
+import { isAddedByTrial, operationOf } from '../chain/suite-question.ts'
+import { isDirect, type Trail } from '../chain/trails.ts'
 import { attemptText } from '../story/attempts.ts'
 import { factsOf, isSameProcess } from '../story/user-facts.ts'
+import type { AskControl } from './controls.ts'
 import { type RecheckedRun, isGoneAfter } from './predictions.ts'
+import { readTooEarly, sameRead, staleCopy } from './read-shapes.ts'
 import { faultsDuring, type FoundCause } from './scene.ts'
-import { beginsAtEnd, SHAPES, type Suspicion } from './shapes.ts'
+import {
+  acknowledgedInVain,
+  beganAfterRecord,
+  beginsAtEnd,
+  committedUndone,
+  deliveredTwice,
+  failedButApplied,
+  finishedUndone,
+  halfDone,
+  returnedEarly,
+  storedTwice,
+} from './shapes.ts'
+import type { Shape, Suspicion } from './suspicion.ts'
 
-type Run = PlannedRun & RecheckedRun
+type Run = RecheckedRun & { readonly control?: AskControl | undefined }
+
+/** Those that need the least inference come first. */
+const SHAPES: readonly Shape[] = [
+  acknowledgedInVain,
+  storedTwice,
+  failedButApplied,
+  beganAfterRecord,
+  committedUndone,
+  finishedUndone,
+  returnedEarly,
+  sameRead,
+  deliveredTwice,
+  staleCopy,
+  readTooEarly,
+]
+
+/** A shrunk plan seldom has more operations. In a longer one, a shape may have nothing to do with the finding. */
+const FEW_OPERATIONS = 6
 
 export function chainCauses(question: FindingQuestion, run: Run): FoundCause[] {
-  const found = question.isStall ? causeOfStall(question, run) : confirmedSuspicion(question, run)
+  const found = question.isStall
+    ? causeOfStall(question, run)
+    : (confirmedSuspicion(question, run) ?? onlyHarm(question, run))
   if (found === undefined) return []
   return [{ cause: found.cause, steps: operationSteps(chainOf(question, run, found.trails), run, found.decisive) }]
 }
@@ -50,6 +84,22 @@ function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | un
     }
   }
   return undefined
+}
+
+/**
+ * A user's own rule may be about stored data, which no correction of the history changes. Its cause is the only kind of
+ * harm that the trace of a few operations shows, if they pass once they run one at a time and without faults.
+ */
+function onlyHarm(question: FindingQuestion, run: Run): Suspicion | undefined {
+  const { trails } = question
+  const { finding, plan, control } = run
+  const isPlanned = (trail: Trail): boolean => !isAddedByTrial(trail, trails, plan)
+  const planned = plan.operations.filter(({ f }) => f === 'request')
+  if (finding.historyChecker?.isBuiltIn === true || planned.length > FEW_OPERATIONS) return undefined
+  const harms = [...SHAPES, halfDone].flatMap(shape => shape(question, run)).filter(({ showsHarm }) => showsHarm)
+  const [harm] = harms.filter(one => one.trails.some(isPlanned))
+  if (harm === undefined || harms.some(({ cause }) => cause.code !== harm.cause.code)) return undefined
+  return control?.({ kind: 'spread-input' })?.isValid === true ? harm : undefined
 }
 
 /** The checker has seen that the same operations end without faults. The trace shows what this one is waiting for. */

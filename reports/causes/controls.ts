@@ -19,6 +19,7 @@ export interface ControlRun {
   readonly attempts: readonly Attempt[]
   readonly inputs: readonly SentInput[]
   readonly hasStalled: boolean
+  readonly isValid?: boolean
 }
 
 /** Returns undefined if there is no such run, as for real processes and recordings. Each question costs a run. */

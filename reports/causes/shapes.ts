@@ -1,85 +1,37 @@
-/**
- * Recognizes the shapes in a chain that suggest a cause, such as one call that was stored twice, or two writes that
- * rest on the same read. A shape is only a suspicion until `chain-causes.ts` has tested its prediction.
- */
-import { type Cause, type CauseCode, causeOf } from '../../checkers/catalogue/mistakes.ts'
+/** Recognizes the shapes in a chain in which a write is repeated, lost or late. */
+import { isDeepStrictEqual } from 'node:util'
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
-import { isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
+import { isInProcessOf } from '../chain/chain.ts'
 import {
+  type Effect,
   effectsOf,
   isAcknowledged,
   isAssignment,
   isLate,
-  isRequest,
   isWrite,
   mayHaveWritten,
+  momentOf,
   type UserRequest,
 } from '../chain/effects.ts'
 import { shown } from '../chain/operations.ts'
-import { fetchesOf, type LateStart, lateStartOf, storedRecords } from '../chain/positions.ts'
+import { type LateStart, lateStartOf } from '../chain/positions.ts'
 import { isMistakenForDuplicate } from '../chain/sends.ts'
 import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
-import { holds, isDirect, isReadBy, isSameWrite, isStoredFor, type Trail } from '../chain/trails.ts'
-import { hasValues, rowsIn, valuesOf } from '../chain/values.ts'
+import { isDirect, isReadBy, isSameWrite, type Trail, type TrailLink } from '../chain/trails.ts'
+import { hasValues, valuesOf } from '../chain/values.ts'
 import { commitAfter } from '../story/service-commits.ts'
-import { changesNothing, holdsLock, isInsert, isRelativeChange } from '../story/service-queries.ts'
+import { changesNothing, isDelete, isInsert, verbOf } from '../story/service-queries.ts'
 import { factsOf, isSameProcess } from '../story/user-facts.ts'
-import type { Correction } from './predictions.ts'
-
-export interface Suspicion {
-  readonly cause: Cause
-  /** The operations that the story must show. */
-  readonly trails: readonly Trail[]
-  /** The index of the event at which the mistake takes effect. */
-  readonly decisive: number
-  /** What the cause predicts: with these corrections, the history is valid. */
-  readonly corrections: readonly Correction[]
-  /** Whether the trace itself shows the named value twice. No correction of the history can explain a duplicate. */
-  readonly showsDuplicate?: boolean
-}
-
-export type Shape = (question: FindingQuestion, run: SuiteRun) => readonly Suspicion[]
-
-const directWrites = ({ links }: Trail): UserRequest[] =>
-  links
-    .filter(isDirect)
-    .map(({ effect }) => effect)
-    .filter(isWrite)
-/**
- * The writes on which the result depends. With an unknown outcome, an operation may or may not count, so a checker
- * accepts nearly any such prediction. The trace must therefore rule out locks, audit rows and a library's cleanup.
- */
-function decidingWrites(trail: Trail, { readers, value }: FindingQuestion): UserRequest[] {
-  const { values } = trail.origin
-  const { until } = operationOf(trail)
-  const done = directWrites(trail).filter(({ outcome }) => outcome === 'done')
-  // What follows the return of an operation that has stored something may be the work of a queue or of a timer.
-  const isHandedOver = done.some(({ settled }) => settled < until)
-  const writes = directWrites(trail).filter(({ index }) => index < until || !isHandedOver)
-  const carrying = writes.filter(({ given }) => values.length > 0 && hasValues(given, value ?? values))
-  const isCarriedToReader = carrying.some(write => isReadBy(readers, write))
-  const asksServer = readers.some(({ links }) => links.some(({ effect }) => isRequest(effect) && !isWrite(effect)))
-  // An element is stored as it is, whereas the new value of a counter is computed from the argument.
-  return (value !== undefined || isCarriedToReader ? carrying : writes).filter(
-    write =>
-      isReadBy(readers, write) ||
-      (done.every(other => other === write) && (!asksServer || value !== undefined || write.kind === 'send')),
-  )
-}
-const isOk = (trail: Trail): boolean => operationOf(trail).completed?.type === 'ok'
-const clientOf = (trail: Trail, { nameOf }: SuiteRun): string => nameOf(operationOf(trail).begin.event.host)
-
-function about(code: CauseCode, text: string, trail: Trail, { event, writes }: UserRequest, fix?: string): Cause {
-  const evidence = { operation: operationOf(trail).invoked.index, place: writes[0] ?? null }
-  return { ...causeOf(code, text, evidence, event.source), ...(fix !== undefined && { fix }) }
-}
+import { lockOf } from './lost-lock.ts'
+import { about, clientOf, decidingWrites, directWrites, isOk, lineOf, type Shape, type Suspicion } from './suspicion.ts'
 
 const RETRIED_SEND_FIX =
   'Give each record an id, and let the consumer ignore an id that it has applied already. An idempotent producer ' +
   'removes the copies of its own retries, but not those of a second `send()` or of a redelivery.'
 
 /** One operation made the same write twice. */
-const storedTwice: Shape = ({ writers, value }, { timeline }) =>
+export const storedTwice: Shape = ({ writers, value }, { timeline }) =>
   writers.flatMap(trail => {
     const writes = trail.links.filter(({ effect }) => mayHaveWritten(effect))
     return writes.flatMap(({ effect, after }): Suspicion[] => {
@@ -97,15 +49,35 @@ const storedTwice: Shape = ({ writers, value }, { timeline }) =>
           ? `${name} made its write to ${second.writes[0]} twice. The first request ${how}, and both took effect.`
           : `${name} put its record into the log twice. The first request ${how}, and ` +
             (by === undefined ? 'the record was sent again.' : `${by} retried it.`)
-      const cause = about('retried-write', text, trail, second, second.send && RETRIED_SEND_FIX)
+      // A library that retries by itself does so from the line that opened its connection.
+      const call = isInTime ? second : first
+      const cause = about('retried-write', text, trail, call, second.send && RETRIED_SEND_FIX)
       const corrections = [{ kind: 'repeated', trail } as const]
       const showsDuplicate = hasValues(second.given, value)
-      return [{ cause, trails: [trail], decisive: second.index, corrections, showsDuplicate }]
+      const showsHarm = !isInTime && [first, second].every(one => addsUp(one, trail))
+      return [{ cause, trails: [trail], decisive: second.index, corrections, showsDuplicate, showsHarm }]
     })
   })
 
+/** The commands of Redis and MongoDB that add to what is stored. A script may be safe to repeat. */
+const ADDING_COMMAND = /^\w*(?:INCR|DECR|PUSH|APPEND|XADD|insert)|\$(?:inc|push)\b/i
+
+/** Whether a write certainly took effect, and nothing that the trace does not show can have ignored it as a copy. */
+function addsUp(write: UserRequest, { links }: Trail): boolean {
+  const { work, outcome, ran, given } = write
+  if (write.kind === 'call') return isAcknowledged(write) && !/idempot/i.test(`${work!.headers} ${given}`)
+  if (write.kind === 'statement')
+    return (outcome === 'done' || ran !== undefined) && (!work?.query?.data.place || ADDING_COMMAND.test(given))
+  const fetches = links.filter(link => link.write?.effect === write)
+  const isStored = (fetch: TrailLink): boolean =>
+    links.some(({ after, effect }) => after === fetch && isDone(effect) && !isAssignment(effect))
+  return outcome === 'done' && (fetches.length === 0 || fetches.some(isStored))
+}
+
+const isDone = (effect: Effect): effect is UserRequest => isWrite(effect) && effect.outcome === 'done'
+
 /** A record was fetched twice, and either the reader applied it both times, or each delivery made a write. */
-const deliveredTwice: Shape = ({ writers, readers }) =>
+export const deliveredTwice: Shape = ({ writers, readers }) =>
   writers.flatMap(trail => {
     const { links } = trail
     const workOf = (link: (typeof links)[number]) => links.find(one => one.after === link && mayHaveWritten(one.effect))
@@ -131,9 +103,10 @@ const deliveredTwice: Shape = ({ writers, readers }) =>
       const text = `The record of ${trail.origin.name} was delivered and ${done} twice.`
       const { index, event } = work ?? second.effect
       const cause = causeOf('not-idempotent', text, { operation: operationOf(trail).invoked.index }, event.source)
-      return [
-        { cause, trails: [trail], decisive: index, corrections: [{ kind: 'repeated', trail }], showsDuplicate: true },
-      ]
+      const corrections = [{ kind: 'repeated', trail } as const]
+      const writes = [workOf(first)?.effect, work]
+      const showsHarm = writes.every(one => one && isWrite(one) && !isAssignment(one) && addsUp(one, trail))
+      return [{ cause, trails: [trail], decisive: index, corrections, showsDuplicate: true, showsHarm }]
     })
   })
 
@@ -141,7 +114,7 @@ const readsWholeLog = (reader: Trail, { effect }: Trail['links'][number]): boole
   effect.index > reader.origin.since && !reader.links.some(isDirect)
 
 /** An operation reported success, although none of its writes took effect, or the broker lost its record. */
-const acknowledgedInVain: Shape = (question, run) =>
+export const acknowledgedInVain: Shape = (question, run) =>
   question.writers.filter(isOk).flatMap((trail): Suspicion[] => {
     const writes = directWrites(trail)
     // An earlier attempt may have succeeded.
@@ -149,9 +122,12 @@ const acknowledgedInVain: Shape = (question, run) =>
       writes.every(other => other.outcome !== 'done' || !isSameSink(other.writes[0]!, write.writes[0]!)),
     )
     const cause = last && whyInVain(last, trail, run)
-    return cause
-      ? [{ cause, trails: [trail], decisive: last.index, corrections: [{ kind: 'unknown-outcome', trail }] }]
-      : []
+    if (cause === undefined) return []
+    const { invoked, completed } = operationOf(trail)
+    // An operation with a result of its own may have reported that it did nothing.
+    const showsHarm = last!.outcome === 'none' && isDeepStrictEqual(invoked.value, completed!.value)
+    const corrections = [{ kind: 'unknown-outcome', trail } as const]
+    return [{ cause, trails: [trail], decisive: last!.index, corrections, showsHarm }]
   })
 
 function whyInVain(write: UserRequest, trail: Trail, run: SuiteRun): Cause | undefined {
@@ -175,7 +151,9 @@ function whyInVain(write: UserRequest, trail: Trail, run: SuiteRun): Cause | und
     const text = `The write of ${name} to ${writes[0]} got ${error}, but the operation returned ok.`
     return about('swallowed-error', text, trail, write, 'Throw the error, or retry until the write has succeeded.')
   }
-  if (work?.query !== undefined && changesNothing(work.query) && !isInsert(work.query.data)) {
+  if (work?.query !== undefined && changesNothing(work.query)) {
+    // The row is there already, or gone already, which is what the statement was to achieve.
+    if (isInsert(work.query.data) || isDelete(work.query.data)) return undefined
     const text = `The write of ${name} to ${writes[0]} changed nothing, but the operation returned ok.`
     return about('unchecked-write', text, trail, write)
   }
@@ -188,7 +166,7 @@ const RETURNED_EARLY_FIX =
   'Await the write, and check its outcome, before the operation returns. With Kafka, use `acks=all`.'
 
 /** An operation returned before its write took effect. */
-const returnedEarly: Shape = question =>
+export const returnedEarly: Shape = question =>
   question.writers.filter(isOk).flatMap((trail): Suspicion[] => {
     const { until } = operationOf(trail)
     // An equal value may be a coincidence, so a write after the wrong result must be to something that was read.
@@ -207,7 +185,7 @@ const returnedEarly: Shape = question =>
   })
 
 /** An operation ended with `fail`, although its write took effect, or a read has returned its value. */
-const failedButApplied: Shape = question =>
+export const failedButApplied: Shape = question =>
   question.writers.flatMap((trail): Suspicion[] => {
     const { readers, trails } = question
     const { completed, end } = operationOf(trail)
@@ -221,75 +199,13 @@ const failedButApplied: Shape = question =>
     const text = `${trail.origin.name} ended with \`fail\` (${shown(completed.error)}), but took effect.`
     const evidence = { operation: operationOf(trail).invoked.index }
     const cause = causeOf('failed-but-applied', text, evidence, end!.event.source ?? write?.event.source)
-    return [{ cause, trails: [trail], decisive: end!.index, corrections: [{ kind: 'unknown-outcome', trail }] }]
+    const corrections = [{ kind: 'unknown-outcome', trail } as const]
+    const showsHarm = write !== undefined && !isAcknowledged(write) && (write.outcome === 'done' || !!write.ran)
+    return [{ cause, trails: [trail], decisive: end!.index, corrections, showsHarm }]
   })
-
-/** The last write of an operation, with the read of the same sink on which it rests. One statement may be both. */
-function readThenWrite(trail: Trail, { value }: FindingQuestion, { timeline }: SuiteRun) {
-  const own = trail.links.flatMap(({ effect, after }) => (isRequest(effect) && after === undefined ? effect : []))
-  // A statement such as `UPDATE … RETURNING` takes the value itself. If its response is late, its commit may not be.
-  const taking = own.find(
-    one =>
-      one.work?.query && one.outcome === 'done' && value !== undefined && hasValues(rowsIn(one.got).join(' '), value),
-  )
-  if (taking !== undefined && own.every(one => one.index >= taking.index || !taking.writes.some(one.reads)))
-    return isLate(taking, timeline) ? undefined : { trail, read: taking, write: taking }
-  const write = own.findLast(one => isWrite(one) && one.outcome === 'done')
-  const read =
-    write && own.findLast(one => one.writes.length === 0 && one.index < write.index && write.writes.some(one.reads))
-  return read && { trail, read, write }
-}
-
-/** Two operations read the same state, each before the other's write, and both acted on it. */
-const sameRead: Shape = (question, run) => {
-  const { writers, named, trails } = question
-  const pairs = [...new Set([...writers, ...named])]
-    .filter(isOk)
-    .flatMap(trail => readThenWrite(trail, question, run) ?? [])
-  return pairs.flatMap((second): Suspicion[] => {
-    const first = pairs.find(
-      ({ read, write }) =>
-        write.settled < second.write.settled &&
-        read.given === second.read.given &&
-        (read === write || read.got === second.read.got || second.read.ended! < write.index) &&
-        second.read.index < write.settled,
-    )
-    const { read, write } = second
-    const [query, change] = [read.work?.query, write.work?.query?.data]
-    if (first === undefined || (query !== undefined && holdsLock(query))) return []
-    const isUpdate =
-      !question.readers.includes(first.trail) && second.trail.origin.values.length > 0 && !(change && isInsert(change))
-    // An insert or a change such as `n = n + 1` overwrites nothing. It matters only if the operation's result is wrong.
-    const isReported = [first, second].some(({ trail }) => question.readers.includes(trail))
-    const addsUp = write.kind === 'send' || (change !== undefined && (isInsert(change) || isRelativeChange(change)))
-    if (addsUp && (isUpdate || !isReported)) return []
-    if (!isUpdate && read !== write && read.got !== first.read.got) return []
-    const [one, other] = [first, second].map(({ trail }) => `${trail.origin.name} of ${clientOf(trail, run)}`)
-    const text = isUpdate
-      ? `${other} read ${write.writes[0]} before the write of ${one} had taken effect, and then overwrote that write.`
-      : `${one} and ${other} read the same state of ${write.writes[0]} before either had written. Both acted on it.`
-    const evidence = {
-      place: write.writes[0]!,
-      operations: [first, second].map(one => operationOf(one.trail).invoked.index),
-    }
-    const cause = causeOf(isUpdate ? 'lost-update' : 'check-then-act', text, evidence, read.event.source)
-    // A read between the two writes has seen the first.
-    const seen = trails.filter(one => {
-      const { begin, until } = operationOf(one)
-      const isBetween = until > first.write.index && begin.index < write.settled
-      return isBetween && !writers.includes(one) && !named.includes(one)
-    })
-    const corrections = [
-      { kind: 'unknown-outcome', trail: first.trail } as const,
-      ...seen.map(trail => ({ kind: 'omitted', trail }) as const),
-    ]
-    const showsDuplicate = [first, second].every(({ trail }) => question.readers.includes(trail))
-    return [{ cause, trails: [first.trail, second.trail], decisive: write.index, corrections, showsDuplicate }]
-  })
-}
 
 /** The reader's consumer began at the end of a partition, after the record. */
-const beganAfterRecord: Shape = ({ writers, readers }, run) =>
+export const beganAfterRecord: Shape = ({ writers, readers }, run) =>
   writers.flatMap(trail =>
     readers.slice(-1).flatMap((reader): Suspicion[] => {
       const start = lateStartOf(reader, trail, run)
@@ -311,37 +227,8 @@ export function beginsAtEnd(start: LateStart, reader: Trail, run: SuiteRun): Cau
   return { ...causeOf('begins-at-end', text, { partition, offset, beganAt }, event.source), fix }
 }
 
-/** A read was answered from memory, before its process had fetched the record of an operation that had returned. */
-const readTooEarly: Shape = ({ writers, trails }, run) =>
-  trails
-    .filter(trail => isOk(trail) && !writers.includes(trail))
-    .flatMap((reader): Suspicion[] => {
-      const { begin, until, end } = operationOf(reader)
-      const isUnseen = (writer: Trail): boolean =>
-        operationOf(writer).until < begin.index &&
-        !isStoredFor([reader], writer.links.filter(isDirect)) &&
-        storedRecords(writer).some(({ record }) => {
-          const fetch = fetchesOf(reader, record.partition, run).find(one => holds(one, record))
-          return fetch !== undefined && fetch.index > until
-        })
-      const writer = writers
-        .filter(isOk)
-        .toSorted((a, b) => a.origin.since - b.origin.since)
-        .find(isUnseen)
-      if (writer === undefined) return []
-      const text =
-        `${clientOf(reader, run)} answered ${reader.origin.name} before it had fetched the record of ` +
-        `${writer.origin.name}, which had returned earlier.`
-      const evidence = { operation: operationOf(reader).invoked.index }
-      const fix =
-        'Before a read, wait until the view has reached the offset at which the log ended when the read began.'
-      const cause = { ...causeOf('stale-view', text, evidence, end!.event.source), fix }
-      const corrections = [{ kind: 'begins-earlier', trail: reader, at: writer.origin.since } as const]
-      return [{ cause, trails: [writer], decisive: until, corrections }]
-    })
-
 /** A consumer committed an offset after the record, although it had not written the record, and never did. */
-const committedUndone: Shape = ({ writers, readers }, run) =>
+export const committedUndone: Shape = ({ writers, readers }, run) =>
   writers.flatMap((trail): Suspicion[] => {
     const { links, origin } = trail
     const handled = links.filter(({ after }) => after?.effect.kind === 'fetch')
@@ -384,15 +271,72 @@ const committedUndone: Shape = ({ writers, readers }, run) =>
     return [{ cause, trails: [trail], decisive: commit.index, corrections: [{ kind: 'unknown-outcome', trail }] }]
   })
 
-/** Those that need the least inference come first. */
-export const SHAPES: readonly Shape[] = [
-  acknowledgedInVain,
-  storedTwice,
-  failedButApplied,
-  beganAfterRecord,
-  committedUndone,
-  returnedEarly,
-  sameRead,
-  deliveredTwice,
-  readTooEarly,
-]
+const FINISHED_EARLY_FIX =
+  'Remove or complete a job only after its work has succeeded, and await that work. Until then, only lease the job, ' +
+  'so that another worker takes it after a crash.'
+
+/** A worker removed or completed a job in a database before the job's own write had taken effect. */
+export const finishedUndone: Shape = ({ writers, readers }, run) =>
+  writers.flatMap((trail): Suspicion[] => {
+    const { links, origin } = trail
+    const taken = links.findLast(link => link.effect.kind === 'statement' && links.some(one => isOfJob(one, link)))
+    if (taken === undefined) return []
+    const handled = [taken, ...links.filter(({ after }) => after === taken)].map(({ effect }) => effect).filter(isWrite)
+    const [queue] = (taken.write!.effect as UserRequest).writes
+    const isOfQueue = ({ writes }: UserRequest): boolean => writes.some(sink => isSameSink(sink, queue!))
+    const last = handled.findLast(one => isOfQueue(one) && one.outcome === 'done')
+    const results = handled.filter(one => !isOfQueue(one) && isReadBy(readers, one))
+    const result = results.find(({ outcome }) => outcome === 'done') ?? results.at(-1)
+    if (last?.work?.query === undefined || (result?.outcome === 'done' && momentOf(result) < momentOf(last))) return []
+    // The statement that takes a job may only lease it, and the lease may still have been running at the last read.
+    const { data } = last.work.query
+    if (last === taken.effect && !isDelete(data) && !verbOf(data).includes('POP')) return []
+    const stop = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(one => isSameProcess(one, last))
+    const isStopped = readers.some(reader => (stop?.index ?? Infinity) < operationOf(reader).until)
+    const isAlive = effectsOf(run).some(one => isSameProcess(one, last) && one.index > last.index && isDone(one))
+    if (result === undefined && (!isStopped || isAlive || last !== taken.effect)) return []
+    // Without a crash, a job that is removed as it is taken only makes its result late.
+    if (result?.outcome === 'done' && last === taken.effect) return []
+    const finished = `${run.nameOf(last.event.host)} finished the job of ${origin.name} in ${queue}`
+    const isSwallowed = result?.error !== undefined && result.ended! < last.index
+    const text = isSwallowed
+      ? `${finished}, although its write to ${result.writes[0]} had got ${result.error}.`
+      : result?.outcome === 'done'
+        ? `${finished} before its write to ${result.writes[0]} had taken effect.`
+        : `${finished} before it had stored the result, and never stored it. No worker got the job again.`
+    const cause = about(isSwallowed ? 'swallowed-error' : 'commit-before-work', text, trail, last, FINISHED_EARLY_FIX)
+    return [{ cause, trails: [trail], decisive: last.index, corrections: [{ kind: 'unknown-outcome', trail }] }]
+  })
+
+/** Whether `taken` has returned what the operation stored, and has changed it or has led to this link. */
+const isOfJob = (link: TrailLink, taken: TrailLink): boolean =>
+  taken.write !== undefined && isDirect(taken.write) && isWrite(link.effect) && (link === taken || link.after === taken)
+
+const HALF_DONE_FIX =
+  'Make the writes in one transaction, on one connection, or in one script. If they go to different systems, store ' +
+  'the second in an outbox with the first, and let a relay make it.'
+
+/** An operation was interrupted between two writes, which every successful operation of its kind makes. */
+export const halfDone: Shape = ({ writers, trails }) =>
+  writers.flatMap((trail): Suspicion[] => {
+    const { invoked, completed } = operationOf(trail)
+    const writes = directWrites(trail)
+    const done = writes.findLast(({ outcome }) => outcome === 'done')
+    if (done === undefined || (completed?.type ?? 'info') !== 'info') return []
+    const whole = trails.filter(one => isOk(one) && operationOf(one).invoked.f === invoked.f).map(directWrites)
+    const isMissing = ({ shape }: UserRequest): boolean =>
+      whole.every(others => others.some(one => one.shape === shape && one.outcome === 'done')) &&
+      writes.every(one => one.shape !== shape || (one.outcome !== 'done' && one.ran === undefined))
+    const next = whole[0]?.findIndex(({ shape }) => shape === done.shape) ?? -1
+    const missing = next < 0 ? undefined : whole[0]!.slice(next + 1).find(isMissing)
+    // A lock that is left behind may expire.
+    if (missing === undefined || (missing.work?.query && releases(missing, writes))) return []
+    const text =
+      `${trail.origin.name} was interrupted between two writes. Its write to ${done.writes[0]}${lineOf(done)} took ` +
+      `effect, but its write to ${missing.writes[0]} did not.`
+    const cause = about('dual-write', text, trail, missing, HALF_DONE_FIX)
+    return [{ cause, trails: [trail], decisive: done.index, corrections: [], showsHarm: true }]
+  })
+
+const releases = (write: UserRequest, earlier: readonly UserRequest[]): boolean =>
+  earlier.some(one => lockOf(one) !== undefined && isSameSink(one.writes[0]!, write.writes[0]!))

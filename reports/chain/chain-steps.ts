@@ -1,7 +1,7 @@
 /** Turns a chain into the steps of a story, in the order of time. Adjacent events may share a step. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { count, duration, listed } from '../../src/base/words.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { offsets } from '../../src/trace/words/phrases.ts'
 import { lastCopyStep } from '../story/leader-appends.ts'
 import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
@@ -10,7 +10,7 @@ import type { StoryStep } from '../story/story.ts'
 import { isSameProcess, processOf } from '../story/user-facts.ts'
 import type { EffectChain, ChosenLink } from './chain.ts'
 import { type Clause, clauseAt, withSentence } from './clause.ts'
-import { type Fetch, isAcknowledged, isLate, isWrite, type UserRequest } from './effects.ts'
+import { type Fetch, isAcknowledged, isLate, isWrite, LATE_US, type UserRequest } from './effects.ts'
 import { endClauses, faultClauses } from './fault-clauses.ts'
 import { isDiscarded, lateStartOf } from './positions.ts'
 import { brokerText, requestText } from './request-texts.ts'
@@ -147,7 +147,8 @@ function requestClauses(
   const verb = isRepeat && send ? `sends the same ${what} again` : requestText(request, value)
   const isUnstored = send !== undefined && send.action === undefined && !isAcknowledged(request)
   const but = isUnstored ? `, but ${request.error ? `gets ${request.error}` : 'no broker stores it'}` : ''
-  const text = `${verb}${but}${times}.`
+  const ran = chain.trails[0]?.origin.operation && run.timeline.events[request.ran ?? -1]
+  const text = `${verb}${but}${times}.${ran ? serverText(request, ran) : ''}`
   const names = trail === undefined ? (request.work?.during ?? []).map(({ writer }) => writer.name) : []
   const whose =
     names.length === 1
@@ -159,7 +160,8 @@ function requestClauses(
           : `For ${isOwn && operation ? trail.origin.name : originsText(links)}, `
   const subject = send?.retriedBy && isRepeat ? `${send.retriedBy} in ${who} retries by itself, and` : `${whose}${who}`
   const code = isWrite(request) ? 'written' : isAcknowledged(request) ? 'row-read' : 'query-failed'
-  const clause = clauseAt({ code }, `${subject} ${text}`, request)
+  const { step } = clauseAt({ code }, `${subject} ${text}`, request)
+  const clause = ran ? { step: { ...step, time: ran.time }, at: request.ran! } : { step, at: request.index }
   const sent: Clause = {
     ...clause,
     effect: request,
@@ -174,6 +176,11 @@ function requestClauses(
         : undefined,
   }
   return send?.action === undefined ? [sent] : [sent, ...brokerClauses(request, sent, run)]
+}
+
+function serverText({ event, ended }: UserRequest, { host, time }: TimelineEvent): string {
+  if (time - event.time >= LATE_US) return ` It takes effect only now, ${duration(time - event.time)} after the call.`
+  return ended === undefined ? ` ${host} has run it all the same.` : ''
 }
 
 function brokerClauses(request: UserRequest, sent: Clause, { timeline, nameOf }: ServiceRun): Clause[] {

@@ -6,9 +6,9 @@ import type { Json } from '../../src/history/operation.ts'
 import { commitAfter } from '../story/service-commits.ts'
 import type { ServiceRun } from '../story/service-steps.ts'
 import { type Act, isSameProcess } from '../story/user-facts.ts'
-import { type Effect, effectsOf, isOfSession, isRequest, isWrite, mayHaveWritten } from './effects.ts'
+import { type Effect, effectsOf, isAcknowledged, isOfSession, isRequest, isWrite, mayHaveWritten } from './effects.ts'
 import { appendedBy, isMistakenForDuplicate } from './sends.ts'
-import { isDirect, type TrailLink, type Trail } from './trails.ts'
+import { isDirect, type Origin, type TrailLink, type Trail } from './trails.ts'
 
 /** What a finding is about. */
 export interface FindingQuestion {
@@ -42,17 +42,19 @@ export interface EffectChain extends FindingQuestion {
   readonly links: readonly ChosenLink[]
 }
 
-/** A shrunk plan seldom has more writers. In a longer history, only a cause can tell which of them matter. */
-const MAX_WRITERS = 3
+/** A shrunk plan seldom has more operations. In a longer history, only a cause can tell which of them matter. */
+const MAX_OPERATIONS = 4
 
 /** @param writers the origins to follow, if a cause has shown which of them matter */
 export function chainOf(
   question: FindingQuestion,
   run: ServiceRun,
-  writers: readonly Trail[] = question.writers.slice(-MAX_WRITERS),
+  writers: readonly Trail[] = question.writers.slice(
+    (question.readers.length > 0 || question.isRelevant ? 1 : 0) - MAX_OPERATIONS,
+  ),
 ): EffectChain {
   const shown = [...new Set([...writers, ...question.named, ...question.readers])]
-  const own = shown.flatMap(trail => linksOf(trail, question, run).map(link => ({ ...link, trail })))
+  const own = shown.flatMap(trail => linksOf(trail, question, shown, run).map(link => ({ ...link, trail })))
   const earlier = [
     ...(question.others ?? []),
     ...earlierBatches(own, run),
@@ -70,10 +72,14 @@ const makerOf = (effect: Effect, { trails }: FindingQuestion): Trail | undefined
 export const isInProcessOf = ({ origin: { operation } }: Trail, act: Act): boolean =>
   operation !== undefined && isSameProcess(operation.begin, act)
 
+const overlap = (one: Origin, other: Origin): boolean =>
+  one.since < (other.operation?.until ?? -1) && other.since < (one.operation?.until ?? -1)
+
 /** Leaves out the parts of a trail that lead nowhere, such as a fetch after which nothing happens. */
 function linksOf(
   trail: Trail,
   { readers, writers, isStall, isRelevant }: FindingQuestion,
+  shown: readonly Trail[],
   run: ServiceRun,
 ): readonly TrailLink[] {
   const { links, origin } = trail
@@ -86,14 +92,19 @@ function linksOf(
   const isCommitted = ({ effect, offsets = [] }: TrailLink): boolean =>
     effect.kind === 'fetch' &&
     offsets.some(offset => commitAfter(effect, { partition: effect.partition, offset }, run.timeline, run.trace))
+  const resultAt = readers.at(-1)?.origin.operation?.until ?? Infinity
+  // The beginning and the end of a transaction decide what a concurrent operation sees.
+  const isConcurrent = shown.some(({ origin: other }) => other !== origin && overlap(other, origin))
   const followed = new Set(links.map(({ after }) => after))
   const leadsOn = (link: TrailLink): boolean => followed.has(link)
   const used = new Set(links.filter(one => isStall && (isRead(one) || leadsOn(one))).map(({ write }) => write))
   return links.filter(link => {
     const { effect, write } = link
     if (isMarker(link) || (write !== undefined && isMarker(write))) return false
-    if (isRequest(effect) && isOfSession(effect)) return effect.error !== undefined || effect.ended === undefined
+    if (isRequest(effect) && isOfSession(effect)) return !isAcknowledged(effect) || (isConcurrent && isDirect(link))
     if (isRelevant !== undefined) return isRelevant(link, trail)
+    // What follows the wrong result matters only if it is a write that came too late.
+    if (isRequest(effect) && effect.index > resultAt && !isDirect(link) && !mayHaveWritten(effect)) return false
     if (write === undefined) return true
     // A request that leads nowhere is shown with whoever read it.
     if (isStall && !used.has(write)) return true

@@ -2,6 +2,7 @@
  * Lists what the user's processes did to the outside, and what they got from it, in one form: sends, statements and
  * HTTP calls with their outcomes, and fetches. A chain is a selection of these effects.
  */
+import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { hostOf, isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
@@ -26,6 +27,8 @@ export interface UserRequest extends Act {
   reads(sink: string): boolean
   /** The index of the event with its response, if it got one. */
   readonly ended: number | undefined
+  /** The index of the event in which a database ran it, if the trace shows that. */
+  readonly ran?: number | undefined
   /** The index of the event by which others can see its write, if it took effect. */
   readonly settled: number
   readonly error: string | undefined
@@ -50,8 +53,10 @@ export const isRequest = (effect: Effect): effect is UserRequest => effect.kind 
 export const isWrite = (effect: Effect): effect is UserRequest => isRequest(effect) && effect.writes.length > 0
 export const mayHaveWritten = (effect: Effect): effect is UserRequest => isWrite(effect) && effect.outcome !== 'none'
 export const isAcknowledged = ({ ended, error }: UserRequest): boolean => ended !== undefined && error === undefined
+/** Requests take effect in the order in which the server runs them, which may differ from the order of sending. */
+export const momentOf = ({ ran, index }: UserRequest): number => ran ?? index
 /** A response usually takes milliseconds. After this time, the client may have given up. */
-const LATE_US = 1_000_000
+export const LATE_US = 1_000_000
 export const isLate = ({ ended, event }: UserRequest, { events }: Timeline): boolean =>
   ended !== undefined && events[ended]!.time - event.time >= LATE_US
 /** Whether the write replaces a stored value. Unlike an insert, an increment or a send, it does not add up. */
@@ -68,13 +73,31 @@ const cache = new WeakMap<Timeline, readonly Effect[]>()
 export function effectsOf(run: LoggedRun): readonly Effect[] {
   if (!cache.has(run.timeline)) {
     const others = workLog(run).works.filter(({ kind }) => kind !== 'send')
-    const all = [...sendsIn(run), ...others.map(ofWork), ...rowAccessesIn(run), ...fetchesIn(run)]
+    const executions = executionsOf(others, run)
+    const requests = others.map(work => ({ ...ofWork(work), ran: executions.get(work) }))
+    const all = [...sendsIn(run), ...requests, ...rowAccessesIn(run), ...fetchesIn(run)]
     cache.set(
       run.timeline,
       all.sort((a, b) => a.index - b.index),
     )
   }
   return cache.get(run.timeline)!
+}
+
+/** The two sides quote values differently, and cut off long statements at different lengths. */
+const COMPARED_CHARACTERS = 100
+const keyOf = (host: string, sql: string): string => `${host} ${sql.replace(/\W/g, '').slice(0, COMPARED_CHARACTERS)}`
+
+/** Pairs each statement that a server has run with the last equal one that its client was waiting for. */
+function executionsOf(works: readonly Work[], { timeline, trace }: LoggedRun): ReadonlyMap<Work, number> {
+  const sent = groupBy(works, ({ event, contents }) => keyOf(event.host, contents[0] ?? ''))
+  const executions = new Map<Work, number>()
+  for (const { index, data } of factsOf('database-statement', 'database', timeline, trace)) {
+    const isOpen = (work: Work) => work.index < index && index < (work.end?.index ?? Infinity) && !executions.has(work)
+    const work = sent.get(keyOf(data.client, data.sql))?.findLast(isOpen)
+    if (work !== undefined) executions.set(work, index)
+  }
+  return executions
 }
 
 function ofWork(work: Work): UserRequest {

@@ -57,7 +57,7 @@ export function faultClauses(
 export function endClauses(clauses: readonly Clause[], run: ServiceRun): Clause[] {
   const { timeline, trace, nameOf } = run
   const acts = clauses
-    .flatMap(({ at }) => timeline.events[at] ?? [])
+    .flatMap(({ step }) => timeline.events[step.event ?? -1] ?? [])
     .map(event => ({ event, incarnation: event.incarnation }))
   const processes = new Set(acts.map(processOf))
   const last = Math.max(...clauses.map(({ at }) => at))

@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import { duration, listed } from '../../src/base/words.ts'
-import type { Plan } from '../../src/plan/plan.ts'
 import { withCycleRetold } from '../history/cycle-story.ts'
 import { attemptText } from '../story/attempts.ts'
 import { checkerSteps } from '../story/checker-steps.ts'
@@ -10,18 +9,16 @@ import { type StoryStep, untimed } from '../story/story.ts'
 import type { EffectChain } from './chain.ts'
 import { chainSteps } from './chain-steps.ts'
 import { type Clause, clauseAt, withSentence } from './clause.ts'
-import type { UserRequest } from './effects.ts'
+import { momentOf, type UserRequest } from './effects.ts'
 import { shown } from './operations.ts'
 import { pendingRequests } from './pending.ts'
-import { isAt, operationOf, type SuiteRun } from './suite-question.ts'
+import { isAddedByTrial, isAt, operationOf, type SuiteRun } from './suite-question.ts'
 import { isDirect, type Trail } from './trails.ts'
-
-export type PlannedRun = SuiteRun & { readonly plan: Plan }
 
 const MAX_STATES = 3
 
 /** @param decisive the index of the event at which the mistake takes effect. By default it is the wrong result. */
-export function operationSteps(chain: EffectChain, run: PlannedRun, decisive?: number): StoryStep[] {
+export function operationSteps(chain: EffectChain, run: SuiteRun, decisive?: number): StoryStep[] {
   const finding = withCycleRetold(run.finding, invocation => run.history[invocation]?.node)
   const given = checkerSteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, run)
   // The steps of a cycle name the transactions to which its explanation refers, and a user's checker has its own words.
@@ -53,12 +50,14 @@ function operationClauses(
   trail: Trail,
   words: { readonly text: string | undefined; readonly remark: string },
   chain: EffectChain,
-  run: PlannedRun,
+  run: SuiteRun,
 ): Clause[] {
   const { invoked, begin, end, until } = operationOf(trail)
   const { name } = trail.origin
   const who = run.nameOf(begin.event.host)
-  const added = isAddedByTrial(trail, chain, run.plan) ? ' (an operation that the trial adds after the faults)' : ''
+  const added = isAddedByTrial(trail, chain.trails, run.plan)
+    ? ' (an operation that the trial adds after the faults)'
+    : ''
   const remark = words.remark && ` ${words.remark}`
   const ofOperation = ({ step, at }: Clause): Clause => ({ step: { ...step, operation: invoked.index }, at, trail })
   const [first, last] = momentsOf(trail, chain, run)
@@ -95,22 +94,21 @@ function operationClauses(
 function momentsOf(trail: Trail, { links, shown: trails }: EffectChain, { timeline }: SuiteRun): [number, number] {
   const { begin, until } = operationOf(trail)
   const own = links.flatMap(link =>
-    link.trail === trail && isDirect(link) && link.effect.index < until ? link.effect : [],
+    link.trail === trail && isDirect(link) && link.effect.index < until ? (link.effect as UserRequest) : [],
   )
   const hasFault = (from: number, to: number): boolean =>
     timeline.events.slice(from, to).some(({ kind }) => kind === 'fault')
   const mayMove = (from: number, to: number, others: readonly number[]): boolean =>
     to < Infinity && !hasFault(from, to) && !others.some(index => index > from && index < to)
-  const [first, last] = [own[0], own.at(-1) as UserRequest | undefined]
-  const done = Math.max(last?.index ?? until, last?.send?.action?.index ?? 0)
+  const first = Math.min(...own.map(momentOf))
+  const done = own.length === 0 ? until : Math.max(...own.map(momentOf), own.at(-1)!.send?.action?.index ?? 0)
   return [
-    first &&
     mayMove(
       begin.index,
-      first.index,
+      first,
       trails.map(one => operationOf(one).until),
     )
-      ? first.index - 0.5
+      ? first - 0.5
       : begin.index,
     done < until &&
     mayMove(
@@ -123,25 +121,13 @@ function momentsOf(trail: Trail, { links, shown: trails }: EffectChain, { timeli
   ]
 }
 
-/** A client performs the operations of the plan first, so any further one was added to test its recovery. */
-function isAddedByTrial(trail: Trail, { trails }: EffectChain, { operations }: Plan): boolean {
-  const { node, value } = operationOf(trail).invoked
-  const own = operations.filter(({ client }) => client === node)
-  const nth = trails.filter(one => operationOf(one).invoked.node === node).indexOf(trail)
-  return (
-    value !== null &&
-    own.some(one => one.f === 'run' && one.recovers) &&
-    nth >= own.filter(({ f }) => f === 'request').length
-  )
-}
-
 function outcomeText(trail: Trail, { readers, value: named }: EffectChain): string {
   const { invoked, completed } = operationOf(trail)
   const { type, value, error } = completed!
   if (type === 'fail') return `ends with \`fail\` (${shown(error)}), which says that it had no effect`
   if (type === 'info') return `throws ${shown(error)}, so its outcome is unknown`
   const isReader = readers.includes(trail)
-  if (!isReader && isDeepStrictEqual(value, invoked.value)) return 'returns ok'
+  if (!isReader && invoked.f !== 'read' && isDeepStrictEqual(value, invoked.value)) return 'returns ok'
   if (!isReader || named === undefined || !Array.isArray(value)) return `returns ${shown(value)}`
   const times = value.filter(one => isDeepStrictEqual(one, named)).length
   const has = times === 0 ? `without ${shown(named)}` : `with ${shown(named)}${times > 1 ? ` ${times} times` : ''}`

@@ -6,8 +6,9 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { offsets, shownWithin } from '../../src/trace/words/phrases.ts'
 import { isRepeated, producerText } from '../story/leader-appends.ts'
 import { changesNothing, rowsChanged } from '../story/service-queries.ts'
-import type { UserRequest } from './effects.ts'
+import { isOfSession, type UserRequest } from './effects.ts'
 import { type BrokerAction, isMistakenForDuplicate } from './sends.ts'
+import { rowsIn } from './values.ts'
 
 const LONGEST = 140
 const LONGEST_RECORD = 80
@@ -44,13 +45,23 @@ export function requestText(request: UserRequest, value: string | undefined): st
   const statement = `runs \`${shown(given)}\``
   if (request.error !== undefined) return `${statement}, but gets the error ${short(request.error)}`
   if (request.ended === undefined) return `${statement}, but gets no response`
+  if (given.toUpperCase().startsWith(got) && isOfSession(request)) return statement
   const changed = work?.query && request.writes.length > 0 ? (rowsChanged(work.query) ?? insertedRows(got)) : undefined
   const hasRows = got.includes('{')
-  const rows = got.replace(/^SELECT 0$/, 'no row').replace(/^SELECT [1-3] (?=\{)/, '')
+  const rows = rowsText(got, value)
   const result = changed === undefined || hasRows ? ` → ${shown(rows)}` : `, which changes ${count(changed, 'row')}`
   // The outcome of the transaction decides whether the write counts.
   const isUndone = work?.outcome !== undefined && work.isWrite && changed !== 0 && !changesNothing(work.query!)
   return `${statement}${result}${isUndone ? `, but ${work.outcome}` : ''}`
+}
+
+/** Of many long rows, only that with the value matters. */
+function rowsText(response: string, value: string | undefined): string {
+  const rows = rowsIn(response)
+  const own = rows.find(row => value !== undefined && hasName(row, value))
+  return own !== undefined && rows.length > 1 && response.length > LONGEST
+    ? `${rows.length} rows, among them ${own}`
+    : response.replace(/^SELECT 0$/, 'no row').replace(/^SELECT [1-3] (?=\{)/, '')
 }
 
 const insertedRows = (response: string): number | undefined =>

@@ -1,17 +1,18 @@
 /** Reads from a finding about a property suite which operations and values it is about. */
 import { isDeepStrictEqual } from 'node:util'
-import type { Finding } from '../../checkers/contract.ts'
+import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { History, Json } from '../../src/history/operation.ts'
+import type { Plan } from '../../src/plan/plan.ts'
 import { impossibleOperation } from '../history/cycle-story.ts'
 import type { ServiceRun } from '../story/service-steps.ts'
 import type { FindingQuestion } from './chain.ts'
-import { effectsOf, isAssignment, isRequest, mayHaveWritten } from './effects.ts'
+import { effectsOf, isAcknowledged, isAssignment, isRequest, mayHaveWritten } from './effects.ts'
 import { type SuiteOperation, nameOfOperation, operationsIn } from './operations.ts'
 import { isDirect, type Trail, trailsOf } from './trails.ts'
 import { hasValues, valuesIn, valuesOf } from './values.ts'
 
-export type SuiteRun = ServiceRun & { readonly history: History }
+export type SuiteRun = ServiceRun & { readonly history: History; readonly plan: Plan }
 
 export const operationOf = (trail: Trail): SuiteOperation => trail.origin.operation!
 
@@ -42,12 +43,24 @@ export function suiteQuestion(run: SuiteRun): FindingQuestion | undefined {
   const isStall = finding.anomaly === 'no-progress' && historyChecker?.isBuiltIn === true
   const value = historyChecker?.isBuiltIn === true ? namedValue(finding) : undefined
   const readers = isStall ? named : readersOf(named, value, finding)
-  const writers = isStall ? [] : writersOf(trails, readers, value, finding)
+  const writers = isStall ? [] : writersOf(trails, readers, value, run)
   return { trails, named, readers, writers, isStall, ...(value !== undefined && { value }) }
 }
 
 export const isAt = ({ invoked, completed }: SuiteOperation, index: number | undefined): boolean =>
   index !== undefined && (invoked.index === index || completed?.index === index)
+
+/** A client performs the operations of the plan first, so any further one was added to test its recovery. */
+export function isAddedByTrial(trail: Trail, trails: readonly Trail[], { operations }: Plan): boolean {
+  const { node, value } = operationOf(trail).invoked
+  const own = operations.filter(({ client }) => client === node)
+  const nth = trails.filter(one => operationOf(one).invoked.node === node).indexOf(trail)
+  return (
+    value !== null &&
+    own.some(one => one.f === 'run' && one.recovers) &&
+    nth >= own.filter(({ f }) => f === 'request').length
+  )
+}
 
 const hasValue = ({ origin }: Trail, value: Json): boolean =>
   origin.values.length > 0 && valuesOf(value).every(one => origin.values.includes(one))
@@ -82,7 +95,12 @@ function overwriterOf(writer: Trail, trails: readonly Trail[], value: Json): Tra
   return later.toSorted((a, b) => a.at - b.at)[0]?.trail
 }
 
-function writersOf(trails: readonly Trail[], readers: readonly Trail[], value: Json | undefined, finding: Finding) {
+const isTroubled = (trail: Trail): boolean =>
+  (operationOf(trail).completed?.type ?? 'info') === 'info' ||
+  trail.links.some(({ effect }) => isRequest(effect) && !isAcknowledged(effect))
+
+function writersOf(trails: readonly Trail[], readers: readonly Trail[], value: Json | undefined, run: SuiteRun) {
+  const { finding, plan } = run
   const reader = readers.at(-1) && operationOf(readers.at(-1)!)
   const earlier = trails.filter(trail => !readers.includes(trail) && trail.origin.since < (reader?.until ?? Infinity))
   if (value !== undefined) {
@@ -102,5 +120,14 @@ function writersOf(trails: readonly Trail[], readers: readonly Trail[], value: J
     // An operation without an argument may be a write too, as an increment or a lock is.
     return argument !== null || writes.some(({ effect }) => effect.kind !== 'send' || invoked.f !== reader?.invoked.f)
   })
-  return [...candidates.filter(trail => !isWanted(trail)), ...candidates.filter(isWanted)]
+  // A check of the final state names no operation. Shrinking has not tested those that the trial has added.
+  const rankOf = (trail: Trail): number =>
+    isWanted(trail) && (reader !== undefined || finding.anomaly !== CHECK_FAILED)
+      ? 2
+      : reader !== undefined
+        ? 0
+        : isTroubled(trail)
+          ? 1
+          : -Number(isAddedByTrial(trail, trails, plan))
+  return candidates.filter(trail => rankOf(trail) >= 0).sort((a, b) => rankOf(a) - rankOf(b))
 }

@@ -4,7 +4,7 @@
  */
 import type { Workload } from '../../workloads/contract.ts'
 import { earlyLines } from '../replay/early-lines.ts'
-import { type Home, homeOf, reproduceLines, seedCommand } from '../replay/reproduce-lines.ts'
+import { type Home, homeOf, reproduceLines } from '../replay/reproduce-lines.ts'
 import { LONGEST_UNSHRUNK_TOKEN, type SeededFailure } from '../replay/run-store/report-failure.ts'
 import type { CampaignOutput } from '../subjects/core/output.ts'
 import { isMinor, MIN_TRIALS_BEFORE_MINOR } from '../subjects/simulation/simulated-subject.ts'
@@ -104,7 +104,9 @@ function tokenCommand({ token: target, finding: { anomaly } }: SeededFailure, ho
 /** The seed stands for a long token, unless its replay would report another finding of the trial. */
 function shortCommand(failure: SeededFailure, home: Home): string | undefined {
   const { token = '', origin, result, finding } = failure
-  const [byToken, bySeed] = [tokenCommand(failure, home), origin && seedCommand(origin, home)]
-  const prefersSeed = token.length > LONGEST_UNSHRUNK_TOKEN && firstBad(result)?.anomaly === finding.anomaly
+  const { anomaly } = finding
+  const byToken = tokenCommand(failure, home)
+  const bySeed = origin && reproduceLines({ home, target: undefined, origin, anomaly, expect: anomaly }).command
+  const prefersSeed = token.length > LONGEST_UNSHRUNK_TOKEN && firstBad(result)?.anomaly === anomaly
   return prefersSeed ? (bySeed ?? byToken) : (byToken ?? bySeed)
 }

@@ -43,10 +43,11 @@ async function runControl(control: Control, original: Plan, workload: Workload):
   if (plan === undefined) return undefined
   const trace = new ColumnarTrace()
   try {
-    const { history, findings } = await runTrial(plan, workload, { trace })
+    const { history, findings, verdict } = await runTrial(plan, workload, { trace })
     return {
       attempts: logOf({ plan, history, trace }, varied).works,
       inputs: sentInputs(plan, varied, history),
+      isValid: verdict === 'valid',
       hasStalled: findings.some(({ anomaly }) => anomaly === 'no-progress'),
     }
   } catch (error) {

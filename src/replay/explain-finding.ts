@@ -28,10 +28,11 @@ interface SeenRun extends LoggedRun {
 /** In a system of several programs, the story and the causes describe the program at fault. */
 export function explain(finding: Finding, { plan, references = [], ...seen }: SeenRun, workload: Workload) {
   const { userCode } = workload
-  const run = { ...seen, finding, nameOf: namesOf(plan), programs: programsOf(plan), isReal: plan.served !== undefined }
+  const names = { nameOf: namesOf(plan), programs: programsOf(plan) }
+  const run = { ...seen, ...names, plan, finding, isReal: plan.served !== undefined }
   const question = finding.known === undefined ? suiteQuestion(run) : undefined
   if (question !== undefined) {
-    const causes = chainCauses(question, { ...run, plan, recheck: userCode?.recheck })
+    const causes = chainCauses(question, { ...run, recheck: userCode?.recheck })
     return { program: undefined, told: finding, causes, sideBySide: undefined }
   }
   const program = programAtFault(run, userCode?.hosts)

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { Announcer } from '../../src/campaign/announcer.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
+import { portableSeedOf } from '../../src/replay/portable-seed.ts'
 import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 
@@ -43,3 +44,15 @@ it.each([
     expect(lines).toHaveLength(1 + times)
   },
 )
+
+it('gives the seed in the place of a long token, also for a workload that only a test defines', () => {
+  const lines: string[] = []
+  const request = { workloads: [{ ...workload, name: 'own' }] }
+  const announcer = new Announcer(request as never, { warn: (line: string) => lines.push(line) } as never, undefined)
+  const { plan, finding } = failing(0, false).failure!
+  const origin = { seed: 'abc', workload: 'own', options: {} }
+  const result = { findings: [{ ...finding, status: 'bad' }] }
+  const failure = { finding, origin, result, plan: { ...plan, workload: 'own' }, token: `t5${'x'.repeat(2000)}` }
+  announcer.found({ index: 0, failure } as never)
+  expect(/regressions: \['(\w+)'\]/.exec(lines[0]!)?.[1]).toBe(portableSeedOf(origin as never))
+})

@@ -106,7 +106,7 @@ class Sweep {
       const value = isRead ? output[row]! : input[row]!
       const by = writer[value]!
       if (isRead && value !== 0 && (by < from || by >= this.nextCall)) {
-        this.wrong('It read a value that no client had begun to write.', by < from ? [] : [by])
+        this.wrong('No write that may have taken effect by then has this value.', by < from ? [] : [by])
         return row
       }
       const call = calls[row]!

@@ -1,5 +1,6 @@
 /** Writes the trace and the history of a property suite by hand, and explains what its checker finds in them. */
 import { chainCauses } from '../../../reports/causes/chain-causes.ts'
+import type { AskControl } from '../../../reports/causes/controls.ts'
 import { suiteQuestion } from '../../../reports/chain/suite-question.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
@@ -18,6 +19,7 @@ export class SuiteTrace {
   readonly run = new ServiceTrace()
   private readonly history: Operation[] = []
   private time = 0
+  private commands = 0
 
   get now(): number {
     return (this.time += STEP_US)
@@ -45,6 +47,38 @@ export class SuiteTrace {
   sql(client: number, statement: string, result: string | null, error?: string): this {
     this.run.query(this.now, `client-${client}`, statement, result)
     if (error !== undefined) this.run.fail(this.now, `client-${client}`, error)
+    return this
+  }
+
+  /** A command of Redis, which writes `key` if that is given. */
+  redis(client: number, command: string, result: string, key?: string): this {
+    const id = this.commands++
+    const place = key === undefined ? null : `key ${key}`
+    const source = `redis.js:${id}`
+    const ended = {
+      id,
+      result,
+      error: null,
+      isOpen: false,
+      source,
+      ...(key && /^(?:nil|0)$/.test(result) && { isUnchanged: true as const }),
+    }
+    this.run
+      .observe(this.now, `client-${client}`, {
+        kind: 'service-queried',
+        id,
+        connection: 0,
+        sql: command,
+        place,
+        source,
+      })
+      .observe(this.now, `client-${client}`, { kind: 'service-query-ended', ...ended })
+    return this
+  }
+
+  /** The database runs a statement that the client has sent. */
+  ran(client: number, sql: string, time = this.now): this {
+    this.run.observe(time, 'postgres', { kind: 'database-statement', client: `client-${client}`, sql, result: '' })
     return this
   }
 
@@ -85,15 +119,22 @@ export class SuiteTrace {
     return this.explained(findingOf(SMALL.workload, { anomaly: 'no-progress', title: '', explanation }))
   }
 
-  private explained(finding: Finding, recheck?: ReturnType<typeof recheckWith>) {
+  /** Explains a finding of the user's `check`. @param passesAlone the verdict of the control run */
+  refused(passesAlone = true) {
+    const control = () => ({ attempts: [], inputs: [], hasStalled: false, isValid: passesAlone })
+    return this.explained(findingOf(SMALL.workload, { anomaly: 'check-failed', title: '' }), undefined, control)
+  }
+
+  private explained(finding: Finding, recheck?: ReturnType<typeof recheckWith>, control?: AskControl) {
     const { trace } = this.run
     const timeline = buildTimeline(trace, { servers: [], faults: [] })
-    const run = { plan: SMALL, finding, timeline, trace, history: this.history, nameOf: String, recheck }
+    const run = { plan: SMALL, finding, timeline, trace, history: this.history, nameOf: String, recheck, control }
     const [found] = chainCauses(suiteQuestion(run)!, run)
     const story = buildStory({ ...run, cause: found?.cause, ofCauses: found?.steps ?? [] })
     const events = story.flatMap(({ event }) => timeline.events[event ?? -1] ?? [])
     return {
       cause: found?.cause.code,
+      line: found?.cause.source,
       story,
       statements: events.flatMap(({ code, fields }) => (code === 'service-queried' ? fields.sql : [])),
       /** The host and the code of each step. */

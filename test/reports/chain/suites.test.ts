@@ -205,7 +205,7 @@ it('follows a job from its operation through the worker that takes it, and leave
     'SELECT value FROM done',
     'INSERT INTO done VALUES (76)',
   ])
-  expect(cause).toBeUndefined()
+  expect(cause).toBe('commit-before-work')
 })
 
 describe('an operation that never ends', () => {

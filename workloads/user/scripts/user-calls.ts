@@ -124,14 +124,19 @@ export class UserCalls {
 
   /**
    * Calls the user's function for a generated operation. That function has left the stack when the operation is
-   * completed, so the completion gets the line at which it last made a call or read a field of `operation`. Unlike a
-   * search for the function's text, this also works for code that a test runner has transformed.
+   * completed, so the completion gets the line at which it threw, last made a call or read a field of `operation`.
+   * Unlike a search for the function's text, this also works for code that a test runner has transformed.
    */
   async performGenerated<Op extends object, T>(operation: Op, invoke: (operation: Op) => Promise<T>): Promise<T> {
     this.operationLine = null
     const onRead = (): void => void (this.operationLine = this.currentLine() ?? this.operationLine)
     // Also without a trace, so that the user's code gets the same object in a trial and in its replay.
-    return await invoke(withWatchedReads(operation, onRead))
+    try {
+      return await invoke(withWatchedReads(operation, onRead))
+    } catch (error) {
+      if (this.env.isTraced && isError(error)) this.operationLine = this.lineIn(error.stack ?? '') ?? this.operationLine
+      throw error
+    }
   }
 
   /** Line from which the user's code has made the current call; null: it is not known, or there is no trace. */
