@@ -121,6 +121,8 @@ export interface Finding {
    * are those of `trial check`.
    */
   readonly historyChecker?: { readonly name: string; readonly isBuiltIn: boolean }
+  /** Only from the `check` of a property suite: what it has read, such as `history`, `table bills` or `topic *`. */
+  readonly consulted?: readonly string[]
   /** Only with `isUsers`: the records that the finding is about. Absent: they are not known. */
   readonly records?: readonly RecordPlace[]
   /** Mistakes in the user's code that are known without a trace. A report adds those that its trace shows. */

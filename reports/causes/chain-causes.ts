@@ -11,6 +11,7 @@ import { isDirect, type Trail } from '../chain/trails.ts'
 import { attemptText } from '../story/attempts.ts'
 import { factsOf, isSameProcess } from '../story/user-facts.ts'
 import type { AskControl } from './controls.ts'
+import { isHarmSeen } from './seen-harm.ts'
 import { type RecheckedRun, isGoneAfter } from './predictions.ts'
 import { readTooEarly, sameRead, staleCopy } from './read-shapes.ts'
 import { faultsDuring, type FoundCause } from './scene.ts'
@@ -88,7 +89,7 @@ function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | un
 
 /**
  * A user's own rule may be about stored data, which no correction of the history changes. Its cause is the only kind of
- * harm that the trace of a few operations shows, if they pass once they run one at a time and without faults.
+ * harm that it can have seen in a few operations, if they pass once they run one at a time and without faults.
  */
 function onlyHarm(question: FindingQuestion, run: Run): Suspicion | undefined {
   const { trails } = question
@@ -96,7 +97,9 @@ function onlyHarm(question: FindingQuestion, run: Run): Suspicion | undefined {
   const isPlanned = (trail: Trail): boolean => !isAddedByTrial(trail, trails, plan)
   const planned = plan.operations.filter(({ f }) => f === 'request')
   if (finding.historyChecker?.isBuiltIn === true || planned.length > FEW_OPERATIONS) return undefined
-  const harms = [...SHAPES, halfDone].flatMap(shape => shape(question, run)).filter(({ showsHarm }) => showsHarm)
+  const harms = [...SHAPES, halfDone]
+    .flatMap(shape => shape(question, run))
+    .filter(one => isHarmSeen(one, question, finding))
   const [harm] = harms.filter(one => one.trails.some(isPlanned))
   if (harm === undefined || harms.some(({ cause }) => cause.code !== harm.cause.code)) return undefined
   return control?.({ kind: 'spread-input' })?.isValid === true ? harm : undefined

@@ -120,7 +120,7 @@ export const sameRead: Shape = (question, run) => {
           ...seen.map(trail => ({ kind: 'omitted', trail }) as const),
         ],
         showsDuplicate: reported.length === 2,
-        showsHarm: true,
+        harmed: write,
       },
     ]
   })

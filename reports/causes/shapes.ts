@@ -54,8 +54,8 @@ export const storedTwice: Shape = ({ writers, value }, { timeline }) =>
       const cause = about('retried-write', text, trail, call, second.send && RETRIED_SEND_FIX)
       const corrections = [{ kind: 'repeated', trail } as const]
       const showsDuplicate = hasValues(second.given, value)
-      const showsHarm = !isInTime && [first, second].every(one => addsUp(one, trail))
-      return [{ cause, trails: [trail], decisive: second.index, corrections, showsDuplicate, showsHarm }]
+      const harmed = !isInTime && [first, second].every(one => addsUp(one, trail)) ? second : undefined
+      return [{ cause, trails: [trail], decisive: second.index, corrections, showsDuplicate, harmed }]
     })
   })
 
@@ -105,8 +105,11 @@ export const deliveredTwice: Shape = ({ writers, readers }) =>
       const cause = causeOf('not-idempotent', text, { operation: operationOf(trail).invoked.index }, event.source)
       const corrections = [{ kind: 'repeated', trail } as const]
       const writes = [workOf(first)?.effect, work]
-      const showsHarm = writes.every(one => one && isWrite(one) && !isAssignment(one) && addsUp(one, trail))
-      return [{ cause, trails: [trail], decisive: index, corrections, showsDuplicate: true, showsHarm }]
+      const added = writes.filter(
+        (one): one is UserRequest => !!one && isWrite(one) && !isAssignment(one) && addsUp(one, trail),
+      )
+      const [, harmed] = added
+      return [{ cause, trails: [trail], decisive: index, corrections, showsDuplicate: true, harmed }]
     })
   })
 
@@ -125,9 +128,9 @@ export const acknowledgedInVain: Shape = (question, run) =>
     if (cause === undefined) return []
     const { invoked, completed } = operationOf(trail)
     // An operation with a result of its own may have reported that it did nothing.
-    const showsHarm = last!.outcome === 'none' && isDeepStrictEqual(invoked.value, completed!.value)
+    const harmed = last!.outcome === 'none' && isDeepStrictEqual(invoked.value, completed!.value) ? last : undefined
     const corrections = [{ kind: 'unknown-outcome', trail } as const]
-    return [{ cause, trails: [trail], decisive: last!.index, corrections, showsHarm }]
+    return [{ cause, trails: [trail], decisive: last!.index, corrections, harmed }]
   })
 
 function whyInVain(write: UserRequest, trail: Trail, run: SuiteRun): Cause | undefined {
@@ -200,8 +203,8 @@ export const failedButApplied: Shape = question =>
     const evidence = { operation: operationOf(trail).invoked.index }
     const cause = causeOf('failed-but-applied', text, evidence, end!.event.source ?? write?.event.source)
     const corrections = [{ kind: 'unknown-outcome', trail } as const]
-    const showsHarm = write !== undefined && !isAcknowledged(write) && (write.outcome === 'done' || !!write.ran)
-    return [{ cause, trails: [trail], decisive: end!.index, corrections, showsHarm }]
+    const harmed = write && !isAcknowledged(write) && (write.outcome === 'done' || !!write.ran) ? write : undefined
+    return [{ cause, trails: [trail], decisive: end!.index, corrections, harmed }]
   })
 
 /** The reader's consumer began at the end of a partition, after the record. */
@@ -335,7 +338,7 @@ export const halfDone: Shape = ({ writers, trails }) =>
       `${trail.origin.name} was interrupted between two writes. Its write to ${done.writes[0]}${lineOf(done)} took ` +
       `effect, but its write to ${missing.writes[0]} did not.`
     const cause = about('dual-write', text, trail, missing, HALF_DONE_FIX)
-    return [{ cause, trails: [trail], decisive: done.index, corrections: [], showsHarm: true }]
+    return [{ cause, trails: [trail], decisive: done.index, corrections: [], harmed: missing }]
   })
 
 const releases = (write: UserRequest, earlier: readonly UserRequest[]): boolean =>

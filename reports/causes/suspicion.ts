@@ -17,8 +17,8 @@ export interface Suspicion {
   readonly corrections: readonly Correction[]
   /** Whether the trace itself shows the named value twice. No correction of the history can explain a duplicate. */
   readonly showsDuplicate?: boolean
-  /** Whether the trace itself shows that the mistake has changed stored data, which a user's check may then find. */
-  readonly showsHarm?: boolean
+  /** The write that the trace itself shows to be repeated, lost or outdated. A user's check may find that harm. */
+  readonly harmed?: UserRequest | undefined
 }
 
 export type Shape = (question: FindingQuestion, run: SuiteRun) => readonly Suspicion[]

@@ -31,6 +31,14 @@ async function run(more: Partial<GeneratorDefinition>, shrinkBudget = 0) {
   return { ...result, failure, own: [...result.history].filter(({ f }) => f === 'add' || f === 'read') }
 }
 
+it('notes what a failing check has read', async () => {
+  const { findings } = await run({
+    schema: 'CREATE TABLE bills (id INTEGER); CREATE TABLE audit (id INTEGER)',
+    check: ({ sql, history }) => sql('SELECT id FROM bills').length === history.length,
+  })
+  expect(findings).toMatchObject([{ anomaly: 'check-failed', consulted: ['history', 'table bills'] }])
+})
+
 it('invokes each operation once despite a crash, and the final ones last on every client', async () => {
   const { verdict, own } = await run({
     async nemesis(nemesis) {

@@ -145,4 +145,23 @@ describe("the cause of a finding of the user's check", () => {
   ])('is %s if the second write %s', (cause, _, trace) => {
     expect(trace.refused().cause).toBe(cause)
   })
+
+  it.each([
+    ['dual-write', ['table a', 'table b']],
+    [undefined, ['table a', 'history']],
+    [undefined, ['topic *']],
+  ])('is %s for a missing write to table b if the check has read %j', (cause, consulted) => {
+    expect(interrupted().refused(true, consulted).cause).toBe(cause)
+  })
+
+  it.each([
+    ['lost-update', ['key seats:9']],
+    ['lost-update', ['history']],
+    [undefined, ['key total']],
+  ])('is %s for a race on a key if the check has read %j', (cause, consulted) => {
+    const trace = new SuiteTrace().invoke(1, 'book', 5).invoke(2, 'book', 6)
+    trace.redis(1, 'GET seats:9', '100').redis(2, 'GET seats:9', '100')
+    for (const client of [1, 2]) trace.redis(client, 'SET seats:9 99', 'OK', 'seats:*').end(client)
+    expect(trace.refused(true, consulted).cause).toBe(cause)
+  })
 })

@@ -120,9 +120,13 @@ export class SuiteTrace {
   }
 
   /** Explains a finding of the user's `check`. @param passesAlone the verdict of the control run */
-  refused(passesAlone = true) {
+  refused(passesAlone = true, consulted = ['table *']) {
     const control = () => ({ attempts: [], inputs: [], hasStalled: false, isValid: passesAlone })
-    return this.explained(findingOf(SMALL.workload, { anomaly: 'check-failed', title: '' }), undefined, control)
+    return this.explained(
+      findingOf(SMALL.workload, { anomaly: 'check-failed', title: '', consulted }),
+      undefined,
+      control,
+    )
   }
 
   private explained(finding: Finding, recheck?: ReturnType<typeof recheckWith>, control?: AskControl) {

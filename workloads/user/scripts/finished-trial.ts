@@ -95,6 +95,7 @@ export interface UserFinding {
 /** A finding of one of `checkers`, with the steps that explain it. */
 export interface ExplainedFinding extends UserFinding {
   readonly explanation?: { readonly checker: NonNullable<Finding['historyChecker']>; readonly steps: Finding['steps'] }
+  readonly consulted?: readonly string[]
 }
 
 interface NamedRecord {
@@ -223,7 +224,7 @@ interface CheckedFinding {
 }
 
 export function findingOf(checker: string, found: ExplainedFinding): Finding {
-  const { anomaly, title, because, evidence, records, explanation } = found
+  const { anomaly, title, because, evidence, records, explanation, consulted } = found
   return {
     anomaly,
     checker,
@@ -235,6 +236,7 @@ export function findingOf(checker: string, found: ExplainedFinding): Finding {
     contradiction: because ?? `Your \`check\` reported this; add \`because\` to say why.`,
     isUsers: true,
     ...(explanation?.checker && { steps: explanation.steps, historyChecker: explanation.checker }),
+    ...(consulted && { consulted }),
     ...placesOf(records),
   }
 }

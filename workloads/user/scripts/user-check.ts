@@ -1,4 +1,6 @@
 /** Gives a finished trial to the user's check, and keeps the outcome until the verdict needs it. */
+import { sinkName } from '../../../src/base/sink-name.ts'
+import { accessOf } from '../../../src/base/sql/classify.ts'
 import type { History } from '../../../src/history/operation.ts'
 import { type Outside, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import {
@@ -69,7 +71,7 @@ export async function runUserCheckers(
 }
 
 export async function runUserCheck(
-  { name, check }: { readonly name: string; readonly check?: UserCheck },
+  { name, check, generator }: { readonly name: string; readonly check?: UserCheck; readonly generator?: unknown },
   history: History,
   outside: Outside,
   {
@@ -79,30 +81,30 @@ export async function runUserCheck(
 ): Promise<void> {
   if (check === undefined) return void OUTCOME.set(outside, { findings: [], isOfLog: false })
   const log = DRAINED_LOG.in(outside).records
-  let hasSeenLog = false
-  let hasSeenDatabase = false
+  const consulted = new Set<string>()
+  const seen = <T>(what: string, value: T): T => (consulted.add(what), value)
+  // A check may run thousands of queries, which are classified only if it fails.
+  const queries = new Map<string, () => readonly string[]>()
   const store =
-    (kind: 'redis' | 'mongodb' | 'mysql') =>
+    (kind: Store) =>
     (...args: readonly unknown[]) => {
-      hasSeenDatabase = true
+      queries.set(String(args.slice(0, kind === 'redis' ? 2 : 1)), () => sinksReadBy(kind, args))
       if (databases?.store === undefined) throw new Error(`only a service can have \`${kind}\``)
       return databases.store(kind, args) as never
     }
   const trial: JudgedTrial = {
     // A copy: the check may sort or change it, and the report is made from the history.
     get history() {
-      return structuredClone(history)
+      return seen('history', structuredClone(history))
     },
     get log() {
-      hasSeenLog = true
-      return log
+      return seen(EVERY_TOPIC, log)
     },
     get database() {
-      hasSeenDatabase = true
-      return DATABASE.in(outside).rows
+      return seen(EVERY_TABLE, DATABASE.in(outside).rows)
     },
     sql(statement, values) {
-      hasSeenDatabase = true
+      queries.set(statement, () => sinksReadBy('sql', [statement]))
       return databases?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
     },
     redis: store('redis'),
@@ -110,17 +112,30 @@ export async function runUserCheck(
     mysql: store('mysql'),
     requests,
     get calls() {
-      hasSeenDatabase = true
-      return SERVICE_CALLS.in(outside)
+      return seen(EVERY_HOST, SERVICE_CALLS.in(outside))
     },
     get sqlite() {
-      hasSeenDatabase = true
-      return databases?.sqlite ?? []
+      return seen(EVERY_TABLE, databases?.sqlite ?? [])
     },
   }
   try {
-    OUTCOME.set(outside, { findings: await runCheck(name, check, trial), isOfLog: hasSeenLog && !hasSeenDatabase })
+    const found = await runCheck(name, check, trial)
+    const hasSeenDatabase = queries.size > 0 || consulted.has(EVERY_TABLE) || consulted.has(EVERY_HOST)
+    const isOfLog = consulted.has(EVERY_TOPIC) && !hasSeenDatabase
+    if (generator === undefined || found.length === 0) return void OUTCOME.set(outside, { findings: found, isOfLog })
+    const all = [...new Set([...consulted, ...[...queries.values()].flatMap(sinksOf => sinksOf())])]
+    OUTCOME.set(outside, { findings: found.map(one => ({ ...one, consulted: all })), isOfLog })
   } catch (error) {
     OUTCOME.set(outside, { error })
   }
+}
+
+type Store = 'redis' | 'mongodb' | 'mysql'
+
+const [EVERY_TOPIC, EVERY_TABLE, EVERY_HOST] = [sinkName('topic', '*'), sinkName('table', '*'), 'host *']
+
+function sinksReadBy(kind: Store | 'sql', [first, second]: readonly unknown[]): readonly string[] {
+  if (kind === 'redis') return [sinkName('key', String(second))]
+  if (kind === 'mongodb') return [sinkName('collection', String(first))]
+  return accessOf(String(first)).reads.map(table => sinkName('table', table))
 }
