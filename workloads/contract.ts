@@ -106,6 +106,7 @@ export interface PlanFacts {
   /** This field and the following are those of the plan. */
   readonly readsItems?: boolean
   readonly waitsForTimers?: boolean
+  readonly skipsEmptyPolls?: boolean | undefined
   readonly mayLeaveTopics?: true | undefined
   readonly refusesOldCredentials?: true | undefined
   readonly longestPauseMs?: number | undefined

@@ -106,6 +106,8 @@ export interface Plan {
   readonly longestPauseMs?: number
   /** A quick reference run ends when the service has been idle for longer than any work took in the baseline. */
   readonly hasShortReferences?: true
+  /** PostgreSQL does not run a query again that has found nothing, as long as nothing has changed. */
+  readonly skipsEmptyPolls?: true
   /** The condition `brokenRecords` sends each form of a kind. Plans of version 0.4.0 have one record of each kind. */
   readonly sendsAllForms?: true
   readonly latency: LatencyModel

@@ -123,6 +123,7 @@ export const asInFirstFormat = (plan: Plan): Plan =>
     'mayLeaveTopics',
     'refusesOldCredentials',
     'longestPauseMs',
+    'skipsEmptyPolls',
   ])
 
 /**

@@ -26,6 +26,7 @@ export function withDeployment(plan: Plan, { seed, draft: { services = [], progr
         ? { ...operation, deployment, ...(isCalm ? { waitsLong: true } : {}) }
         : operation,
     ),
+    skipsEmptyPolls: true,
     checksRecovery: true,
     waitsForTimers: true,
     mayLeaveTopics: true,

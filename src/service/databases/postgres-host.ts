@@ -11,6 +11,7 @@ import { KnownDatabases } from './postgres/real/databases.ts'
 import { findPostgres, type Installation } from './postgres/real/installation.ts'
 import type { MigrationWork } from './postgres/real/migrate.ts'
 import { type PostgresEvent, RealPostgres } from './postgres/real/real-postgres.ts'
+import { EmptyPolls } from './postgres/empty-polls.ts'
 import { PostgresDatabase } from './postgres/database.ts'
 import { loadPglite } from './postgres/pglite-package.ts'
 import { TOO_MANY_SESSIONS } from './postgres/process-pool.ts'
@@ -107,7 +108,7 @@ export class PostgresHost {
   }
 
   /** Starts the simulated server process, which runs until a fault or the end of the trial stops it. */
-  run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>, seeds?: Seeds): void {
+  run({ env, outside, facts }: Pick<ClientContext, 'env' | 'outside' | 'facts'>, seeds?: Seeds): void {
     const real = REAL_POSTGRES.set(outside, this.real)
     const isFirst = POSTGRES_DATABASE.in(outside) === undefined
     const database = real?.database ?? this.loaded!
@@ -119,6 +120,7 @@ export class PostgresHost {
     if (real !== undefined) return
     const server = new PostgresServer(env, this.loaded!, isFirst, changed, DEPENDENCIES.of(outside))
     server.onSettled = onSettled
+    if (facts.skipsEmptyPolls === true) server.emptyPolls = new EmptyPolls(this.loaded!)
     server.onExhausted = () => void EXCEEDED_LIMIT.set(outside, coded('unsupported', TOO_MANY_SESSIONS))
   }
 

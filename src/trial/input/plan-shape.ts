@@ -248,6 +248,7 @@ const PLAN = {
   variant: isOptional(isText),
   checksRecovery: isTrueOrAbsent,
   hasFurtherRounds: isTrueOrAbsent,
+  skipsEmptyPolls: isTrueOrAbsent,
   sendsAllForms: isTrueOrAbsent,
   triesPlannedOrder: isTrueOrAbsent,
   waitsForTimers: isTrueOrAbsent,

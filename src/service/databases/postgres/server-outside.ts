@@ -29,6 +29,11 @@ export class ServerOutside implements Outside {
     return now + this.readings / 1_000
   }
 
+  /** For a statement that runs later than it has arrived. It neither sleeps nor draws random bytes. */
+  withClockAt(ms: number): Outside {
+    return { clock: () => ms, byte: () => 0, sleep() {}, alarm: afterMs => this.alarm(afterMs) }
+  }
+
   byte(): number {
     return this.env.draw(`postgres-${this.index}`, this.env.incarnation, ++this.draws) & 255
   }
