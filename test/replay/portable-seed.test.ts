@@ -49,7 +49,8 @@ it('a seed of format 1 keeps its meaning', () => {
 it('a seed of format 1 generates a plan without the fields that were added later', async () => {
   const workload = defineService({ name: 'billing', entry: '../service/programs/retrier.cjs', feeds: [{ name: 'a' }] })
   const [first, latest] = [await planOfOrigin(RANDOM, workload), await planOfOrigin({ ...RANDOM, format: 2 }, workload)]
-  expect([first.waitsForTimers, latest]).toEqual([undefined, { ...first, waitsForTimers: true, mayLeaveTopics: true }])
+  const added = { waitsForTimers: true, mayLeaveTopics: true, skipsEmptyPolls: true }
+  expect([first.waitsForTimers, latest]).toEqual([undefined, { ...first, ...added }])
 })
 
 it.each([{}, { format: 2 as const }])('a seed with %j is refused if it is cut off or has a changed letter', format => {

@@ -5,6 +5,7 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { createDatabase, Sessions } from './sessions.ts'
+import { describeEmptyPolls, POLLED } from './empty-polls.ts'
 import { describeSingleStatements, TICKETS } from './single-statements.ts'
 import { runWithDatabase } from './world.ts'
 
@@ -15,10 +16,12 @@ beforeAll(async () => {
     insert into jobs select n, null from generate_series(1, 3) n;
     create table accounts (id int primary key, balance int);
     insert into accounts values (1, 100), (2, 100);
-    ${TICKETS}`)
+    ${TICKETS};
+    ${POLLED}`)
 }, 120_000)
 
 describeSingleStatements(() => database)
+describeEmptyPolls(() => database)
 
 describe('node-postgres', () => {
   it('connects with TLS, as settings for production demand', async () => {

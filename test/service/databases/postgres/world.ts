@@ -2,6 +2,7 @@
 import type { InjectedError } from '../../../../src/sim-api/injected-errors.ts'
 import type { Observation, Observer } from '../../../../src/sim-api/observation.ts'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
+import { EmptyPolls } from '../../../../src/service/databases/postgres/empty-polls.ts'
 import { PostgresServer } from '../../../../src/service/databases/postgres/server.ts'
 import { trial } from '../../runtime/node/programs.ts'
 
@@ -20,13 +21,14 @@ export interface WorldOptions {
   readonly losesPowerUs?: number
   readonly seconds?: number
   readonly injected?: InjectedError
+  readonly skipsEmptyPolls?: boolean
 }
 
 /** `source`: finds `pool`, and `print`, which writes a line. */
 export async function runWithDatabase(
   database: PostgresDatabase,
   source: string,
-  { crashAt, downUs = 1_000_000, losesPowerUs, seconds = 30, injected }: WorldOptions = {},
+  { crashAt, downUs = 1_000_000, losesPowerUs, seconds = 30, injected, skipsEmptyPolls = true }: WorldOptions = {},
 ): Promise<Outcome> {
   let hasCrashed = false
   const observer: Observer = {
@@ -54,7 +56,9 @@ export async function runWithDatabase(
   if (injected !== undefined) machine.injectedErrors.inject(injected)
   let wasExhausted = false
   machine.start(env => {
-    new PostgresServer(env, database, true).onExhausted = () => void (wasExhausted = true)
+    const server = new PostgresServer(env, database, true)
+    server.onExhausted = () => void (wasExhausted = true)
+    if (skipsEmptyPolls) server.emptyPolls = new EmptyPolls(database)
   })
   if (losesPowerUs !== undefined) simulation.schedule(losesPowerUs, () => simulation.machine('client').crashMachine())
   await run(seconds)
