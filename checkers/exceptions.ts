@@ -138,7 +138,7 @@ export const STEP_EXCEPTIONS = {
     label: 'repeated as allowed',
     evidence: 'The service or the sink allows `handled-twice`.',
     limit: 'No committed offset moves back, no step has over ten copies, and the service commits the right offsets.',
-    beyond: 'the risks `rewoundOffsets` and `copies`; `never-commits`; `commit-off-by-one`',
+    beyond: 'the risks `rewoundOffsets`, `rereadRecords` and `copies`; `never-commits`; `commit-off-by-one`',
   },
   'equal-copy': {
     label: 'with equal copies',
@@ -320,8 +320,10 @@ export interface DamageLimits {
   readonly copies?: number
   /** How many steps may lack a result that `allowed` does not require. */
   readonly lostRecords?: number
-  /** How many records a service may skip at its start although its group has a committed offset. */
+  /** How many records a consumer may skip although its group has a committed offset, or had already joined. */
   readonly skippedRecords?: number
+  /** How many finished records may be handled again, or left out of commits, without a reason such as a crash. */
+  readonly rereadRecords?: number
   /** How many requests may have only some of their results after a 5xx or no response, or any after a 4xx. */
   readonly partialRequests?: number
   /** How many new steps a service may still refuse when its time for recovery is over, while it accepts others. */
@@ -342,6 +344,7 @@ export const USUAL_DAMAGE: Required<DamageLimits> = {
   copies: 10,
   lostRecords: 0,
   skippedRecords: 0,
+  rereadRecords: 0,
   partialRequests: 0,
   lastingRefusals: 0,
   uncommittedRecords: 0,
@@ -354,7 +357,12 @@ export const ALWAYS_MEASURED: readonly string[] = [
   'rewoundOffsets',
   'lastingRefusals',
   'uncommittedRecords',
+  'skippedRecords',
+  'rereadRecords',
 ] satisfies (keyof DamageLimits)[]
+
+/** The causes that the account of the consumers proves. */
+export type AccountCause = 'begins-at-end' | 'commit-omits-partition' | 'new-group-id' | 'never-commits' | 'seeks-back'
 
 export interface AllowedDamage {
   /** What makes it a failure: an entry of `limits`, `ordered`, or a condition. */
@@ -362,7 +370,7 @@ export interface AllowedDamage {
   /** The value of `ordered` that makes it a failure. It keeps what is named already. If absent, the condition does. */
   readonly ordered?: readonly string[]
   /** The code of its cause, if the damage itself proves one. */
-  readonly cause?: 'output-without-key' | 'commits-stopped' | 'seeks-back'
+  readonly cause?: 'output-without-key' | 'commits-stopped' | AccountCause
   readonly amount: number
   /** A sentence without its full stop. */
   readonly text: string

@@ -118,6 +118,14 @@ export const MISTAKES = {
       'Commit the offset after the work, or switch automatic commits on. ' +
       'If your code commits only when an interval or a threshold is reached, check that one is set.',
   },
+  'commit-omits-partition': {
+    evidence: 'A process had handled a record, and its later commits succeeded for other partitions only.',
+    fix: 'Commit the next offset of every partition that has finished records, not only that of the last record.',
+  },
+  'new-group-id': {
+    evidence: 'Each process joined a group of its own, and repeated the writes for records that another had handled.',
+    fix: 'Give all processes of the service the same `groupId`, which stays the same across restarts.',
+  },
   'commits-stopped': {
     evidence: 'A group that commits without faults fetched new records after its faults, and committed none of them.',
     fix:

@@ -278,7 +278,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     title: 'New group of a service skipped a record',
     checker: 'defineService',
     definition:
-      'A record was never handled, because the group of the service had no committed offset for its partition and ' +
+      'A record was never handled, because the group of the service had no valid offset for its partition and ' +
       'started after it. This happens at a first deployment, to a new partition, and to a service that makes ' +
       'up a group id at each start. See `trial explain begins-at-end`.',
     forbiddenBy: ['read-stays'],

@@ -39,13 +39,21 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
 
   // These say why the work came a second time, or why the service's own check for that has failed.
   'never-commits': ['not-idempotent'],
+  'commit-omits-partition': ['not-idempotent'],
+  'new-group-id': ['never-commits'],
   'commit-off-by-one': ['not-idempotent'],
   'seeks-back': ['commit-off-by-one', 'retried-write'],
   'output-before-commit': ['not-idempotent', 'retried-write'],
   'repeated-input': ['not-idempotent', 'retried-write'],
   'retry-without-idempotence': ['retried-write'],
   'client-repeats-records': ['retry-without-idempotence'],
-  'check-then-insert': ['never-commits', 'commit-off-by-one', 'repeated-input', 'applied-twice'],
+  'check-then-insert': [
+    'new-group-id',
+    'commit-omits-partition',
+    'commit-off-by-one',
+    'repeated-input',
+    'applied-twice',
+  ],
   'store-updated-twice': ['applied-twice'],
   'stale-cache': ['applied-twice'],
   'stale-write': ['applied-twice'],

@@ -1,5 +1,6 @@
 /** The evidence of the anomalies that the built-in checks find in a user's service. `place` is a sink. */
 import type { BaselineEvidence, StateEvidence } from '../sinks.ts'
+import type { AccountCause } from '../exceptions.ts'
 import type { Stall } from '../stall.ts'
 import type { Json } from '../../src/history/operation.ts'
 
@@ -21,6 +22,18 @@ type Lost = Input & {
   isHandedOn?: boolean
 }
 
+/** Why a consumer has skipped a record or got it again. `host` and `time` are those of its commit or first fetch. */
+export type AccountEvidence = {
+  cause: AccountCause
+  /** It lacks the last full stop. */
+  text: string
+  source: string | null
+  host: string
+  time: number
+  /** Set if the usual fix of the cause does not apply. */
+  fix?: string
+}
+
 export type Repeater = 'upstream' | 'caller' | 'operator'
 
 /** `areCopies`: the repeated records of the topic are equal, apart from times. `differsIn`: the fields that are not. */
@@ -31,6 +44,7 @@ type Repeated =
       repeatedBy?: Repeater
       areCopies?: boolean
       differsIn?: readonly string[]
+      account?: AccountEvidence
     })
   | State
 
@@ -73,7 +87,7 @@ export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'ne
       | State
       | (Input & { overtaken: { id: number; topic: string; partition: number; offset: number } })
     'wrong-state': State
-    'skipped-by-new-group': Input & { beganAt?: number }
+    'skipped-by-new-group': Input & { beganAt?: number; account?: AccountEvidence }
     'handled-uncommitted': { id: number; places: readonly string[] }
     /** The step `later` has overtaken the step `id`. `request` is the route of a request. */
     'out-of-order': ReorderedWrites & { id: number; key: string } & (
@@ -82,7 +96,7 @@ export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'ne
       )
     'waited-too-long': { id: number; waitedMs: number } & ((Position & { fromUs: number }) | { call: string })
     'consumer-crashed': { crashes: readonly { program: string; what: string; reason: string }[] }
-    'limit-exceeded': Partial<Position> & { limit: string; amount: number; id?: number }
+    'limit-exceeded': Partial<Position> & { limit: string; amount: number; id?: number; account?: AccountEvidence }
     /** Here `place` is the source line of the assertion. */
     'check-failed': { place: string | null; diff: readonly string[] }
   }

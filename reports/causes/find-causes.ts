@@ -37,6 +37,7 @@ import { staleView } from './stale-view.ts'
 import { staleWrite } from './stale-write.ts'
 import { storeUpdatedTwice } from './state-store.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
+import { beyondLimit } from './told-by-account.ts'
 import {
   beganAtEnd,
   callWithoutTimeout,
@@ -113,7 +114,7 @@ export function findCauses(
   // Two runs without faults have proved this cause, so no detector need guess one from the trace.
   if (serviceEvidence(finding).overtaken !== undefined) return overtakingStep(scene)
   // These findings state their own cause.
-  const stated = [...outputWithoutKey(scene), ...commitsStopped(scene)]
+  const stated = [...outputWithoutKey(scene), ...commitsStopped(scene), ...beyondLimit(scene)]
   if (stated.length > 0) return stated
   const state = stateEvidenceOf(finding)
   // Wrong state has its own detectors. The general ones follow a record id, and would miss writes that lack it.

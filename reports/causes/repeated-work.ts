@@ -19,6 +19,7 @@ import { type Attempt, attemptText } from '../story/attempts.ts'
 import { mayHaveChanged, type Work, workLog } from '../story/work-log.ts'
 import { claim } from './proofs.ts'
 import { decisive, type Detector, type FoundCause, recordBefore, recordFields, type Scene } from './scene.ts'
+import { accountCause, accountSteps } from './told-by-account.ts'
 import { IDEMPOTENCY_HEADER } from '../../src/base/idempotency-header.ts'
 
 const SAME_KEY =
@@ -98,8 +99,9 @@ function deliveredAgain(
   const [read, again] = [readBefore(first, told), readBefore(second, told)]
   if (read === undefined || again === undefined || read === again) return undefined
   const commit = commitAfter(read, told.record, timeline, trace, again.index)
-  // The offset was committed, so something else must have rewound the consumer, such as a new group or a seek.
-  if (commit?.isConfirmed === true) return undefined
+  const { account, onlyBaselineCommits = false } = serviceEvidence(scene.finding)
+  // The offset was committed, so something else must have rewound the consumer, such as a seek.
+  if (commit?.isConfirmed === true && account === undefined) return undefined
   // A paused process reads the record first, but writes it last.
   const isOvertaken = again.index < read.index
   const steps = [
@@ -109,12 +111,16 @@ function deliveredAgain(
     decisive(writeStep(second, ' again', told, scene)),
     ...commitOutsideTransaction(again, told, scene),
   ]
+  if (account !== undefined) {
+    const own = accountSteps(account, scene)
+    const others = own.length === 0 ? steps : steps.map(({ isDecisive: _, ...step }) => step)
+    return { cause: accountCause(account, recordFields(told)), steps: [...others, ...own] }
+  }
   if (commit?.error !== undefined) {
     const asks = commitText(commit, `offset ${commit.offset} of ${told.record.partition}`, told.name)
     const text = `${nameOf(commit.event.host)} ${asks}.`
     steps.push(stepAt(commitFact(commit, told.record), text, commit.index, commit.event))
   }
-  const { onlyBaselineCommits = false } = serviceEvidence(scene.finding)
   // A service that seeks may keep its offsets in its database.
   const seeks = controlsIn(scene).some(({ data }) => data.call === 'seek')
   if (!onlyBaselineCommits && !seeks && factsOf('service-commits', 'call', timeline, trace).length === 0) {

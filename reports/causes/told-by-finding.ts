@@ -13,7 +13,8 @@ import { stepAt } from '../story/story.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { mayHaveChanged, workLog } from '../story/work-log.ts'
-import { lateStart, whyAtEnd } from './late-start.ts'
+import { accountCause } from './told-by-account.ts'
+import { lateStart } from './late-start.ts'
 import { decisive, type Detector, idAt, recordFrom } from './scene.ts'
 
 export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
@@ -37,12 +38,12 @@ export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
 
 export const beganAtEnd: Detector = scene => {
   const { finding, timeline, trace, reads, nameOf } = scene
-  const { id, topic, partition, offset, beganAt } = serviceEvidence(finding)
+  const { id, topic, partition, offset, beganAt, account } = serviceEvidence(finding)
   const name = `${topic}-${partition}`
   // The checker reports `skipped-by-new-group` only for consumers that asked for their committed offsets.
   if (finding.anomaly === 'never-handled' && typeof id === 'number' && typeof offset === 'number')
     return lateStart({ id, partition: name, offset }, scene)
-  if (finding.anomaly !== 'skipped-by-new-group' || beganAt === undefined) return []
+  if (finding.anomaly !== 'skipped-by-new-group' || beganAt === undefined || account === undefined) return []
   const start =
     factsOf('client-position-reset', 'polled', timeline, trace).find(
       ({ data, event }) =>
@@ -51,9 +52,7 @@ export const beganAtEnd: Detector = scene => {
   if (start === undefined) return []
   const begins = `${nameOf(start.event.host)} begins to read ${name} at offset ${beganAt}, after record ${id}.`
   const steps = [decisive(stepAt({ code: 'cause' }, begins, start.index, start.event))]
-  const { text, fix } = whyAtEnd(start, name, beganAt, scene)
-  const cause = causeOf('begins-at-end', text, { id: id!, partition: name, offset: offset!, beganAt })
-  return [{ cause: { ...cause, ...(fix !== undefined && { fix }) }, steps }]
+  return [{ cause: accountCause(account, { id: id!, partition: name, offset: offset!, beganAt }), steps }]
 }
 
 export const oldTimestamp: Detector = scene => {

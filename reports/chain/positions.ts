@@ -44,16 +44,25 @@ export function lateStartOf(reader: Trail, writer: Trail, run: ServiceRun): Late
   const starts = [
     ...factsOf('client-position-reset', 'polled', timeline, trace)
       .filter(({ data }) => data.reason === 'initial')
-      .map(({ data, ...act }) => ({ ...act, partition: partitionName(data.topic, data.partition), offset: data.to })),
-    ...factsOf('service-begins-at-end', 'note', timeline, trace).map(({ data, ...act }) => ({ ...act, ...data })),
+      .map(({ data, ...act }) => ({
+        ...act,
+        partition: partitionName(data.topic, data.partition),
+        offset: data.to,
+        line: data.source,
+      })),
+    ...factsOf('service-begins-at-end', 'note', timeline, trace).map(({ data, ...act }) => ({
+      ...act,
+      ...data,
+      line: undefined,
+    })),
   ].filter(one => isInProcessOf(reader, one) && one.index < until)
   for (const { record, write } of storedRecords(writer)) {
     const fetches = fetchesOf(reader, record.partition, run).filter(({ index }) => index < until)
     if (fetches.some(fetch => holds(fetch, record) && !isDiscarded(fetch, run))) continue
     const reset = starts.find(({ partition, offset }) => partition === record.partition && offset > record.offset)
     if (reset !== undefined) {
-      // The client looks up the end by itself, so the only line is the one that runs the consumer.
-      const source = fetchesOf(reader, record.partition, run)[0]?.event.source ?? reset.event.source
+      // The client looks up the end by itself. If its subscription is not known, the line that runs it is shown.
+      const source = reset.line ?? fetchesOf(reader, record.partition, run)[0]?.event.source ?? reset.event.source
       return { ...reset, event: { ...reset.event, source }, record, write, isAtEnd: true }
     }
     const next = fetches.find(({ firstOffset }) => firstOffset > record.offset)

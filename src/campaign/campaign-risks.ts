@@ -34,6 +34,10 @@ function addsConditions(risk: Risk, other: Risk): boolean {
   return isAlike && hasCause && fewer.length < own.length && fewer.every(name => own.includes(name))
 }
 
+/** Whether a probe tries the condition that makes this damage a failure. */
+const isOfCondition = ({ limit, cause, ordered }: DamageRisk): boolean =>
+  limit === 'overtakingSteps' || (limit === 'ordered' && cause === undefined && ordered === undefined)
+
 export const risksOf = ({ workloads, failures }: CampaignOutcome): readonly CampaignRisk[] =>
   Object.entries(workloads).flatMap(([workload, { conditions, damage = [] }]) => [
     ...(conditions?.risks ?? [])
@@ -47,7 +51,7 @@ export const risksOf = ({ workloads, failures }: CampaignOutcome): readonly Camp
       })),
     // A probe that has found the same risk also has a report.
     ...damage
-      .filter(({ limit }) => limit !== 'overtakingSteps' || !conditions?.risks.some(one => limit in one.conditions))
+      .filter(risk => !(isOfCondition(risk) && conditions?.risks.some(one => risk.limit in one.conditions)))
       .map(risk => ({
         workload,
         ...risk,

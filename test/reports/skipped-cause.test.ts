@@ -8,7 +8,7 @@ import { ServiceTrace } from './story/service-trace.ts'
 
 it('names the begin at the end of a partition', () => {
   const record = { topic: 'orders', partition: 1, offset: 0, value: '1000007' }
-  const finding = skippedRecord({
+  const skipped = skippedRecord({
     id: 1_000_007,
     source: 'orders',
     record,
@@ -18,6 +18,8 @@ it('names the begin at the end of a partition', () => {
     times: {},
     deliveries: [],
   })
+  const account = { cause: 'begins-at-end', text: '', source: 'a.js:3', host: 'client-3', time: 1 }
+  const finding = { ...skipped, evidence: { ...skipped.evidence, account } }
   const { trace } = new ServiceTrace()
   const data = { partitions: [{ topic: 'orders', partition: 1, firstOffset: 2, lastOffset: 2 }] }
   const reads = [{ data, index: 0, event: { host: 'client-3', time: 1 } }]
@@ -25,7 +27,13 @@ it('names the begin at the end of a partition', () => {
   const found = beganAtEnd({ finding, timeline, trace, reads, nameOf: String } as unknown as Scene)
   expect(found[0]!.steps).toMatchObject([{ event: 0, isDecisive: true }])
   expect(found).toMatchObject([
-    { cause: { code: 'begins-at-end', evidence: { id: 1_000_007, partition: 'orders-1', offset: 0, beganAt: 2 } } },
+    {
+      cause: {
+        code: 'begins-at-end',
+        source: 'a.js:3',
+        evidence: { id: 1_000_007, partition: 'orders-1', offset: 0, beganAt: 2 },
+      },
+    },
   ])
   expect(JSON.stringify([finding, found])).not.toContain('allowed')
 })

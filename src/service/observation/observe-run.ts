@@ -79,9 +79,10 @@ function positionsOf(traffic: ServiceTraffic, isStuck: boolean): ReadPositions {
   const inOldTopics = (offsets: ReadonlyMap<string, number>) =>
     new Map([...offsets].filter(([name]) => !traffic.groups?.isNew(name)))
   return {
-    beginnings: inOldTopics(traffic.beginnings),
-    latestBeginnings: inOldTopics(traffic.latestBeginnings),
-    resets: traffic.groups?.resets ?? new Map(),
+    beginnings: inOldTopics(traffic.beginnings()),
+    latestBeginnings: inOldTopics(traffic.beginnings(Math.max)),
+    // In plans of the first releases all groups are new, and may begin where they like.
+    resets: traffic.groups === undefined ? new Map() : traffic.account.resets,
     // A livelock stops the services in the middle of their work, so all records may still wait.
     stuckAt: traffic.livelock ? new Map() : isStuck ? traffic.committedOffsets : undefined,
   }

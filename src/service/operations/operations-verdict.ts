@@ -1,6 +1,7 @@
 /** Gives the verdict on the generated operations of a service. */
 import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
 import { coded, reasonIn, unknownResult, untrusted, withReason, withVerdict } from '../../../checkers/verdict.ts'
+import type { RunToCheck } from '../../../workloads/contract.ts'
 import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { recoveryVerdict } from '../../../workloads/user/operations/recovery.ts'
 import { checkFindings, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
@@ -9,6 +10,8 @@ import { userVerdict } from '../../../workloads/user/scripts/user-check.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { checkDamage } from '../verdict/acceptance/allowed-damage.ts'
+import { accountedRun, unexplainedRereads, unexplainedSkips } from '../verdict/positions/check-positions.ts'
 import { attribution, ofRefusals } from '../verdict/attribution.ts'
 
 /** No operation has succeeded, neither in the trial nor in the baseline, so further trials would show nothing. */
@@ -27,10 +30,11 @@ export interface CheckedModule {
 export function operationsVerdict(
   { definition, entries }: CheckedModule,
   context: CheckContext,
-  outside: ReadonlyOutside,
+  trial: RunToCheck,
   ofInput: CheckResult | undefined,
 ): CheckResult {
-  const { name, requires, allowed } = definition
+  const { name, requires, allowed, limits } = definition
+  const { outside } = trial
   if (!context.drained)
     return unknownResult(name, coded('final-read-incomplete', 'the final read did not reach the end of the log'))
   const [traffic, activity] = [TRAFFIC.in(outside)!, SERVICE_ACTIVITY.in(outside)]
@@ -42,7 +46,18 @@ export function operationsVerdict(
     return unknownResult(name, { ...why, isHopeless: true })
   }
   const { findings: ofUser, ...ofCheckers } = userVerdict(outside)
-  const findings: readonly UserFinding[] = [...(ofInput === undefined ? ofUser : []), ...recovery.findings]
+  const accounted = accountedRun(definition, trial)
+  // The verdict on the other input has checked the redeliveries. It lacks the operations, which may wait for a record.
+  const rereads = ofInput === undefined ? unexplainedRereads(definition, accounted) : []
+  const { risks, findings: beyondLimits } = checkDamage(
+    [...unexplainedSkips(definition, accounted), ...rereads],
+    limits,
+  )
+  const findings: readonly UserFinding[] = [
+    ...(ofInput === undefined ? ofUser : []),
+    ...recovery.findings,
+    ...beyondLimits,
+  ]
   const ofOwnCheck = attribution(ofUser, [], { traffic, activity, entries })
   const checked = checkFindings(
     {
@@ -59,7 +74,10 @@ export function operationsVerdict(
   )
   // A stall that a known bug of the client library explains has left the history incomplete, too.
   const isStalled = checked.findings.some(({ suspected }) => suspected !== undefined)
-  const own = withReason(checked, isStalled ? undefined : (recovery.incomplete ?? reasonIn(ofCheckers)))
+  const own = withReason(
+    { ...checked, ...(risks.length > 0 && { risks }) },
+    isStalled ? undefined : (recovery.incomplete ?? reasonIn(ofCheckers)),
+  )
   const trusted = unsupported === undefined || own.verdict === 'valid' ? own : untrusted(own, unsupported)
   return ofInput === undefined ? trusted : joined(ofInput, trusted)
 }
@@ -69,6 +87,7 @@ const joined = (first: CheckResult, second: CheckResult): CheckResult =>
     ...second,
     ...first,
     findings: [...first.findings, ...second.findings],
+    ...(first.risks && second.risks && { risks: [...first.risks, ...second.risks] }),
     counts: { ...first.counts, ...second.counts },
     bad: { ...first.bad, ...second.bad },
   })

@@ -77,9 +77,10 @@ export function withOperations(workload: Workload, module: Module): Workload {
     check(history, context, outside) {
       const { definition: checked = definition, notes: ofSinks = [] } = ADAPTED_CHECK.in(outside) ?? {}
       const ofInput = isAlone ? undefined : checksOf(checked).check(withoutRecorded(history, outside), context, outside)
-      const result = operationsVerdict(module, context, outside, ofInput)
+      const trial = { history, facts: context.facts, outside }
+      const result = operationsVerdict(module, context, trial, ofInput)
       const notes = [...(result.notes ?? []), ...ofSinks, ...recoveryVerdict(outside).notes]
-      const met = metConditions({ history, facts: context.facts, outside })
+      const met = metConditions(trial)
       return { ...met, ...result, ...recordedStats(history, outside), ...(notes[0] && { notes }) }
     },
   }

@@ -15,6 +15,7 @@ import type { StartOptions } from '../definition/programs.ts'
 import type { UnsupportedVersion } from '../../kafka/wire/unsupported-version.ts'
 import type { RunCoverage } from '../coverage/run-coverage.ts'
 import type { InjectedResponse } from '../../base/failure-response.ts'
+import type { ConsumerCall } from '../traffic/consumer-account.ts'
 import type { FetchControl } from '../../sim-api/observations/service.ts'
 
 export interface ServiceRuntime {
@@ -148,6 +149,8 @@ export interface Surroundings {
   route(name: string, port: number): Address | undefined
   /** Is called when the service pauses, resumes or moves a consumer, if the runtime can see that. */
   controlsFetch?(control: FetchControl): void
+  /** Is called with the line that creates a consumer, subscribes it or commits, if the runtime can see that. */
+  callsConsumer?(call: ConsumerCall, name: string, line: CodeLine | undefined): void
   /** Is called when the service creates an HTTP request. `path` includes the query. */
   beginsCall?(method: string, path: string): void
   /** Is called just before an HTTP request to another machine is complete. Returns the fault to inject, if any. */

@@ -12,6 +12,7 @@ import {
   isControlOf,
   isTransactionalOf,
   lastOffsetOf,
+  nextOffsetOf,
   producerIdOf,
   recordCountOf,
 } from '../../kafka/protocol/records/record-batch.ts'
@@ -19,6 +20,9 @@ import type { FetchedPartitionData } from '../../kafka/wire/tap/decode.ts'
 import { type FetchOffsets, FetchSessions } from '../../kafka/wire/tap/fetch-sessions.ts'
 import type { TappedExchange, Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { abortedIds, type AbortedTransaction, haveOverlap, lacksAbortMarker } from './aborted-records.ts'
+import { type NamedPartition, namedPartition } from '../../kafka/wire/tap/log-names.ts'
+import { partitionName } from '../../base/partition-name.ts'
+import type { Reader } from './consumer-account.ts'
 import type { ServiceTraffic } from './service-traffic.ts'
 import { sinkName } from '../../base/sink-name.ts'
 import { possibleIdsOf, sideEffectOfSent } from '../side-effects.ts'
@@ -41,6 +45,7 @@ export class BrokerConnection implements Subscriber {
   /** The number of JoinGroup and SyncGroup requests that have no response yet. */
   rebalances = 0
   private readonly traffic: ServiceTraffic
+  private readonly reader: Reader
   private readonly broker: string
   private readonly sessions: FetchSessions
   /** The Fetch requests that have no response yet. */
@@ -61,6 +66,7 @@ export class BrokerConnection implements Subscriber {
     this.traffic = traffic
     this.program = program
     this.env = env
+    this.reader = traffic.account.readerOf(env, program)
     this.broker = broker
     this.sessions = new FetchSessions(traffic.names)
     this.heardAt = this.openedAt = traffic.now()
@@ -86,6 +92,7 @@ export class BrokerConnection implements Subscriber {
   }
 
   any(exchange: TappedExchange): void {
+    this.reader.activeAt = this.traffic.now()
     const isRebalance = REBALANCES.has(exchange.apiKey)
     if (exchange.expectsResponse) this.pending.add(exchange)
     if (isRebalance) this.rebalances++
@@ -106,6 +113,28 @@ export class BrokerConnection implements Subscriber {
 
   joinGroup({ request }: TappedExchange<'joinGroup'>): void {
     this.traffic.operations.groups.add(request.groupId)
+    this.traffic.account.joins(this.reader, request.groupId)
+  }
+
+  membership({ request: { groupId }, onResponse }: TappedExchange<'membership'>): void {
+    onResponse(({ assignment }) => {
+      if (assignment === undefined) return
+      const ends = new Map([...this.traffic.ends()].map(end => [partitionName(end.topic, end.partition), end.offset]))
+      for (const name of assignment.partitions.flatMap(named => this.nameOf(named) ?? []))
+        this.traffic.account.assigned(this.reader, groupId, name, ends.get(name) ?? Infinity)
+    })
+  }
+
+  offsetFetch({ request, onResponse }: TappedExchange<'offsetFetch'>): void {
+    onResponse(({ topics, groups }) => {
+      // Before version 8 a request is about one group.
+      for (const { groupId, topics: own } of [{ groupId: request.groupId, topics }, ...groups])
+        for (const topic of own)
+          for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {
+            const name = errorCode === 0 ? this.nameOf(namedPartition(topic, partitionIndex)) : undefined
+            if (name !== undefined) this.traffic.account.told(this.reader, groupId, name, committedOffset)
+          }
+    })
   }
 
   endTxn(): void {
@@ -143,9 +172,10 @@ export class BrokerConnection implements Subscriber {
     this.fetching.add(fetch)
     this.traffic.fetches(this.program, fetch.offsets)
     for (const [log, offset] of fetch.offsets) {
-      this.traffic.operations.asksFor(keyOf(log))
-      this.traffic.groups?.fetches(this.env, keyOf(log), offset)
-      this.traffic.rereads.fetches(this.env, keyOf(log), offset, this.traffic.shapes.startOf(keyOf(log)))
+      const partition = keyOf(log)
+      this.traffic.operations.asksFor(partition)
+      this.traffic.account.fetches(this.reader, partition, offset, this.traffic.shapes.startOf(partition))
+      this.traffic.rereads.fetches(this.env, partition, offset)
     }
     onResponse(({ errorCode, sessionId, fetched }) => {
       this.fetching.delete(fetch)
@@ -156,11 +186,14 @@ export class BrokerConnection implements Subscriber {
   }
 
   commit({ request: { groupId, offsets, producer }, onResponse }: TappedExchange<'commit'>): void {
-    for (const asked of offsets) {
-      this.traffic.rereads.keepsOffsets = true
-      const log = this.traffic.names.partition(asked)
-      if (log !== undefined) this.traffic.ownOffsets.commits(groupId, keyOf(log), asked.offset)
+    const asked = new Map<string, number>()
+    for (const one of offsets) {
+      const partition = this.nameOf(one)
+      if (partition === undefined) continue
+      asked.set(partition, one.offset)
+      this.traffic.ownOffsets.commits(groupId, partition, one.offset)
     }
+    const enterStored = this.traffic.account.commits(this.reader, groupId, asked, producer !== undefined)
     this.traffic.operations.groups.add(groupId)
     const noteStored = this.traffic.operations.beginCommit(groupId)
     onResponse(({ stored }) => {
@@ -168,6 +201,7 @@ export class BrokerConnection implements Subscriber {
         const log = this.traffic.names.partition(committed)
         if (log === undefined) continue
         this.traffic.commits(groupId, log, committed.offset)
+        enterStored(keyOf(log), committed.offset)
         this.traffic.operations.committed(groupId, keyOf(log), committed.offset, this.env.now())
         // A transaction may still be aborted.
         if (producer !== undefined) continue
@@ -175,6 +209,12 @@ export class BrokerConnection implements Subscriber {
         noteStored(keyOf(log), committed.offset)
       }
     })
+  }
+
+  /** Undefined for a topic that never existed. */
+  private nameOf(named: NamedPartition): string | undefined {
+    const log = this.traffic.names.partition(named)
+    return log && keyOf(log)
   }
 
   private wrote(partition: string, records: Uint8Array, errorCode: number, offset: number): void {
@@ -208,6 +248,7 @@ export class BrokerConnection implements Subscriber {
   private got(fetched: readonly FetchedPartitionData[], offsets: FetchOffsets): void {
     if (fetched.some(({ data }) => (data.records?.length ?? 0) > 0)) this.traffic.gotRecords()
     for (const { data, ...named } of fetched) {
+      if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.isOutOfRange(named, offsets)
       if (data.records === null || data.records.length === 0) continue
       this.sees(data.abortedTransactions, data.records)
       const log = this.traffic.names.partition(named)
@@ -220,8 +261,16 @@ export class BrokerConnection implements Subscriber {
     }
   }
 
+  private isOutOfRange(named: NamedPartition, offsets: FetchOffsets): void {
+    const log = this.traffic.names.partition(named)
+    if (log !== undefined) this.traffic.account.isOutOfRange(this.reader, keyOf(log), offsets.get(log) ?? 0)
+  }
+
   private gotUpTo(partition: string, from: number, records: Uint8Array): void {
-    const last = batchPositions(records).findLast(at => !isControlOf(records, at))
+    const batches = batchPositions(records)
+    if (batches.length > 0)
+      this.traffic.account.got(this.reader, partition, from, nextOffsetOf(records, batches.at(-1)!))
+    const last = batches.findLast(at => !isControlOf(records, at))
     if (last === undefined) return
     const { shapes } = this.traffic
     const lastOffset = shapes.lastRecord(partition, lastOffsetOf(records, last))

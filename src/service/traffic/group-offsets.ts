@@ -3,7 +3,6 @@
  * asks for its offsets, so nothing can be committed beforehand. Instead, this file amends OffsetFetch responses: where
  * the coordinator has no offset, the service gets the log start offset, as if the group had committed the end of the
  * log just before the trial's first record.
- * If a group is left without an offset, this file records where it then begins to read.
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Deployment } from '../../config/workload.ts'
@@ -18,8 +17,6 @@ interface AskedTopic {
 }
 
 export class GroupOffsets {
-  /** By `topic-partition`, the largest offset at which a group without a committed offset has begun to read. */
-  readonly resets = new Map<string, number>()
   /** Whether a `topic-partition` is created during the trial, so that no group can have an earlier offset for it. */
   readonly isNew: (partition: string) => boolean
   /** Records have expired in these partitions. kafkajs then commits a negative offset, which it must get back. */
@@ -31,8 +28,6 @@ export class GroupOffsets {
   private readonly hasPast = new Map<string, boolean>()
   /** By host and topic, the first process (incarnation) that asked for offsets. */
   private readonly firstAskers = new Map<string, number>()
-  /** By process, the partitions for which it has got no offset, and which it has not fetched since. */
-  private readonly resetting = new WeakMap<Env, Set<string>>()
   /** By topic, the groups that have asked for its offsets. */
   private readonly readers = new Map<string, Set<string>>()
 
@@ -72,12 +67,6 @@ export class GroupOffsets {
     for (const group of this.hasPast.keys()) this.hasPast.set(group, false)
   }
 
-  /** @param partition `topic-partition` */
-  fetches(env: Env, partition: string, offset: number): void {
-    if (this.resetting.get(env)?.delete(partition) === true)
-      this.resets.set(partition, Math.max(offset, this.resets.get(partition) ?? 0))
-  }
-
   private withPast<T extends AskedTopic>(env: Env, group: string, topic: T): T {
     const name = topic.name === '' ? (this.nameOf(topic.topicId ?? '') ?? '') : topic.name
     this.readers.set(name, (this.readers.get(name) ?? new Set<string>()).add(group))
@@ -87,8 +76,6 @@ export class GroupOffsets {
       const key = partitionName(name, partition.partitionIndex)
       if (hasPast && !this.isNew(key) && !this.truncated.has(key))
         return { ...partition, committedOffset: this.startOf(key) }
-      const resetting = this.resetting.get(env) ?? new Set()
-      this.resetting.set(env, resetting.add(key))
       return partition
     })
     return { ...topic, partitions }

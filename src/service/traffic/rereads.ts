@@ -1,7 +1,6 @@
 /**
- * Detects two ways in which services read records again. In a livelock, a process fetches the same records without a
- * pause, which would make its trial take minutes. In a rewind, a process returns to the start of a partition, which may
- * repeat more work than at-least-once delivery explains. A "round" is one more fetch of the same records.
+ * Detects a livelock, in which a process fetches the same records without a pause. That would make its trial take
+ * minutes. A "round" is one more fetch of the same records.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { Env } from '../../sim-api/env.ts'
@@ -11,8 +10,6 @@ const MAX_ROUNDS_BEHIND_COMMIT = 50
 /** Other loops may be retries, so they count only after the faults have ended, and must reach both of these limits. */
 const MAX_ROUNDS = 200
 const MAX_LOOP_US = msToUs(10_000)
-/** A service that stores its offsets outside Kafka is expected to have stored a position within this time. */
-const STORED_US = msToUs(10_000)
 
 /** One process reads the same records again and again. */
 export interface Livelock {
@@ -25,20 +22,8 @@ export interface Livelock {
   readonly committed: number | null
 }
 
-/** A process has gone back to the first record of a partition. */
-export interface Rewind {
-  /**
-   * `passed` is the furthest offset that a process had reached before the rewind. `passedLongAgo` is the furthest that
-   * it had reached at least `STORED_US` before its last fetch.
-   */
-  readonly passed: number
-  readonly passedLongAgo: number
-}
-
 interface Reading {
-  /** The offsets from which the process has fetched, each with the first time. */
-  readonly positions: { readonly offset: number; readonly at: Micros }[]
-  fetchedAt: Micros
+  readonly offset: number
   committed: number
   /** The id in the first record at the latest position. */
   id: number | undefined
@@ -53,10 +38,6 @@ interface Reading {
 
 export class Rereads {
   livelock: Livelock | undefined = undefined
-  /** The rewind from the furthest offset, by `topic-partition`. */
-  readonly rewinds = new Map<string, Rewind>()
-  /** True if the services remember their position: a process has sent a commit, or has begun in mid-partition. */
-  keepsOffsets = false
   areFaultsOver = false
   /** A heartbeat got UNKNOWN_MEMBER_ID, so the member's session had ended. */
   wasExpelled = false
@@ -66,33 +47,20 @@ export class Rereads {
   /** Ids that were written since they were last fetched. */
   private readonly written = new Set<number>()
 
-  fetches(env: Env, partition: string, offset: number, logStart: number): void {
+  fetches(env: Env, partition: string, offset: number): void {
     const all = this.readings.get(partition) ?? new Map<Env, Reading>()
     this.readings.set(partition, all)
     const known = all.get(env)
-    const at = env.now()
-    if (known?.positions.at(-1)?.offset === offset) return void (known.fetchedAt = at)
-    if (known === undefined && offset > logStart) this.keepsOffsets = true
-    if (offset === logStart)
-      for (const reading of all.values()) this.rewinds.set(partition, this.behind(partition, reading))
-    const [positions, committed] = [known?.positions ?? [], known?.committed ?? -1]
-    positions.push({ offset, at })
-    all.set(env, {
-      positions,
-      committed,
-      fetchedAt: at,
-      id: undefined,
-      rounds: 0,
-      roundsBehindCommit: 0,
-      loop: undefined,
-    })
+    if (known?.offset === offset) return
+    const committed = known?.committed ?? -1
+    all.set(env, { offset, committed, id: undefined, rounds: 0, roundsBehindCommit: 0, loop: undefined })
   }
 
   /** @param ids the ids in the records of a Fetch response */
   got(env: Env, partition: string, ids: readonly number[]): void {
     const reading = this.readings.get(partition)?.get(env)
     if (reading === undefined || ids.length === 0) return
-    const { offset } = reading.positions.at(-1)!
+    const { offset } = reading
     const now = env.now()
     if (++reading.rounds >= 3) this.retriedAt = now
     // Each such round needs a new commit, because a correct consumer may seek back once and wait there.
@@ -113,14 +81,5 @@ export class Rereads {
 
   wrote(id: number): void {
     this.written.add(id)
-  }
-
-  private behind(partition: string, { positions, fetchedAt }: Reading): Rewind {
-    const { passed = 0, passedLongAgo = 0 } = this.rewinds.get(partition) ?? {}
-    const old = positions.findLast(({ at }) => fetchedAt - at >= STORED_US)
-    return {
-      passed: Math.max(passed, positions.at(-1)!.offset),
-      passedLongAgo: Math.max(passedLongAgo, old?.offset ?? 0),
-    }
   }
 }

@@ -7,6 +7,7 @@
  * - state/compare-state.ts: does a run without faults reach the same final state?
  * - acceptance/sink-accepts.ts: does the definition accept a loss or a repeat?
  * - order/key-order.ts: have the steps of a key taken effect in their order?
+ * - positions/check-positions.ts: has each skip and each redelivery a reason?
  * - progress/recovery.ts: does the service go on working and committing after the faults?
  * - accounting/account-for-steps.ts: what has the trial checked, and is that enough for a verdict?
  */
@@ -17,8 +18,10 @@ import {
   type UserFinding,
 } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
-import { findNeverCommits } from './progress/never-commits.ts'
-import { findOffByOne } from './progress/off-by-one.ts'
+import { withDamage } from './acceptance/allowed-damage.ts'
+import { checkPositions } from './positions/check-positions.ts'
+import { findNeverCommits } from './positions/never-commits.ts'
+import { findOffByOne } from './positions/off-by-one.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { RunToCheck } from '../../../workloads/contract.ts'
@@ -103,8 +106,9 @@ function checkService(
   const isPlain = isFaultFree && run.hasConditions !== true
   const ofSinks = defaultVerdict(definition, run, comparison, { waitsForLateWork, isFaultFree: isPlain })
   const ofCalls = withApiVerdict(ofSinks, definition, run.calls, { context, outside })
-  const verdict = withRecovery(ofCalls, definition, outside)
   const { baseline } = comparison
+  const positions = checkPositions(definition, trial, run, baseline)
+  const verdict = withRecovery(withDamage(ofCalls, positions.damage, definition), definition, outside)
   const order = checkOrder(definition, trial, run, baseline)
   const limits = withoutFaults(trial, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
   const observed = observedBy(definition, verdict, order, [...limits.notes, ...verdict.warnings])
@@ -120,18 +124,17 @@ function checkService(
 
   const stalls = run.isStuck ? [noProgress(traffic, activity)] : []
   const tooEarly = run.isStuck ? traffic.settings.whyTooEarly : undefined
-  const allowed = verdict.findings.filter(one => definition.allowed.includes(one.anomaly))
   const builtIn = [
     ...provenStalls(run, comparison),
     ...(tooEarly === undefined ? stalls : []),
     ...order.findings,
     ...limits.findings,
     // The first finding names the failure of the trial.
-    ...findNeverCommits([...allowed, ...verdict.acceptedRepeats], traffic, definition, baseline),
+    ...findNeverCommits(verdict, traffic, definition, baseline),
     ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.ownOffsets),
     ...verdict.findings,
     ...LOST_DEAD_LETTERS.in(outside),
-  ]
+  ].map(positions.explain)
   // The user's check is skipped for an unfinished run, because a result that it misses may still have come.
   const ofUser = (verdict.isAllSkipped && !definition.generator) || unfinished ? [] : userVerdict(outside).findings
   const findings = [...builtIn, ...ofUser]

@@ -22,8 +22,9 @@ import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
 import { isInspected } from '../../base/debugging.ts'
 import { accessOf } from '../../base/sql/classify.ts'
 import { partitionName } from '../../base/partition-name.ts'
+import type { Reader } from '../traffic/consumer-account.ts'
 import { OPERATIONS } from '../operation-log.ts'
-import { NO_LINE, type OfLine } from '../../sim-api/observations/service.ts'
+import { type FetchControl, NO_LINE, type OfLine } from '../../sim-api/observations/service.ts'
 
 /** The most characters of an error message that a trace keeps. */
 const LONGEST = 1_000
@@ -33,6 +34,7 @@ export function observeService(
   runtime: ServiceRuntime,
   { env, logEnds, outside }: Pick<ClientContext, 'env' | 'logEnds' | 'outside'>,
   folder: string,
+  { lines }: Pick<Reader, 'lines'>,
 ) {
   const surroundings = TRIAL_FEEDS.in(outside)!
   const topicOf = topicLookup(logEnds).nameOf
@@ -41,18 +43,16 @@ export function observeService(
     const at = runtime.currentLine(call)
     return at === undefined ? NO_LINE : { source: shown(at), ...(at.callers && { callers: at.callers.map(shown) }) }
   }
-  const service = new ObservedService({ env, topicOf, line, decoderOf: topic => surroundings.decoderOf(env, topic) })
+  const subscriptionOf = (topic: string) => lines.get(`subscribe ${topic}`)
+  const decoderOf = (topic: string) => surroundings.decoderOf(env, topic)
+  const service = new ObservedService({ env, topicOf, line, subscriptionOf, decoderOf })
   const requested = REQUESTED_TOPICS.in(outside)
   const watch = SERVICE_WATCH.in(outside)
   const probe = SERVICE_PROBE.in(outside)
   const process: WatchedProcess = { host: env.node, output: [] }
   watch?.processes.push(process)
   const ended = (statement: EndedStatement): void => {
-    if (statement.error !== undefined) watch?.failedStatements.push({ sql: statement.sql, fields: statement.error })
-    if (statement.rows === 0) watch?.emptyStatements.push(statement)
-    for (const table of statement.place === undefined ? accessOf(statement.sql).reads : [])
-      watch?.readTables.add(table.toLowerCase())
-    if (statement.isClaim === true && statement.place) watch?.claims.add(statement.place)
+    if (watch !== undefined) noteStatement(watch, statement)
     probe?.queried(statement)
   }
   const threw = (error: string, at: CodeLine, caughtBy?: string): void =>
@@ -69,13 +69,8 @@ export function observeService(
     ...(isCounted && { coverage }),
     ...(watch && watching(watch, process)),
     ...(env.isTraced && { threw }),
-    controlsFetch(control) {
-      if (env.isTraced) env.observe({ kind: 'service-controls-fetch', ...control, ...line() })
-      if (control.call !== 'seek') return
-      // A rewind is a risk of a valid trial, which has no trace.
-      const { groupId, topic, partitions, offset } = control
-      OPERATIONS.of(outside).seeks(groupId, partitionName(topic, partitions[0]), { offset, source: line().source })
-    },
+    callsConsumer: (call, name, at) => void (at && lines.set(`${call} ${name}`, shown(at))),
+    controlsFetch: control => noteControl(control, { env, outside }, line),
   }
   let statements = 0
   return {
@@ -103,6 +98,23 @@ export function observeService(
       env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line().source : null })
     },
   }
+}
+
+function noteStatement(watch: ServiceWatch, statement: EndedStatement): void {
+  if (statement.error !== undefined) watch.failedStatements.push({ sql: statement.sql, fields: statement.error })
+  if (statement.rows === 0) watch.emptyStatements.push(statement)
+  for (const table of statement.place === undefined ? accessOf(statement.sql).reads : [])
+    watch.readTables.add(table.toLowerCase())
+  if (statement.isClaim === true && statement.place) watch.claims.add(statement.place)
+}
+
+function noteControl(control: FetchControl, context: Pick<ClientContext, 'env' | 'outside'>, line: () => OfLine): void {
+  const { env, outside } = context
+  if (env.isTraced) env.observe({ kind: 'service-controls-fetch', ...control, ...line() })
+  if (control.call !== 'seek') return
+  // A rewind is a risk of a valid trial, which has no trace.
+  const { groupId, topic, partitions, offset } = control
+  OPERATIONS.of(outside).seeks(groupId, partitionName(topic, partitions[0]), { offset, source: line().source })
 }
 
 const watching = ({ ends, connections, variables }: ServiceWatch, process: WatchedProcess): Partial<Surroundings> => ({

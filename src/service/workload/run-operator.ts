@@ -84,7 +84,7 @@ function* resetGroups({ env, outside, orchestrator }: ClientContext, admin: Admi
 function* resetOffsets(admin: Admin, traffic: ServiceTraffic, group: string, feeds: readonly string[]): Task<boolean> {
   const committed = yield* admin.groups.listOffsets(group)
   if (!committed.ok) return false
-  const beginnings = traffic.latestBeginnings
+  const beginnings = traffic.beginnings(Math.max)
   const offsets = [...traffic.ends()].flatMap(({ topic, partition }) => {
     const name = partitionName(topic, partition)
     const offset = Math.max(beginnings.get(name) ?? 0, traffic.shapes.startOf(name))

@@ -131,7 +131,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   awaitQueues(traffic, context)
   activity.starts(env.node, program.name, env.now())
   const surroundings = TRIAL_FEEDS.in(outside)!
-  const observed = observeService(runtime, context, program.root)
+  const observed = observeService(runtime, context, program.root, traffic.account.readerOf(env, program.name))
   const subscribers = [seeding(context, surroundings), ...dependencySubscribers(context), { read: endAtLivelock }]
   const calls = followCalls(context, program, traffic, observed.line)
   const requests = observeRequests(runtime, context, program, id => program.points?.requested(id))

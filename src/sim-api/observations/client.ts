@@ -166,6 +166,8 @@ export type ClientObservation =
       /** Value of auto.offset.reset; absent: the settings of the client are not known. */
       readonly strategy?: string
       readonly hasNoGroup?: true
+      /** The line of the subscription that begins at the end. Only kafkajs in the simulation shows that. */
+      readonly source?: string
     }
   | {
       readonly kind: 'client-truncation-detected'

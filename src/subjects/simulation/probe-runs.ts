@@ -117,7 +117,8 @@ export class ProbeRuns {
       for (const { code } of result.results) if (code) this.code = addCodeCounts(this.code, code)
       // Limits on other damage hold only within the bounds of the definition.
       for (const one of result.verdict === 'valid' ? damageIn(result.results) : [])
-        if (one.cause !== undefined) this.damage.push({ ...one, token: null, command: this.commandOf(run) })
+        if (one.cause !== undefined || one.limit === 'ordered')
+          this.damage.push({ ...one, token: null, command: this.commandOf(run) })
       const verdict = verdictOf(trial)
       if (verdict.anomalies.length > 0) this.failed.set(keyOf(run), trial)
       return {

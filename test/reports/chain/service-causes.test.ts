@@ -4,10 +4,7 @@ import { causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { AskControl } from '../../../reports/causes/controls.ts'
 import { findCauses } from '../../../reports/causes/find-causes.ts'
-import { whyAtEnd } from '../../../reports/causes/late-start.ts'
-import type { Scene } from '../../../reports/causes/scene.ts'
 import type { Attempt } from '../../../reports/story/attempts.ts'
-import { factsOf } from '../../../reports/story/user-facts.ts'
 import { causeLines } from '../../../reports/text/cause-lines.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from '../story/service-trace.ts'
@@ -83,36 +80,6 @@ it('blames a statement that was sent first, but ran after the other relay had ta
     .bill(60_000, A, 1, `${ID}`)
   const evidence = { id: ID, later: { id: LATER }, place: 'topic bills' }
   expect(causesOf(run, { anomaly: 'out-of-order', evidence })).toMatchObject([{ code: 'row-overtaken' }])
-})
-
-describe('a service that begins at the end', () => {
-  const joins = (run: ServiceTrace, time: number, host: string, groupId: string) =>
-    run.observe(time, host, { kind: 'service-joins', groupId, sessionTimeoutMs: 1_000, topics: ['orders'] })
-
-  function why(committed: readonly (number | null)[], logStart: number, groupId = 'billing'): string {
-    const { trace } = joins(joins(new ServiceTrace(), 1, A, 'billing'), 2, B, groupId).read(100, B, 8)
-    const built = buildTimeline(trace, { servers: [], faults: [] })
-    const track = committed.map((offset, nth) => [10 + nth, offset === null ? null : { offset, by: A }])
-    const timeline = {
-      ...built,
-      groups: { billing: { committed: { 'orders-0': track } } },
-      partitions: { 'orders-0': { replicas: { 'broker-1': { logStart: [[50, logStart]] } } } },
-    }
-    const start = factsOf('client-polled', 'polled', built, trace)[0]!
-    return whyAtEnd(start, 'orders-0', 8, { timeline, trace } as unknown as Scene).text
-  }
-
-  it.each([
-    [[2, -1], 3, 'out of range'],
-    [[2, null], 0, 'expired'],
-    [[-1], 0, 'committed nothing'],
-  ])('after the commits %j, in a log that begins at %d: %s', (committed, logStart, reason) => {
-    expect(why(committed, logStart)).toContain(reason)
-  })
-
-  it('names the group id if each process has its own', () => {
-    expect(why([2], 0, 'billing-7f3a')).toContain('billing-7f3a')
-  })
 })
 
 it('prints a cause once, and a symptom without advice', () => {

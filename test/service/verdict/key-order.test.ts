@@ -10,6 +10,10 @@ import { DRAINED_LOG, type DrainedLog } from '../../../workloads/user/scripts/fi
 
 /** Records 1 to 3 have one key, and 4 has another. @returns each overtaken record with the one that overtook it */
 function reordered(traces: readonly SideEffect[], upserts: readonly number[] = []) {
+  return orderOf(traces, upserts).findings.map(({ records: both }) => both!.map(record => record!.offset))
+}
+
+function orderOf(traces: readonly SideEffect[], upserts: readonly number[], fields: object = { ordered: true }) {
   const outside = new Map<string, unknown>()
   const records = { 'steps-0': [1, 2, 3, 4].map(id => ({ id, offset: id, key: id < 4 ? 'a' : 'b' })) }
   DRAINED_LOG.set(outside, { records } as unknown as DrainedLog)
@@ -23,11 +27,7 @@ function reordered(traces: readonly SideEffect[], upserts: readonly number[] = [
       overwrites: true,
       time: 0,
     })
-  const { findings } = checkKeyOrder(
-    { feeds: [{ name: 'steps' }], ordered: true },
-    { history: [], facts: { conditions: {} }, outside },
-  )
-  return findings.map(({ records: both }) => both!.map(record => record!.offset))
+  return checkKeyOrder({ feeds: [{ name: 'steps' }], ...fields }, { history: [], facts: { conditions: {} }, outside })
 }
 
 const calls = (...ids: number[]): SideEffect[] => ids.map(id => ({ place: 'POST http://a', text: `100000${id}` }))
@@ -47,6 +47,19 @@ it('compares records only within a partition', () => {
   expect(reordered([sent(2, 0), sent(1, 1)])).toEqual([])
   expect(reordered([sent(2, 0), sent(1, 0)])).toEqual([[1, 2]])
   expect(reordered([sent(2, 0), sent(1, 0), sent(1, 1)])).toEqual([])
+})
+
+it.each([
+  [{}, 'a', 0, [{ limit: 'ordered', amount: 1 }]],
+  [{ ordered: true }, 'a', 1, []],
+  [{ ordered: ['other'], feeds: [{ name: 'steps' }, { name: 'other' }] }, 'a', 0, [{ ordered: ['other', 'steps'] }]],
+  [{ conditions: { ordered: false } }, 'a', 0, []],
+  [{}, undefined, 0, []],
+])('checks a reordering under %j, with the output key %s', (fields, key, failures, risks) => {
+  const position = { partition: 'out-0', offset: 0 }
+  const outputs = [2, 1].map(id => ({ ...sent(id, 0), position, fields: { key: key ?? String(id) } }))
+  const order = orderOf(outputs, [], fields)
+  expect([order.findings.length, order.risks]).toMatchObject([failures, risks])
 })
 
 it('demands that the last record of an upsert stays', () => {

@@ -87,6 +87,13 @@ export function lineOnStack(): CodeLine | undefined {
   return lines.length > 1 ? { ...lines[0]!, callers: lines.slice(1) } : lines[0]
 }
 
+/** Returns the innermost line that has this name in quotes, since it may call a shared function. Else the innermost. */
+export function lineNaming(name: string): CodeLine | undefined {
+  const innermost = lineOnStack()
+  const lines = innermost === undefined ? [] : [innermost, ...(innermost.callers ?? [])]
+  return lines.find(line => textOf(line).split(/['"`]/).includes(name)) ?? innermost
+}
+
 RUNNING_CODE.subscribe(message => {
   const [process, listener] = [runningProcess(), message as RunningCodeListener]
   if (process !== undefined) listener({ progress: `${process.env.now()} ${loadedFileCount()}`, line: lineOnStack() })

@@ -3,6 +3,7 @@
  * duplicates. More than the usual amount is reported as a risk. More than the `limits` of the definition is a failure.
  */
 import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../../checkers/exceptions.ts'
+import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { count, timeSpan } from '../../../base/words.ts'
 import type { ServiceBaseline } from '../../baseline/baseline.ts'
@@ -14,6 +15,7 @@ import type { ObservedStep, RunObservation } from '../../observation/observation
 import { type AccountedStep, accountOfRepeat } from '../accounting/account-for-steps.ts'
 import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
 import type { ServiceComparison, StateResult } from '../comparison.ts'
+import type { DefaultVerdict } from '../default-verdict.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { compareState } from '../state/compare-state.ts'
@@ -24,6 +26,7 @@ export interface Damage extends AllowedDamage {
   readonly limit: keyof DamageLimits
   /** The input record or request that the report uses as its example. */
   readonly step: Pick<ObservedStep, 'id' | 'record'> | undefined
+  readonly account?: AccountEvidence
 }
 
 /** Returns the ids of the valid steps that the trial has dead-lettered: a run without faults does not reject them. */
@@ -237,20 +240,30 @@ export function findDamage(steps: readonly AccountedStep[], checked: CheckedRun,
   return checkDamage([...ofDefault, ...largestRewind(checked.run), ...stoppedCommitsInRealTime(checked.run)], limits)
 }
 
+/** Adds the risks and findings of further damage to a verdict. */
+export function withDamage<Verdict extends Pick<DefaultVerdict, 'findings' | 'risks'>>(
+  verdict: Verdict,
+  damage: readonly Damage[],
+  { limits }: Pick<ResolvedService, 'limits'>,
+): Verdict {
+  const { findings, risks } = checkDamage(damage, limits)
+  return { ...verdict, findings: [...verdict.findings, ...findings], risks: [...verdict.risks, ...risks] }
+}
+
 export function checkDamage(all: readonly Damage[], limits: DamageLimits = {}) {
   const risks = all.filter(({ limit, amount }) => limits[limit] === undefined && amount > USUAL_DAMAGE[limit])
   const findings = all
     .filter(({ limit, amount }) => amount > (limits[limit] ?? Infinity))
-    .map(({ limit, amount, text, step }): UserFinding => {
+    .map(({ limit, amount, text, step, account }): UserFinding => {
       const { record } = step ?? {}
       const position = record && { topic: record.topic, partition: record.partition, offset: record.offset }
       return {
         anomaly: 'limit-exceeded',
         title: `${text[0]!.toUpperCase()}${text.slice(1)}.`,
         because: `\`limits.${limit}\` allows ${limits[limit]} in a trial.`,
-        evidence: { limit, amount, ...(step && { id: step.id }), ...position },
+        evidence: { limit, amount, ...(step && { id: step.id }), ...position, ...(account && { account }) },
         records: position ? [position] : [],
       }
     })
-  return { findings, risks: risks.map(({ step: _, ...risk }): AllowedDamage => risk) }
+  return { findings, risks: risks.map(({ step: _step, account: _account, ...risk }): AllowedDamage => risk) }
 }

@@ -42,8 +42,8 @@ export function whyNotRun(
 }
 
 /** Returns a hint, with a trailing space, if consumers began at the end of a topic, as many clients do by default. */
-const beganLate = ({ beginnings, shapes }: ServiceTraffic): string =>
-  [...beginnings].some(([partition, offset]) => offset > shapes.startOf(partition))
+const beganLate = (traffic: ServiceTraffic): string =>
+  [...traffic.beginnings()].some(([partition, offset]) => offset > traffic.shapes.startOf(partition))
     ? 'they began to read at the end of the topics, after all records (see `trial explain begins-at-end`); '
     : ''
 

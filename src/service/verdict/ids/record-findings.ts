@@ -83,7 +83,7 @@ export function skippedRecord(step: ObservedStep): ServiceFinding<'skipped-by-ne
     anomaly: NEW_GROUP,
     title: `Record ${id} of topic ${source} was skipped: the group had no committed offset and started after it.`,
     because:
-      `It is ${nameOf(record!)}. The group had no committed offset for ${partitionName(source, record!.partition)}, ` +
+      `It is ${nameOf(record!)}. The group had no valid offset for ${partitionName(source, record!.partition)}, ` +
       `so the service began at offset ${resetTo}.`,
     ...about(step, { beganAt: resetTo! }),
   }

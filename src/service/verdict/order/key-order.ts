@@ -5,9 +5,8 @@
  *
  * The definition's `ordered` option names the feeds (input topics) and HTTP routes whose order matters. For any other
  * feed or route, two results are compared only if they are about the same thing: calls or overwritten rows that contain
- * the step's key, or output records with equal keys. If the option names no feed, feeds are checked only in trials with
- * the condition `ordered`, which tests the service as if order mattered. Routes that the option omits are always
- * checked, but a reordering there is only a risk: it is reported, and does not change the verdict.
+ * the step's key, or output records with equal keys. All feeds and routes are checked in every trial. A reordering in
+ * those that the option omits is only a risk, unless it names no feed and the trial has the condition `ordered`.
  *
  * For example, the records A and B have one key, and A has the lower offset. Calls in the order A, B, A, B pass this
  * check, since the first calls are in order. B, A fails. So do the upserts A, B, A of one row, which leave A in it.
@@ -16,6 +15,7 @@ import { invariant } from '../../../base/assert.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
 import type { ReorderedWrites } from '../../../../checkers/evidence/of-services.ts'
 import type { AllowedDamage } from '../../../../checkers/exceptions.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import type { RunToCheck } from '../../../../workloads/contract.ts'
@@ -89,9 +89,11 @@ export function checkKeyOrder(
   { history, facts, outside }: RunToCheck,
   isResult = (_sink: string): boolean => true,
 ): KeyOrder {
-  const isTried = orderedFeedsOf(definition).length === 0 && facts.conditions.ordered !== undefined
-  const routes = orderedRoutesOf(definition)
-  const isNamed = ({ route }: OrderedStep): boolean => (route === undefined ? !isTried : routes.includes(route))
+  const [feeds, routes] = [orderedFeedsOf(definition).map(({ name }) => name), orderedRoutesOf(definition)]
+  const isTried = feeds.length === 0 && facts.conditions.ordered !== undefined
+  const isNamed = ({ route, position }: OrderedStep): boolean =>
+    route === undefined ? feeds.includes(position!.topic) : routes.includes(route)
+  const hasAllFeeds = isTried || definition.conditions?.ordered !== false
   const subjectIn = (trace: SideEffect | undefined, step: OrderedStep): string | undefined => {
     // Kafka keeps order only per key, so the output records of requests are compared only if their keys are equal.
     if (step.route !== undefined && trace?.position !== undefined && isNamed(step)) return subjectOf(trace, step.key)
@@ -99,7 +101,7 @@ export function checkKeyOrder(
     return isNamed(step) ? step.key : trace && isResult(trace.place) ? subjectOf(trace, step.key) : undefined
   }
   const sequences = [
-    ...recordSequences(isTried ? { ...definition, ordered: true } : definition, outside),
+    ...recordSequences(hasAllFeeds ? { ...definition, ordered: true } : definition, outside),
     ...requestSequences(definition, outside, history),
   ]
   const isSorted = (steps: Sequence): boolean => steps.slice(1).every((step, at) => steps[at]!.from <= step.from)
@@ -112,11 +114,15 @@ export function checkKeyOrder(
     return [{ earlier: stays.step, later: newer.step, writes }]
   })
   const all = [...stale, ...overtaken]
-  const fails = ({ earlier, later }: Pair) => earlier.route === undefined || (isNamed(earlier) && isNamed(later))
+  const fails = ({ earlier, later }: Pair) =>
+    (isTried && earlier.route === undefined) || (isNamed(earlier) && isNamed(later))
   const risky = all.filter(one => !fails(one))
   // If `ordered` is set, pairs of other routes are not counted. They would hide that its order was never checked.
-  const counted = orderedFeedsOf(definition).length + routes.length > 0 ? pairs.filter(fails) : pairs
-  return { findings: all.filter(fails).map(findingOf), risks: risksOf(risky, definition), pairs: counted.length }
+  const counted = pairs.filter(one => fails(one) || (feeds.length + routes.length === 0 && one.earlier.route))
+  const risks = [...groupBy(risky, ({ earlier }) => earlier.route === undefined).values()].map(same =>
+    riskOf(same, feeds, routes),
+  )
+  return { findings: all.filter(fails).map(findingOf), risks, pairs: counted.length }
 }
 
 function compareEffects(
@@ -247,9 +253,12 @@ function findingOf(reordering: Reordering): ServiceFinding<'out-of-order'> {
   }
 }
 
-function risksOf(all: readonly Reordering[], definition: WithFeeds): readonly AllowedDamage[] {
-  if (all.length === 0) return []
-  const named = [...orderedFeedsOf(definition).map(({ name }) => name), ...orderedRoutesOf(definition)]
-  const ordered = [...new Set([...named, ...all.flatMap(({ earlier, later }) => [earlier.route!, later.route!])])]
-  return [{ limit: 'ordered', amount: all.length, ordered, text: `${textOf(all[0]!)} (${OUT_OF_ORDER})` }]
+/** @param all either of records or of requests */
+function riskOf(all: readonly Reordering[], feeds: readonly string[], routes: readonly string[]): AllowedDamage {
+  const sources = all.flatMap(({ earlier, later }) => [earlier, later].map(one => one.route ?? one.position!.topic))
+  // The field `ordered` is refused if only an input variant repeats keys, so the condition is advised where possible.
+  const needsList = all[0]!.earlier.route !== undefined || feeds.length + routes.length > 0
+  const ordered = [...new Set([...feeds, ...routes, ...sources])]
+  const text = `${textOf(all[0]!)} (${OUT_OF_ORDER})`
+  return { limit: 'ordered', amount: all.length, ...(needsList && { ordered }), text }
 }

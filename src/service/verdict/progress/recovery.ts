@@ -23,7 +23,7 @@ import type { RunObservation } from '../../observation/observation.ts'
 import { NO_LISTENER } from '../../requests/exchange.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
 import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
-import { type Damage, checkDamage } from '../acceptance/allowed-damage.ts'
+import { type Damage, withDamage } from '../acceptance/allowed-damage.ts'
 import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
 import type { IdExceptions } from '../comparison.ts'
 import type { DefaultVerdict } from '../default-verdict.ts'
@@ -64,15 +64,12 @@ export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () =>
 
 export function withRecovery(
   verdict: DefaultVerdict,
-  { limits }: ResolvedService,
+  definition: ResolvedService,
   outside: ReadonlyOutside,
 ): DefaultVerdict {
   const { findings, warnings, unknown, damage = [] } = RECOVERY_VERDICT.in(outside)
-  const checked = checkDamage(damage, limits)
   return {
-    ...verdict,
-    findings: [...verdict.findings, ...findings, ...checked.findings],
-    risks: [...verdict.risks, ...checked.risks],
+    ...withDamage({ ...verdict, findings: [...verdict.findings, ...findings] }, damage, definition),
     warnings: [...verdict.warnings, ...warnings],
     incomplete: verdict.incomplete ?? unknown,
   }

@@ -106,7 +106,7 @@ export class Surroundings {
    */
   private noteSkipped(): void {
     const { tracker, trial } = this.waits.cluster
-    const resets = TRAFFIC.in(trial.outside)?.groups?.resets
+    const resets = TRAFFIC.in(trial.outside)?.account.resets
     for (const [id, { partition, offset }] of EXPERIMENT_STATE.in(trial.outside).stored)
       if (offset < (resets?.get(partition) ?? 0)) tracker.skips(id, partition, offset)
   }

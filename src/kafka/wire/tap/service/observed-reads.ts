@@ -99,7 +99,16 @@ export class ObservedReads implements Subscriber<string> {
         if (from === undefined || from === to) continue
         this.lostPositions.delete(partitionName(topic, partition))
         const reason = from < 0 ? 'initial' : 'out-of-range'
-        this.context.env.observe({ kind: 'client-position-reset', topic, partition, from, to, reason })
+        const source = this.context.subscriptionOf(topic)
+        this.context.env.observe({
+          kind: 'client-position-reset',
+          topic,
+          partition,
+          from,
+          to,
+          reason,
+          ...(source && { source }),
+        })
       }
     }
   }

@@ -25,6 +25,8 @@ export interface ServiceSurroundings {
    * contain, for requests that libraries also send by themselves. Called only for a trace.
    */
   line(call?: RegExp): OfLine
+  /** The line that has subscribed to this topic, if its consumer begins at the end. */
+  subscriptionOf?(topic: string): string | undefined
   /** Called only for a trace. */
   decoderOf?(topic: string): Decoded
 }
@@ -42,6 +44,10 @@ export class ServiceContext {
   /** Requests name topics by name or by id, as the version of the API demands. */
   partition({ name, topicId, partition }: NamedPartition): TopicPartition {
     return { topic: topicId === ZERO_UUID ? name : (this.surroundings.topicOf(topicId) ?? topicId), partition }
+  }
+
+  subscriptionOf(topic: string): string | undefined {
+    return this.surroundings.subscriptionOf?.(topic)
   }
 
   decoderOf(topic: string): Decoded | undefined {

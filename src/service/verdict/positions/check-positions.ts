@@ -1,0 +1,142 @@
+/**
+ * Asks of each record that a consumer has skipped or got again whether the trial has a reason for it. What has none is
+ * a risk, even if the results are right or duplicates are allowed.
+ *
+ * For example, a process handles the offsets 0 to 4 of orders-0, and its successor gets them again.
+ * - If it was killed before its next commit, or that commit failed, there is a reason.
+ * - If its next commit named only orders-1, there is none: omitted-partitions.ts.
+ * - If the successor has a new group id, there is none, unless it writes nothing for them: repeated-readings.ts.
+ */
+import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
+import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
+import type { RunToCheck } from '../../../../workloads/contract.ts'
+import { DRAINED_LOG, type UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { partitionName } from '../../../base/partition-name.ts'
+import { msToUs } from '../../../base/time.ts'
+import { count } from '../../../base/words.ts'
+import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { OPERATIONS } from '../../operation-log.ts'
+import { TRAFFIC } from '../../traffic/service-traffic.ts'
+import type { Damage } from '../acceptance/allowed-damage.ts'
+import { NEW_GROUP } from '../ids/record-findings.ts'
+import { type AccountedRun, deliveredAt, idOf, topicOf, type Unexplained } from './accounted-run.ts'
+import { skippedRecords, whyAtEnd } from './late-beginnings.ts'
+import { omittedRecords } from './omitted-partitions.ts'
+import { repeatedRecords, whyBehind } from './repeated-readings.ts'
+
+type Definition = Pick<ResolvedService, 'feeds' | 'allowed' | 'defaultCheck'>
+
+/** Returns what lacks a reason in a trial with feeds or requests, and the `explainer` of its findings. */
+export function checkPositions(
+  definition: Definition,
+  trial: RunToCheck,
+  { writes, isStuck }: Pick<RunObservation, 'writes' | 'isStuck'>,
+  { hasCommits }: Pick<ServiceBaseline, 'hasCommits'>,
+) {
+  const run = accountedRun(definition, trial, { writes, usuallyCommits: hasCommits === true })
+  // A stuck service has a reason for whatever it has left undone.
+  const damage = isStuck ? [] : [...unexplainedSkips(definition, run), ...unexplainedRereads(definition, run)]
+  return { damage, explain: explainer(run) }
+}
+
+export function accountedRun(
+  { feeds }: Definition,
+  { history, facts: { conditions }, outside }: RunToCheck,
+  { writes = [], usuallyCommits = true }: Partial<Pick<AccountedRun, 'writes' | 'usuallyCommits'>> = {},
+): AccountedRun {
+  return {
+    account: TRAFFIC.in(outside)!.account,
+    log: DRAINED_LOG.in(outside).records,
+    // After an operator has reset the group, all work is repeated with a reason.
+    writes: writes.filter(({ time }) => [...OPERATIONS.in(outside).rewoundAt.values()].every(at => time < at)),
+    history,
+    feeds: feeds.map(({ name }) => name),
+    latencyUs: msToUs((conditions.latency ?? 0) + (conditions.jitter ?? 0)),
+    usuallyCommits,
+  }
+}
+
+export function unexplainedSkips({ feeds, allowed, defaultCheck }: Definition, run: AccountedRun): readonly Damage[] {
+  if (allowed.includes(NEW_GROUP)) return []
+  // The default check reports each record of these feeds that lacks its result.
+  const checked = feeds.flatMap(feed => (defaultCheck && feed.checked !== false ? feed.name : []))
+  const readings = run.account.readings.filter(({ partition }) => !checked.includes(topicOf(partition)))
+  return damageOf(
+    'skippedRecords',
+    readings.flatMap(reading => skippedRecords(run, reading) ?? []),
+  )
+}
+
+export function unexplainedRereads({ allowed }: Definition, run: AccountedRun): readonly Damage[] {
+  const all = run.account.readings.flatMap(one =>
+    [omittedRecords(run, one) ?? [], repeatedRecords(run, one) ?? []].flat(),
+  )
+  // With this entry, a definition says that each start reads the whole topic on purpose.
+  const intended = allowed.includes('never-commits') ? ['never-commits', 'new-group-id'] : []
+  return damageOf(
+    'rereadRecords',
+    all.filter(({ cause }) => !intended.includes(cause)),
+  )
+}
+
+const HARMS: Readonly<Record<AccountEvidence['cause'], string>> = {
+  'begins-at-end': 'skipped',
+  'commit-omits-partition': 'handled and not committed',
+  'new-group-id': 'handled again',
+  'never-commits': 'handled again',
+  'seeks-back': 'handled again',
+}
+
+function damageOf(limit: Damage['limit'], all: readonly Unexplained[]): readonly Damage[] {
+  return [...groupBy(all, ({ cause }) => cause)].map(([cause, same]) => {
+    const { partition, records, ...account } = same[0]!
+    const amount = new Set(same.flatMap(one => one.records.map(({ offset }) => `${one.partition} ${offset}`))).size
+    const why = account.text[0]!.toLowerCase() + account.text.slice(1)
+    const where = account.source === null ? cause : `${cause}, ${account.source}`
+    const text = `${count(amount, 'record')} ${amount === 1 ? 'was' : 'were'} ${HARMS[cause]}: ${why} (${where})`
+    const [topic, { offset, value = null }, id] = [topicOf(partition), records[0]!, idOf(records[0]!)]
+    const record = { topic, partition: Number(partition.slice(topic.length + 1)), offset, value }
+    return { limit, cause, amount, text, account, step: id === undefined ? undefined : { id, record } }
+  })
+}
+
+/** Returns a function that adds to a finding about a skipped or repeated record what the account shows about it. */
+export function explainer(run: AccountedRun): (finding: UserFinding) => UserFinding {
+  const omitted = new Map<string, readonly Unexplained[]>()
+  const whyAgain = (partition: string, offset: number): AccountEvidence | undefined => {
+    const readings = run.account.readingsOf(partition)
+    const [, ...again] = readings.filter(one => deliveredAt(one, offset) !== undefined)
+    if (again.length === 0) return undefined
+    if (!omitted.has(partition))
+      omitted.set(
+        partition,
+        readings.flatMap(one => omittedRecords(run, one) ?? []),
+      )
+    const omission = omitted
+      .get(partition)!
+      .find(({ records, time }) => time < again.at(-1)!.beganAt && records.some(one => one.offset === offset))
+    if (omission === undefined) return again.map(one => whyBehind(run, one)).find(one => one?.cause === 'new-group-id')
+    const { partition: _name, records: _records, ...account } = omission
+    return account
+  }
+  return finding => {
+    const [record, evidence] = [finding.records?.[0], serviceEvidence(finding)]
+    if (record === undefined) return finding
+    const partition = partitionName(record.topic, record.partition)
+    if (finding.anomaly === 'handled-twice' || finding.anomaly === 'never-commits') {
+      const account = whyAgain(partition, record.offset)
+      return account === undefined ? finding : { ...finding, evidence: { ...evidence, account } }
+    }
+    const start = run.account.readingsOf(partition).find(({ reset, from }) => reset && from === evidence.beganAt)
+    if (finding.anomaly !== NEW_GROUP || start === undefined) return finding
+    const { summary, ...account } = whyAtEnd(run, start)
+    return {
+      ...finding,
+      title: `Record ${evidence.id} of topic ${record.topic} was skipped: ${summary} started after it.`,
+      evidence: { ...evidence, account },
+    }
+  }
+}

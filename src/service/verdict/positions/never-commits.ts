@@ -1,0 +1,60 @@
+/**
+ * Detects a consumer group that never commits offsets, and so reads its topics again at each start. That differs from
+ * redelivering the records that were in flight. It is a separate anomaly, so that `allowed: ['handled-twice']` does not
+ * hide it.
+ */
+import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { partitionName } from '../../../base/partition-name.ts'
+import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { type StoreName, storesOf } from '../../definition/stores.ts'
+import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
+import type { ConsumerAccount, Reading } from '../../traffic/consumer-account.ts'
+import type { DefaultVerdict } from '../default-verdict.ts'
+import { renamed } from '../ids/id-findings.ts'
+import { STORED_US } from './repeated-readings.ts'
+
+export function findNeverCommits(
+  verdict: Pick<DefaultVerdict, 'findings' | 'acceptedRepeats'>,
+  { account, shapes }: Pick<ServiceTraffic, 'account' | 'shapes'>,
+  { allowed, postgres, sqlite, ...stores }: Pick<ResolvedService, 'allowed' | 'postgres' | 'sqlite' | StoreName>,
+  baseline: ServiceBaseline,
+): readonly UserFinding[] {
+  // Duplicates that the definition does not accept already fail the trial with the same cause.
+  const findings = [...verdict.findings.filter(({ anomaly }) => allowed.includes(anomaly)), ...verdict.acceptedRepeats]
+  // A fault can stop a correct service before its first commit, so the trial alone is no proof.
+  if (findings.length === 0 || keepsOffsets(account) || baseline.hasCommits === true) return []
+  // A service may keep its offsets in its database, and have been stopped before it stored the first one.
+  const delayUs = postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? 0 : STORED_US
+  for (const reading of account.readings.filter(({ isAtLogStart }) => isAtLogStart)) {
+    const { partition } = reading
+    const end = Math.max(0, ...account.readingsOf(partition).map(one => passedBefore(reading, one, delayUs)))
+    const repeated = new Map(
+      findings.flatMap(finding => {
+        const record = finding.anomaly === 'handled-twice' ? finding.records?.[0] : undefined
+        const isOwn = record && partitionName(record.topic, record.partition) === partition && record.offset < end
+        return isOwn ? [[record.offset, finding] as const] : []
+      }),
+    )
+    const first = repeated.get(shapes.nextRecord(partition, 0))
+    if (first === undefined || repeated.size < 2) continue
+    const because =
+      `No process ever asked to commit an offset, and one began ${partition} anew: ${repeated.size} records that were ` +
+      'long done were handled again. So each restart and each rebalance repeats all that the topic holds.'
+    return [renamed(first, 'never-commits', because)]
+  }
+  return []
+}
+
+/** A process that has begun in the middle of a partition has remembered its position, even without a commit. */
+const keepsOffsets = (account: ConsumerAccount): boolean =>
+  account.hasCommits ||
+  account.readings.some(
+    one => !one.isAtLogStart && account.readingsOf(one.partition).find(({ reader }) => reader === one.reader) === one,
+  )
+
+/** The offset that `earlier` had reached `delayUs` before its last fetch, when `reading` began. */
+function passedBefore({ beganAt }: Reading, earlier: Reading, delayUs: number): number {
+  const until = Math.min(beganAt, earlier.fetchedAt) - delayUs
+  return earlier.positions.findLast(({ time }) => time <= until)?.offset ?? 0
+}

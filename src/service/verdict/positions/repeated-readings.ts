@@ -1,0 +1,90 @@
+/**
+ * Finds readings that begin before the place that their program had reached, for another reason than a missing commit.
+ * Such a reading is harmless if it only rebuilds the memory of a process, so it counts only if it repeats writes.
+ */
+import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
+import type { LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { msToUs } from '../../../base/time.ts'
+import { endOf, type Reading } from '../../traffic/consumer-account.ts'
+import {
+  type AccountedRun,
+  deliveredAt,
+  heldUntil,
+  isOfOneGroup,
+  readingsBefore,
+  recordsIn,
+  type Unexplained,
+  workOn,
+} from './accounted-run.ts'
+
+/** A process that stores its position elsewhere has done so within this time after its work. */
+export const STORED_US = msToUs(10_000)
+/** A write that comes later after a delivery may be that of a timer. */
+const PROMPT_US = msToUs(10_000)
+
+const hasOwnGroup = ({ account }: AccountedRun, { group }: Reading): boolean => account.membersOf(group).length === 1
+
+/** Whether another process of the program has read the partition before, and each of the two has a group to itself. */
+export const hasNewGroup = (run: AccountedRun, reading: Reading): boolean =>
+  hasOwnGroup(run, reading) &&
+  run.account
+    .readingsOf(reading.partition)
+    .some(
+      one =>
+        one.beganAt <= reading.beganAt &&
+        one.reader !== reading.reader &&
+        one.reader.program === reading.reader.program &&
+        hasOwnGroup(run, one),
+    )
+
+/** Returns undefined if the group's offset explains where the reading begins. */
+export function whyBehind(run: AccountedRun, reading: Reading): AccountEvidence | undefined {
+  const { reader, partition, group, from, committed = -1, beganAt: time } = reading
+  if (!isOfOneGroup(reading)) return undefined
+  const at = { host: reader.host, time, source: null }
+  if (from < committed) {
+    const text = `Group ${group} went back to offset ${from} of ${partition}, behind its commit of ${committed}`
+    return { ...at, cause: 'seeks-back', text }
+  }
+  if (!reading.isAtLogStart) return undefined
+  if (hasNewGroup(run, reading)) {
+    const text = `Each process has a new group id, so each start reads the whole of ${partition} again`
+    return { ...at, cause: 'new-group-id', text, source: reader.lines.get(`create ${group}`) ?? null }
+  }
+  // A fault can stop a correct service before its first commit, so the trial alone is no proof.
+  if (run.usuallyCommits || run.account.hasCommits) return undefined
+  const text = `No process ever asked to commit an offset, so each start reads the whole of ${partition} again`
+  return { ...at, cause: 'never-commits', text }
+}
+
+export function repeatedRecords(run: AccountedRun, reading: Reading): Unexplained | undefined {
+  const why = whyBehind(run, reading)
+  if (why === undefined) return undefined
+  const { partition, from } = reading
+  const earlier = readingsBefore(run, reading).map(one => ({ one, until: heldUntil(run, one) }))
+  const done = recordsIn(run, partition, from, endOf(reading)).filter(record => {
+    const since = deliveredAt(reading, record.offset)!
+    const doneAt = workOn(run, partition, record).findLast(({ time }) => time < since)?.time ?? Infinity
+    return earlier.some(
+      ({ one, until }) => (deliveredAt(one, record.offset) ?? Infinity) <= doneAt && until - doneAt >= STORED_US,
+    )
+  })
+  const records = done.filter(record => isRepeatedBy(run, reading, record))
+  // A relay that repeats its last sends after a crash would explain a few of them.
+  return records.length >= 2 && records.length === done.length ? { ...why, partition, records } : undefined
+}
+
+function isRepeatedBy(run: AccountedRun, reading: Reading, record: LoggedRecord): boolean {
+  const holders = run.account.readingsOf(reading.partition).filter(one => deliveredAt(one, record.offset) !== undefined)
+  const others = holders.filter(one => !isOfOneGroup(one) || (one.group !== reading.group && !hasOwnGroup(run, one)))
+  // The writes may be those of another group, which has got the record again after a crash.
+  if ([...groupBy(others, ({ reader }) => reader.program).values()].some(({ length }) => length > 1)) return false
+  const [since, times] = [deliveredAt(reading, record.offset)!, holders.map(one => deliveredAt(one, record.offset)!)]
+  return [...groupBy(workOn(run, reading.partition, record), ({ sink }) => sink).values()].some(
+    writes =>
+      writes[0]!.time < since &&
+      writes.some(({ time }) => time >= since && time - since <= PROMPT_US) &&
+      writes.every(({ time }) => times.some(delivery => time >= delivery && time - delivery <= PROMPT_US)),
+  )
+}
