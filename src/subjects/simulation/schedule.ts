@@ -120,13 +120,12 @@ function variantsAndBounds({ mixed, variants, bounds }: ScheduledWork): readonly
 
 /**
  * Most faults at one point lead to the same code of the service, which either handles an error or gets a record again.
- * The first experiment of each fault, and a kill before the commit of an offset, reach that code with every input. So
- * one input is enough for most other experiments.
+ * A refusal and a kill at each write reach both with every input, so one input is enough for most other experiments.
  */
-function inputsOf(faults: Experiment, { sweep, points }: ScheduledWork): Inputs {
+function inputsOf(faults: Experiment, { sweep, firstTier, points }: ScheduledWork): Inputs {
   const { fault, point } = faults[0]!
   const isFirstOfFault = sweep.find(([other]) => other!.fault === fault) === faults
-  if (isFirstOfFault || (fault === 'kill' && point.startsWith('before OffsetCommit'))) return 'all'
+  if (isFirstOfFault || ((fault === 'kill' || fault === 'refuse') && firstTier.includes(faults))) return 'all'
   // A stale write needs a second record of its entity, and only an earlier record leaves something to read.
   return fault === 'pause' || points.find(({ name }) => name === point)?.kind === 'read' ? 'entities' : 'single'
 }

@@ -25,7 +25,7 @@ function workWith(writes: number): ScheduledWork {
   return {
     points: [],
     firstTier,
-    sweep: [...firstTier, ...at(['kill'], ['before OffsetCommit orders'])],
+    sweep: [...firstTier, ...at(['kill'], ['start'])],
     covered: at(['cut'], ['statement']),
     bounds: [{ conditions: { backlog: 10 } }, { conditions: { latency: 10 } }],
     mixed: 'mixed:entities',
@@ -48,16 +48,16 @@ describe('the schedule of a service', () => {
     expect(trials.findIndex(one => 'probes' in one)).toBeGreaterThan(lastOfTier)
   })
 
-  it('gives all inputs to the first experiment of a fault and to a kill before the commit of an offset', () => {
+  it('gives all inputs to the first experiment of a fault and to each kill and refusal of a write', () => {
     const inputs = serviceSchedule(workWith(2)).trials.flatMap(one => (one.kind === 'experiment' ? one.inputs : []))
-    expect(inputs).toEqual(['all', 'all', 'all', 'all', 'single', 'single', 'entities', 'single', 'all'])
+    expect(inputs).toEqual(['all', 'all', 'all', 'all', 'all', 'single', 'entities', 'all', 'single'])
   })
 
   it('goes on to the pruned experiments and inputs, and then to random trials and variants', () => {
     const work = workWith(2)
     const schedule = serviceSchedule(work)
     const later = Array.from({ length: 20 }, (_, nth) => trialAt(schedule, schedule.trials.length + nth))
-    const expected = [work.covered[0], ...work.sweep.slice(4, 8)]
+    const expected = [work.covered[0], work.sweep[5], work.sweep[6], work.sweep[8]]
     expect(later.filter(({ kind }) => kind === 'experiment')).toEqual(
       expected.map(faults => ({ kind: 'experiment', faults, inputs: 'all' })),
     )
