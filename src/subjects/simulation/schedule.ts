@@ -67,6 +67,7 @@ const RANDOM: ScheduledTrial = { kind: 'random' }
 /** More than one, so that several threads can share the probes. */
 export const TRIALS_WITH_PROBES = 8
 
+/** Every turn has a trial. `CampaignLength`, `--seeds` or `--time` decides which turn is the last. */
 export function trialAt({ trials, pruned, repeated }: TrialSchedule, turn: number): ScheduledTrial {
   return [...trials, ...pruned][turn] ?? repeated[(turn - trials.length - pruned.length) % repeated.length]!
 }

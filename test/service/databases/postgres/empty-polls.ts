@@ -7,6 +7,7 @@ export const POLLED = `
   create table letters (n int, due timestamptz default 'epoch');
   create view due_letters as select * from letters where due <= now();
   create function is_due(letters) returns boolean language sql stable as 'select $1.due <= now()';
+  create function has_come(timestamptz) returns boolean language plpgsql immutable as 'begin return $1 <= now(); end';
   create table timed_letters (n int, due timestamptz);
   create role carrier; grant select on timed_letters to carrier;
   alter table timed_letters enable row level security;
@@ -27,6 +28,11 @@ const CLIENTS = `
     return found
   }`
 const ALL = "'select * from letters for update skip locked'"
+const PREPARATIONS: Readonly<Record<string, string>> = {
+  'select from timed_letters': 'set role carrier',
+  'select from letters where @@ letters': 'create operator @@ (rightarg = letters, function = is_due)',
+  'execute due': 'prepare due as select from letters where due <= now()',
+}
 
 export function describeEmptyPolls(database: () => PostgresDatabase): void {
   const run = async (source: string, skipsEmptyPolls = true): Promise<string> =>
@@ -63,19 +69,29 @@ export function describeEmptyPolls(database: () => PostgresDatabase): void {
       'select from letters where due <= (select pg_catalog."clock_timestamp"())',
       'select from letters where is_due(letters)',
       'select from letters where letters.is_due',
+      'select from letters where has_come(due)',
+      'select from letters where @@ letters',
+      'execute due',
       'select from due_letters',
       'select from timed_letters',
     ])('finds a row that has become due with %s', async query => {
       const insert = (table: string) => `insert into ${table} values (1, now() + interval '5 seconds');`
       const before = `await a.query("${insert('letters')}${insert('timed_letters')}")`
-      const role = query.includes('timed') ? "await a.query('set role carrier')" : ''
+      const prepare = `await a.query(${JSON.stringify(PREPARATIONS[query] ?? '')})`
       const poll = `print(await poll(${JSON.stringify(query)}))`
-      expect(await run(`${before}; ${role}; ${poll}; await sleep(6000); ${poll}`)).toBe('0,1')
+      expect(await run(`${before}; ${prepare}; ${poll}; await sleep(6000); ${poll}`)).toBe('0,1')
     })
 
     it('runs the functions that it calls', async () => {
       const polls = `await poll("select where nextval('stamps') < 0", 5)`
       expect(await run(`${polls}; print((await a.query("select nextval('stamps') as n")).rows[0].n)`)).toBe('6')
+    })
+
+    it('keeps its session from timing out', async () => {
+      const polls = `for (let nth = 0; nth < 6; nth++) { await poll(${ALL}, 1); await sleep(1000) }`
+      const insert = "await b.query('insert into letters values (1)')"
+      const timeout = "await a.query('set idle_session_timeout = 2000')"
+      expect(await run(`${timeout}; ${polls}; ${insert}; print(await poll(${ALL}, 1))`)).toBe('1')
     })
 
     const OPEN = `await poll(${ALL}); await a.query('begin'); await a.query(${ALL})`
