@@ -23,12 +23,12 @@ export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcom
     return checked
   }
 
-  // An experiment may run with several inputs, and gets a second try if its fault does not fire.
+  // An experiment runs with each of its inputs until one fails, and gets a second try if its fault does not fire.
   const own = await runInputs(scheduled, trial.context, runOnce)
   // Then come the trial's share of the probes, and faults at the writes that the service has made after an error.
-  // A violation there is only a risk if it needs something that the definition does not state.
+  // A violation there is a failure, or a risk if it needs something that the definition does not state.
   const run = own && (await probes.runAfter(own, runOnce))
-  if (run === undefined) return { kind: 'abandoned' }
+  if (run === undefined) return { kind: 'abandoned' } // the campaign was interrupted
   if (run.failed === undefined) return { kind: run.summary.verdict === 'valid' ? 'valid' : 'unknown', run }
 
   // The campaign answers in the order of the trials, so the same failure is shrunk with any number of jobs.
