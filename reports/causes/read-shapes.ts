@@ -198,8 +198,8 @@ export const staleCopy: Shape = ({ writers, readers, trails }, run) =>
               : undefined
       if (why === undefined) return []
       const text =
-        `${reader.origin.name} of ${clientOf(reader, run)} was answered ${how} before the write of ` +
-        `${writer.origin.name}.${why}`
+        `${reader.origin.name} of ${clientOf(reader, run)} was answered ${how} before ` +
+        `${writer.origin.name} changed it.${why}`
       const evidence = { operation: operationOf(reader).invoked.index, place: write.writes[0]! }
       const at = fill === undefined ? read : removal === undefined ? write : fill
       const cause = { ...causeOf('stale-cache', text, evidence, at.event.source), fix: STALE_COPY_FIX }
