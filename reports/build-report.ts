@@ -162,7 +162,12 @@ function verdictSection(input: ReportInput): VerdictSection {
     ...(causes.length === 0 ? {} : { causes }),
     ...(settings && { settings }),
     ...(accept !== undefined && { accept }),
-    whichFaults: faultSentence(storySection(input), input.firedFaults.length),
+    whichFaults: faultSentence(
+      storySection(input),
+      input.firedFaults.length,
+      undefined,
+      Object.keys(input.plan.conditions ?? {}).length > 0,
+    ),
     ...(input.plan.lateFixes && { howFound: foundWithFixes(input.plan.lateFixes) }),
     ...(input.followed === undefined ? {} : { howFound: howFound(input.followed) }),
     ...(notes.length === 0 ? {} : { notes }),

@@ -8,11 +8,15 @@ export type Need = 'needed' | 'not needed' | 'not tested'
 
 export const NONE_TESTED = 'Which of them are needed was not tested.'
 
-/** @param injected number of faults that fired */
+/**
+ * @param injected number of faults that fired
+ * @param hasConditions whether the plan has conditions, which may bring faults of their own, such as a deploy
+ */
 export function faultSentence(
   { remaining }: Pick<StorySection, 'remaining'>,
   injected: number,
   whatIf?: WhatIf,
+  hasConditions = false,
 ): string {
   if (remaining.length === 0)
     return injected === 0
@@ -21,7 +25,8 @@ export function faultSentence(
   const faults = remaining.filter(({ kind }) => kind === 'fault' || kind === 'choice')
   const settings = remaining.filter(({ kind, without }) => kind === 'setting' && without === 'passes')
   const also = settings.length === 0 ? '' : ` It needs ${settings.map(({ text }) => text).join(', and ')}.`
-  if (faults.length === 0) return `None: it happens without any fault.${also}`
+  const none = hasConditions && injected > 0 ? 'None beyond its conditions.' : 'None: it happens without any fault.'
+  if (faults.length === 0) return none + also
   const texts = faults.map(({ text }) => text).join('; ')
   const runs = matchVariants(faults, whatIf).ofElements
   const needs = faults.map((fault, index) => needOf(fault, runs[index]))
@@ -42,9 +47,11 @@ export function faultList({ story, whatIf, firedFaults = [] }: ReportModel): { t
 export function withWhatIf(model: ReportModel, whatIf: WhatIf): ReportModel {
   const { story, verdict } = model
   const whichFaults =
-    story.remaining.length > 0
-      ? faultSentence(story, 0, whatIf)
-      : `${verdict.whichFaults}${neededFaults(whatIf.variants)}`
+    story.remaining.length === 0
+      ? `${verdict.whichFaults}${neededFaults(whatIf.variants)}`
+      : faultList(model).length === 0
+        ? verdict.whichFaults
+        : faultSentence(story, 0, whatIf)
   return { ...model, whatIf, verdict: { ...verdict, whichFaults } }
 }
 

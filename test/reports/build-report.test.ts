@@ -237,6 +237,9 @@ describe('building a report', () => {
     expect(sentence({ remaining: [{ element: { kind: 'operation', id: 1 }, text: 'op', without: 'passes' }] })).toBe(
       'None: it happens without any fault.',
     )
+    const plan = { ...SMALL, conditions: { clockSkew: 1000 } }
+    const ofInput = [{ element: { kind: 'operation', id: 1 }, text: 'op', without: 'passes' }] as const
+    expect(sentence({ plan, remaining: ofInput })).not.toBe(sentence({ remaining: ofInput }))
     expect(sentence({ remaining: remaining('passes') })).toBe(
       'One fault: plan text 0. Without it this failure does not occur, as tested.',
     )
