@@ -35,7 +35,7 @@ async function load(topic) {
   for (const { partition, low, high } of await admin.fetchTopicOffsets(topic))
     if (high !== low) ends.set(partition, Number(high))
   await admin.disconnect()
-  if (ends.size === 0) return
+  if (ends.size === 0 || MISTAKE === 'skips-the-load') return
   const loader = kafka.consumer({ groupId: `loader-${Math.random()}`, maxWaitTimeInMs: 100 })
   await loader.connect()
   await loader.subscribe({ topic, fromBeginning: true })

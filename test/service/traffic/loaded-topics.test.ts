@@ -5,6 +5,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { Experiment } from '../../../src/plan/sweep/experiment.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
+import type { Workload } from '../../../workloads/contract.ts'
 import { LONG } from '../../long.ts'
 import { collector, EVENTS } from '../conditions/collector.ts'
 import { runUnder } from '../conditions/run-under.ts'
@@ -13,12 +14,19 @@ const KILL: Experiment = [{ fault: 'kill', point: 'before OffsetCommit' }]
 const loading = (mistake: string, checked = false) =>
   collector(mistake, { feeds: [EVENTS, { name: 'rates', checked }], records: [24, 24], env: { TABLE: 'rates' } })
 
+const planWithKill = (workload: Workload) =>
+  planOfSeed('1', { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: KILL }, workload)
+
 it('passes a service that loads a table at each start, but not in an older plan', LONG, async () => {
   const workload = loading('none')
-  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: KILL }
-  const plan = await planOfSeed('1', options, workload)
+  const plan = await planWithKill(workload)
   expect(await runTrial(plan, workload)).toMatchObject({ verdict: 'valid', findings: [] })
   expect((await runTrial(without(plan, ['mayLeaveTopics']), workload)).findings[0]?.anomaly).toBe('no-progress')
+})
+
+it('fails a service that leaves a table before it has reached the end that it asked for', LONG, async () => {
+  const workload = loading('skips-the-load')
+  expect((await runTrial(await planWithKill(workload), workload)).findings[0]?.anomaly).toBe('no-progress')
 })
 
 it.each([
