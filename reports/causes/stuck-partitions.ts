@@ -186,7 +186,10 @@ function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause
   const hasLeft = leaves.includes(time)
   // Errors after the first LeaveGroup request come from the shutdown, so they did not cause it.
   const leftAt = leaves.find(at => at > join.event.time && at <= time) ?? Infinity
-  const sign = signs.findLast(one => one.event.time <= leftAt || one.source !== null) ?? signs[0]
+  // An error that is never logged, or whose stack lacks the user's code, shows only as a failed request.
+  const request = hasLeft ? scene.attempts.findLast(one => one.error !== undefined && isThen(one)) : undefined
+  const failed = request && { ...request, error: request.error!, source: request.event.source }
+  const sign = signs.findLast(one => one.event.time <= leftAt || one.source !== null) ?? signs[0] ?? failed
   // A consumer that has fetched again since the error is alive, and its handler waits.
   const hasResumed = sign !== undefined && scene.reads.some(one => one.index > sign.index && isSameProcess(one, join))
   // So is one whose handler has caught the error itself. A client that stops in the simulation says so, or leaves.

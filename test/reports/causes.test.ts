@@ -66,7 +66,7 @@ describe('a lost record', LONG, () => {
     const { causes, model } = await run(['calls', 'right', 'right'], [firstCall('503')])
     expect(causes).toMatchObject([{ code: 'swallowed-error', evidence: { offset: 0, error: 'status 503' } }])
     // Until the commit, the record could have come again.
-    const [call, commit] = model.verdict.whatHappened.slice(-2)
+    const [call, commit] = model.verdict.whatHappened.filter(({ time }) => time !== undefined).slice(-2)
     expect([call!.isDecisive, commit!.isDecisive]).toEqual([undefined, true])
   })
 
@@ -204,7 +204,11 @@ describe('a service without progress', LONG, () => {
 
   it('does not blame the record if the error of a fault has stopped the consumer', NIGHTLY, async () => {
     expect((await run('calls', [firstCall('reset-after')])).causes).toMatchObject([
-      { code: 'consumer-stopped', source: inCode, evidence: { error: 'TypeError: fetch failed' } },
+      {
+        code: 'consumer-stopped',
+        source: inCode,
+        evidence: { error: expect.stringMatching(/fetch failed|ECONNRESET/) },
+      },
     ])
   })
 
