@@ -34,7 +34,7 @@ const WITH_OWN_FOLDER: Readonly<Record<string, Labels>> = {
   'outbox-overtaking': {
     expected: ['out-of-order'],
     mistake: 'NOT sent AND next_attempt_at <= now()',
-    causes: [],
+    causes: ['row-overtaken'],
     option: "ordered: ['POST /changes']",
   },
   'overwritten-loss': {
@@ -71,7 +71,7 @@ const OF_CHECK_STATE: Readonly<Record<string, Labels>> = {
   'lifecycle-reset': {
     expected: ['wrong-state'],
     mistake: 'INSERT INTO orders',
-    causes: ['applied-twice', 'not-idempotent', 'repeated-input', 'overwritten'],
+    causes: ['applied-twice', 'not-idempotent', 'repeated-input'],
   },
   'lost-update': { expected: ['wrong-state'], mistake: 'SELECT raised FROM campaigns', causes: ['lost-update'] },
   'retry-topic': { expected: ['never-handled'], mistake: "'giving up:'", causes: ['swallowed-error'] },

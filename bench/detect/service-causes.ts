@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { CauseCode } from '../../checkers/catalogue/mistakes.ts'
+import { type CauseCode, isSymptom } from '../../checkers/catalogue/mistakes.ts'
 import { PACKAGE } from '../../src/base/package-folder.ts'
 import type { FaultyService } from './faulty-services.ts'
 import { install } from './service-search.ts'
@@ -55,9 +55,9 @@ export async function explainService(
   }
 }
 
-/** The first difference names no mistake. */
+/** A symptom names no mistake. */
 export function truthOf(causes: readonly CauseCode[], service: FaultyService): 'true' | 'false' | 'absent' {
-  const named = causes.filter(code => code !== 'first-difference')
+  const named = causes.filter(code => !isSymptom(code))
   if (named.length === 0) return 'absent'
   return named.every(code => service.causes.includes(code)) ? 'true' : 'false'
 }

@@ -247,7 +247,7 @@ export const MISTAKES = {
   'poison-record': {
     evidence:
       'The process fails each time at the record at which a partition stands, or its consumer stops there. The ' +
-      'record is malformed, or also fails alone in a new process.',
+      'record is malformed, or also fails alone in a new process while others succeed.',
     fix: 'Catch errors that a retry cannot cure, store the record in a dead-letter topic, and go on.',
   },
   'expired-credential': {
@@ -255,7 +255,7 @@ export const MISTAKES = {
     fix: 'After a 401, fetch a new credential, and retry the call.',
   },
   'row-overtaken': {
-    evidence: 'A statement passed a row that another relay had taken and not yet sent, and returned a later one.',
+    evidence: 'A statement passed a row that a relay had taken and not yet sent, and returned a later one.',
     fix: 'Let one relay at a time work on the rows of a key. For example, use `FOR UPDATE` without `SKIP LOCKED`.',
   },
   'batch-fails': {
@@ -291,7 +291,7 @@ export const MISTAKES = {
     evidence: 'One process fetched and processed the same records again and again, without a fault that made it do so.',
     fix:
       'Move the consumer past each record that is done: a commit does not. ' +
-      'After a seek for a retry, wait, and give up after some tries.',
+      'After a seek for a retry, wait, and use a dead-letter topic in the end.',
   },
   'consumer-stopped': {
     evidence: 'The process runs, but since an error or since it left its group it has sent no fetch and no heartbeat.',
@@ -429,7 +429,12 @@ export interface Cause {
 
 export const losesWork = ({ code }: Cause): boolean => (MISTAKES[code] as Mistake).harm === 'loss'
 
-export const isSymptom = (code: CauseCode): boolean => (MISTAKES[code] as Mistake | undefined)?.isSymptom === true
+export const isSymptom = (code: string): boolean =>
+  (MISTAKES[code as CauseCode] as Mistake | undefined)?.isSymptom === true
+
+/** Returns the code for a line that names a cause, and nothing for a symptom. */
+export const unlessSymptom = (code: string | undefined): string | undefined =>
+  code === undefined || isSymptom(code) ? undefined : code
 
 /** @param at the line of the mistake, or an event that has this line */
 export function causeOf(

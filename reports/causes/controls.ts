@@ -1,4 +1,5 @@
 /** Defines the control runs with which a detector decides between causes that look alike in a single run. */
+import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { SentInput } from '../story/input-steps.ts'
 import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 
@@ -8,6 +9,8 @@ export type Control =
   | { readonly kind: 'without-crash'; readonly crash: number; readonly keptFaults: readonly number[] }
   /** Only this record and the earlier steps of its entity are sent, without faults, to new processes. */
   | { readonly kind: 'record-alone'; readonly id: number }
+  /** The service gets the good records of its baseline instead of the trial's input, without faults. */
+  | { readonly kind: 'other-records' }
   /** The processes of these hosts are started again when the faults end. */
   | { readonly kind: 'restart'; readonly hosts: readonly string[] }
   /** All input is sent with pauses and without faults, so that no batches build up. */
@@ -16,6 +19,8 @@ export type Control =
   | { readonly kind: 'further-record'; readonly id: number; readonly readAt: number }
 
 export interface ControlRun {
+  /** Whether the service has committed an offset beyond the first record of any partition. */
+  readonly hasCommitted?: boolean
   readonly attempts: readonly Attempt[]
   readonly inputs: readonly SentInput[]
   readonly hasStalled: boolean
@@ -24,6 +29,14 @@ export interface ControlRun {
 
 /** Returns undefined if there is no such run, as for real processes and recordings. Each question costs a run. */
 export type AskControl = (control: Control) => ControlRun | undefined
+
+export function hasCommitted(trace: ColumnarTrace): boolean {
+  for (const one of trace) {
+    const event = one.type === 'observation' ? one.event : undefined
+    if (event?.kind === 'service-commits' && event.offsets.some(({ offset }) => offset > 0)) return true
+  }
+  return false
+}
 
 export const hasWritten = ({ attempts }: ControlRun, id: number): boolean =>
   attempts.some(one => one.isWrite && one.ids.includes(String(id)) && hasSucceeded(one))

@@ -1,4 +1,4 @@
-/** Detects a relay that took a later row of a key while another relay was still working on an earlier one. */
+/** Detects a relay that took a later row of a key while an earlier one had been taken, but was not yet sent. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { evidenceFor } from '../../checkers/evidence/evidence.ts'
 import { isWrite, type UserRequest } from '../chain/effects.ts'
@@ -9,21 +9,28 @@ import { accessStep } from '../story/state-steps.ts'
 import { claim } from './proofs.ts'
 import type { Detector } from './scene.ts'
 
-/** The first write of the input to the sink, with the statement that had returned its row to the writer. */
-function relayed({ links }: Trail, place: string) {
-  const link = links.find(
-    ({ effect }) => isWrite(effect) && effect.outcome === 'done' && isInSink(effect.work?.place ?? '', place),
-  )
+/**
+ * The first successful write of the input to the sink, with the statement that had returned its row to the writer.
+ * @param isFirstTry whether the statement is instead that of the first try, which may have failed
+ */
+function relayed({ links }: Trail, place: string, isFirstTry: boolean) {
+  const writes = links.filter(({ effect }) => isWrite(effect) && isInSink(effect.work?.place ?? '', place))
+  const done = writes.find(({ effect }) => (effect as UserRequest).outcome === 'done')
+  const link = isFirstTry ? writes[0] : done
   const { effect: read, write: stored } = link?.after ?? {}
-  if (read?.kind !== 'statement' || stored === undefined) return undefined
-  return { write: link!.effect as UserRequest, read, stored: stored.effect as UserRequest }
+  if (done === undefined || read?.kind !== 'statement' || stored === undefined) return undefined
+  const [write, tried] = [done.effect as UserRequest, link!.effect as UserRequest]
+  return { write, tried, read, stored: stored.effect as UserRequest }
 }
+
+const RETRY_FIX = 'While a row waits for its retry, select no later row of its key.'
 
 export const overtakenRow: Detector = scene => {
   const order = evidenceFor('out-of-order', scene.finding)
   if (order === undefined) return []
   const { id, later, place } = order
-  const [first, second] = inputTrails([String(id), String(later.id)], scene).map(trail => relayed(trail, place))
+  const trails = inputTrails([String(id), String(later.id)], scene)
+  const [first, second] = trails.map((trail, at) => relayed(trail, place, at === 0))
   if (first === undefined || second === undefined) return []
   // The rows were stored in the right order, and the earlier one was taken, but not yet written. A statement runs at
   // some time between its request and its response, so the one that was sent first need not have run first.
@@ -31,10 +38,14 @@ export const overtakenRow: Detector = scene => {
   const isPassed = second.read.index < first.write.settled && !second.read.got.includes(String(id))
   if (!isInOrder || !isPassed || first.read.shape !== second.read.shape) return []
   const [one, other] = [first, second].map(({ read }) => scene.nameOf(read.event.host))
+  const { error, ended = Infinity } = first.tried
+  const hasFailed = error !== undefined && ended < second.read.index
+  const state = hasFailed ? `its write to ${place} had got ${error}` : `had not finished its write to ${place}`
   const text =
-    `${one} had taken the row of ${id}, and had not finished its write to ${place}. The same statement in ${other} ` +
-    `passed that row, and returned the later row of ${later.id}, which was then written first.`
+    `${one} had taken the row of ${id}, and ${state}. The same statement in ${other} passed that row, and returned ` +
+    `the later row of ${later.id}, which was then written first.`
   const cause = causeOf('row-overtaken', text, { id, laterId: later.id, place }, second.read.event)
   const stepOf = ({ work }: UserRequest) => accessStep(work!, scene)
-  return [claim(cause, stepOf(second.read), ...[first.read, second.write, first.write].map(stepOf))]
+  const others = [...new Set([first.read, first.tried, second.write, first.write])].map(stepOf)
+  return [claim(hasFailed ? { ...cause, fix: RETRY_FIX } : cause, stepOf(second.read), ...others)]
 }

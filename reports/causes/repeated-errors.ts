@@ -14,7 +14,7 @@ import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 import { holds, type PartitionOffset } from '../story/find-subject.ts'
 import { stepAt } from '../story/story.ts'
 import { type Act, factsOf, idsIn, isSameProcess } from '../story/user-facts.ts'
-import { type ControlRun, failsInNewProcess, hasWritten } from './controls.ts'
+import { type ControlRun, failsInNewProcess, hasCommitted, hasWritten } from './controls.ts'
 import { faultsDuring, type FoundCause, idAt, recordBefore, type Scene } from './scene.ts'
 import { decisiveAt, fieldsOf, hasStoppedAt, isNamedBy, readStep, type Stand, standsText } from './stands.ts'
 import type { Failure } from './thrown-errors.ts'
@@ -66,15 +66,12 @@ function errorsAt(
     const then = hasStopped
       ? 'Its consumer stops, and the process goes on without it'
       : `It never gets past the ${isShared ? 'records' : 'record'}`
-    const before =
-      setback === undefined
-        ? []
-        : [stepAt({ code: 'event' }, sentence(setback.event, scene), setback.index, setback.event)]
+    const before = setback && stepAt({ code: 'event' }, sentence(setback.event, scene), setback.index, setback.event)
     const text = `${listed(stands.map(standsText))}: there the service ${does}${times}. ${then}.`
     const step = decisiveAt(`${scene.nameOf(at.event.host)} ${does}. ${then}.`, at)
     return {
       cause: causeOf(code, text, { ...(!isShared && fieldsOf(stand)), error: at.error, times: same.length }, at.source),
-      steps: [...before, ...readStep(stand, at, scene), { ...step, source: at.source }],
+      steps: [...(before ? [before] : []), ...readStep(stand, at, scene), { ...step, source: at.source }],
     }
   }
 
@@ -100,8 +97,11 @@ function errorsAt(
   // A logged error counts only if it first appeared after the record was read, and has recurred ever since.
   if (last.how === 'logs' && (!lasts || alike[0]!.index < (stand.reads[0]?.index ?? Infinity))) return []
   const proof = isPeculiar ? same.find(isOfRecord) : undefined
-  if (proof !== undefined)
-    return recordOrBatch(claim('poison-record', proof), stands, proof, fewestFetched(stands, same), scene)
+  if (proof !== undefined) {
+    const mayBeRecord = isBroken === true || (passesOtherRecords(scene) ?? alike.every(one => same.includes(one)))
+    const records = fewestFetched(stands, same)
+    return recordOrBatch(claim('poison-record', proof), stands, proof, { records, mayBeRecord }, scene)
+  }
 
   // A malformed record would fail with a working connection too.
   if (!lasts || isBroken || isShared) return []
@@ -112,6 +112,16 @@ function errorsAt(
     ...lost.slice(0, 1).map(setback => claim('connection-not-restored', first, setback)),
     ...setbacks.slice(0, 1).map(setback => claim('error-repeats', first, setback)),
   ]
+}
+
+/**
+ * If every record fails, as with a wrong URL, a dead-letter topic would get the whole input. Returns undefined if
+ * neither the trial nor a control run shows whether the service gets past other records.
+ */
+function passesOtherRecords({ trace, control }: Scene): boolean | undefined {
+  if (hasCommitted(trace)) return true
+  const run = control?.({ kind: 'other-records' })
+  return run && (run.hasStalled ? run.hasCommitted : true)
 }
 
 /**
@@ -136,17 +146,20 @@ function isDueToRecord(stand: Stand, proof: Failure, scene: Scene): boolean {
   return later.length === 0 || later.some(hasSucceeded)
 }
 
-/** Blames the record only if it fails alone. Without a control run, a failing batch proves neither cause. */
+/**
+ * Blames the record only if it fails alone. Without a control run, a failing batch proves neither cause.
+ * `mayBeRecord` is false if other records fail in the same way, and none succeeds
+ */
 function recordOrBatch(
   poison: FoundCause,
   stands: readonly Stand[],
   proof: Failure,
-  records: number,
+  { records, mayBeRecord }: { readonly records: number; readonly mayBeRecord: boolean },
   scene: Scene,
 ): FoundCause[] {
   const stand = stands[0]!
   if (stands.length === 1 && (records === 1 || isSingledOut(stand, proof, scene)))
-    return isDueToRecord(stand, proof, scene) ? [poison] : []
+    return mayBeRecord && isDueToRecord(stand, proof, scene) ? [poison] : []
   const failsAlone = (id: number, { partition, offset }: PartitionOffset): FoundCause[] => {
     const text = `${poison.cause.text} In a control run, record ${id} failed alone.`
     const evidence = { ...poison.cause.evidence, id, partition, offset }
@@ -154,7 +167,7 @@ function recordOrBatch(
   }
   const alone = (id: number): ControlRun | undefined => scene.control?.({ kind: 'record-alone', id })
   const first = stand.id === undefined ? undefined : alone(Number(stand.id))
-  if (first?.hasStalled === true) return failsAlone(Number(stand.id), stand)
+  if (first?.hasStalled === true) return mayBeRecord ? failsAlone(Number(stand.id), stand) : []
   if (first === undefined || !hasWritten(first, Number(stand.id))) return []
   // The first record is good, but a later record of its batch may be bad.
   const spread = scene.control?.({ kind: 'spread-input' })

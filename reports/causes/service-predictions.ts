@@ -6,7 +6,7 @@ import { type Cause, type CauseCode, losesWork } from '../../checkers/catalogue/
 import { hasSucceeded } from '../story/attempts.ts'
 import { touchesSink } from '../story/row-match.ts'
 import { isDelete, isInsert } from '../story/service-queries.ts'
-import { isSameProcess } from '../story/user-facts.ts'
+import { factsOf, isSameProcess } from '../story/user-facts.ts'
 import { mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
 import { isRelayed } from './relays.ts'
 import type { Scene } from './scene.ts'
@@ -65,9 +65,10 @@ const wereBothInWork: Prediction = ({ id, laterId }, scene) => {
   return !own.some(hasFailedBefore) && !isHandedOver && !isRelayed(String(id), scene)
 }
 
-/** The state of a process keeps the error alive. If a row or a host did so, new processes would stall too. */
-const endsWithRestart: Prediction = (_, { reads, attempts, control }) => {
-  const hosts = [...new Set([...reads, ...attempts].map(({ event }) => event.host))]
+/** The state of a process causes the stall. If a row, a host or the code did so, new processes would stall too. */
+export function endsWithRestart({ reads, attempts, timeline, trace, control }: Scene): boolean {
+  const joins = factsOf('service-joins', 'call', timeline, trace)
+  const hosts = [...new Set([...reads, ...attempts, ...joins].map(({ event }) => event.host))]
   return control?.({ kind: 'restart', hosts })?.hasStalled !== true
 }
 
@@ -76,8 +77,8 @@ const PREDICTIONS: Readonly<Partial<Record<CauseCode, Prediction>>> = {
   'applied-twice': storesNoId,
   'repeated-input': followsEachDelivery,
   'key-in-parallel': wereBothInWork,
-  'error-repeats': endsWithRestart,
-  'connection-not-restored': endsWithRestart,
+  'error-repeats': (_, scene) => endsWithRestart(scene),
+  'connection-not-restored': (_, scene) => endsWithRestart(scene),
 }
 
 export const isConfirmed = (cause: Cause, scene: Scene): boolean =>

@@ -5,6 +5,7 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { Stall } from '../../checkers/stall.ts'
+import { databaseOn } from '../../src/base/database-titles.ts'
 import { duration, timeSpan } from '../../src/base/words.ts'
 import { COMMIT_REQUEST } from '../../src/sim-api/observations/service.ts'
 import { attemptText } from '../story/attempts.ts'
@@ -122,15 +123,38 @@ function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Fail
   })
   if (waiting === undefined) return []
   const [who, waited] = [scene.nameOf(waiting.event.host), duration(endOf(waiting, scene) - waiting.event.time)]
-  const holder = lockHolder(waiting, scene)
-  const text =
-    `${standsText(stand)}: the ${attemptText(waiting)} of ${who} has had no response for ${waited}.` +
-    (holder ? ` Transaction ${holder.transaction!.number} has locks in that table, and is never ended.` : '')
+  const [holder, isLost] = [lockHolder(waiting, scene), mayBeLost(waiting, scene)]
+  const why = holder
+    ? ` Transaction ${holder.transaction!.number} has locks in that table, and is never ended.`
+    : isLost
+      ? ''
+      : ' No fault has hit it, so it waits for something else, such as a lock.'
+  const text = `${standsText(stand)}: the ${attemptText(waiting)} of ${who} has had no response for ${waited}.${why}`
   const evidence = { ...fieldsOf(stand), operation: waiting.kind, text: waiting.detail }
   const step = decisiveAt(`${who} begins its ${attemptText(waiting)}, which never returns.`, waiting)
-  const cause = causeOf('never-returns', text, evidence, (holder ?? waiting).event)
+  const { fix: timeout, ...cause } = causeOf('never-returns', text, evidence, (holder ?? waiting).event)
+  const fix = holder ? OPEN_TRANSACTION_FIX : isLost ? timeout : undefined
   const steps = [...readStep(stand, waiting, scene), ...(holder ? [accessStep(holder, scene)] : []), step]
-  return [{ cause: holder ? { ...cause, fix: OPEN_TRANSACTION_FIX } : cause, steps }]
+  return [{ cause: { ...cause, ...(fix !== undefined && { fix }) }, steps }]
+}
+
+/**
+ * A timeout is the fix only if a fault may have dropped the request or its response. Otherwise it would hide why the
+ * request waits. A connection may have been dead ever since its last response.
+ */
+function mayBeLost(waiting: Work, { attempts, timeline }: Scene): boolean {
+  if (waiting.isInjected) return true
+  const { host, time } = waiting.event
+  const connection = waiting.query?.data.connection
+  const previous = attempts.findLast(
+    one => one.index < waiting.index && isSameProcess(one, waiting) && one.query?.data.connection === connection,
+  )
+  if (previous?.isInjected === true && previous.end === undefined) return true
+  const isOnPath = (one: string): boolean => one === host || databaseOn(one) !== undefined
+  // An injected error marks the request that it hits.
+  return faultsDuring(previous?.event.time ?? 0, time + NEVER_US, timeline).some(
+    ({ kind, hosts, involved = [] }) => !kind.endsWith('-error') && [...hosts, ...involved].some(isOnPath),
+  )
 }
 
 const OPEN_TRANSACTION_FIX =
@@ -187,8 +211,8 @@ function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause
   // Errors after the first LeaveGroup request come from the shutdown, so they did not cause it.
   const leftAt = leaves.find(at => at > join.event.time && at <= time) ?? Infinity
   // An error that is never logged, or whose stack lacks the user's code, shows only as a failed request.
-  const request = hasLeft ? scene.attempts.findLast(one => one.error !== undefined && isThen(one)) : undefined
-  const failed = request && { ...request, error: request.error!, source: request.event.source }
+  const last = hasLeft ? scene.attempts.findLast(one => isThen(one) && one.event.time <= leftAt) : undefined
+  const failed = last?.error === undefined ? undefined : { ...last, error: last.error, source: last.event.source }
   const sign = signs.findLast(one => one.event.time <= leftAt || one.source !== null) ?? signs[0] ?? failed
   // A consumer that has fetched again since the error is alive, and its handler waits.
   const hasResumed = sign !== undefined && scene.reads.some(one => one.index > sign.index && isSameProcess(one, join))

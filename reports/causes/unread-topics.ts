@@ -8,6 +8,7 @@ import { shownTime } from '../page/shown-time.ts'
 import { stepAt, type StoryStep, untimed } from '../story/story.ts'
 import { type Fact, factsOf } from '../story/user-facts.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
+import { endsWithRestart } from './service-predictions.ts'
 
 interface Subscription {
   readonly group: string
@@ -74,7 +75,9 @@ export function unreadFeed(topic: string, scene: Scene): FoundCause | undefined 
   const working = all.filter(({ topics }) => topics.length > 0)
   if (working.length === 0 || !isUnread(topic, all, scene)) return undefined
   const earlier = working.filter(({ join }) => join.event.time < createdAt(topic, scene.timeline))
-  if (earlier.length > 0) return younger(topic, earlier.find(one => matches(topic, one, scene)) ?? earlier[0]!, scene)
+  // A pattern finds the topic when it is matched again. A missing or misspelt name does not.
+  if (earlier.length > 0 && endsWithRestart(scene))
+    return younger(topic, earlier.find(one => matches(topic, one, scene)) ?? earlier[0]!, scene)
   const joins = factsOf('service-joins', 'call', scene.timeline, scene.trace)
   if (joins.some(({ data }) => data.topics?.includes(topic) === true)) return undefined
   const read = [...new Set(working.flatMap(({ topics }) => topics))]

@@ -1,4 +1,5 @@
 /** The risks that a campaign has found and the stated bounds that it has not reached, in words. */
+import { unlessSymptom } from '../../checkers/catalogue/mistakes.ts'
 import { clocksText } from '../../reports/clock-sentence.ts'
 import { count } from '../base/words.ts'
 import { isUpdates, statedUpdatesLine } from '../config/variants.ts'
@@ -63,7 +64,7 @@ export const risksOf = ({ workloads, failures }: CampaignOutcome): readonly Camp
       })),
   ])
 
-const namedCause = ({ cause }: Risk): string | undefined => (cause === 'first-difference' ? undefined : cause)
+const namedCause = ({ cause }: Risk): string | undefined => unlessSymptom(cause)
 
 /** Two different causes need two fixes, so they stay apart even at one write. */
 function isSameMistake(one: CampaignRisk, other: CampaignRisk): boolean {
@@ -99,7 +100,8 @@ export function distinctRisks(outcome: CampaignOutcome): readonly CampaignRisk[]
 }
 
 function textOf(risk: Risk): string {
-  const { anomaly, cause, unexplained, conditions, variant, faults } = risk
+  const { anomaly, unexplained, conditions, variant, faults } = risk
+  const cause = namedCause(risk)
   const parts = [
     anomaly,
     cause && `(${cause})`,

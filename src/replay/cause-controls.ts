@@ -1,5 +1,5 @@
 /** Makes the control runs that the detectors of causes ask for. They change the cause, and never the verdict. */
-import type { AskControl, Control, ControlRun } from '../../reports/causes/controls.ts'
+import { type AskControl, type Control, type ControlRun, hasCommitted } from '../../reports/causes/controls.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { inVariant } from '../../workloads/in-variant.ts'
 import { TrialError } from '../base/trial-error.ts'
@@ -9,11 +9,14 @@ import { applyConditions } from '../plan/conditions/apply-conditions.ts'
 import type { Plan } from '../plan/plan.ts'
 import { ColumnarTrace } from '../trace/columnar-trace.ts'
 import { runTrial } from '../trial/run-plan.ts'
+import { baselinePlan } from '../trial/users/control-runs.ts'
 import { sentInputs } from './counterexample.ts'
 import { logOf } from './explain-finding.ts'
 
 /** Each stuck partition may ask for its own runs. */
 const MAX_RUNS = 4
+/** The number of records that show whether a service gets past any. */
+const OTHER_RECORDS = 6
 /** The pause before a further record, which exceeds the usual flush intervals. */
 const QUIET_US = 60_000_000
 /** The time that a service gets to join its group before spread input begins. */
@@ -38,13 +41,17 @@ export async function withControls<T>(plan: Plan, workload: Workload, describe: 
 }
 
 async function runControl(control: Control, original: Plan, workload: Workload): Promise<ControlRun | undefined> {
-  const varied = inVariant(workload, original.variant)
-  const plan = controlPlan(control, applyConditions(original, varied.facts), varied.userCode?.firstId ?? 0)
+  const isBaseline = control.kind === 'other-records'
+  const varied = isBaseline ? workload : inVariant(workload, original.variant)
+  const plan = isBaseline
+    ? baselinePlan(workload, OTHER_RECORDS)
+    : controlPlan(control, applyConditions(original, varied.facts), varied.userCode?.firstId ?? 0)
   if (plan === undefined) return undefined
   const trace = new ColumnarTrace()
   try {
     const { history, findings, verdict } = await runTrial(plan, workload, { trace })
     return {
+      hasCommitted: hasCommitted(trace),
       attempts: logOf({ plan, history, trace }, varied).works,
       inputs: sentInputs(plan, varied, history),
       isValid: verdict === 'valid',
@@ -57,7 +64,11 @@ async function runControl(control: Control, original: Plan, workload: Workload):
   }
 }
 
-function controlPlan(control: Control, plan: Plan, firstId: number): Plan | undefined {
+function controlPlan(
+  control: Exclude<Control, { kind: 'other-records' }>,
+  plan: Plan,
+  firstId: number,
+): Plan | undefined {
   const { operations, faults, timing } = plan
   if (control.kind === 'without-crash') {
     // The faults of a user's nemesis are not in the plan.

@@ -33,9 +33,9 @@ test('reworded messages keep their ids and level, and errors keep their fields',
   expect(seen.join(' ')).not.toContain('refused')
 })
 
-test('one false cause makes a report false, and the first difference is no cause', () => {
+test('one false cause makes a report false, and a symptom is no cause', () => {
   const wallet = FAULTY_SERVICES.find(({ name }) => name === 'wallet')!
   expect(truthOf(['lost-update'], wallet)).toBe('true')
   expect(truthOf(['lost-update', 'dual-write'], wallet)).toBe('false')
-  expect(truthOf(['first-difference'], wallet)).toBe('absent')
+  expect(truthOf(['first-difference', 'overwritten'], wallet)).toBe('absent')
 })

@@ -40,6 +40,13 @@ it('shows a rewind and the copies that its seek has made as one risk', () => {
   expect(distinctRisks(outcomeWith([], damage))).toMatchObject([{ limit: 'rewoundOffsets' }])
 })
 
+it.each([
+  ['poison-record', true],
+  ['stuck-partition', false],
+])('names %s as the cause of a risk: %s', (cause, isNamed) => {
+  expect(distinctRisks(outcomeWith([{ ...LOSS, cause }]))[0]!.text.includes(cause)).toBe(isNamed)
+})
+
 it('names the client whose known bug has fired', () => {
   expect(distinctRisks(outcomeWith([{ ...LOSS, clientBug: 'kafkajs 2.2.4' }]))[0]!.text).toContain('kafkajs 2.2.4')
 })

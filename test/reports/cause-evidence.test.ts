@@ -347,14 +347,34 @@ describe('a cause whose prediction fails', () => {
     expect([codesAfter(), codesAfter(insert('bills', 1))]).toEqual([['poison-record'], ['stuck-partition']])
   })
 
-  it('is no missing timeout if an open transaction has locked the table', () => {
+  it('is no poison record if no other record succeeds either', () => {
+    const round = [read(), throws]
+    const codesWith = (hasCommitted: boolean, ...first: Step[]) =>
+      codesOf(stall, [...first, ...delivered, throws, ...round, ...round], {
+        control: () => ({ ...controlRun([], true), hasCommitted }),
+      })
+    expect([codesWith(true), codesWith(false, commit), codesWith(false)]).toEqual([
+      ['poison-record'],
+      ['poison-record'],
+      ['stuck-partition'],
+    ])
+  })
+
+  it('is no missing timeout if an open transaction has locked the table, or if no fault has hit the request', () => {
     const locks: Step = (trace, time) => trace.query(time, B, 'UPDATE bills SET n = 1', 'UPDATE 1', true)
     const later: Step = trace => trace.observe(60e6, A, { kind: 'service-wrote', line: '' })
+    const fault = (host: string) =>
+      observe({ kind: 'fault', phase: 'start', id: 0, fault: 'half-open', text: `silence ${host}` }, '')
     const hasUsualFix = (...first: Step[]) =>
-      explain(stall, [...first, ...delivered, insert('bills', null), later]).causes.map(
-        ({ fix }) => fix === MISTAKES['never-returns'].fix,
+      explain(stall, [...delivered, ...first, insert('bills', null), later]).causes.map(
+        ({ fix }) => fix && fix === MISTAKES['never-returns'].fix,
       )
-    expect([hasUsualFix(), hasUsualFix(locks)]).toEqual([[true], [false]])
+    expect([hasUsualFix(fault(A)), hasUsualFix(locks), hasUsualFix(), hasUsualFix(fault('broker-1'))]).toEqual([
+      [true],
+      [false],
+      [undefined],
+      [undefined],
+    ])
   })
 
   it('is no concurrency if the earlier record had failed before the later one began', () => {

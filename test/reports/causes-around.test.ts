@@ -116,6 +116,12 @@ describe('a feed that nobody reads', LONG, () => {
     expect(causes.map(({ code }) => code)).not.toContain('topic-not-subscribed')
   })
 
+  it('is not blamed on a late topic if a new process does not subscribe either', NIGHTLY, async () => {
+    expect((await runWith('refunds', { createdAt: 4_000_000 })).causes).toMatchObject([
+      { code: 'topic-not-subscribed' },
+    ])
+  })
+
   it('is blamed on a pattern that was resolved before the topic was created', NIGHTLY, async () => {
     expect((await runWith('orders-eu', { createdAt: 4_000_000 })).causes).toMatchObject([
       { code: 'topic-after-subscription', evidence: { topic: 'orders-eu', group: 'billing', subscribed: ['orders'] } },

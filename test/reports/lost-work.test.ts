@@ -304,7 +304,7 @@ it('tells a wrong order with the read that took a later row before a failed writ
   const after = (...tries: Step[]) =>
     explain({ anomaly: 'out-of-order', evidence }, [...begun, ...tries, passing, write(OTHER), take(ID), write(ID)])
   const { cause, story } = after(write(ID, null), fails)
-  expect(cause).toBeUndefined()
+  expect(cause).toMatchObject({ code: 'row-overtaken', fix: expect.not.stringContaining('SKIP LOCKED') })
   // The failed write, the read of the later row, its write, and the retry.
   expect(story.map(({ time }) => time)).toEqual(expect.arrayContaining([60_000, 80_000, 90_000, 110_000]))
 })

@@ -1,4 +1,5 @@
 /** Begins a campaign with the failures of earlier campaigns, and stores its own failures for the next one. */
+import { unlessSymptom } from '../../../checkers/catalogue/mistakes.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { without } from '../../base/without.ts'
@@ -127,7 +128,7 @@ export class EarlierFailures implements TrialListener {
   private nameOf({ workload, stored: { anomaly, cause }, reasonCode, hasMissedFaults }: EarlierFailure): string {
     const remark = hasMissedFaults ? 'its faults have changed, so the bug may remain' : reasonCode
     const where = this.request.workloads.length > 1 ? ` in ${workload.name}` : ''
-    return `${anomaly}${cause ? ` by ${cause}` : ''}${where}${remark ? `: ${remark}` : ''}`
+    return `${anomaly}${unlessSymptom(cause) ? ` by ${cause}` : ''}${where}${remark ? `: ${remark}` : ''}`
   }
 
   private async replay(

@@ -94,9 +94,9 @@ function explainAnomaly(name: string): string[] | undefined {
 
 function explainCause(name: string): string[] | undefined {
   if (!Object.hasOwn(MISTAKES, name)) return undefined
-  const { evidence, fix }: Mistake = MISTAKES[name as CauseCode]
+  const { evidence, fix, isSymptom }: Mistake = MISTAKES[name as CauseCode]
   return [
-    `${name}: a cause of failures in your code`,
+    `${name}: a ${isSymptom ? 'symptom' : 'cause'} of failures in your code`,
     '',
     evidence,
     ...(fix === undefined ? [] : ['', `Usual fix: ${fix}`]),
