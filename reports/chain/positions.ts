@@ -1,5 +1,6 @@
 /** Finds the records of a chain that a reader's process never got, and where that process began to read instead. */
 import { partitionName } from '../../src/base/partition-name.ts'
+import { msToUs } from '../../src/base/time.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
 import type { ServiceRun } from '../story/service-steps.ts'
 import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
@@ -27,6 +28,21 @@ export const isDiscarded = (fetch: Fetch, { timeline, trace }: ServiceRun): bool
   (factsOf('client-rebalance', 'group', timeline, trace).findLast(
     one => one.index < fetch.index && isSameProcess(one, fetch) && one.event.about.includes(fetch.partition),
   )?.data.change ?? 'assigned') !== 'assigned'
+
+/** A client that has been expelled learns it within this time after a fetch, from the heartbeat before its handler. */
+const HEARTBEAT_US = msToUs(100)
+
+/** Whether the process learned right after this fetch that it had lost the partition, and had not tried to commit. */
+function isLostAtOnce(fetch: Fetch, { timeline, trace }: ServiceRun): boolean {
+  const isNext = (one: Act): boolean => one.index > fetch.index && isSameProcess(one, fetch)
+  const next = factsOf('client-rebalance', 'group', timeline, trace).find(
+    one => isNext(one) && one.event.about.includes(fetch.partition),
+  )
+  if (next?.data.change !== 'lost' || next.event.time - fetch.event.time > HEARTBEAT_US) return false
+  return !factsOf('service-commits', 'call', timeline, trace).some(
+    one => isNext(one) && one.index < next.index && one.data.groupId === next.data.groupId,
+  )
+}
 
 /** The records that the trail has in a log at the end, each with its send. */
 export const storedRecords = (trail: Trail) =>
@@ -58,8 +74,9 @@ export function lateStartOf(reader: Trail, writer: Trail, run: ServiceRun): Late
   ].filter(one => isInProcessOf(reader, one) && one.index < until)
   for (const { record, write } of storedRecords(writer)) {
     const fetches = fetchesOf(reader, record.partition, run).filter(({ index }) => index < until)
-    if (fetches.some(fetch => holds(fetch, record) && !isDiscarded(fetch, run))) continue
     const reset = starts.find(({ partition, offset }) => partition === record.partition && offset > record.offset)
+    const isDropped = (fetch: Fetch) => isDiscarded(fetch, run) || (reset !== undefined && isLostAtOnce(fetch, run))
+    if (fetches.some(fetch => holds(fetch, record) && !isDropped(fetch))) continue
     if (reset !== undefined) {
       // The client looks up the end by itself. If its subscription is not known, the line that runs it is shown.
       const source = reset.line ?? fetchesOf(reader, record.partition, run)[0]?.event.source ?? reset.event.source

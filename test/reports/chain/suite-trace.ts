@@ -94,6 +94,17 @@ export class SuiteTrace {
     return this
   }
 
+  lose(client: number, afterUs: number): this {
+    const member = {
+      groupId: 'billing',
+      memberId: 'a',
+      generationId: -1,
+      partitions: [{ topic: 'bills', partition: 0 }],
+    }
+    this.run.observe(this.now + afterUs, `client-${client}`, { kind: 'client-rebalance', change: 'lost', ...member })
+    return this
+  }
+
   beginAtEnd(client: number, to: number): this {
     const reset = { kind: 'client-position-reset', topic: 'bills', partition: 0, from: -1, to } as const
     this.run.observe(this.now, `client-${client}`, { ...reset, reason: 'initial' })

@@ -238,4 +238,12 @@ describe('an operation that never ends', () => {
   it('has skipped its reply if its consumer began after it', () => {
     expect(asked().send(2, 'reply a1b2c3d4', 1).fetch(1, 0).beginAtEnd(1, 2).stalled().cause).toBe('begins-at-end')
   })
+
+  it.each([
+    [0, 'begins-at-end'],
+    [1_000_000, undefined],
+  ])('that has fetched its reply, and lost the partition %d µs later, has the cause %s', (afterUs, cause) => {
+    const fetched = asked().send(2, 'reply a1b2c3d4', 1).fetch(1, 0, 1)
+    expect(fetched.lose(1, afterUs).beginAtEnd(1, 2).stalled().cause).toBe(cause)
+  })
 })
