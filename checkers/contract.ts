@@ -396,6 +396,3 @@ export interface Monitor extends Observer {
   /** Called once when the trial ends. */
   finish(): readonly Finding[]
 }
-
-/** The anomaly of a user's check that returns false or fails an assertion. Its evidence has `place` and `diff`. */
-export const CHECK_FAILED = 'check-failed'

@@ -1,6 +1,7 @@
 /** Reads from a finding about a property suite which operations and values it is about. */
 import { isDeepStrictEqual } from 'node:util'
-import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
+import { CHECK_FAILED } from '../../checkers/check-failed.ts'
+import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { History, Json } from '../../src/history/operation.ts'
 import type { Plan } from '../../src/plan/plan.ts'

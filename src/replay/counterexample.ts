@@ -1,6 +1,7 @@
 /** What a failure shows beside its story: the input that is left after shrinking, and a diff. */
 import { isDeepStrictEqual } from 'node:util'
-import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
+import { CHECK_FAILED } from '../../checkers/check-failed.ts'
+import type { Finding } from '../../checkers/contract.ts'
 import { callEvidenceOf, evidenceOf, stateEvidenceOf, builtInEvidence } from '../../checkers/evidence/evidence.ts'
 import type { RowWriter, StateEvidence } from '../../checkers/sinks.ts'
 import { idsByOffset } from '../../reports/page/record-ids.ts'

@@ -6,7 +6,8 @@
  * record that a script expects, and mistake the resulting finding for the original failure.
  */
 import { shapeOf } from '../base/text-shape.ts'
-import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
+import { CHECK_FAILED } from '../../checkers/check-failed.ts'
+import type { Finding } from '../../checkers/contract.ts'
 import { builtInEvidence, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Plan } from '../plan/plan.ts'
 import { sameAnomaly, type TrialResult } from './trial-result.ts'

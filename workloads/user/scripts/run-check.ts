@@ -2,7 +2,7 @@
 import { AssertionError } from 'node:assert'
 import { stripVTControlCharacters } from 'node:util'
 import { runInNewContext } from 'node:vm'
-import { CHECK_FAILED } from '../../../checkers/contract.ts'
+import { CHECK_FAILED } from '../../../checkers/check-failed.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
 import { withinRealTime } from '../../../src/base/real-timeout.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
