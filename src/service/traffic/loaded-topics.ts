@@ -99,26 +99,41 @@ export class LoadedTopics {
     if (!this.servingSince.has(env)) this.servingSince.set(env, this.now())
   }
 
-  /** The programs of which some process has loaded and left the topic, as have all that still run and have read it. */
+  /**
+   * The programs of which some process has loaded and left the topic, as have all that still run and have read it. If
+   * an earlier process has read it beside its other work, the program follows the topic, and has stalled.
+   */
   leftBy(topic: string): readonly string[] {
     if (this.checkedFeeds.includes(topic)) return []
     const all = [...this.readers]
       .filter(([, { topics }]) => topics.has(topic))
-      .map(([env, { program, topics }]) => ({ program, env, hasLeft: this.hasLeft(env, topics, topic) }))
-    const reading = all.flatMap(({ program, env, hasLeft }) => (env.isAlive && !hasLeft ? program : []))
-    return all.flatMap(({ program, hasLeft }) => (hasLeft && !reading.includes(program) ? program : []))
+      .map(([env, reader]) => ({ env, ...reader, later: this.workAfter(env, reader.topics, topic) }))
+    const isKept = (program: string, work: readonly string[]): boolean =>
+      all.some(
+        one =>
+          one.program === program &&
+          one.later === undefined &&
+          (one.env.isAlive || this.hasFollowed(one.env, one.topics, topic, work)),
+      )
+    return all.flatMap(({ program, later }) => (later === undefined || isKept(program, later) ? [] : program))
   }
 
-  private hasLeft(env: Env, topics: Reader['topics'], topic: string): boolean {
+  /** @returns the topics that the process reads instead, none if it only serves, or undefined if it has not left */
+  private workAfter(env: Env, topics: Reader['topics'], topic: string): readonly string[] | undefined {
     const { ends, reached, lastAt } = topics.get(topic)!
     const { shapes } = this
     const isLoaded = [...ends].every(
       ([partition, end]) => shapes.nextRecord(partition, reached.get(partition) ?? shapes.startOf(partition)) >= end,
     )
     const goesOn = (from: Micros = 0, until: Micros): boolean => from > lastAt && until > lastAt + FETCH_WITHIN_US
-    const hasOtherWork =
-      goesOn(this.servingSince.get(env), this.now()) ||
-      [...topics.values()].some(other => goesOn(other.firstFetchAt, other.lastAt))
-    return isLoaded && hasOtherWork
+    const others = [...topics].flatMap(([name, other]) => (goesOn(other.firstFetchAt, other.lastAt) ? name : []))
+    return isLoaded && (others.length > 0 || goesOn(this.servingSince.get(env), this.now())) ? others : undefined
+  }
+
+  private hasFollowed(env: Env, topics: Reader['topics'], topic: string, work: readonly string[]): boolean {
+    const { lastAt } = topics.get(topic)!
+    // A server may accept a connection while the table is still being loaded.
+    if (work.length === 0) return lastAt > (this.servingSince.get(env) ?? Infinity) + FETCH_WITHIN_US
+    return work.every(other => lastAt >= (topics.get(other)?.firstFetchAt ?? Infinity))
   }
 }

@@ -49,23 +49,26 @@ async function load(topic) {
   await loader.disconnect()
 }
 
-/** Follows the topic beside its other work, and gives up after the first record. */
-async function followBriefly(topic) {
+/** Follows the topic beside its other work, and gives up after the first record that was written before this time. */
+async function follow(topic, givesUpBefore) {
   const follower = kafka.consumer({ groupId: `follower-${Math.random()}`, maxWaitTimeInMs: 100 })
   await follower.connect()
   await follower.subscribe({ topic, fromBeginning: true })
-  await follower.run({ eachMessage: async () => void follower.pause([{ topic }]) })
+  await follower.run({
+    eachMessage: async ({ message }) => void (Number(message.timestamp) < givesUpBefore && follower.pause([{ topic }])),
+  })
 }
 
 async function main() {
-  if (TABLE !== undefined && MISTAKE !== 'stops-following') await load(TABLE)
+  if (MISTAKE === 'stops-at-backlog') await follow(TABLE, Date.now())
+  else if (TABLE !== undefined && MISTAKE !== 'stops-following') await load(TABLE)
   const consumer = kafka.consumer({ groupId: 'collector' })
   consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1))
   process.once('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
   await consumer.connect()
   await consumer.subscribe({ topic: 'events', fromBeginning: true })
   await consumer.run({ eachMessage: ({ message }) => forward(JSON.parse(message.value)) })
-  if (MISTAKE === 'stops-following') await followBriefly(TABLE)
+  if (MISTAKE === 'stops-following') await follow(TABLE, Infinity)
 }
 
 main().catch(() => process.exit(1))

@@ -29,6 +29,12 @@ it('fails a service that leaves a table before it has reached the end that it as
   expect((await runTrial(await planWithKill(workload), workload)).findings[0]?.anomaly).toBe('no-progress')
 })
 
+it('fails a service that leaves a topic at its restart, although it followed that topic before', LONG, async () => {
+  const workload = loading('stops-at-backlog')
+  expect((await runUnder(workload, {})).verdict).toBe('valid')
+  expect((await runTrial(await planWithKill(workload), workload)).findings[0]?.anomaly).toBe('no-progress')
+})
+
 it.each([
   ['whose records need side effects', 'none', true],
   ['that it stops following after its other work has begun', 'stops-following', false],
