@@ -203,7 +203,8 @@ export const VALUE_EXCEPTIONS = {
   },
   'per-process': {
     label: 'called once by each process',
-    evidence: 'Without faults, only the first step of its kind calls the endpoint, with no id or value of the input.',
+    evidence:
+      'The endpoint issues a token, or only the first step of its kind calls it, with no id or value of the input.',
     limit: 'No process makes it twice, unless its response was lost, or it returns a credential.',
     beyond: '`handled-twice`',
   },

@@ -5,6 +5,7 @@
  */
 import { OutsideKey } from '../../../workloads/outside.ts'
 import { credentialsIn } from '../../base/secrets/credentials.ts'
+import { isSecretName } from '../../base/secrets/env-file.ts'
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import { isFields } from '../../base/value-checks.ts'
 import { jsonIn } from '../feeds/responses.ts'
@@ -47,10 +48,24 @@ const presentedIn = ({ headers }: HttpRequest): readonly string[] =>
 
 const originOf = ({ url }: HttpRequest): string => url.split('/', 3).join('/')
 
+/**
+ * A service also sends `MISSING` if a setting lacks its token. So a call with the default response counts as a login
+ * only if it asks for a credential or has one.
+ */
+function mayBeLogin(call: HttpRequest): boolean {
+  const [presented, name] = [presentedIn(call), call.url.split('?')[0]!.split('/').at(-1)!]
+  if (call.method !== 'POST' || presented.includes(MISSING)) return false
+  return isSecretName(name) || presented.length > 0 || credentialsIn('', call.body).length > 0
+}
+
 export class ObtainedCredentials {
   /** The sinks of the calls that have returned a credential which the service then used. */
   readonly sources = new Set<string>()
+  /** The sources whose response had a text that the service then sent in an `Authorization` header. */
+  readonly issuers = new Set<string>()
   readonly lifetimesMs = new Set<Millis>()
+  /** The sinks of the calls that have had a valid credential. Another endpoint may be the one that renews it. */
+  private readonly guarded = new Set<string>()
   private readonly holders = new Map<string, Holder>()
   /** A host may issue one token again and again, and processes may share it, so its latest issue counts. */
   private readonly expiries = new Map<string, Micros>()
@@ -58,11 +73,10 @@ export class ObtainedCredentials {
   /** @param response undefined for the default response */
   got(process: string, call: HttpRequest, response: OutsideAnswer | undefined, now: Micros): void {
     const { place: source, text } = sideEffectOfCall(call)
-    if ((response?.status ?? 200) >= 300 || idsIn(text).size > 0) return
+    if ((response?.status ?? 200) >= 300 || (idsIn(text).size > 0 && !this.sources.has(source))) return
     const body = Buffer.from(response?.body ?? '').toString()
     const data = jsonIn(body) ?? body
-    const mayBeLogin = call.method === 'POST' && !presentedIn(call).includes(MISSING)
-    const texts = response ? textsIn(data).filter(one => one.length >= MIN_LENGTH) : mayBeLogin ? [MISSING] : []
+    const texts = response ? textsIn(data).filter(one => one.length >= MIN_LENGTH) : mayBeLogin(call) ? [MISSING] : []
     const seconds = isFields(data) ? Number(data['expires_in']) : NaN
     const lifetimeMs = seconds > 0 ? Math.ceil(1_000 * seconds) : undefined
     const holder = this.holders.get(process) ?? { grants: new Map(), revoked: new Map() }
@@ -78,15 +92,20 @@ export class ObtainedCredentials {
   private usedIn(process: string, call: HttpRequest): readonly string[] {
     const grants = [...(this.holders.get(process)?.grants.values() ?? [])]
     return (grants.length === 0 ? [] : presentedIn(call)).filter(credential => {
-      const grant = grants.find(({ texts }) => texts.includes(credential))
-      if (grant !== undefined) this.sources.add(grant.source)
-      if (grant?.lifetimeMs !== undefined) this.lifetimesMs.add(grant.lifetimeMs)
-      return grant !== undefined
+      const giving = grants.filter(({ texts }) => texts.includes(credential))
+      const isToken = credential !== MISSING && String(call.headers['authorization']).endsWith(credential)
+      for (const { source, lifetimeMs } of giving) {
+        this.sources.add(source)
+        if (isToken) this.issuers.add(source)
+        if (lifetimeMs !== undefined) this.lifetimesMs.add(lifetimeMs)
+      }
+      return giving.length > 0
     })
   }
 
   /** The host of this call refuses its credentials until the process obtains them again. */
   revoke(process: string, call: HttpRequest): void {
+    this.guarded.add(sideEffectOfCall(call).place)
     for (const one of this.usedIn(process, call)) this.holders.get(process)!.revoked.set(one, originOf(call))
   }
 
@@ -95,7 +114,10 @@ export class ObtainedCredentials {
     const [used, revoked] = [this.usedIn(process, call), this.holders.get(process)?.revoked]
     const isRevoked = !!revoked?.size && presentedIn(call).some(one => revoked.get(one) === originOf(call))
     const hasExpired = now !== undefined && used.some(one => now > (this.expiries.get(one) ?? Infinity))
+    if (used.length === 0 && !isRevoked) return false
+    const { place, text } = sideEffectOfCall(call)
+    if (!isRevoked && !hasExpired) this.guarded.add(place)
     // A client may send its old token along with its login, which must still succeed.
-    return (isRevoked || hasExpired) && !this.sources.has(sideEffectOfCall(call).place)
+    return (isRevoked || hasExpired) && (this.guarded.has(place) || idsIn(text).size > 0) && !this.sources.has(place)
   }
 }

@@ -121,6 +121,8 @@ export interface RunObservation {
   /** The sinks of the calls by which the service has obtained its credentials, and the lifetimes of those. */
   readonly logins?: readonly string[]
   readonly tokenLifetimesMs?: readonly Millis[]
+  /** The logins that are certain, because a text of their response has come back in an `Authorization` header. */
+  readonly tokenIssuers?: readonly string[]
   /** The calls whose response a fault has delayed or dropped. */
   readonly lostResponses?: readonly Pick<SideEffect, 'place' | 'process'>[]
   /** A fault has refused a call with a response that `failureResponses` does not list, as a probe does. */

@@ -46,6 +46,7 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
     ),
     outsideOrigins: [...outsideOrigins],
     logins: [...OBTAINED_CREDENTIALS.in(outside).sources],
+    tokenIssuers: [...OBTAINED_CREDENTIALS.in(outside).issuers],
     tokenLifetimesMs: [...OBTAINED_CREDENTIALS.in(outside).lifetimesMs],
     lostResponses,
     hasUnlistedResponse: [...responses].some(([response, origin]) => !isListed(definition, origin, response)),

@@ -1,6 +1,6 @@
 /** Tests that runs outlast the lifetimes of records, offsets and tokens, and that hosts refuse old credentials. */
 import { expect, it } from 'vitest'
-import { EPOCH_MS } from '../../../src/base/time.ts'
+import { EPOCH_MS, msToUs } from '../../../src/base/time.ts'
 import { without } from '../../../src/base/without.ts'
 import { planConditions } from '../../../src/plan/conditions/plan-conditions.ts'
 import { DAY, HOUR, MINUTE } from '../../../src/plan/conditions/units.ts'
@@ -65,6 +65,43 @@ it.each([
   ])
   credentials.got('a', LOGIN, issued, 1)
   expect(isRefused('a')).toBe(false)
+})
+
+it.each([
+  ['its refresh token', 'Bearer def'],
+  ['its old token', 'Bearer abc'],
+])('a process may renew a token that is revoked and has expired, by presenting %s', (_, header) => {
+  const [credentials, use] = [new ObtainedCredentials(), call('https://api.test/events/1000001', 'Bearer abc')]
+  credentials.got('a', LOGIN, { body: '{"access_token":"abc","refresh_token":"def","expires_in":30}' }, 0)
+  credentials.revoke('a', use)
+  const calls = [use, call('https://api.test/refresh', header)]
+  expect(calls.map(one => credentials.isRefused('a', one, msToUs(MINUTE)))).toEqual([true, false])
+})
+
+it('a token that the settings lack is accepted again after a 401, although an earlier call had no id', () => {
+  const [credentials, use] = [new ObtainedCredentials(), call('https://api.test/events/1000001', 'Bearer undefined')]
+  credentials.got('a', { ...call('https://chat.test/messages'), body: '{"text":"started"}' }, undefined, 0)
+  credentials.revoke('a', use)
+  expect(credentials.isRefused('a', use, undefined)).toBe(false)
+})
+
+it.each([
+  ['as its token', ISSUED, { authorization: 'Bearer abc' }, 1],
+  ['in another header', ISSUED, { 'idempotency-key': 'abc' }, 0],
+  ['although the response lacks it', undefined, { authorization: 'Bearer undefined' }, 0],
+])('an endpoint is a certain login only if the service sends its text back: %s', (_, issued, headers, count) => {
+  const credentials = new ObtainedCredentials()
+  credentials.got('a', LOGIN, issued, 0)
+  credentials.isRefused('a', { ...call('https://api.test/events/1000001'), headers }, undefined)
+  expect(credentials.issuers.size).toBe(count)
+})
+
+it('a login renews a token even if it carries the id of the record that needs it', () => {
+  const [credentials, use] = [new ObtainedCredentials(), call('https://api.test/events/1000001', 'Bearer abc')]
+  credentials.got('a', LOGIN, ISSUED, 0)
+  credentials.revoke('a', use)
+  credentials.got('a', { ...LOGIN, headers: { 'x-correlation-id': '1000001' } }, ISSUED, 1)
+  expect(credentials.isRefused('a', use, undefined)).toBe(false)
 })
 
 it('a function in responses reads the clock of the simulated caller', () => {

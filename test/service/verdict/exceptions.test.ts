@@ -48,11 +48,11 @@ const forwarding = (handle: Handler): Model => ({
 })
 const REGISTRY = 'https://registry.test/instances'
 /** Each process registers once, with its first record from number `from` on, and again after the fault `down`. */
-const registering = (from = 0, body = 'billing'): Model => ({
+const registering = (from = 0, body = 'billing', url = REGISTRY): Model => ({
   value: '{"customer":"ada"}',
   handle(one, world) {
     const isDue = one.fault === 'down' || (one.n >= from && !world.memory.includes(world.process))
-    if (isDue) world.call(REGISTRY, { name: body })
+    if (isDue) world.call(url, { name: body })
     if (isDue) world.memory.push(world.process)
     bills(one, world)
   },
@@ -435,10 +435,15 @@ describe('a committed offset', () => {
 })
 
 const PLACE = `POST ${REGISTRY}`
+const ISSUES = { tokenIssuers: [PLACE] }
+const EACH_TIME: Model = { handle: (one, world) => (world.call(REGISTRY, { name: 'billing' }), claims(one, world)) }
 
 it.each<[string, Model, readonly Delivery[], string]>([
   ['only a later record leads to it', registering(1), at2('restart'), 'handled-twice'],
   ['it has a value of the input', registering(0, 'ada'), at2('restart'), 'handled-twice'],
+  ['that value is in a text', registering(0, 'Welcome, ada!'), at2('restart'), 'handled-twice'],
+  ['that value is in its path', registering(0, 'billing', `${REGISTRY}/ada`), at2('restart'), 'handled-twice'],
+  ['that value is only a part of a word', registering(0, 'adapter'), at2('restart'), 'nothing'],
   [
     'its response was lost',
     { ...registering(), trial: { lostResponses: [{ place: PLACE, process: '0' }] } },
@@ -446,6 +451,10 @@ it.each<[string, Model, readonly Delivery[], string]>([
     'nothing',
   ],
   ['it is a login', { ...registering(), baseline: { logins: [PLACE] } }, DOWN, 'nothing'],
+  ['only the trial needs it, to renew a token', { ...registering(9), trial: ISSUES }, DOWN, 'nothing'],
+  ['only the trial makes it, and gets no token', registering(9), DOWN, 'wrong-state'],
+  ['it fetches a token for each record', { ...EACH_TIME, baseline: ISSUES }, TWICE, 'nothing'],
+  ['it fetches no token for each record', EACH_TIME, TWICE, 'handled-twice'],
 ])('a call without an id that is repeated, if %s', async (_, model, deliveries, expected) => {
   expect(await told([model, deliveries])).toBe(expected)
 })

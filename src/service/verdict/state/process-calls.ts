@@ -2,6 +2,7 @@
  * Recognizes a call that belongs to a process and not to a record, such as a login that is made when the first record
  * needs it. A trial has more processes than a reference run, and each of them may make that call.
  */
+import { unescape } from 'node:querystring'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { RunObservation } from '../../observation/observation.ts'
@@ -12,17 +13,26 @@ type Runs = Readonly<Record<'baseline' | 'expected' | 'actual', RunObservation>>
 /** A shorter value of the input, such as `1`, may stand in any call. */
 const MIN_LENGTH = 3
 
+const hasId = ({ ids, unnamed = [] }: StateRow): boolean => ids.length + unnamed.length > 0
+
+/** A value of the input may be a part of a path or of a text, and may be escaped there. */
+const asWords = (text: string): string => ` ${(unescape(text).match(/[\p{L}\p{N}]+/gu) ?? []).join(' ')} `
+
 /** @param rowsIn the rows of one sink */
 export function isWorkOfProcess(rowsIn: (run: RunObservation) => readonly StateRow[], runs: Runs): boolean {
   const { baseline, expected, actual } = runs
   const [usual, calls] = [rowsIn(baseline), rowsIn(actual)]
+  // A service may fetch a token as often as it likes, and may renew it at an endpoint that only this trial needs.
+  const issuers = [baseline, actual].flatMap(run => run.tokenIssuers ?? [])
+  const all = [...usual, ...calls]
+  if (all.length > 0 && all.every(row => issuers.includes(row.source.place) && !hasId(row))) return true
   if (usual.length !== 1 || rowsIn(expected).length !== 1 || calls.length === 0) return false
   const { process, place, time = Infinity } = usual[0]!.source
   if (process === undefined || !isOfFirstStep(time, baseline)) return false
-  const input = new Set(actual.steps.flatMap(inputFields).filter(({ length }) => length >= MIN_LENGTH))
-  const isOfInput = ({ ids, unnamed = [], cells }: StateRow): boolean =>
-    ids.length + unnamed.length > 0 || [...cells.values()].some(cell => input.has(cell))
-  if ([...usual, ...calls].some(isOfInput)) return false
+  const values = new Set(actual.steps.flatMap(inputFields).filter(({ length }) => length >= MIN_LENGTH))
+  const input = [...values].map(asWords).filter(words => words.trim() !== '')
+  const hasInput = (cell: string): boolean => values.has(cell) || input.some(words => asWords(cell).includes(words))
+  if (all.some(row => hasId(row) || [...row.cells.values()].some(hasInput))) return false
   // A process logs in again whenever its credential is refused or has expired.
   if (baseline.logins?.includes(place) === true) return true
   const lost = actual.lostResponses?.filter(one => one.place === place) ?? []
