@@ -2,13 +2,8 @@
  * Runs the checkers of a user's workload over its recorded operations or final logs, with the rules of `trial check`.
  * Their findings join those of the workload's `check`, so they are shrunk, allowed and attributed alike.
  */
-import {
-  CHECK_FAILED,
-  type CheckContext,
-  type Checker,
-  type CheckResult,
-  type Finding,
-} from '../../../checkers/contract.ts'
+import type { CheckContext, Checker, CheckResult, Finding } from '../../../checkers/contract.ts'
+import { CHECK_FAILED } from '../../../checkers/check-failed.ts'
 import { concernOf } from '../../../checkers/compose.ts'
 import { LINEARIZABLE } from '../../../checkers/linearizability/linearizability-checker.ts'
 import { settingsOf } from '../../../checkers/recorded/check-settings.ts'
