@@ -68,7 +68,7 @@ function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | un
   // A test proves nothing unless it fails without the corrections.
   if (!isDuplicate && holdsWith([]) !== false) return undefined
   for (const shape of SHAPES) {
-    const all = shape(question, run)
+    const all = shape(question, run).filter(({ isAside }) => isAside !== true)
     if (isDuplicate) {
       const shown = all.find(({ showsDuplicate }) => showsDuplicate)
       if (shown !== undefined) return shown

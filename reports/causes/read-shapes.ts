@@ -1,5 +1,6 @@
 /** Recognizes the shapes in a chain in which an operation acts on an outdated read, or returns one. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { groupBy } from '../../src/base/group-by.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import { isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
 import { effectsOf, isAcknowledged, isLate, isRequest, momentOf, type UserRequest } from '../chain/effects.ts'
@@ -8,7 +9,7 @@ import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
 import { holds, isDirect, isStoredFor, type Trail } from '../chain/trails.ts'
 import { hasValues, rowsIn, valuesIn, valuesOf } from '../chain/values.ts'
 import { changesNothing, holdsLock, isInsert, isRelativeChange } from '../story/service-queries.ts'
-import { isSameProcess } from '../story/user-facts.ts'
+import { isSameProcess, processOf } from '../story/user-facts.ts'
 import { type Guarded, lostLock } from './lost-lock.ts'
 import { clientOf, directRequests, directWrites, isOk, lineOf, type Shape, type Suspicion } from './suspicion.ts'
 
@@ -210,30 +211,39 @@ export const staleCopy: Shape = ({ writers, readers, trails }, run) =>
   )
 
 /** A read was answered from memory, before its process had fetched the record of an operation that had returned. */
-export const readTooEarly: Shape = ({ writers, trails }, run) =>
-  trails
-    .filter(trail => isOk(trail) && !writers.includes(trail))
-    .flatMap((reader): Suspicion[] => {
-      const { begin, until, end } = operationOf(reader)
-      const isUnseen = (writer: Trail): boolean =>
-        operationOf(writer).until < begin.index &&
-        !isStoredFor([reader], writer.links.filter(isDirect)) &&
-        storedRecords(writer).some(({ record }) => {
-          const fetch = fetchesOf(reader, record.partition, run).find(one => holds(one, record))
-          return fetch !== undefined && fetch.index > until
-        })
-      const writer = writers
-        .filter(isOk)
-        .toSorted((a, b) => a.origin.since - b.origin.since)
-        .find(isUnseen)
-      if (writer === undefined) return []
-      const text =
-        `${clientOf(reader, run)} answered ${reader.origin.name} before it had fetched the record of ` +
-        `${writer.origin.name}, which had returned earlier.`
-      const evidence = { operation: operationOf(reader).invoked.index }
-      const fix =
-        'Before a read, wait until the view has reached the offset at which the log ended when the read began.'
-      const cause = { ...causeOf('stale-view', text, evidence, end!.event.source), fix }
-      const corrections = [{ kind: 'begins-earlier', trail: reader, at: writer.origin.since } as const]
-      return [{ cause, trails: [writer], decisive: until, corrections }]
-    })
+export const readTooEarly: Shape = ({ writers, trails }, run) => {
+  const done = writers.filter(isOk).sort((a, b) => a.origin.since - b.origin.since)
+  const readers = trails.filter(trail => isOk(trail) && !writers.includes(trail))
+  // A long history has thousands of reads, so the fetches are searched once for each process.
+  const byProcess = groupBy(readers, reader => processOf(operationOf(reader).begin))
+  const fetchedAt = new Map([...byProcess].map(([process, [one]]) => [process, done.map(lastFetchIn(one!, run))]))
+  return readers.flatMap((reader): Suspicion[] => {
+    const { begin, until, end } = operationOf(reader)
+    const fetched = fetchedAt.get(processOf(begin))!
+    const writer = done.find(
+      (one, nth) =>
+        fetched[nth]! > until &&
+        operationOf(one).until < begin.index &&
+        !isStoredFor([reader], one.links.filter(isDirect)),
+    )
+    if (writer === undefined) return []
+    const text =
+      `${clientOf(reader, run)} answered ${reader.origin.name} before it had fetched the record of ` +
+      `${writer.origin.name}, which had returned earlier.`
+    const evidence = { operation: operationOf(reader).invoked.index }
+    const fix = 'Before a read, wait until the view has reached the offset at which the log ended when the read began.'
+    const cause = { ...causeOf('stale-view', text, evidence, end!.event.source), fix }
+    const corrections = [{ kind: 'begins-earlier', trail: reader, at: writer.origin.since } as const]
+    return [{ cause, trails: [writer], decisive: until, corrections }]
+  })
+}
+
+/** Finds the event with which the reader's process has got all those records of a writer that it ever gets. */
+const lastFetchIn =
+  (reader: Trail, run: SuiteRun) =>
+  (writer: Trail): number =>
+    Math.max(
+      ...storedRecords(writer).map(
+        ({ record }) => fetchesOf(reader, record.partition, run).find(one => holds(one, record))?.index ?? -1,
+      ),
+    )

@@ -16,9 +16,10 @@ import {
 } from '../chain/effects.ts'
 import { shown } from '../chain/operations.ts'
 import { type LateStart, lateStartOf } from '../chain/positions.ts'
-import { isMistakenForDuplicate } from '../chain/sends.ts'
+import { appendedBy, isMistakenForDuplicate } from '../chain/sends.ts'
 import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
-import { isDirect, isReadBy, isSameWrite, type Trail, type TrailLink } from '../chain/trails.ts'
+import { hasTimedOut } from '../chain/timeouts.ts'
+import { holds, isDirect, isReadBy, isSameWrite, type Trail, type TrailLink } from '../chain/trails.ts'
 import { hasValues, valuesOf } from '../chain/values.ts'
 import { commitAfter } from '../story/service-commits.ts'
 import { changesNothing, isDelete, isInsert, verbOf } from '../story/service-queries.ts'
@@ -31,7 +32,7 @@ const RETRIED_SEND_FIX =
   'removes the copies of its own retries, but not those of a second `send()` or of a redelivery.'
 
 /** One operation made the same write twice. */
-export const storedTwice: Shape = ({ writers, value }, { timeline }) =>
+export const storedTwice: Shape = ({ writers, value }, run) =>
   writers.flatMap(trail => {
     const writes = trail.links.filter(({ effect }) => mayHaveWritten(effect))
     return writes.flatMap(({ effect, after }): Suspicion[] => {
@@ -40,24 +41,50 @@ export const storedTwice: Shape = ({ writers, value }, { timeline }) =>
         one => one.after === after && one.effect.index < second.index && isSameWrite(one.effect, second),
       )?.effect as UserRequest | undefined
       const by = second.send?.retriedBy
-      if (first === undefined || isAssignment(second)) return []
+      if (first === undefined || isAssignment(second) || wasNeverRun(first, second) || wasNeverRun(second, first))
+        return []
       const { name } = trail.origin
-      const isInTime = isAcknowledged(first) && !isLate(first, timeline) && first.ended! < second.index
-      const how = first.error !== undefined ? `got ${first.error}` : isInTime ? 'succeeded' : 'got no response in time'
+      const isInTime = isAcknowledged(first) && !isLate(first, run.timeline) && first.ended! < second.index
+      const how = isInTime ? 'succeeded' : failureText(first, run)
+      const isUnnumbered = !isInTime && (appendedBy(second)[0]?.batch.producerId ?? 0) < 0
       const text =
         second.send === undefined
           ? `${name} made its write to ${second.writes[0]} twice. The first request ${how}, and both took effect.`
           : `${name} put its record into the log twice. The first request ${how}, and ` +
-            (by === undefined ? 'the record was sent again.' : `${by} retried it.`)
+            (by === undefined ? 'the record was sent again.' : `${by} retried it.`) +
+            (isUnnumbered ? ' The producer is not idempotent.' : '')
       // A library that retries by itself does so from the line that opened its connection.
       const call = isInTime ? second : first
       const cause = about('retried-write', text, trail, call, second.send && RETRIED_SEND_FIX)
       const corrections = [{ kind: 'repeated', trail } as const]
       const showsDuplicate = hasValues(second.given, value)
       const harmed = !isInTime && [first, second].every(one => addsUp(one, trail)) ? second : undefined
-      return [{ cause, trails: [trail], decisive: second.index, corrections, showsDuplicate, harmed }]
+      const isAside = isUnread(second, trail, run)
+      return [{ cause, trails: [trail], decisive: second.index, corrections, showsDuplicate, harmed, isAside }]
     })
   })
+
+function failureText(request: UserRequest, run: SuiteRun): string {
+  if (request.error !== undefined) return `got ${request.error}`
+  return hasTimedOut(request, run) ? 'timed out' : 'got no response in time'
+}
+
+/** If the trace shows that the server has run one attempt, it would also show the other. */
+const wasNeverRun = (attempt: UserRequest, other: UserRequest): boolean =>
+  attempt.ended === undefined && attempt.ran === undefined && other.ran !== undefined
+
+/** Whether the operation has also written elsewhere, and no process has read this write, as with an audit log. */
+function isUnread(write: UserRequest, { links }: Trail, run: SuiteRun): boolean {
+  const isOfSink = ({ writes }: UserRequest): boolean => writes.some(sink => isSameSink(sink, write.writes[0]!))
+  // A trigger or a view may carry the only write of an operation to another table.
+  const isElsewhere = ({ effect }: TrailLink): boolean =>
+    isDone(effect) && !isOfSink(effect) && (effect.kind !== 'send' || write.kind === 'send')
+  const hasRead = (one: Effect): boolean =>
+    one.kind === 'fetch'
+      ? appendedBy(write).some(record => holds(one, record))
+      : one.shape !== write.shape && write.writes.some(one.reads)
+  return write.kind !== 'call' && links.some(isElsewhere) && !effectsOf(run).some(hasRead)
+}
 
 /** The commands of Redis and MongoDB that add to what is stored. A script may be safe to repeat. */
 const ADDING_COMMAND = /^\w*(?:INCR|DECR|PUSH|APPEND|XADD|insert)|\$(?:inc|push)\b/i
@@ -77,13 +104,20 @@ function addsUp(write: UserRequest, { links }: Trail): boolean {
 const isDone = (effect: Effect): effect is UserRequest => isWrite(effect) && effect.outcome === 'done'
 
 /** A record was fetched twice, and either the reader applied it both times, or each delivery made a write. */
-export const deliveredTwice: Shape = ({ writers, readers }) =>
+export const deliveredTwice: Shape = ({ writers, readers }, run) =>
   writers.flatMap(trail => {
     const { links } = trail
-    const workOf = (link: (typeof links)[number]) => links.find(one => one.after === link && mayHaveWritten(one.effect))
+    const worksOf = (link: TrailLink): UserRequest[] =>
+      links.flatMap(({ after, effect }) => (after === link && mayHaveWritten(effect) ? effect : []))
     const fetches = links.filter(({ effect }) => effect.kind === 'fetch')
     return fetches.flatMap((second): Suspicion[] => {
-      const work = workOf(second)?.effect as UserRequest | undefined
+      const own = worksOf(second)
+      // Two consumer groups get the same record, but each does its own work with it.
+      const twinIn = (fetch: TrailLink, { writes }: UserRequest) =>
+        worksOf(fetch).find(one => isSameSink(one.writes[0]!, writes[0]!))
+      const earlier = fetches.filter(one => one.effect.index < second.effect.index && one.write === second.write)
+      const repeated = own.filter(write => earlier.some(one => twinIn(one, write)))
+      const work = repeated.find(write => !isUnread(write, trail, run)) ?? repeated[0] ?? own[0]
       const isOfReader = readers.some(
         reader => isInProcessOf(reader, second.effect) && second.effect.index < operationOf(reader).until,
       )
@@ -92,24 +126,21 @@ export const deliveredTwice: Shape = ({ writers, readers }) =>
         isOfReader &&
         isSameProcess(first.effect, second.effect) &&
         !readers.some(reader => readsWholeLog(reader, second))
-      const first = fetches.find(
-        one =>
-          one.effect.index < second.effect.index &&
-          one.write === second.write &&
-          (work === undefined ? isInMemory(one) && !workOf(one) : workOf(one)?.effect.kind === work.kind),
-      )
+      const first = earlier.find(one => (work ? twinIn(one, work) : isInMemory(one) && worksOf(one).length === 0))
       if (first === undefined) return []
       const done = work === undefined ? 'applied' : `written to ${work.writes[0]}`
       const text = `The record of ${trail.origin.name} was delivered and ${done} twice.`
       const { index, event } = work ?? second.effect
       const cause = causeOf('not-idempotent', text, { operation: operationOf(trail).invoked.index }, event.source)
       const corrections = [{ kind: 'repeated', trail } as const]
-      const writes = [workOf(first)?.effect, work]
+      const writes = [work && twinIn(first, work), work]
       const added = writes.filter(
         (one): one is UserRequest => !!one && isWrite(one) && !isAssignment(one) && addsUp(one, trail),
       )
       const [, harmed] = added
-      return [{ cause, trails: [trail], decisive: index, corrections, showsDuplicate: true, harmed }]
+      // A reader that asks no server has its result from the records themselves.
+      const isAside = work !== undefined && !isOfReader && isUnread(work, trail, run)
+      return [{ cause, trails: [trail], decisive: index, corrections, showsDuplicate: true, harmed, isAside }]
     })
   })
 

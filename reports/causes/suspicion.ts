@@ -17,6 +17,8 @@ export interface Suspicion {
   readonly corrections: readonly Correction[]
   /** Whether the trace itself shows the named value twice. No correction of the history can explain a duplicate. */
   readonly showsDuplicate?: boolean
+  /** Whether no process has read the repeated write. It then explains no result, although a check may see it. */
+  readonly isAside?: boolean
   /** The write that the trace itself shows to be repeated, lost or outdated. A user's check may find that harm. */
   readonly harmed?: UserRequest | undefined
 }

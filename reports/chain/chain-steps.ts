@@ -1,7 +1,7 @@
 /** Turns a chain into the steps of a story, in the order of time. Adjacent events may share a step. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { count, duration, listed } from '../../src/base/words.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { offsets } from '../../src/trace/words/phrases.ts'
 import { lastCopyStep } from '../story/leader-appends.ts'
 import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
@@ -14,6 +14,7 @@ import { type Fetch, isAcknowledged, isLate, isWrite, LATE_US, type UserRequest 
 import { endClauses, faultClauses } from './fault-clauses.ts'
 import { isDiscarded, lateStartOf } from './positions.ts'
 import { brokerText, requestText } from './request-texts.ts'
+import { hasTimedOut } from './timeouts.ts'
 import { isDirect, isSameWrite } from './trails.ts'
 
 /** A longer chain loses its earliest reads first, and then its earliest other steps. */
@@ -183,10 +184,11 @@ function serverText({ event, ended }: UserRequest, { host, time }: TimelineEvent
   return ended === undefined ? ` ${host} has run it all the same.` : ''
 }
 
-function brokerClauses(request: UserRequest, sent: Clause, { timeline, nameOf }: ServiceRun): Clause[] {
+function brokerClauses(request: UserRequest, sent: Clause, run: ServiceRun): Clause[] {
+  const { timeline, nameOf } = run
   const action = request.send!.action!
   const who = nameOf(request.event.host)
-  const sentence = `${brokerText(request, timeline)}${responseText(request, who, timeline)}.`
+  const sentence = `${brokerText(request, timeline)}${responseText(request, who, run)}.`
   const apart = sentence.replace(
     / (it|them)\b/,
     ` the ${request.send!.records.length > 1 ? 'batch' : 'record'} of ${who}`,
@@ -201,13 +203,15 @@ function brokerClauses(request: UserRequest, sent: Clause, { timeline, nameOf }:
   return [appended, { step, at: step.event ?? timeline.events.findIndex(({ time }) => time >= step.time) }]
 }
 
-function responseText(request: UserRequest, who: string, timeline: Timeline): string {
+function responseText(request: UserRequest, who: string, run: ServiceRun): string {
+  const { timeline } = run
   const { acks, fate } = request.send!.action!
   if (acks === 0) return ' (acks=0)'
-  if (!isAcknowledged(request)) return `, but ${who} gets ${request.error ?? 'no response'}`
+  const but = hasTimedOut(request, run) ? ', but the send times out:' : ', but'
+  if (!isAcknowledged(request)) return `${but} ${who} gets ${request.error ?? 'no response'}`
   if (acks === 1 && fate === 'lost') return ', and acknowledges it before any follower has it (acks=1)'
   const waited = timeline.events[request.ended!]!.time - request.event.time
-  return isLate(request, timeline) ? `, but ${who} gets the response only ${duration(waited)} after its send` : ''
+  return isLate(request, timeline) ? `${but} ${who} gets the response only after ${duration(waited)}` : ''
 }
 
 /** A commit decides whether a record comes again. */

@@ -4,6 +4,7 @@ import { count } from '../../src/base/words.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { offsets, shownWithin } from '../../src/trace/words/phrases.ts'
+import { shownUrl } from '../story/attempts.ts'
 import { isRepeated, producerText } from '../story/leader-appends.ts'
 import { changesNothing, rowsChanged } from '../story/service-queries.ts'
 import { isOfSession, type UserRequest } from './effects.ts'
@@ -36,8 +37,8 @@ export function requestText(request: UserRequest, value: string | undefined): st
     return `${short(text)}${isHidden ? ` (with ${short(value)})` : ''}`
   }
   if (request.kind === 'call') {
-    const [url, body = ''] = given.split(/ (.*)/s, 2)
-    const call = `calls ${work!.work} ${shown(`${url} ${withoutCredentials(body)}`)}`
+    const [url = '', body = ''] = given.split(/ (.*)/s, 2)
+    const call = `calls ${work!.work} ${shown(`${shownUrl(url)} ${withoutCredentials(body)}`)}`
     return work!.result === undefined || request.error !== undefined
       ? `${call}, but gets ${request.error ?? 'no response'}`
       : `${call} → ${shown(got)}`

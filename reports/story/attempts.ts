@@ -1,5 +1,6 @@
 /** Lists a service's Kafka sends, database statements and HTTP calls in one form, each with its start and outcome. */
 import { partitionName } from '../../src/base/partition-name.ts'
+import { withoutCredentials } from '../../src/base/secrets/credentials.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import { sendRequest } from '../../src/sim-api/observations/service.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -40,6 +41,9 @@ export interface Attempt extends Act {
 }
 
 const LONGEST = 120
+
+/** A query may have a token that the process got at run time. The ids in a path only look like one. */
+export const shownUrl = (url: string): string => url.replace(/\?.*/s, withoutCredentials)
 
 /** Returns a phrase such as `send to bills`. */
 export const attemptText = ({ kind, detail }: Attempt): string => `${kind} ${detail}`
@@ -162,7 +166,7 @@ export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       ...call,
       event: { ...call.event, source: call.event.source ?? hit?.event.source ?? null },
       kind: 'call',
-      detail: `${method} ${shownWithin(url, LONGEST)}`,
+      detail: `${method} ${shownWithin(shownUrl(url), LONGEST)}`,
       place,
       work: method,
       contents: [`${url} ${body}`.trim()],

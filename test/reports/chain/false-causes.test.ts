@@ -84,6 +84,80 @@ describe('no cause rests on', () => {
   })
 })
 
+describe('a job that two dequeues race for is not blamed on', () => {
+  const [ENQUEUE, NEXT, DELETE] = [
+    'INSERT INTO jobs VALUES (12)',
+    'SELECT * FROM jobs',
+    'DELETE FROM jobs WHERE id = 1',
+  ]
+  const enqueue = (): SuiteTrace => new SuiteTrace().invoke(1, 'enqueue', 12)
+  function causeOfRace(trace: SuiteTrace) {
+    trace.end(1).invoke(1, 'dequeue').invoke(2, 'dequeue')
+    for (const client of [1, 2]) trace.sql(client, NEXT, 'SELECT 1 {"id":1,"v":12}')
+    trace.sql(2, DELETE, 'DELETE 1').sql(1, DELETE, 'DELETE 0').end(1, 12).end(2, 12)
+    return trace.invoke(1, 'drain').end(1, []).checkedBy({ name: 'total-queue' }).cause
+  }
+
+  it('the retry of an insert that the database never got', () => {
+    const trace = enqueue().sql(1, ENQUEUE, null).sql(1, ENQUEUE, null).ran(1, ENQUEUE)
+    const end = { id: 1, result: 'INSERT 0 1', error: null, isOpen: false, source: null }
+    trace.run.observe(trace.now, 'client-1', { kind: 'service-query-ended', ...end })
+    expect(causeOfRace(trace)).toBe('check-then-act')
+  })
+
+  it('the copy of a record that nobody reads', () => {
+    const trace = enqueue().sql(1, ENQUEUE, 'INSERT 0 1').send(1, '12', 0, false).send(1, '12', 1)
+    expect(causeOfRace(trace)).toBe('check-then-act')
+  })
+})
+
+describe('a record that two processes get explains a doubled sum only if both add it', () => {
+  const [ADD, AUDIT] = ['UPDATE counter SET n = n + 8', 'INSERT INTO audit VALUES (8)']
+
+  it.each([
+    [[AUDIT], [ADD], undefined],
+    [[AUDIT, ADD], [AUDIT], undefined],
+    [[AUDIT, ADD], [AUDIT, ADD], 'not-idempotent'],
+  ])('%j and %j', (first, second, cause) => {
+    const trace = added().send(1, '8', 0).end(1)
+    for (const [nth, statements] of [first, second].entries()) {
+      trace.fetch(3 + nth, 0)
+      for (const sql of statements) trace.sql(3 + nth, sql, sql === ADD ? 'UPDATE 1' : 'INSERT 0 1')
+    }
+    expect(causeOfSum(trace, 16)).toBe(cause)
+  })
+})
+
+describe('a send without a response', () => {
+  const retried = (waitUs: number, between?: (trace: SuiteTrace) => void) => {
+    const trace = added().send(1, '8', 0, false).wait(waitUs)
+    between?.(trace)
+    return trace.send(1, '8', 1).end(1).fetch(2, 0, 1).invoke(2, 'read').end(2, 16).checkedBy(COUNTER)
+  }
+  const closed = (kind: 'closed' | 'reset') => (trace: SuiteTrace) =>
+    trace.run.trace.connection(kind, trace.now, 1, 'client-1', 'broker-1')
+
+  it.each([
+    ['has timed out if the client repeats it by itself', 30e6, undefined, true],
+    ['has timed out if the client closes the connection', 30e6, closed('closed'), true],
+    ['has not timed out if it is repeated at once', 0, undefined, false],
+    ['has not timed out if its connection is reset', 30e6, closed('reset'), false],
+    [
+      'has not timed out if its broker stops',
+      30e6,
+      (trace: SuiteTrace) => trace.run.trace.process('stopped', trace.now, 'broker-1', 0, 'crash'),
+      false,
+    ],
+  ])('%s', (_, waitUs, between, hasTimedOut) => {
+    const { story, text } = retried(waitUs, between)
+    expect([story[0]!.text.includes('times out'), text!.includes('timed out')]).toEqual([hasTimedOut, hasTimedOut])
+  })
+
+  it('is stored twice because its producer is not idempotent', () => {
+    expect(retried(0).text).toContain('not idempotent')
+  })
+})
+
 describe('an operation that never ends is not said to wait within its process', () => {
   const failed = (): SuiteTrace => added().sql(1, INSERT, null, '57P01 terminated').end(1, 8, 'info')
 
@@ -112,10 +186,13 @@ it('names the copy that explains the sum, although many earlier copies were igno
   expect(story.find(({ isDecisive }) => isDecisive)!.text).toContain('add 7')
 })
 
-it('masks a credential in the body of a call', () => {
+it.each([
+  ['body', '', 'client_secret=Xk29fjQ8zLp4Vw7R'],
+  ['query', '?client_secret=Xk29fjQ8zLp4Vw7R', ''],
+])('masks a credential in the %s of a call', (_, query, body) => {
   const trace = added()
-  const call = { method: 'POST', url: 'https://login.example/token', source: null } as const
-  trace.run.observe(trace.now, 'client-1', { kind: 'service-called', ...call, body: 'client_secret=Xk29fjQ8zLp4Vw7R' })
+  const call = { method: 'POST', url: `https://login.example/token${query}`, source: null } as const
+  trace.run.observe(trace.now, 'client-1', { kind: 'service-called', ...call, body })
   const { text } = lossIn(trace.end(1)).story[0]!
   expect([text.includes('client_secret'), text.includes('Xk29fjQ8zLp4Vw7R')]).toEqual([true, false])
 })

@@ -25,6 +25,11 @@ export class SuiteTrace {
     return (this.time += STEP_US)
   }
 
+  wait(us: number): this {
+    this.time += us
+    return this
+  }
+
   invoke(client: number, f: string, value: Json = null): this {
     return this.record(client, 'invoke', f, value, this.history.length)
   }
@@ -150,6 +155,7 @@ export class SuiteTrace {
     return {
       cause: found?.cause.code,
       line: found?.cause.source,
+      text: found?.cause.text,
       story,
       statements: events.flatMap(({ code, fields }) => (code === 'service-queried' ? fields.sql : [])),
       /** The host and the code of each step. */

@@ -1,5 +1,6 @@
 /** Tests the chains of property suites: which steps their stories have, and which causes their checkers confirm. */
 import { describe, expect, it } from 'vitest'
+import { NIGHTLY } from '../../long.ts'
 import { SuiteTrace } from './suite-trace.ts'
 
 const COUNTER = { name: 'linearizable', model: 'counter' }
@@ -246,4 +247,19 @@ describe('an operation that never ends', () => {
     const fetched = asked().send(2, 'reply a1b2c3d4', 1).fetch(1, 0, 1)
     expect(fetched.lose(1, afterUs).beginAtEnd(1, 2).stalled().cause).toBe(cause)
   })
+})
+
+it('tells a history of 2000 operations in seconds, although no cause fits it', NIGHTLY, () => {
+  const trace = new SuiteTrace()
+  for (let nth = 0; nth < 1_000; nth++) {
+    trace.invoke(1, 'add', 1).send(1, `k${nth}: 1`, nth).end(1)
+    trace
+      .fetch(1, nth)
+      .fetch(2, nth)
+      .invoke(2, 'read')
+      .end(2, nth + 1)
+  }
+  const before = process.cpuUsage()
+  expect(trace.invoke(2, 'read').end(2, 5_000).checkedBy(COUNTER).cause).toBeUndefined()
+  expect(process.cpuUsage(before).user).toBeLessThan(30e6)
 })
