@@ -14,6 +14,8 @@ import { entry, type Watch } from './watch.ts'
 interface LogDuty {
   readonly appliesTo: (config: TopicConfig) => boolean
   readonly bytesBehind: (config: TopicConfig) => number
+  /** The work ends at the last stable offset, which a transaction may hold in the first segment for any time. */
+  readonly waitsForTransactions: boolean
   readonly withinMs: Millis
   readonly doneBy: 'log-cleaned' | 'log-start'
   readonly missing: string
@@ -48,7 +50,7 @@ function watchLogs(watch: Watch, broke: Broke, duty: LogDuty): void {
   watch.on(duty.doneBy, (event, node) =>
     duty.doneBy === 'log-cleaned' ? logs(node).clear() : logs(node).delete(keyOf(event)),
   )
-  for (const kind of ['log-start', 'log-truncate', 'log-deleted', 'replica-offline', 'transaction-opened'] as const)
+  for (const kind of ['log-start', 'log-truncate', 'log-deleted', 'replica-offline'] as const)
     watch.on(kind, (event, node) => logs(node).delete(keyOf(event)))
   watch.on('log-append', (replica, node) => {
     const { batch } = replica
@@ -62,6 +64,7 @@ function watchLogs(watch: Watch, broke: Broke, duty: LogDuty): void {
     // A follower appends all batches of a response to one segment.
     if (log.behind < 0 && log.bytes >= log.config.segmentBytes && log.appendedAt < watch.now) log.behind = 0
     if (log.behind >= 0) log.behind += batch.sizeInBytes
+    else if (duty.waitsForTransactions && batch.isTransactional === true) logs(node).delete(keyOf(replica))
     if (log.behind > duty.bytesBehind(log.config)) log.dueAtOffset = Math.min(log.dueAtOffset, batch.lastOffset + 1)
     log.bytes += batch.sizeInBytes
     log.appendedAt = watch.now
@@ -95,6 +98,7 @@ const cleansLogs: Rule = {
     watchLogs(watch, broke, {
       appliesTo: config => isCompacted(config) && config.minCompactionLagMs === 0 && config.minCleanableDirtyRatio < 1,
       bytesBehind: () => 0,
+      waitsForTransactions: true,
       withinMs: logCleanerBackoffMs + MAX_READS * logCleanerReadMs,
       doneBy: 'log-cleaned',
       missing: 'cleaned',
@@ -109,6 +113,7 @@ const appliesRetention: Rule = {
     watchLogs(watch, broke, {
       appliesTo: ({ cleanupPolicy, retentionBytes }) => cleanupPolicy === 'delete' && retentionBytes >= 0,
       bytesBehind: ({ retentionBytes }) => retentionBytes,
+      waitsForTransactions: false,
       withinMs: watch.setting.server.logRetentionCheckIntervalMs,
       doneBy: 'log-start',
       missing: 'applied retention to',

@@ -17,7 +17,11 @@ export type LogObservation =
       readonly bytesDropped: number
       readonly batches: BatchColumns
     })
-  | (Replica & { readonly kind: 'log-append'; readonly asLeader: boolean; readonly batch: BatchSummary })
+  | (Replica & {
+      readonly kind: 'log-append'
+      readonly asLeader: boolean
+      readonly batch: BatchSummary & { readonly isTransactional?: boolean }
+    })
   | (Replica & {
       readonly kind: 'log-truncate'
       readonly endOffset: number

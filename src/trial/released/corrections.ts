@@ -279,6 +279,15 @@ const CORRECTIONS: Corrections = {
       concerns: isUsers,
       rule: 'a result of the wrong type is a mistake in the definition, or with faults a wrong-result-type',
     })),
+    {
+      anomaly: 'ignored-setting',
+      concerns: ({ clients }) => clients.some(isTransactional),
+      rule: 'the log cleaner also waits for an open transaction that its replica has copied as a follower',
+    },
+    {
+      anomaly: 'client-error',
+      rule: 'a member of a classic group looks for a coordinator that it has lost while its listener ran',
+    },
   ],
 }
 

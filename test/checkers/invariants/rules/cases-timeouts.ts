@@ -152,4 +152,13 @@ export const TIMEOUT_CASES: readonly (readonly [rule: string, situation: string,
       end(wire)
     },
   ],
+  [
+    'cleans-logs',
+    'a follower has copied a transaction, but not into its first segment',
+    (wire, isBad) => {
+      const table = { ...ORDERS, topic: 'table' }
+      wire.append(0, table, false, !isBad).append(1, table, false, isBad)
+      wire.commit(2, table).wait(LONG_MS).commit(2, table)
+    },
+  ],
 ]

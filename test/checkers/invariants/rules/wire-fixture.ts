@@ -124,8 +124,9 @@ export class Wire {
     return this.see('became-leader', { ...ORDERS, ...state, ...fields })
   }
 
-  append(offset: number, replica = ORDERS, asLeader = true): this {
-    const batch = { baseOffset: offset, lastOffset: offset, leaderEpoch: 3, crc: 1, producerId: -1, sizeInBytes: 100 }
+  append(offset: number, replica = ORDERS, asLeader = true, isTransactional = false): this {
+    const offsets = { baseOffset: offset, lastOffset: offset }
+    const batch = { ...offsets, leaderEpoch: 3, crc: 1, producerId: -1, sizeInBytes: 100, isTransactional }
     return this.see('log-append', { ...replica, asLeader, batch: batch as ObservationOf<'log-append'>['batch'] })
   }
 

@@ -97,6 +97,23 @@ describe('a rebalance', () => {
     expect(bench.told).toEqual(['revoked orders-0 orders-1', 'assigned orders-0'])
   })
 
+  it('looks for a coordinator that was lost while the listener revoked partitions', () => {
+    const bench = new GroupBench()
+    bench.listener = {
+      *onPartitionsRevoked(): Task<void> {
+        bench.fail(ApiKey.Heartbeat, ErrorCode.NOT_COORDINATOR)
+        bench.held.add(ApiKey.FindCoordinator)
+        yield* bench.env.sleep(5_000_000).wait()
+      },
+    }
+    bench.join().fail(ApiKey.Heartbeat, ErrorCode.REBALANCE_IN_PROGRESS)
+    bench.polls(40)
+    expect([bench.waiting.length, bench.generation]).toEqual([1, 1])
+    bench.release()
+    bench.polls(10)
+    expect(bench.consumer.groupMetadata().generationId).toBe(2)
+  })
+
   it('under the cooperative protocol lets go only of what moves, and then joins again', () => {
     const bench = new GroupBench({ partitionAssignmentStrategy: ['cooperative-sticky'] }).join()
     bench.others.set('m-2', [])
