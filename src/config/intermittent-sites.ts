@@ -7,7 +7,7 @@
  */
 interface IntermittentSiteDetails {
   readonly describes: string
-  /** Describes one action, after the name of its host. `amount` is a number of milliseconds or of retries. */
+  /** Describes one action, after the name of its host. `amount` is a number of milliseconds. */
   action(amount: number, subject: string): string
 }
 
@@ -33,8 +33,8 @@ export const INTERMITTENT_SITES = {
     action: (ms, api) => `tries for at most ${ms} ms to send ${api} to the controller`,
   },
   'share-state-retries': {
-    describes: 'a broker stops retrying a request to the share coordinator early',
-    action: (retries, api) => `limits its retries of ${api} to ${retries}`,
+    describes: 'after a failed request to the share coordinator, all retries of a broker fail too',
+    action: (_, api) => `loses its retries of ${api} in the network`,
   },
   'delivery-timeout': {
     describes: 'the batches of a producer expire early, while one of them is in flight or waits for a retry',
@@ -45,7 +45,7 @@ export const INTERMITTENT_SITES = {
     action: (ms, call) => `waits at most ${ms} ms in ${call}`,
   },
   'full-buffer': {
-    describes: 'a producer refuses a record, as if its buffer had been full for max.block.ms',
+    describes: 'a producer refuses a record that needs a new batch, as if other batches had filled its buffer',
     action: (_, topic) => `refuses a record for ${topic}, because its buffer is full`,
   },
   'stuck-client': {
@@ -53,7 +53,7 @@ export const INTERMITTENT_SITES = {
     action: (ms, api) => `is stuck for ${ms} ms before it handles a response to ${api}`,
   },
   'slow-rebalance': {
-    describes: 'a member sends heartbeats, but is stuck before SyncGroup or in its rebalance listener',
+    describes: 'a member is stuck in its rebalance listener, or without heartbeats before SyncGroup',
     action: (ms, step) => `delays ${step} by ${ms} ms`,
   },
   'late-message': {

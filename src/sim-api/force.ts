@@ -11,7 +11,7 @@ const STALL_FRACTIONS = [0.02, 0.1, 0.5, 1.2]
 const STALL_STEP_MS = 20
 
 /**
- * Returns the limit of one wait in milliseconds, or of one retry loop in retries. It is `limit`, unless the site acts.
+ * Returns the limit of one wait in milliseconds. It is `limit`, unless the site acts.
  * A wait without a limit never ends early, because Kafka has no code for that.
  */
 export function cutShort(env: Env, site: IntermittentSite, subject: string, limit: number): number {

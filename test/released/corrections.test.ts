@@ -91,3 +91,9 @@ it('a build whose id begins like that of a release does not take its tokens for 
   expect(buildBitsOf(build)).toBe(content.buildBits)
   expect(releaseOfBuildBits(buildBitsOf(`${build.slice(0, 4)}000000000000`))).toBeUndefined()
 })
+
+it.each(['slow-rebalance', 'share-state-retries', 'full-buffer'] as const)('a plan with %s gets a correction', site => {
+  const count = (buggify: NonNullable<Plan['buggify']>) =>
+    correctedRules('701697b0', { ...plan, buggify }, () => false).length
+  expect([count([]), count([site])]).toEqual([0, 1])
+})

@@ -12,6 +12,7 @@ import type { Future } from '../../base/task.ts'
 import type { Micros } from '../../base/time.ts'
 import type { ProducerConfig } from '../../config/client.ts'
 import type { Env } from '../../sim-api/env.ts'
+import { isForced } from '../../sim-api/force.ts'
 import type { RecordInput } from '../protocol/records/record-batch.ts'
 import { Backoff } from './backoff.ts'
 import { CompressionRatio } from './compression-ratio.ts'
@@ -71,8 +72,8 @@ export class RecordAccumulator {
 
   /**
    * Adds a record to the last batch of its partition or to a new batch. With `partition` undefined the sticky
-   * partitioner chooses. Returns `false` without memory for a new batch, otherwise the partition and whether the
-   * sender must wake up.
+   * partitioner chooses. Returns `false` without memory for a new batch, `timed-out` if the buggify site `full-buffer`
+   * acts, and otherwise the partition and whether the sender must wake up.
    */
   append(
     topic: string,
@@ -80,7 +81,7 @@ export class RecordAccumulator {
     record: RecordInput,
     future: Future<SendResult>,
     choices: PartitionChoices,
-  ): { readonly partition: number; readonly wakeSender: boolean } | false {
+  ): { readonly partition: number; readonly wakeSender: boolean } | false | 'timed-out' {
     const partitioner = this.partitioner(topic)
     for (;;) {
       const sticky = partition === undefined ? partitioner.peek(choices) : undefined
@@ -98,6 +99,9 @@ export class RecordAccumulator {
       }
       const size = Math.max(this.config.batchSize, upperBoundSize(record))
       if (size > this.availableMemory) return false
+      // However small buffer.memory is, an empty buffer has room for every record that is not too large.
+      const isInUse = this.availableMemory < this.config.bufferMemory
+      if (isInUse && isForced(this.env, 'full-buffer', topic)) return 'timed-out'
       if (last !== undefined) last.isClosed = true
       this.availableMemory -= size
       const batch = new ProducerBatch({

@@ -3,6 +3,7 @@
  * them when its anomaly is gone. A change to the cluster, a fault or a checker that can end an anomaly belongs here.
  */
 import { findWorkload } from '../../../workloads/index.ts'
+import type { BuggifySite } from '../../config/buggify.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../config/cluster.ts'
 import type { ClientSpec } from '../../config/workload.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -33,6 +34,11 @@ const hasFix =
   (fix: Plan['mends'][number]) =>
   ({ mends, lateFixes = [] }: Plan): boolean =>
     mends.includes(fix) || lateFixes.some(({ id }) => id === fix)
+
+const hasSite =
+  (site: BuggifySite) =>
+  ({ buggify = [] }: Plan): boolean =>
+    buggify.includes(site)
 
 function isTransactional(client: ClientSpec): boolean {
   const config = client.kind === 'app' ? client.producer : client.config
@@ -288,6 +294,9 @@ const CORRECTIONS: Corrections = {
       anomaly: 'client-error',
       rule: 'a member of a classic group looks for a coordinator that it has lost while its listener ran',
     },
+    { concerns: hasSite('slow-rebalance'), rule: 'a member that is stuck before SyncGroup sends no heartbeats' },
+    { concerns: hasSite('share-state-retries'), rule: 'a broker asks the share coordinator five times' },
+    { concerns: hasSite('full-buffer'), rule: 'the buffer of a producer is full only while batches hold memory' },
   ],
 }
 

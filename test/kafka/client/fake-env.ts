@@ -2,11 +2,11 @@
 import { draw32 } from '../../../src/base/random.ts'
 import { Future } from '../../../src/base/task.ts'
 import type { Task } from '../../../src/base/task.ts'
-import { type Buggify, NO_BUGGIFY } from '../../../src/config/buggify.ts'
+import { type Buggify, type BuggifySite, NO_BUGGIFY } from '../../../src/config/buggify.ts'
 import type { Defects } from '../../../src/config/defects.ts'
 import type { Fixes } from '../../../src/config/known-issues/known-issues.ts'
 import type { Disk } from '../../../src/sim-api/disk.ts'
-import type { Env, Timer } from '../../../src/sim-api/env.ts'
+import type { Env, Forcing, Timer } from '../../../src/sim-api/env.ts'
 import type { Network } from '../../../src/sim-api/network.ts'
 import type { Observation, ObservationKind, ObservationOf } from '../../../src/sim-api/observation.ts'
 
@@ -26,7 +26,8 @@ export class FakeEnv implements Env {
   readonly incarnation = 0
   cause = -1
   isTraced = false
-  readonly buggify: Buggify
+  buggify: Buggify
+  forcing: Forcing | undefined = undefined
   readonly defects: Defects
   readonly fixes: Fixes
   private readonly drawIndices = new Map<string, number>()
@@ -109,6 +110,14 @@ export class FakeEnv implements Env {
 
   observed<K extends ObservationKind>(kind: K): ObservationOf<K>[] {
     return this.observations.filter((each): each is ObservationOf<K> => each.kind === kind)
+  }
+
+  /** From now on, the intermittent site acts at each visit, until the test sets `isOver`. */
+  force(site: BuggifySite, amount: number): { isOver: boolean } {
+    const forcing = { isOver: false, visit: (): number | undefined => (forcing.isOver ? undefined : amount) }
+    this.buggify = new Set([site])
+    this.forcing = forcing
+    return forcing
   }
 
   /** Advances virtual time. */

@@ -50,6 +50,15 @@ describe('batching', () => {
     expect(futures[2]!.result()).toMatchObject({ ok: false, error: 'TIMEOUT', definite: true })
     expect(futures[0]!.isSettled).toBe(false)
   })
+
+  it('is forced to refuse only a record that needs a new batch while another batch holds memory', () => {
+    const bench = new ProducerBench({ lingerMs: 20 }, { partitions: 2 })
+    bench.env.force('full-buffer', 1)
+    const futures = [0, 0, 1].map(partition => bench.send('a', { partition }))
+    bench.env.run(30)
+    expect(bench.written).toEqual(['a+a@0:1'])
+    expect(futures[2]!.result()).toMatchObject({ ok: false, error: 'TIMEOUT', definite: true })
+  })
 })
 
 describe('partitioners', () => {

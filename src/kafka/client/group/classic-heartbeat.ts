@@ -25,6 +25,7 @@ export class ClassicHeartbeat {
   private readonly wakeup: Wakeup
   private readonly client: PollingClient
   private isEnabled = false
+  private isBlocked = false
   private isStarted = false
   private isClosed = false
 
@@ -46,6 +47,14 @@ export class ClassicHeartbeat {
     } else this.wakeup.wake()
   }
 
+  /** Runs a task during which the thread sends nothing. Its timers go on, so the session may expire. */
+  *blockDuring(task: Task<void>): Task<void> {
+    this.isBlocked = true
+    yield* task
+    this.isBlocked = false
+    this.wakeup.wake()
+  }
+
   /** Called at every poll of the application. */
   polled(): void {
     this.timer.polled()
@@ -64,7 +73,7 @@ export class ClassicHeartbeat {
       if (member.state === 'unjoined' || member.state === 'preparing') this.isEnabled = false
       const now = env.now()
       const { node } = coordinator
-      if (!this.isEnabled) yield* this.wakeup.waitUntil(Infinity)
+      if (!this.isEnabled || this.isBlocked) yield* this.wakeup.waitUntil(Infinity)
       else if (node === undefined) {
         coordinator.find()
         yield* this.wakeup.waitUntil(now + msToUs(config.retryBackoffMs))

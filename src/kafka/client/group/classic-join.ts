@@ -158,12 +158,9 @@ export class ClassicJoin {
     else env.spawn('late-sync-group', this.syncAfter(stall, assignments))
   }
 
-  /**
-   * Heartbeats keep the session alive meanwhile, so only the coordinator's timeout for SyncGroup ends the wait. The
-   * protocol allows this, although the Java client sends SyncGroup from its handler of JoinGroup.
-   */
+  /** The Java client handles JoinGroup and queues SyncGroup under the lock that heartbeats need, so they wait too. */
   private *syncAfter(stall: Task<void>, assignments: Assignments): Task<void> {
-    yield* stall
+    yield* this.member.heartbeat.blockDuring(stall)
     if (this.member.state === 'completing') this.sendSyncGroup(assignments)
     else this.end(ErrorCode.REBALANCE_IN_PROGRESS)
     this.member.context.wakeup.wake()

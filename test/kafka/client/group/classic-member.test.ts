@@ -31,6 +31,16 @@ describe('joining', () => {
     })
   })
 
+  it('sends no heartbeat while it is forced to delay SyncGroup, and goes on afterwards', () => {
+    const bench = new GroupBench({ heartbeatIntervalMs: 100 })
+    bench.env.force('slow-rebalance', 1_000)
+    bench.consumer.subscribe(['orders'])
+    bench.polls(20)
+    const apis = bench.seen.map(each => each.split(' ')[0])
+    expect(apis.slice(0, 4)).toEqual(['FindCoordinator', 'JoinGroup', 'JoinGroup', 'SyncGroup'])
+    expect(apis).toContain('Heartbeat')
+  })
+
   it('shares out the partitions among the members', () => {
     const bench = new GroupBench({}, 5)
     bench.others.set('m-2', [])
