@@ -67,7 +67,7 @@ it.each<[string, Files, string]>([
   [
     'a worker of Faust',
     { 'requirements.txt': 'faust-streaming', 'main.py': 'import faust\napp = faust.App("a")\n' },
-    'python3 -m faust -A main --datadir={disk} worker --without-web',
+    'python3 -m faust -A main:app --datadir={disk} worker --without-web',
   ],
   ['a command of Django', DJANGO, 'python3 manage.py consume'],
   [

@@ -2,7 +2,7 @@
  * Finds the Java and Kotlin programs of Maven and Gradle projects for `trial init`. For each it works out the build
  * command, and the `java` command that starts the jars or classes which are already built.
  */
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { CONSUMER_APIS } from '../kafka-clients.ts'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
@@ -78,7 +78,7 @@ export function findJvmPrograms(checkout: Checkout, needsClient: boolean): reado
     const starts = boot ? [boot] : mains.length === 0 && manifest.includes('quarkus') ? [own[0]!] : mains
     return starts.map((main): FoundCommand => {
       const reached = starts.length > 1 ? reachedFrom(checkout, main, files) : files
-      const started = startOf(checkout, folder, mainClassOf(checkout, main))
+      const started = startOf(checkout, folder, mainClassOf(checkout, main), mains.length <= 1)
       const name = starts.length > 1 ? posix.parse(main).name : posix.basename(join(checkout.root, folder))
       return {
         name: nameOf(name, ''),
@@ -110,31 +110,60 @@ function reachedFrom({ project }: Checkout, main: string, files: readonly string
 }
 
 function mainClassOf({ project }: Checkout, main: string): string {
-  const name = posix.parse(main).name + (mainIn(project, main)?.isMethod === false ? 'Kt' : '')
-  return [sourceOf(project, main).package ?? [], name].flat().join('.')
+  const { name } = posix.parse(main)
+  const className = mainIn(project, main)?.isMethod === false ? fileClassOf(name, project.text(main) ?? '') : name
+  return [sourceOf(project, main).package ?? [], className].flat().join('.')
+}
+
+/** The class of the top-level functions in a file of Kotlin (PackagePartClassUtils). */
+function fileClassOf(fileName: string, text: string): string {
+  const chosen = /^\s*@file:\s*(?:kotlin\.jvm\.)?JvmName\(\s*(?:name\s*=\s*)?"([^"]+)"/m.exec(text)?.[1]
+  const name = fileName.replace(/[^\p{L}\d]/gu, '_').replace(/^\d/, '_$&')
+  return chosen ?? `${name.replace(/^[a-z]/, first => first.toUpperCase())}Kt`
 }
 
 const jarsOf = (checkout: Checkout, folder: string): readonly string[] =>
-  ['target', 'build/libs']
+  ['target', 'build/libs', 'build']
     .flatMap(output => listed(checkout, posix.join(folder, output)))
     .filter(file => /(?<!-sources|-javadoc|-tests)\.jar$/.test(file))
 
-/** Returns the arguments of `java`, or undefined if the program has not been built with its dependencies. */
-function startOf(checkout: Checkout, folder: string, mainClass: string): readonly string[] | undefined {
+/** In a start script of Gradle, the main class is the argument after the class path. */
+const SCRIPT_MAIN_CLASS = /-classpath \S*CLASSPATH\S*[\s\\]+([\p{L}\w.$]+)/u
+
+function bytesOf({ root }: Checkout, ...path: readonly string[]): Buffer {
+  const file = join(root, ...path)
+  return statSync(file, { throwIfNoEntry: false })?.isFile() ? readFileSync(file) : Buffer.alloc(0)
+}
+
+/**
+ * Returns the arguments of `java`, or undefined if the program has not been built with its dependencies.
+ * @param isOnly the module has no other program, so any class that the build names and contains starts this one
+ */
+function startOf(
+  checkout: Checkout,
+  folder: string,
+  mainClass: string,
+  isOnly: boolean,
+): readonly string[] | undefined {
+  const startsProgram = (named: string | undefined, jars: readonly string[]): boolean =>
+    named === mainClass ||
+    (isOnly &&
+      named !== undefined &&
+      jars.some(jar => bytesOf(checkout, folder, jar).includes(`${named.replaceAll('.', '/')}.class`)))
   const inside = (path: string) => listed(checkout, posix.join(folder, path)).map(one => wayFrom(folder, one))
   const quarkus = ['target', 'build'].map(one => `${one}/quarkus-app/quarkus-run.jar`)
   const runner = quarkus.find(jar => exists(checkout, folder, jar))
   if (runner !== undefined) return ['-jar', runner]
   for (const jar of jarsOf(checkout, folder).map(path => wayFrom(folder, path))) {
     // A jar can be searched without unpacking it, because a zip file stores its entry names as plain text.
-    const bytes = readFileSync(join(checkout.root, folder, jar))
+    const bytes = bytesOf(checkout, folder, jar)
     if (bytes.includes('BOOT-INF/')) return ['-jar', jar]
     const manifest = manifestOf(bytes)
     const hasClient = bytes.includes('org/apache/kafka/clients/')
     const classPath = manifest.get('class-path')?.split(/ +/) ?? []
     const isThere = (path: string) => exists(checkout, folder, posix.join(posix.dirname(jar), path))
     const hasLibraries = classPath.some(path => path.includes('kafka')) && classPath.every(isThere)
-    if (manifest.get('main-class') === mainClass && (hasClient || hasLibraries)) return ['-jar', jar]
+    if ((hasClient || hasLibraries) && startsProgram(manifest.get('main-class'), [jar])) return ['-jar', jar]
     if (hasClient) return ['-cp', jar, mainClass]
   }
   const installed = inside('build/install').map(one => `${one}/lib`)
@@ -142,7 +171,11 @@ function startOf(checkout: Checkout, folder: string, mainClass: string): readonl
     inside(one).some(file => file.includes('kafka')),
   )
   if (libraries === undefined) return undefined
-  return ['-cp', installed.includes(libraries) ? `${libraries}/*` : `target/classes:${libraries}/*`, mainClass]
+  if (!installed.includes(libraries)) return ['-cp', `target/classes:${libraries}/*`, mainClass]
+  const named = inside(posix.join(libraries, '../bin'))
+    .map(script => SCRIPT_MAIN_CLASS.exec(bytesOf(checkout, folder, script).toString())?.[1])
+    .find(one => startsProgram(one, inside(libraries)))
+  return ['-cp', `${libraries}/*`, named ?? mainClass]
 }
 
 function buildOf(checkout: Checkout, folder: string, manifest: string): BuildCommand {

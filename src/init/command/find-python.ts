@@ -38,9 +38,10 @@ const isScript = ({ actions, functions }: SourceFile): boolean =>
   })
 
 /** Finds a module-level variable that holds an application for a server or worker, such as `app = FastAPI()`. */
-function applicationIn({ variables, functions }: SourceFile) {
+function applicationIn({ variables, functions, imports }: SourceFile) {
+  const ofFaust = imports.flatMap(({ module, names }) => (module === 'faust' ? names : []))
   const kindOf = (maker: string): string | undefined =>
-    maker === 'faust.App'
+    maker === 'faust.App' || (maker === 'App' && ofFaust.includes(maker))
       ? 'Faust'
       : ['FastAPI', 'Starlette', 'FastStream', 'Faust', 'create_app'].find(one =>
           maker.split('.').at(-1)!.startsWith(one),
@@ -122,7 +123,7 @@ function serverArguments(
 ): readonly string[] | undefined {
   const { name, kind } = applicationIn(source) ?? {}
   const runsServer = source.imports.some(one => one.module === 'uvicorn')
-  if (kind === 'Faust') return ['-m', 'faust', '-A', module, '--datadir={disk}', 'worker', '--without-web']
+  if (kind === 'Faust') return ['-m', 'faust', '-A', `${module}:${name}`, '--datadir={disk}', 'worker', '--without-web']
   if (kind === 'FastStream' && !isStarted) return ['-m', 'faststream', 'run', `${module}:${name}`]
   // `uvicorn.run` usually has a fixed port, which only one instance could bind.
   if (name !== undefined && all.callsOf('FastAPI', 'Starlette').length > 0 && (!isStarted || runsServer))
