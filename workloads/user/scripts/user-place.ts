@@ -56,9 +56,10 @@ export function pathNamed(folder: string, name: string): string | undefined {
 export function callingStack(): string {
   const { stackTraceLimit } = Error
   Error.stackTraceLimit = DEEPEST
-  const { stack } = new Error('the current call')
+  const holder: { stack?: string } = {}
+  Error.captureStackTrace(holder)
   Error.stackTraceLimit = stackTraceLimit
-  return String(stack)
+  return String(holder.stack)
 }
 
 /** Folder of the file that has made the current call; '' if it is not known. */

@@ -100,7 +100,8 @@ export function prepareStacks(serviceReader: () => StackReader | undefined): voi
   const prepare: Prepare = (error, calls) => {
     const frames = calls.map(inSource)
     const reader = serviceReader()
-    reader?.(titleOf(error), frames)
+    // An object without a message only holds a stack, and nobody throws it.
+    if ('message' in error) reader?.(titleOf(error), frames)
     if (reader !== undefined) return [titleOf(error), ...frames.flatMap(shownFrame)].join('\n    at ')
     return before === undefined ? [titleOf(error), ...frames.map(String)].join('\n    at ') : before(error, frames)
   }
