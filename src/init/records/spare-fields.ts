@@ -2,6 +2,7 @@
  * Suggests how to simplify a record shape that already works, so that the config that `trial init` writes stays short.
  * The search (search.ts) tests each suggestion against the service.
  */
+import { isSecretName } from '../../base/secrets/env-file.ts'
 import { isIdentity } from './demands.ts'
 import type { Tried } from './search.ts'
 import {
@@ -32,15 +33,14 @@ export function spareFields(best: Tried, wanted: ReadonlySet<Path>, isFixed: boo
   const isNeeded = ([path, field]: Change): boolean =>
     isLeaf(field) &&
     (refersToRow(shape, field) || (wanted.has(path) && (isIdentity(path) || outcomeShows(best, field))))
-  const holdsReadNumber = (path: Path): boolean =>
-    [...shape].some(
-      ([inner, field]) =>
-        (inner === path || isBelow(inner, path)) && wanted.has(inner) && typeof leafValue(field, 1) === 'number',
-    )
+  // Without a number that it reads, a service would carry on with NaN. Without its token, it would log in again.
+  const isMissed = ([path, field]: Change): boolean =>
+    wanted.has(path) && (typeof leafValue(field, 1) === 'number' || isSecretName(nameOf(path)))
+  const holdsMissed = (path: Path): boolean =>
+    [...shape].some(one => (one[0] === path || isBelow(one[0], path)) && isMissed(one))
   const spare = [...shape].filter(([path, field]) => {
     if (path === 'key' || (parentOf(path) === 'headers' && path !== PROBE_HEADER)) return !isNeeded([path, field])
-    // Numbers that the service reads stay, because without them it would carry on with NaN.
-    if (isBelow(path, 'responses')) return !path.endsWith('\t0') && !holdsReadNumber(path)
+    if (isBelow(path, 'responses')) return !path.endsWith('\t0') && !holdsMissed(path)
     if (parentOf(path) === 'rows') return fieldsOf(shape, path).some(([, one]) => shape.get(one)!.is !== 'constant')
     if (!isBelow(path, 'value') || isFixed || field.is === 'absent' || path.endsWith('\t0')) return false
     const isShown = wanted.has(path) && isLeaf(field) && shape.size < 16

@@ -105,6 +105,19 @@ it('learns headers, responses and late batches, and leaves a topic unchecked tha
   expect(stdout).toContain('topic signed.failed')
 })
 
+it('gives a token to a service that reads one, although it also works without', NIGHTLY, async () => {
+  const cwd = installed({
+    'main.js': program({
+      before: 'let token',
+      handler: `token ??= (await (await fetch('http://login.test/jwt', { method: 'POST' })).json()).access_token
+        const headers = { authorization: 'Bearer ' + token }
+        await fetch('http://events.test/', { method: 'POST', headers, body: record.eventId })`,
+    }),
+  })
+  await trial(cwd, 'init')
+  expect(configIn(cwd)).toMatch(/responses: \{ 'POST login.test\/jwt': \{ access_token: '/)
+})
+
 it("encodes records with the project's schema, and makes the topic that they lead to", NIGHTLY, async () => {
   const fields = [
     { name: 'tripId', type: 'string' },
