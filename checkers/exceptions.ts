@@ -204,7 +204,7 @@ export const VALUE_EXCEPTIONS = {
   'per-process': {
     label: 'called once by each process',
     evidence:
-      'The endpoint issues a token, or only the first step of its kind calls it, with no id or value of the input.',
+      'The endpoint issues a token, or only the first step of its kind calls it, with no id, key or value of a step.',
     limit: 'No process makes it twice, unless its response was lost, or it returns a credential.',
     beyond: '`handled-twice`',
   },

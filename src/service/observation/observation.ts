@@ -36,6 +36,8 @@ export interface ObservedStep extends StepOrigin {
   /** The entity and the name of the step, if it has one. */
   readonly kind?: string | undefined
   readonly record?: LoggedInput | undefined
+  /** The key of the record, as text. */
+  readonly key?: string | null | undefined
   readonly request?: SentRequest | undefined
   /** Kafka has acknowledged the record, or the request got a 2xx. */
   readonly isAcknowledged: boolean

@@ -97,7 +97,7 @@ function recordSteps(
   const mayReadAborted = facts.usesTransactions && facts.conditions.abortedRecords === undefined
   const logged = loggedInput(log, new Set(feeds.map(({ name }) => name)))
   return [...new Set([...logged.keys(), ...sent.keys()])].map((id): ObservedStep => {
-    const record = logged.get(id)
+    const { record, key } = logged.get(id) ?? {}
     const source = record?.topic ?? sent.get(id)!
     const feed: Partial<FedTopicDefinition> = feeds.find(({ name }) => name === source) ?? {}
     const { checked = true, times = {}, filtered } = feed
@@ -121,6 +121,7 @@ function recordSteps(
     return {
       ...step,
       record,
+      key,
       deliveries,
       committedAt: OPERATIONS.in(outside).committedAt(partition, record.offset),
       resetTo: !isDone && record.offset < (resets.get(partition) ?? 0) ? resets.get(partition) : undefined,
@@ -155,14 +156,14 @@ function requestSteps(
   })
 }
 
-function loggedInput(log: Log, fed: ReadonlySet<string>): ReadonlyMap<number, LoggedInput> {
-  const records = new Map<number, LoggedInput>()
+function loggedInput(log: Log, fed: ReadonlySet<string>) {
+  const records = new Map<number, { readonly record: LoggedInput; readonly key: ObservedStep['key'] }>()
   for (const [name, content] of Object.entries(log)) {
     const dash = name.lastIndexOf('-')
     const [topic, partition] = [name.slice(0, dash), Number(name.slice(dash + 1))]
-    for (const { id, offset, value = null } of fed.has(topic) ? content : [])
+    for (const { id, offset, key, value = null } of fed.has(topic) ? content : [])
       if (typeof id === 'number' && !records.has(FIRST_ID + id))
-        records.set(FIRST_ID + id, { topic, partition, offset, value })
+        records.set(FIRST_ID + id, { record: { topic, partition, offset, value }, key })
   }
   return records
 }

@@ -436,6 +436,7 @@ describe('a committed offset', () => {
 
 const PLACE = `POST ${REGISTRY}`
 const ISSUES = { tokenIssuers: [PLACE] }
+const keyed = (key: string, body: string): Model => ({ ...registering(0, body), step: () => ({ key }) })
 const EACH_TIME: Model = { handle: (one, world) => (world.call(REGISTRY, { name: 'billing' }), claims(one, world)) }
 
 it.each<[string, Model, readonly Delivery[], string]>([
@@ -443,6 +444,11 @@ it.each<[string, Model, readonly Delivery[], string]>([
   ['it has a value of the input', registering(0, 'ada'), at2('restart'), 'handled-twice'],
   ['that value is in a text', registering(0, 'Welcome, ada!'), at2('restart'), 'handled-twice'],
   ['that value is in its path', registering(0, 'billing', `${REGISTRY}/ada`), at2('restart'), 'handled-twice'],
+  ['it has the key of a record', keyed('bob', 'bob'), at2('restart'), 'handled-twice'],
+  ['it has a default key', keyed('k7', 'k7'), at2('restart'), 'handled-twice'],
+  ['it has a field of a key', keyed('{"user":"bob"}', 'bob'), at2('restart'), 'handled-twice'],
+  ['it lacks the key', keyed('bob', 'billing'), at2('restart'), 'nothing'],
+  ['the key may stand in any call', keyed('1', 'version 1'), at2('restart'), 'nothing'],
   ['that value is only a part of a word', registering(0, 'adapter'), at2('restart'), 'nothing'],
   [
     'its response was lost',

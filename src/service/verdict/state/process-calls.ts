@@ -5,13 +5,20 @@
 import { unescape } from 'node:querystring'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { inputFields, type StateRow } from '../../observation/rows.ts'
+import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
+import { cellsOf, inputFields, type StateRow } from '../../observation/rows.ts'
 
 type Runs = Readonly<Record<'baseline' | 'expected' | 'actual', RunObservation>>
 
 /** A shorter value of the input, such as `1`, may stand in any call. */
 const MIN_LENGTH = 3
+
+/** The default keys have two characters, so a key of that length counts unless it is a number. */
+function valuesOf(step: ObservedStep): readonly string[] {
+  const keys = [...cellsOf({ place: '', text: '', fields: { key: step.key } }).values()]
+  const shortKeys = keys.filter(key => key.length === MIN_LENGTH - 1 && Number.isNaN(Number(key)))
+  return [...shortKeys, ...[...keys, ...inputFields(step)].filter(({ length }) => length >= MIN_LENGTH)]
+}
 
 const hasId = ({ ids, unnamed = [] }: StateRow): boolean => ids.length + unnamed.length > 0
 
@@ -29,7 +36,7 @@ export function isWorkOfProcess(rowsIn: (run: RunObservation) => readonly StateR
   if (usual.length !== 1 || rowsIn(expected).length !== 1 || calls.length === 0) return false
   const { process, place, time = Infinity } = usual[0]!.source
   if (process === undefined || !isOfFirstStep(time, baseline)) return false
-  const values = new Set(actual.steps.flatMap(inputFields).filter(({ length }) => length >= MIN_LENGTH))
+  const values = new Set(actual.steps.flatMap(valuesOf))
   const input = [...values].map(asWords).filter(words => words.trim() !== '')
   const hasInput = (cell: string): boolean => values.has(cell) || input.some(words => asWords(cell).includes(words))
   if (all.some(row => hasId(row) || [...row.cells.values()].some(hasInput))) return false
