@@ -11,6 +11,7 @@ import type { ClockRange, Micros, Millis } from '../../base/time.ts'
 import type { BackwardCommit, SinkError, SinkWrite } from '../operation-log.ts'
 import type { LoggedError } from '../service-activity.ts'
 import type { SideEffect } from '../side-effects.ts'
+import type { ReadTopic } from '../traffic/loaded-topics.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import type { RowHistory } from './row-history.ts'
 import type { Increment } from '../feeds/seeded-rows.ts'
@@ -135,6 +136,8 @@ export interface RunObservation {
   /** The highest committed offsets, by group and `topic-partition`. */
   readonly groupOffsets?: ReadonlyMap<string, ReadonlyMap<string, number>>
   readonly subscribedTopics?: readonly string[]
+  /** The topics that simulated programs have read beside their other work, and not only at their start. */
+  readonly followedTopics?: readonly ReadTopic[] | undefined
   readonly expiredSegments?: readonly ExpiredSegment[]
   readonly gotInput: boolean
   /** A consumer group of the services has committed an offset. */

@@ -54,6 +54,7 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
     groups,
     groupOffsets: OPERATIONS.in(outside).groupOffsets,
     subscribedTopics: OPERATIONS.in(outside).subscribedTopics,
+    followedTopics: traffic?.loadedTopics?.outcome.followed,
     expiredSegments: EXPIRED_SEGMENTS.in(outside),
     gotInput: reads > 0,
     hasCommits: traffic !== undefined && traffic.groupIds.length > 0,

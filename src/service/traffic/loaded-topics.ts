@@ -2,7 +2,10 @@
  * Recognizes the topics that a process loads at its start and then leaves on purpose, as it does with a table. It must
  * have got all that the topic had when it asked, and have stopped fetching before it began its other work. A consumer
  * that stops halfway or later has stalled, and so has one that leaves a feed whose records need side effects.
+ * A process that never asks for the topic has not stalled, because it may have the table from elsewhere.
  */
+import type { LogEnd } from '../../../workloads/contract.ts'
+import { OutsideKey } from '../../../workloads/outside.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import { batchPositions, lastOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
@@ -17,7 +20,22 @@ const FETCH_WITHIN_US = msToUs(6_000)
 /** The timestamp with which ListOffsets asks for the end of a log. */
 const LATEST = -1
 
+export interface ReadTopic {
+  readonly program: string
+  readonly topic: string
+}
+
+/** In this run, these programs must not leave these topics. */
+export const MUST_FOLLOW = new OutsideKey<readonly ReadTopic[]>('service-must-follow', () => [])
+
+interface Limits {
+  readonly checkedFeeds: readonly string[] | undefined
+  readonly mustFollow: readonly ReadTopic[]
+}
+
 interface Reading {
+  /** The partitions that had records when the process first asked for the topic. */
+  readonly filled: readonly string[]
   /** By `topic-partition`, the first end that the process was told, and the offset that it has reached. */
   readonly ends: Map<string, number>
   readonly reached: Map<string, number>
@@ -35,18 +53,26 @@ const topicOf = (partition: string): string => partition.slice(0, partition.last
 /** Removes the topic id from the name of a log. */
 const partitionOf = (log: string): string => log.replace(/@.*(?=-\d+$)/, '')
 
+/** The processes of a program may divide the partitions among them, but one of them must ask for each. */
+const omitsPartition = (readings: readonly Reading[]): boolean =>
+  readings
+    .flatMap(({ filled }) => filled)
+    .some(partition => !readings.some(({ ends, reached }) => ends.has(partition) || reached.has(partition)))
+
 export class LoadedTopics {
   private readonly now: () => Micros
   private readonly shapes: Pick<LogShapes, 'startOf' | 'nextRecord'>
-  private readonly checkedFeeds: readonly string[]
+  private readonly logEnds: () => Iterable<LogEnd>
+  private readonly limits: Limits
   private readonly readers = new Map<Env, Reader>()
   /** When each process accepted its first connection. */
   private readonly servingSince = new Map<Env, Micros>()
 
-  constructor(now: () => Micros, shapes: LoadedTopics['shapes'], checkedFeeds: readonly string[] = []) {
+  constructor(now: () => Micros, shapes: LoadedTopics['shapes'], logEnds: LoadedTopics['logEnds'], limits: Limits) {
     this.now = now
     this.shapes = shapes
-    this.checkedFeeds = checkedFeeds
+    this.logEnds = logEnds
+    this.limits = limits
   }
 
   /** @param connection must come first among the subscribers, so that it knows the offsets of each fetch */
@@ -54,7 +80,8 @@ export class LoadedTopics {
     const { topics } = this.readers.get(env) ?? this.readers.set(env, { program, topics: new Map() }).get(env)!
     const readingOf = (partition: string): Reading => {
       const topic = topicOf(partition)
-      if (!topics.has(topic)) topics.set(topic, { ends: new Map(), reached: new Map(), lastAt: this.now() })
+      if (!topics.has(topic))
+        topics.set(topic, { filled: this.filledIn(topic), ends: new Map(), reached: new Map(), lastAt: this.now() })
       return topics.get(topic)!
     }
     const hasEnd = (partition: string, end: number): void => {
@@ -104,7 +131,8 @@ export class LoadedTopics {
    * an earlier process has read it beside its other work, the program follows the topic, and has stalled.
    */
   leftBy(topic: string): readonly string[] {
-    if (this.checkedFeeds.includes(topic)) return []
+    const { checkedFeeds = [], mustFollow } = this.limits
+    if (checkedFeeds.includes(topic)) return []
     const all = [...this.readers]
       .filter(([, { topics }]) => topics.has(topic))
       .map(([env, reader]) => ({ env, ...reader, later: this.workAfter(env, reader.topics, topic) }))
@@ -115,7 +143,26 @@ export class LoadedTopics {
           one.later === undefined &&
           (one.env.isAlive || this.hasFollowed(one.env, one.topics, topic, work)),
       )
-    return all.flatMap(({ program, later }) => (later === undefined || isKept(program, later) ? [] : program))
+    const mayLeave = (program: string): boolean =>
+      !mustFollow.some(one => one.program === program && one.topic === topic) &&
+      !omitsPartition(all.flatMap(one => (one.program === program && one.env.isAlive ? one.topics.get(topic)! : [])))
+    return all.flatMap(({ program, later }) => (later && !isKept(program, later) && mayLeave(program) ? program : []))
+  }
+
+  /** The topics that each program has asked for, divided by whether it has left them. */
+  get outcome(): Readonly<Record<'left' | 'followed', readonly ReadTopic[]>> {
+    const all = [...this.readers.values()].flatMap(({ program, topics }) =>
+      [...topics.keys()].map(topic => ({ program, topic })),
+    )
+    const left = all.filter(({ program, topic }) => this.leftBy(topic).includes(program))
+    return { left, followed: all.filter(one => !left.includes(one)) }
+  }
+
+  private filledIn(topic: string): readonly string[] {
+    return [...this.logEnds()].flatMap(end => {
+      const name = partitionName(end.topic, end.partition)
+      return end.topic === topic && this.shapes.nextRecord(name, this.shapes.startOf(name)) < end.offset ? name : []
+    })
   }
 
   /** @returns the topics that the process reads instead, none if it only serves, or undefined if it has not left */

@@ -45,6 +45,7 @@ import { attribution, breachesById } from './attribution.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
 import { hasNoVerdictOnLarge, REJECTED_LARGE } from './exceptions/large-records.ts'
+import { EARLY_STALLS } from './progress/left-topics.ts'
 import { neverStarted } from './progress/never-started.ts'
 import { withApiVerdict } from './api-verdict.ts'
 import { withRecovery } from './progress/recovery.ts'
@@ -122,8 +123,8 @@ function checkService(
   if (unchecked !== undefined && !neverStarted(run, baseline, trial) && !explainsNoWork(verdict, activity))
     return { ...unknown(unchecked), ...observed }
 
-  const stalls = run.isStuck ? [noProgress(traffic, activity)] : []
-  const tooEarly = run.isStuck ? traffic.settings.whyTooEarly : undefined
+  const stalls = run.isStuck ? [noProgress(traffic, activity)] : EARLY_STALLS.in(outside)
+  const tooEarly = stalls.length > 0 ? traffic.settings.whyTooEarly : undefined
   const builtIn = [
     ...provenStalls(run, comparison),
     ...(tooEarly === undefined ? stalls : []),

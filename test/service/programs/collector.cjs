@@ -1,7 +1,7 @@
 // Sends each event to an API, for which it logs in with its first record. It may first load a topic as a table.
 const { Kafka, logLevel } = require('kafkajs')
 
-const { KAFKA_BROKERS, MISTAKE, TABLE, API_KEY } = process.env
+const { KAFKA_BROKERS, MISTAKE, TABLE, START, API_KEY } = process.env
 const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
 const post = (url, body, headers) =>
   fetch(url, { method: 'POST', body: JSON.stringify(body), headers, signal: AbortSignal.timeout(10_000) })
@@ -59,8 +59,25 @@ async function follow(topic, givesUpBefore) {
   })
 }
 
+/** Reads without asking for the ends, for up to three seconds before its other work. A follower then goes on. */
+async function begin(topic, paused = []) {
+  const reader = kafka.consumer({ groupId: `reader-${Math.random()}`, maxWaitTimeInMs: 100 })
+  await reader.connect()
+  await reader.subscribe({ topic, fromBeginning: true })
+  reader.on(reader.events.GROUP_JOIN, () => paused.length > 0 && reader.pause([{ topic, partitions: paused }]))
+  await new Promise(resolve => {
+    const eachMessage = async () => void (START === 'follows' && resolve())
+    reader.run({ autoCommit: false, eachMessage }).then(() => setTimeout(resolve, 3_000))
+  })
+  const since = Date.now()
+  await fetch('https://api.test/health')
+  const isSlow = Date.now() - since > 200
+  if (START === 'loads' || (MISTAKE === 'gives-up-if-slow' && isSlow)) await reader.disconnect()
+}
+
 async function main() {
-  if (MISTAKE === 'stops-at-backlog') await follow(TABLE, Date.now())
+  if (START !== undefined) await begin(TABLE, MISTAKE === 'omits-a-partition' ? [0] : [])
+  else if (MISTAKE === 'stops-at-backlog') await follow(TABLE, Date.now())
   else if (TABLE !== undefined && MISTAKE !== 'stops-following') await load(TABLE)
   const consumer = kafka.consumer({ groupId: 'collector' })
   consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1))

@@ -13,6 +13,13 @@ import { runUnder } from '../conditions/run-under.ts'
 const KILL: Experiment = [{ fault: 'kill', point: 'before OffsetCommit' }]
 const loading = (mistake: string, checked = false) =>
   collector(mistake, { feeds: [EVENTS, { name: 'rates', checked }], records: [24, 24], env: { TABLE: 'rates' } })
+const beginning = (START: string, mistake: string) =>
+  collector(mistake, {
+    feeds: [EVENTS, { name: 'rates', checked: false, partitions: 2, key: id => `rate-${id}` }],
+    records: [24, 24],
+    env: { TABLE: 'rates', START },
+  })
+const outcome = ({ verdict, findings }: Awaited<ReturnType<typeof runUnder>>) => findings[0]?.anomaly ?? verdict
 
 const planWithKill = (workload: Workload) =>
   planOfSeed('1', { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: KILL }, workload)
@@ -40,4 +47,33 @@ it.each([
   ['that it stops following after its other work has begun', 'stops-following', false],
 ])('fails a service that leaves a topic %s', LONG, async (_, mistake, checked) => {
   expect((await runUnder(loading(mistake, checked), {})).findings[0]?.anomaly).toBe('no-progress')
+})
+
+it.each([
+  ['follows', 'gives-up-if-slow', 'no-progress'],
+  ['follows', 'none', 'valid'],
+  ['loads', 'none', 'valid'],
+])('after a slow start, a service that %s a topic with the mistake %s is %s', LONG, async (start, mistake, result) => {
+  expect(outcome(await runUnder(beginning(start, mistake), { latency: 300 }))).toBe(result)
+})
+
+it.each([
+  ['omits-a-partition', 'no-progress'],
+  ['none', 'valid'],
+])('a service that loads a table without asking for its ends, with the mistake %s: %s', LONG, async (one, result) => {
+  const late: Experiment = [{ fault: 'kill', point: 'after OffsetCommit' }]
+  expect(outcome(await runUnder(beginning('loads', one), {}, late))).toBe(result)
+})
+
+it.each([
+  ['resumes-without-load', 'wrong-state'],
+  ['none', 'valid'],
+])('the state shows whether a restart has needed the table, with the mistake %s: %s', LONG, async (one, result) => {
+  const workload = collector(one, {
+    entry: '../programs/numberer.cjs',
+    feeds: [{ ...EVENTS, partitions: 1 }],
+    writes: [{ name: 'numbers', partitions: 1 }],
+    sinks: { 'host api.test': {} },
+  })
+  expect(outcome(await runUnder(workload, {}, [{ fault: 'kill', point: 'after OffsetCommit' }]))).toBe(result)
 })
