@@ -12,10 +12,24 @@ import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { checkDamage } from '../verdict/acceptance/allowed-damage.ts'
 import { accountedRun, unexplainedRereads, unexplainedSkips } from '../verdict/positions/check-positions.ts'
+import { workWithoutIds } from '../verdict/positions/work-without-ids.ts'
 import { attribution, ofRefusals } from '../verdict/attribution.ts'
 
 /** No operation has succeeded, neither in the trial nor in the baseline, so further trials would show nothing. */
 export const NEVER_WORKS = new OutsideKey('operations-never-work', () => false)
+
+/** Whether the baseline commits offsets. It is only asked if the trial suggests that it does not. */
+export const USUALLY_COMMITS = new OutsideKey('operations-usually-commit', () => true)
+
+const rereadsIn = (definition: ResolvedService, trial: RunToCheck, usuallyCommits: boolean) =>
+  unexplainedRereads(definition, {
+    ...accountedRun(definition, trial, { usuallyCommits }),
+    workWithoutIds: workWithoutIds(trial.outside),
+  })
+
+export const mayNeverCommit = (definition: ResolvedService, trial: RunToCheck): boolean =>
+  TRAFFIC.in(trial.outside)?.account.hasCommits === false &&
+  rereadsIn(definition, trial, false).some(({ cause }) => cause === 'never-commits')
 
 export const hasSucceeded = (outside: ReadonlyOutside): boolean =>
   [...RECORDED_FUNCTIONS.in(outside).values()].includes(true)
@@ -48,7 +62,7 @@ export function operationsVerdict(
   const { findings: ofUser, ...ofCheckers } = userVerdict(outside)
   const accounted = accountedRun(definition, trial)
   // The verdict on the other input has checked the redeliveries. It lacks the operations, which may wait for a record.
-  const rereads = ofInput === undefined ? unexplainedRereads(definition, accounted) : []
+  const rereads = ofInput === undefined ? rereadsIn(definition, trial, USUALLY_COMMITS.in(outside)) : []
   const { risks, findings: beyondLimits } = checkDamage(
     [...unexplainedSkips(definition, accounted), ...rereads],
     limits,

@@ -25,10 +25,18 @@ import { endpointsOf, withEndpoint } from '../injection/call-names.ts'
 import { sourceOf } from '../injection/input-steps.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
 import { refuseCredentials } from '../input/value-rules.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { metConditions } from '../verdict/accounting/met-conditions.ts'
 import { hasOnlyOperations } from './definition.ts'
 import { type AdaptedCheck, adaptDefaultCheck } from './operation-sinks.ts'
-import { type CheckedModule, hasSucceeded, NEVER_WORKS, operationsVerdict } from './operations-verdict.ts'
+import {
+  type CheckedModule,
+  hasSucceeded,
+  mayNeverCommit,
+  NEVER_WORKS,
+  operationsVerdict,
+  USUALLY_COMMITS,
+} from './operations-verdict.ts'
 
 interface Module extends CheckedModule, InputDefinition {
   readonly clients: GeneratedClients
@@ -68,6 +76,8 @@ export function withOperations(workload: Workload, module: Module): Workload {
       if (NEVER_WORKS.set(trial.outside, !hasSucceeded(trial.outside) && !(await baselineOf(runs)).works)) return
       await compareResults(trial, runs)
       await compareRecovery(trial, runs)
+      if (isAlone && mayNeverCommit(definition, trial))
+        USUALLY_COMMITS.set(trial.outside, (await baselineOf(runs)).hasCommits)
       if (isAlone) return
       ADAPTED_CHECK.set(trial.outside, (adapted ??= await adaptDefaultCheck(definition, runs)))
       const history = withoutRecorded(trial.history, trial.outside)
@@ -130,7 +140,8 @@ async function runBaseline({ hide }: Module, runs: ControlRuns) {
   })
   // Client libraries read the clock themselves, so a run cannot tell whether the user's code depends on it.
   const ofClients = withViews(points).map(point => ({ ...point, ofClient: { readsClock: true } }))
-  return { survey: { points: ofClients, commitsByTimer }, works: hasSucceeded(outside) }
+  const hasCommits = TRAFFIC.in(outside)?.account.hasCommits === true
+  return { survey: { points: ofClients, commitsByTimer }, works: hasSucceeded(outside), hasCommits }
 }
 
 /** The baseline of the other input has no operations. A name in the second survey ends with its source. */

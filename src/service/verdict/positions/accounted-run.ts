@@ -12,6 +12,8 @@ export interface AccountedRun {
   readonly log: FinishedTrial['log']
   /** In the order of their times. They include those that changed nothing. */
   readonly writes: readonly Pick<SinkWrite, 'sink' | 'ids' | 'time'>[]
+  /** Replaces `writes` as the evidence of repeated work, if the records have no ids. */
+  readonly workWithoutIds?: (topic: string, record: LoggedRecord) => readonly Pick<SinkWrite, 'sink' | 'time'>[]
   readonly history: History
   readonly feeds: readonly string[]
   /** By how much the conditions of the trial may delay a response. */

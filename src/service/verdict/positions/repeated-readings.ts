@@ -14,6 +14,7 @@ import {
   isOfOneGroup,
   readingsBefore,
   recordsIn,
+  topicOf,
   type Unexplained,
   workOn,
 } from './accounted-run.ts'
@@ -22,6 +23,9 @@ import {
 export const STORED_US = msToUs(10_000)
 /** A write that comes later after a delivery may be that of a timer. */
 const PROMPT_US = msToUs(10_000)
+
+const writesFor = (run: AccountedRun, partition: string, record: LoggedRecord) =>
+  run.workWithoutIds?.(topicOf(partition), record) ?? workOn(run, partition, record)
 
 const hasOwnGroup = ({ account }: AccountedRun, { group }: Reading): boolean => account.membersOf(group).length === 1
 
@@ -65,7 +69,7 @@ export function repeatedRecords(run: AccountedRun, reading: Reading): Unexplaine
   const earlier = readingsBefore(run, reading).map(one => ({ one, until: heldUntil(run, one) }))
   const done = recordsIn(run, partition, from, endOf(reading)).filter(record => {
     const since = deliveredAt(reading, record.offset)!
-    const doneAt = workOn(run, partition, record).findLast(({ time }) => time < since)?.time ?? Infinity
+    const doneAt = writesFor(run, partition, record).findLast(({ time }) => time < since)?.time ?? Infinity
     return earlier.some(
       ({ one, until }) => (deliveredAt(one, record.offset) ?? Infinity) <= doneAt && until - doneAt >= STORED_US,
     )
@@ -81,7 +85,7 @@ function isRepeatedBy(run: AccountedRun, reading: Reading, record: LoggedRecord)
   // The writes may be those of another group, which has got the record again after a crash.
   if ([...groupBy(others, ({ reader }) => reader.program).values()].some(({ length }) => length > 1)) return false
   const [since, times] = [deliveredAt(reading, record.offset)!, holders.map(one => deliveredAt(one, record.offset)!)]
-  return [...groupBy(workOn(run, reading.partition, record), ({ sink }) => sink).values()].some(
+  return [...groupBy(writesFor(run, reading.partition, record), ({ sink }) => sink).values()].some(
     writes =>
       writes[0]!.time < since &&
       writes.some(({ time }) => time >= since && time - since <= PROMPT_US) &&

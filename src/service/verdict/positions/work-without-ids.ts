@@ -1,0 +1,61 @@
+/**
+ * Finds the work for the records of generated operations, which have no ids. A call or a produced record is work for a
+ * record if it has a word that only this record of the topic has, and no such word of another record. One that names
+ * several records may be a snapshot of the process's memory.
+ */
+import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { DRAINED_LOG, type LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import type { Micros } from '../../../base/time.ts'
+import { OPERATIONS } from '../../operation-log.ts'
+import { SIDE_EFFECTS } from '../../side-effects.ts'
+
+interface Write {
+  readonly sink: string
+  readonly time: Micros
+  readonly text: string
+}
+
+/** A shorter word, such as a small amount, may stand in any write. */
+const WORDS = /[\p{L}\p{N}]{3,}/gu
+
+const wordsOf = (text: string): readonly string[] => [...new Set(text.match(WORDS))]
+
+const textOf = ({ key, value, headers = {} }: LoggedRecord): string => [key, value, ...Object.values(headers)].join(' ')
+
+/** Returns a function that lists the writes for a record of the topic, in the order of their times. */
+export function workWithoutIds(outside: ReadonlyOutside): (topic: string, record: LoggedRecord) => readonly Write[] {
+  const byTopic = new Map<string, ReadonlyMap<LoggedRecord | undefined, readonly Write[]>>()
+  return (topic, record) => {
+    if (!byTopic.has(topic)) byTopic.set(topic, workByRecord(outside, topic))
+    return byTopic.get(topic)!.get(record) ?? []
+  }
+}
+
+function workByRecord(outside: ReadonlyOutside, topic: string) {
+  const owners = new Map<string, LoggedRecord | undefined>()
+  for (const [partition, records] of Object.entries(DRAINED_LOG.in(outside).records))
+    for (const record of partition.replace(/-\d+$/, '') === topic ? records : [])
+      for (const word of wordsOf(textOf(record))) owners.set(word, owners.has(word) ? undefined : record)
+  return groupBy(
+    writesIn(outside).filter(({ sink }) => sink !== `topic ${topic}`),
+    ({ text }) => {
+      const named = new Set(wordsOf(text).flatMap(word => owners.get(word) ?? []))
+      return named.size === 1 ? [...named][0] : undefined
+    },
+  )
+}
+
+function writesIn(outside: ReadonlyOutside): readonly Write[] {
+  const log = DRAINED_LOG.in(outside).records
+  const produced = OPERATIONS.in(outside).writes.flatMap(({ sink, time, stored, recordCount = 1 }) =>
+    ((stored && log[stored.partition]) ?? [])
+      .filter(({ offset }) => offset >= stored!.offset && offset < stored!.offset + recordCount)
+      .map(record => ({ sink, time, text: textOf(record) })),
+  )
+  // The path of a call may name the record, so the calls to a host count as one sink.
+  const calls = SIDE_EFFECTS.in(outside).flatMap(({ place, process, time, text }) =>
+    process === undefined || time === undefined ? [] : { sink: place.split('/', 3).join('/'), time, text },
+  )
+  return [...produced, ...calls].sort((a, b) => a.time - b.time)
+}
