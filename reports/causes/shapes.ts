@@ -9,12 +9,15 @@ import {
   isAcknowledged,
   isAssignment,
   isLate,
+  isSentAgain,
   isWrite,
+  LATE_US,
   mayHaveWritten,
   momentOf,
   type UserRequest,
 } from '../chain/effects.ts'
 import { shown } from '../chain/operations.ts'
+import { hasLostConnection } from '../chain/pending.ts'
 import { type LateStart, lateStartOf } from '../chain/positions.ts'
 import { appendedBy, isMistakenForDuplicate } from '../chain/sends.ts'
 import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
@@ -155,7 +158,7 @@ export const acknowledgedInVain: Shape = (question, run) =>
     const last = decidingWrites(trail, question).findLast(write =>
       writes.every(other => other.outcome !== 'done' || !isSameSink(other.writes[0]!, write.writes[0]!)),
     )
-    const cause = last && whyInVain(last, trail, run)
+    const cause = last && whyInVain(last, trail, question.trails, run)
     if (cause === undefined) return []
     const { invoked, completed } = operationOf(trail)
     // An operation with a result of its own may have reported that it did nothing.
@@ -164,7 +167,7 @@ export const acknowledgedInVain: Shape = (question, run) =>
     return [{ cause, trails: [trail], decisive: last!.index, corrections, harmed }]
   })
 
-function whyInVain(write: UserRequest, trail: Trail, run: SuiteRun): Cause | undefined {
+function whyInVain(write: UserRequest, trail: Trail, trails: readonly Trail[], run: SuiteRun): Cause | undefined {
   const { name } = trail.origin
   const { send, work, error, ended, writes } = write
   const { until } = operationOf(trail)
@@ -181,6 +184,13 @@ function whyInVain(write: UserRequest, trail: Trail, run: SuiteRun): Cause | und
     const text = `${name} sent its record with acks=${send.action.acks}, and no replica kept it.`
     return about('acknowledged-unreplicated', text, trail, write)
   }
+  if (send?.thrown !== undefined && send.thrown.index < until && !isSentAgain(write, run)) {
+    const text = `The send of ${name} to ${writes[0]} threw. Nothing sent its record again, but ${name} returned ok.`
+    const fix =
+      'Throw the error, or retry until the send has succeeded. A retry needs the records of the failed send, so ' +
+      'remove them from a buffer only after a send has succeeded.'
+    return about('swallowed-error', text, trail, write, fix)
+  }
   if (error !== undefined && ended! < until) {
     const text = `The write of ${name} to ${writes[0]} got ${error}, but the operation returned ok.`
     return about('swallowed-error', text, trail, write, 'Throw the error, or retry until the write has succeeded.')
@@ -191,9 +201,25 @@ function whyInVain(write: UserRequest, trail: Trail, run: SuiteRun): Cause | und
     const text = `The write of ${name} to ${writes[0]} changed nothing, but the operation returned ok.`
     return about('unchecked-write', text, trail, write)
   }
-  if ((ended ?? Infinity) < until) return undefined
+  if ((ended ?? Infinity) < until || mayHaveGivenUp(write, trail, trails, run)) return undefined
   const text = `${name} returned ok before its write to ${writes[0]} had a response, and that write was then lost.`
   return about('response-before-write', text, trail, write, RETURNED_EARLY_FIX)
+}
+
+/**
+ * An operation that does not await its write returns while that is in flight, and no later than it does otherwise. A
+ * lost connection or a timeout leaves a write without a response too, although the operation has awaited it.
+ */
+function mayHaveGivenUp(write: UserRequest, trail: Trail, trails: readonly Trail[], run: SuiteRun): boolean {
+  const end = operationOf(trail).end!.event
+  if (write.send !== undefined && hasLostConnection(write, run, end.row)) return true
+  const usual = trails.filter(isOk).flatMap(other => {
+    const { until, end: returned } = operationOf(other)
+    return directWrites(other)
+      .filter(one => one.shape === write.shape && isAcknowledged(one))
+      .map(one => (one.ended! < until ? returned!.event.time - one.event.time : Infinity))
+  })
+  return end.time - write.event.time > (usual.length === 0 ? LATE_US : Math.max(...usual))
 }
 
 const RETURNED_EARLY_FIX =

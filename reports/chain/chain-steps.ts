@@ -10,7 +10,7 @@ import type { StoryStep } from '../story/story.ts'
 import { isSameProcess, processOf } from '../story/user-facts.ts'
 import type { EffectChain, ChosenLink } from './chain.ts'
 import { type Clause, clauseAt, withSentence } from './clause.ts'
-import { type Fetch, isAcknowledged, isLate, isWrite, LATE_US, type UserRequest } from './effects.ts'
+import { type Fetch, isAcknowledged, isLate, isSentAgain, isWrite, LATE_US, type UserRequest } from './effects.ts'
 import { endClauses, faultClauses } from './fault-clauses.ts'
 import { isDiscarded, lateStartOf } from './positions.ts'
 import { brokerText, requestText } from './request-texts.ts'
@@ -176,7 +176,20 @@ function requestClauses(
           }
         : undefined,
   }
-  return send?.action === undefined ? [sent] : [sent, ...brokerClauses(request, sent, run)]
+  const thrown = operation === undefined ? [] : thrownClauses(request, run)
+  return [sent, ...(send?.action === undefined ? [] : brokerClauses(request, sent, run)), ...thrown]
+}
+
+/** A retry in the user's code shows only by its requests, so the step says when there are none. */
+function thrownClauses(request: UserRequest, run: ServiceRun): Clause[] {
+  const { thrown, records } = request.send ?? {}
+  if (thrown === undefined) return []
+  const who = run.nameOf(request.event.host)
+  const what = records!.length > 1 ? 'these records' : 'this record'
+  const rest = isSentAgain(request, run) ? '' : ` No retry sends ${what} again.`
+  const text = `The send of ${who} throws ${thrown.data.error.replace(/\.$/, '')}.${rest}`
+  const { source } = request.event
+  return [clauseAt({ code: 'query-failed' }, text, { ...thrown, event: { ...thrown.event, source } })]
 }
 
 function serverText({ event, ended }: UserRequest, { host, time }: TimelineEvent): string {

@@ -84,6 +84,11 @@ export function effectsOf(run: LoggedRun): readonly Effect[] {
   return cache.get(run.timeline)!
 }
 
+export const isSentAgain = ({ index, send }: UserRequest, run: LoggedRun): boolean =>
+  effectsOf(run).some(
+    one => one.index > index && one.kind === 'send' && one.send!.records.some(text => send!.records.includes(text)),
+  )
+
 /** The two sides quote values differently, and cut off long statements at different lengths. */
 const COMPARED_CHARACTERS = 100
 const keyOf = (host: string, sql: string): string => `${host} ${sql.replace(/\W/g, '').slice(0, COMPARED_CHARACTERS)}`

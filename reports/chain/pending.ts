@@ -16,13 +16,13 @@ export function pendingRequests(process: Act, run: ServiceRun): UserRequest[] {
   })
 }
 
-/** Whether the connection of a send has ended, other than at the end of its process. */
-function hasLostConnection({ event }: UserRequest, { timeline, trace }: ServiceRun): boolean {
+/** Whether the connection of a send has ended before this row of the trace, other than at the end of its process. */
+export function hasLostConnection({ event }: UserRequest, { timeline, trace }: ServiceRun, until = Infinity): boolean {
   let connection: number | undefined
   const stop = timeline.events.find(
     one => one.row > event.row && one.host === event.host && one.code === 'service-signalled',
   )
-  for (let row = event.row; row < (stop?.row ?? trace.length); row++) {
+  for (let row = event.row; row < Math.min(until, stop?.row ?? trace.length); row++) {
     const traced = trace.at(row)
     if (traced.type === 'frame' && traced.from === event.host) connection ??= traced.connection
     if (traced.type === 'connection' && traced.node === event.host && traced.connection === connection) return true

@@ -3,9 +3,10 @@ import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import { hasSucceeded } from '../story/attempts.ts'
 import { type AppendedRecord, leaderAppends, topicOf } from '../story/leader-appends.ts'
 import { fateOfAppend } from '../story/stored-copies.ts'
-import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type Act, type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type LoggedRun, workLog } from '../story/work-log.ts'
 import type { UserRequest } from './effects.ts'
 
@@ -32,6 +33,8 @@ export interface Send {
   readonly action: BrokerAction | undefined
   /** Set if the trace proves that the client library repeated the request within one call of the user's code. */
   readonly retriedBy?: string
+  /** The exception with which the call of the user's code ended, if this was its last request and had no success. */
+  readonly thrown?: Fact<'service-send-threw'>
 }
 
 /** The text of a call shows at least this many letters and digits of a long record. */
@@ -73,6 +76,7 @@ function sendsOfServices(run: LoggedRun, actions: ActionsByHost): UserRequest[] 
     ...factsOf('service-retries-send', 'retry', timeline, trace).map(one => ({ ...one, by: one.data.software })),
     ...factsOf('client-retry', 'retry', timeline, trace).map(one => ({ ...one, by: 'The client library' })),
   ]
+  const exceptions = factsOf('service-send-threw', 'retry', timeline, trace)
   const sent = factsOf('service-sent', 'call', timeline, trace).flatMap(({ data, ...act }) =>
     data.batches.map(({ topic, partition, records }, nth) => ({
       ...act,
@@ -92,7 +96,14 @@ function sendsOfServices(run: LoggedRun, actions: ActionsByHost): UserRequest[] 
       const retry = retries.find(
         one => first && one.index > first.index + 1 && one.index <= act.index + 1 && isSameProcess(one, act),
       )
-      const send = { target, records, action, ...(retry && { retriedBy: retry.by }) }
+      const thrown = (hasSucceeded(work) ? [] : exceptions).find(
+        one =>
+          one.index > act.index &&
+          one.event.row < until &&
+          isSameProcess(one, act) &&
+          one.data.partitions.includes(target),
+      )
+      const send = { target, records, action, ...(retry && { retriedBy: retry.by }), ...(thrown && { thrown }) }
       // An error names no request, so one that comes after the next send to the partition is taken to be of that send.
       const end = work.error === undefined || work.end!.event.row < until ? work.end : undefined
       return { ...requestOf(act, send, work.place), ended: end?.index, error: end && work.error, work }

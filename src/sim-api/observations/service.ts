@@ -89,6 +89,8 @@ export type ServiceObservation =
     }
   /** Within one send, its client is about to repeat a request. `software` is the name of the client. */
   | { readonly kind: 'service-retries-send'; readonly software: string }
+  /** Its client has given up a send to these partitions, and throws. Only kafkajs in the simulation shows that. */
+  | { readonly kind: 'service-send-threw'; readonly partitions: readonly string[]; readonly error: string }
   /** Within one send, its client has sent a batch twice, and brokers have acknowledged both copies. */
   | {
       readonly kind: 'service-records-resent'

@@ -149,6 +149,13 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: 'send is retried',
     about: [],
   }),
+  'service-send-threw': ({ error }) => ({
+    kind: 'retry',
+    weight: 0,
+    text: `gets an exception from its send: ${shownWithin(error, LONGEST_LINE)}`,
+    label: 'send throws',
+    about: [],
+  }),
   'service-records-resent': ({ software, topic }) => ({
     kind: 'retry',
     weight: 2,

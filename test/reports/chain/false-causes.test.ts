@@ -35,6 +35,36 @@ describe('a send', () => {
   })
 })
 
+describe('a lost write without a response', () => {
+  const thrown = { kind: 'service-send-threw', partitions: ['bills-0'], error: 'Error: ECONNREFUSED' } as const
+  const lossOf = (trace: SuiteTrace) => trace.invoke(2, 'read').end(2, []).checkedBy(SET)
+
+  it('was awaited if its send threw before the operation returned', () => {
+    const trace = added().send(1, '8', null)
+    trace.run.observe(trace.now, 'client-1', thrown)
+    const { cause, outline } = lossOf(trace.end(1))
+    expect(cause).toBe('swallowed-error')
+    expect(outline).toContain('client-1 query-failed')
+  })
+
+  it('was not awaited if its send threw only afterwards', () => {
+    const trace = added().send(1, '8', null).end(1)
+    trace.run.observe(trace.now, 'client-1', thrown)
+    expect(lossOf(trace).cause).toBe('response-before-write')
+  })
+
+  it.each([
+    [true, undefined],
+    [false, 'response-before-write'],
+  ])('has, if other operations wait for theirs (%s), the cause %s', (waits, cause) => {
+    const trace = new SuiteTrace().invoke(1, 'add', 3).send(1, '3', 0, waits).end(1)
+    if (!waits) trace.run.confirm(trace.now, 'client-1', 0)
+    trace.invoke(1, 'add', 8).send(1, '8', null)
+    for (let step = 0; step < 20; step++) void trace.now
+    expect(trace.end(1).fetch(2, 0).invoke(2, 'read').end(2, [3]).checkedBy(SET).cause).toBe(cause)
+  })
+})
+
 describe('no cause rests on', () => {
   it('a cleanup that has changed no row', () => {
     const trace = added().sql(1, 'INSERT INTO outbox VALUES (8)', 'INSERT 0 1')

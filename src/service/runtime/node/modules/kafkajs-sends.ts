@@ -1,10 +1,12 @@
 /**
  * Detects when a `send()` of kafkajs resolves although some of its records were never acknowledged, or has records
  * acknowledged twice. On the wire these look like an error that the service swallowed and like a second `send()`, so
- * only the library can show the difference. Hooks are patched into its source, because wrapping its promise would
- * change stack traces and the order of promise jobs.
+ * only the library can show the difference. Nor does the wire show when a `send()` gives up and throws. Hooks are
+ * patched into its source, because wrapping its promise would change stack traces and the order of promise jobs.
  */
 import { withSlashes } from '../../../../base/native-path.ts'
+import { partitionName } from '../../../../base/partition-name.ts'
+import { shortened } from '../../../../base/shortened.ts'
 import type { Env } from '../../../../sim-api/env.ts'
 import { possibleIdsOf } from '../../../side-effects.ts'
 import type { Packages } from './module-packages.ts'
@@ -17,15 +19,20 @@ const REQUESTS = 'const topicData = createTopicData(topicDataForBroker)'
 const ACKNOWLEDGED = 'responsePerBroker.set(broker, formattedResponse)'
 const RESOLVES = 'await Promise.all(requests)'
 const PARAMETER = 'topicMessages }) =>'
+const CALLER = /\/node_modules\/kafkajs\/src\/producer\/messageProducer\.js$/
+const CALL = /return await sendMessages\(\{[^{}]*topicMessages: (\w+),?\s*\}\)/
+const LONGEST_ERROR = 200
 
-/** Patches kafkajs's sendMessages.js. A version that lacks the expected lines is left unchanged. */
+/** Patches kafkajs's producer. A version that lacks the expected lines is left unchanged. */
 export function withObservedSends(file: string, source: string, packages: Packages): string {
+  const sends = `require('${SENDS_MODULE}')`
+  if (CALLER.test(withSlashes(file)))
+    return source.replace(CALL, `try { $& } catch (error) { ${sends}.threw($1, error); throw error }`)
   if (
     !FILE.test(withSlashes(file)) ||
     ![REQUESTS, ACKNOWLEDGED, RESOLVES, PARAMETER].every(text => source.includes(text))
   )
     return source
-  const sends = `require('${SENDS_MODULE}')`
   const version = JSON.stringify(packages.of(file)?.['version'])
   return source
     .replace(REQUESTS, line => `${line};${sends}.requests(topicMessages, topicData)`)
@@ -85,6 +92,14 @@ export class KafkajsSends {
       const offsets = [first.offset, offset].sort((a, b) => a - b)
       this.env.observe({ kind: 'service-records-resent', software: `kafkajs ${version}`, topic, partition, offsets })
     }
+  }
+
+  threw(send: Send, error: Partial<Error> | undefined): void {
+    const topics = this.attempts.get(send)?.flat()
+    if (topics === undefined) return
+    const names = topics.flatMap(one => one.partitions.map(({ partition }) => partitionName(one.topic, partition)))
+    const text = shortened(`${error?.name}: ${error?.message}`, LONGEST_ERROR)
+    this.env.observe({ kind: 'service-send-threw', partitions: [...new Set(names)], error: text })
   }
 
   resolves(send: Send, version: string): void {
