@@ -31,6 +31,7 @@ import { passedByCursor } from './relays.ts'
 import { repeatedByKafka } from './repeated-by-kafka.ts'
 import { repeatedWork } from './repeated-work.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
+import { holdsForScripts, scriptScene } from './script-scene.ts'
 import { isConfirmed } from './service-predictions.ts'
 import { slowHandler } from './slow-handler.ts'
 import { staleView } from './stale-view.ts'
@@ -97,6 +98,11 @@ export function findCauses(
   if (finding.historyChecker !== undefined && finding.records === undefined) return given
   const ofCalls = callEvidenceOf(finding)
   if (ofCalls !== undefined) return [...staleView(ofCalls, run), ...given].slice(0, 1)
+  const ofScripts = given.length === 0 ? scriptScene(run) : undefined
+  if (ofScripts !== undefined) {
+    const found = arrange([lostWork, repeatedWork]).flatMap(detect => detect(ofScripts))
+    return chooseClaims(found, false).filter(({ cause }) => holdsForScripts(cause, ofScripts))
+  }
   const reads = factsOf('client-polled', 'polled', timeline, trace).filter(
     ({ data, event }) => data.isFetched === true && !isHarness(event.host),
   )

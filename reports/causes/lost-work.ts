@@ -22,7 +22,16 @@ import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
 import { attemptStep, claim, commitStep, endStep, faultStep, hasLines, isAutomatic, lineOf } from './proofs.ts'
 import { isRelayed } from './relays.ts'
-import { type Detector, faultsDuring, type FoundCause, idAt, recordBefore, recordFields, type Scene } from './scene.ts'
+import { isWanted, type Sample, samplesBeside } from './samples.ts'
+import {
+  type Detector,
+  faultsDuring,
+  type FoundCause,
+  inputAt,
+  recordBefore,
+  recordFields,
+  type Scene,
+} from './scene.ts'
 
 /** The delivery of the lost record after which its offset was committed. */
 export interface Delivery {
@@ -44,19 +53,6 @@ interface Failure {
   readonly step: StoryStep
   /** The run shows only that a response is missing, and not that the process has noticed it. */
   readonly isPresumed?: boolean
-}
-
-/** The order of the write and the offset commit for another record, which shows how the service normally behaves. */
-interface Sample {
-  readonly write: Attempt
-  /** The commit was sent before the write had its response. */
-  readonly isEarly: boolean
-  /** The time from the commit to the start of the write. It is negative if the write started first. */
-  readonly afterUs: number
-  /**
-   * Whether the process committed during the write, or twice before it. Either shows that it did not await the write.
-   */
-  readonly isPassed: boolean
 }
 
 /** A write that begins within this time after the commit comes from the same call of the handler. */
@@ -98,7 +94,7 @@ function lostAfter(told: RecordCase, scene: Scene): FoundCause[] {
     told.isInQuestion(place) && (told.where !== '' || withIds.size === 0 || withIds.has(place))
   return [
     ...(isPrompt ? metMark(delivery, isLacking, scene) : []),
-    ...overtaken(delivery, scene),
+    ...overtaken(delivery, () => wouldHaveWritten(delivery, samples, scene) && samples.some(one => one.isEarly), scene),
     ...(failure === undefined ? committedEarly(delivery, samples, scene) : afterFailure(failure, delivery, scene)),
   ]
 }
@@ -140,36 +136,6 @@ function failedEarlyCommit(told: RecordCase, samples: readonly Sample[], scene: 
     `written anything for ${told.name}. It got ${error}, but such a commit may be stored all the same.`
   const evidence = { ...recordFields(told), committed: offset, isAutomatic: isAutomatic(commit, scene), error: error! }
   return [claim(causeOf('commit-before-work', text, evidence, data), commitStep(commit, told, scene))]
-}
-
-const isWanted = ({ isWrite, place }: Attempt, { isInQuestion }: RecordCase): boolean => isWrite && isInQuestion(place)
-
-/** Samples the other records whose first write succeeded. */
-function samplesBeside(told: RecordCase, { reads, attempts, timeline, trace }: Scene): Sample[] {
-  const commits = factsOf('service-commits', 'call', timeline, trace)
-  return reads.flatMap(read =>
-    read.data.partitions.flatMap(({ topic, partition, firstOffset, lastOffset }) =>
-      Array.from({ length: lastOffset - firstOffset + 1 }, (_, nth) => firstOffset + nth).flatMap(offset => {
-        const id = idAt(partitionName(topic, partition), offset, timeline)
-        const own = attempts.filter(one => id !== told.id && one.ids.includes(id ?? '') && isWanted(one, told))
-        const [write] = own
-        if (write?.end === undefined || write.error !== undefined) return []
-        if (write.index < read.index || !isSameProcess(write, read)) return []
-        const commit = commits.find(
-          one =>
-            one.index > read.index &&
-            isSameProcess(one, read) &&
-            one.data.offsets.some(at => at.topic === topic && at.partition === partition && at.offset > offset),
-        )
-        if (commit === undefined || commit.data.transactionalId !== null) return []
-        const isBefore = ({ index }: Fact<'service-commits'>): boolean => index < write.end!.index
-        const isPassed = commits.some(
-          one => isBefore(one) && isSameProcess(one, read) && one.index > Math.min(commit.index, write.index),
-        )
-        return [{ write, isEarly: isBefore(commit), afterUs: write.event.time - commit.event.time, isPassed }]
-      }),
-    ),
-  )
 }
 
 /** A swallowed error loses the record without any crash. If the loss needs the crash, the work was still going on. */
@@ -301,8 +267,8 @@ function failureBefore(delivery: Delivery, samples: readonly Sample[], scene: Sc
   return { text, error: null, step: faultStep(reset, scene), isPresumed: true }
 }
 
-function isOfEarlier({ ids }: Attempt, { record: { partition, offset } }: RecordCase, { timeline }: Scene): boolean {
-  return ids.includes(idAt(partition, recordBefore(partition, offset, timeline), timeline) ?? '')
+function isOfEarlier({ ids }: Attempt, { record: { partition, offset } }: RecordCase, scene: Scene): boolean {
+  return ids.includes(inputAt(partition, recordBefore(partition, offset, scene.timeline), scene) ?? '')
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Detects a process that committed the offset of a later record while it was still processing an earlier one. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { askedCommits } from '../story/asked-commits.ts'
 import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, attemptText, hasSucceeded } from '../story/attempts.ts'
 import type { WriterDelivery } from '../story/deliveries.ts'
@@ -9,7 +10,7 @@ import { type Work, workLog } from '../story/work-log.ts'
 import type { Delivery } from './lost-work.ts'
 import { writesWithoutCrash } from './needed-crash.ts'
 import { attemptStep, claim, commitStep, endStep, isAutomatic } from './proofs.ts'
-import { type FoundCause, idAt, recordBefore, recordFields, recordFrom, type Scene } from './scene.ts'
+import { type FoundCause, inputAt, recordBefore, recordFields, recordFrom, type Scene } from './scene.ts'
 
 /**
  * A commit that follows a write within this time comes from the code that has waited for it, and not from a timer. Only
@@ -17,16 +18,19 @@ import { type FoundCause, idAt, recordBefore, recordFields, recordFrom, type Sce
  */
 const PROMPT_US = 250_000
 
-export function overtaken(delivery: Delivery, scene: Scene): FoundCause[] {
+/** @param wasWaiting whether the record's write had not begun, and only the end of the process has prevented it */
+export function overtaken(delivery: Delivery, wasWaiting: () => boolean, scene: Scene): FoundCause[] {
   const { told, commit, writes, end, isHeld } = delivery
   const { partition, offset } = told.record
   const before = recordBefore(partition, commit.offset, scene.timeline)
   const later = writesAt(partition, before, commit, scene).findLast(({ index }) => index < commit.index)
   if (before <= offset || end === undefined || !later || !hasSucceeded(later) || later.end!.index > commit.index)
     return []
-  if (isHeld ? commit.event.time - later.end!.event.time >= PROMPT_US : !wasInWork(delivery, scene)) return []
+  if (isHeld ? commit.event.time - later.end!.event.time >= PROMPT_US : !wasInWork(delivery, scene) && !wasWaiting())
+    return []
   const last = writes.at(-1)
-  const state = last?.error === undefined ? 'had no response yet' : `had got ${last.error}`
+  const unanswered = last === undefined && !isHeld ? 'was still to come' : 'had no response yet'
+  const state = last?.error === undefined ? unanswered : `had got ${last.error}`
   const text =
     `${scene.nameOf(commit.event.host)} has several records in work at once. When record ${later.ids[0]} was done, ` +
     `it committed offset ${commit.offset} of ${partition}, past ${told.name}, whose ${last?.kind ?? 'write'} ` +
@@ -90,9 +94,11 @@ function areConcurrent(failed: Work, later: Work, passed: readonly Work[], commi
     .every(last => last !== undefined && hasSucceeded(last) && last.index < thrown.index)
 }
 
-function writesAt(partition: string, offset: number, process: Act, { attempts, timeline }: Scene): Attempt[] {
-  const id = idAt(partition, offset, timeline)
-  return attempts.filter(one => one.isWrite && one.ids.length === 1 && one.ids[0] === id && isSameProcess(one, process))
+function writesAt(partition: string, offset: number, process: Act, scene: Scene): Attempt[] {
+  const id = inputAt(partition, offset, scene)
+  return scene.attempts.filter(
+    one => one.isWrite && one.ids.length === 1 && one.ids[0] === id && isSameProcess(one, process),
+  )
 }
 
 /** Returns whether the process commits records as they finish, and was still working on this one when it ended. */
@@ -102,7 +108,7 @@ function wasInWork(delivery: Delivery, scene: Scene): boolean {
   const { timeline, trace, reads } = scene
   const last = writes.at(-1)
   if (last === undefined) return false
-  const commits = factsOf('service-commits', 'call', timeline, trace).flatMap(one =>
+  const commits = askedCommits(timeline, trace).flatMap(one =>
     one.data.offsets.map(({ topic, partition: number, offset }) => {
       const partition = partitionName(topic, number)
       return { ...one, partition, offset, done: recordBefore(partition, offset, timeline) }

@@ -1,5 +1,6 @@
 /** Builds the story steps that detectors give as evidence for a cause. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import { listed } from '../../src/base/words.ts'
 import type { OfLine } from '../../src/sim-api/observations/service.ts'
 import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
@@ -35,9 +36,14 @@ export function lineOf({ event, source }: StoryStep, { timeline }: Scene): OfLin
 
 export const isAutomatic = ({ data }: ServiceCommit, scene: Scene): boolean => data.source === null && hasLines(scene)
 
-export function attemptStep({ index, place }: Attempt, scene: Scene): StoryStep {
+export function attemptStep(attempt: Attempt, scene: Scene): StoryStep {
+  const { index, event, place, ids, error } = attempt
   const work = workLog(scene).works.find(one => one.index === index && one.place === place)
-  return accessStep(work!, scene)
+  if (work !== undefined) return accessStep(work, scene)
+  // The requests of a workload's scripts are not in the log.
+  const but = error === undefined ? '' : `, but gets ${error}`
+  const text = `${scene.nameOf(event.host)} writes for record ${listed(ids)}${but}: ${attempt.detail}.`
+  return stepAt({ code: 'written' }, text, index, event)
 }
 
 export function commitStep(commit: ServiceCommit, told: Pick<RecordCase, 'name' | 'record'>, scene: Scene): StoryStep {

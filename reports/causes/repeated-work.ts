@@ -7,6 +7,7 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { OwnOffsetCommits } from '../../checkers/groups/own-offset-commits.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
+import { askedCommits } from '../story/asked-commits.ts'
 import { controlsIn } from '../story/client-calls.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
 import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
@@ -53,7 +54,7 @@ function readStep({ index, event }: Fact<'client-polled'>, again: string, told: 
 
 function offByOne(told: RecordCase, scene: Scene): FoundCause | undefined {
   const { partition, offset } = told.record
-  const asked = factsOf('service-commits', 'call', scene.timeline, scene.trace)
+  const asked = askedCommits(scene.timeline, scene.trace)
   const commits = new OwnOffsetCommits()
   for (const { data } of [...scene.reads, ...asked].sort((a, b) => a.index - b.index)) {
     if (data.kind === 'client-polled')
@@ -104,12 +105,13 @@ function deliveredAgain(
   if (commit?.isConfirmed === true && account === undefined) return undefined
   // A paused process reads the record first, but writes it last.
   const isOvertaken = again.index < read.index
+  const outside = commitOutsideTransaction(again, told, scene)
   const steps = [
     readStep(read, isOvertaken ? ' again' : '', told, scene),
     writeStep(first, '', told, scene),
     readStep(again, isOvertaken ? '' : ' again', told, scene),
     decisive(writeStep(second, ' again', told, scene)),
-    ...commitOutsideTransaction(again, told, scene),
+    ...outside,
   ]
   if (account !== undefined) {
     const own = accountSteps(account, scene)
@@ -123,7 +125,7 @@ function deliveredAgain(
   }
   // A service that seeks may keep its offsets in its database.
   const seeks = controlsIn(scene).some(({ data }) => data.call === 'seek')
-  if (!onlyBaselineCommits && !seeks && factsOf('service-commits', 'call', timeline, trace).length === 0) {
+  if (!onlyBaselineCommits && !seeks && askedCommits(timeline, trace).length === 0) {
     const { host } = (isOvertaken ? read : again).event
     const text = `No process ever asked to commit an offset, so ${nameOf(host)} read ${told.name} again.`
     return { cause: causeOf('never-commits', text, recordFields(told)), steps }
@@ -137,7 +139,9 @@ function deliveredAgain(
   const headers = changedHeaders(first, second, attempts)
   const differ = headers.length === 0 ? '' : ` The two calls have different values in ${headers.join(' and ')}.`
   const evidence = { ...recordFields(told), place: first.place, ...(headers.length > 0 && { headers }) }
-  const cause = causeOf('not-idempotent', text + differ, evidence, second.event)
+  const line = outside[0]?.source ? ` (${outside[0].source})` : ''
+  const apart = outside.length === 0 ? '' : ` Its commit of the offset${line} is not part of its Kafka transaction.`
+  const cause = causeOf('not-idempotent', text + differ + apart, evidence, second.event)
   if (serviceEvidence(scene.finding).areCopies) return { cause: { ...cause, fix: COPIES }, steps }
   return { cause: headers.length === 0 ? cause : { ...cause, fix: SAME_KEY }, steps }
 }

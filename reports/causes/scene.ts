@@ -20,6 +20,8 @@ export interface Scene extends ServiceRun {
   /** The first difference from the reference run. It is undefined if there is no such run, or if the writes match. */
   readonly difference?: FirstDifference | undefined
   readonly control?: AskControl | undefined
+  /** The ids of a workload's records cannot be told from other numbers, so its scene looks them up. */
+  readonly idAt?: (partition: string, offset: number) => string | undefined
   /** Returns the text of a source file, or undefined if it cannot be read. */
   readonly textOf: (file: string) => string | undefined
 }
@@ -41,6 +43,9 @@ export const decisive = (step: StoryStep): StoryStep => ({ ...step, isDecisive: 
 /** Returns the id in the record at this offset, if it contains one. */
 export const idAt = (partition: string, offset: number, { partitions }: Timeline): string | undefined =>
   idsIn(partitions[partition]?.records[offset] ?? '')[0]
+
+export const inputAt = (partition: string, offset: number, scene: Scene): string | undefined =>
+  scene.idAt?.(partition, offset) ?? idAt(partition, offset, scene.timeline)
 
 /** Returns the offsets of a partition's data records in order, without transaction markers and gaps. */
 const offsetsIn = (partition: string, { partitions }: Timeline): readonly number[] =>

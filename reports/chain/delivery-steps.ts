@@ -18,7 +18,7 @@ import type { EffectChain } from './chain.ts'
 import { type Clause, clauseAt } from './clause.ts'
 import { isAcknowledged, isRequest, isWrite } from './effects.ts'
 import { isInQuestion } from './service-question.ts'
-import type { Trail } from './trails.ts'
+import type { Trail, TrailLink } from './trails.ts'
 
 const MAX_LINES = 2
 /** After an error that the service has swallowed, a later end of its process explains nothing. */
@@ -125,6 +125,10 @@ function endClauses({ origin, links }: Trail, chain: EffectChain, run: ServiceRu
   const stop =
     last && factsOf('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, last.start))
   if (last === undefined || stop === undefined) return []
+  // Another process has taken the work over, as a relay does with a row of an outbox.
+  const isTakenOver = ({ effect, after }: TrailLink): boolean =>
+    after?.effect.kind === 'statement' && effect.index < stop.index && !isSameProcess(effect, stop)
+  if (links.some(isTakenOver)) return []
   const failed = chain.links.find(
     ({ effect }) => isRequest(effect) && effect.error !== undefined && effect.index > last.start.index,
   )

@@ -70,7 +70,7 @@ function fedRecord(record: PartitionOffset, timeline: Timeline): StorySubject | 
 /** Finds the first word of a user's text that identifies a row or a record. */
 function subjectInText(
   given: string,
-  { key, offset }: Finding,
+  { key, offset, records = [] }: Finding,
   writes: readonly RowWrite[],
   timeline: Timeline,
 ): StorySubject | undefined {
@@ -78,12 +78,17 @@ function subjectInText(
   const rows = [...new Set(writes.map(write => write.key))]
   const place = key === undefined || offset === undefined ? null : { partition: key, offset }
   const whole = rows.filter(row => hasName(title, row)).sort((a, b) => b.length - a.length)[0]
+  // The 4 in the row `jobs-0/4` is an offset, so the row is not that of the record with the id 4.
+  const isOfOther = (row: string): boolean => {
+    const at = records.length === 0 ? null : placeNamed(row, timeline)
+    return at !== null && !records.some(one => one.key === at.partition && one.offset === at.offset)
+  }
   const words = wordsOf(title)
   const names = namesAmong(words, title)
   if (whole !== undefined) names.unshift(lastPart(whole))
   for (const name of names) {
     if (name === '') continue
-    const row = whole ?? rows.find(one => isRowOf(one, name)) ?? null
+    const row = whole ?? rows.find(one => isRowOf(one, name) && !isOfOther(one)) ?? null
     const record =
       place ??
       placeNamed(name, timeline) ??
@@ -122,7 +127,7 @@ function spellingIn(title: string, name: string): string {
 }
 
 /** For example, the rows `handled/17` and `handled:17` both belong to the id `17`. */
-const isRowOf = (key: string, name: string): boolean =>
+export const isRowOf = (key: string, name: string): boolean =>
   key === name || key.endsWith(`/${name}`) || key.endsWith(`:${name}`)
 
 /** A title may show a whole record as JSON: `{"id":17,"key":"k9"}`. */
@@ -153,7 +158,7 @@ function isPlace(number: string, title: string): boolean {
 const BEFORE_PLACES = /^(?:partitions?|offsets?|from|to|at|of|in|and|or|until|after|before|between|is|was)$/i
 
 /** Parses `orders-0/12` as a partition and an offset. `0/12` is accepted too, if only one topic has such a record. */
-function placeNamed(name: string, { partitions }: Timeline): PartitionOffset | null {
+export function placeNamed(name: string, { partitions }: Timeline): PartitionOffset | null {
   const [, place, offset] = /^(?:(.+)[/@:])(\d+)$/.exec(name) ?? []
   if (place === undefined) return null
   const found = Object.entries(partitions).filter(
@@ -209,7 +214,7 @@ function writtenAt({ partition, offset }: PartitionOffset, partitions: Timeline[
   return Math.min(...holds.map(({ from }) => from))
 }
 
-const IS_ID = 3
+export const IS_ID = 3
 /** A long number counts as an id wherever it occurs in the record. */
 const LONG_ID = /^\d{7,}$/
 /** The bonus for records of a topic that the title names. It exceeds every score of `fitOf`. */

@@ -4,6 +4,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { askedCommits } from './asked-commits.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import type { StoryFact } from './story.ts'
 import { type Act, type Fact, factsOf, processOf } from './user-facts.ts'
@@ -40,7 +41,7 @@ export function commitAfter(
 ): ServiceCommit | undefined {
   const isInTime = (one: Act): boolean =>
     one.index > read.index && one.index < until && processOf(one) === processOf(read)
-  const ofHost = factsOf('service-commits', 'call', timeline, trace).filter(one => one.event.host === read.event.host)
+  const ofHost = askedCommits(timeline, trace).filter(one => one.event.host === read.event.host)
   const asked = ofHost.filter(isInTime)
   const answers = factsOf('client-committed', 'committed-offset', timeline, trace).filter(isInTime)
   const refusals = factsOf('service-refused', 'retry', timeline, trace).filter(isInTime)
@@ -56,9 +57,11 @@ export function commitAfter(
       const { groupId, transactionalId } = commit.data
       const offset = offsetOf(commit.data, record)
       const next = asked.find(({ index, data }) => index > commit.index && data.groupId === groupId)?.index ?? Infinity
-      const error = refusals.find(
-        ({ index, data }) => index > commit.index && index < next && data.request === `${COMMIT_REQUEST} ${groupId}`,
-      )?.data.error
+      const error =
+        commit.thrown ??
+        refusals.find(
+          ({ index, data }) => index > commit.index && index < next && data.request === `${COMMIT_REQUEST} ${groupId}`,
+        )?.data.error
       // A retry or a restarted process sends the same offsets, and what follows then belongs to that request.
       const again = ofHost.find(({ index, data }) => index > commit.index && offsetOf(data, record) === offset)
       const isOwn = ({ index }: { readonly index: number }): boolean =>

@@ -20,7 +20,9 @@ export const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appe
 export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep[] {
   const { finding, timeline, isOfUser, ofCauses = [] } = run
   // The checker's steps are always kept. Other steps are dropped if a cause describes the same event.
-  const own = draft.filter(step => !step.isAdded || (isNews(ofCauses)(step) && !repeatsFault(step, ofCauses, timeline)))
+  const isRepeated = (step: StoryStep): boolean =>
+    repeatsFault(step, ofCauses, timeline) || ofCauses.some(other => isSameCommit(step, other))
+  const own = draft.filter(step => !step.isAdded || (isNews(ofCauses)(step) && !isRepeated(step)))
   const told = decided(inOrder(withoutRepeats([...own, ...ofCauses])), run)
   const faults = [faultSteps, forcedSteps].flatMap(stepsOf => stepsOf(finding, { ...run, story: told }))
   const ofSubject = isOfUser ? namedInputSteps(run, run.cause) : []
@@ -31,6 +33,14 @@ export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep
   const story = decided(inOrder(withoutRepeats([...lacking, ...told, ...faults])), run)
   return isOfUser ? shortened(story, [...ofCauses, ...ofSubject]) : story
 }
+
+/** One step may show the request of a commit, and the other the moment at which the coordinator stores it. */
+const isSameCommit = (a: StoryStep, b: StoryStep): boolean =>
+  a.code === 'committed' &&
+  b.code === 'committed' &&
+  a.client === b.client &&
+  a.partition === b.partition &&
+  a.offset === b.offset
 
 /** The draft and each cause may mark a different step as decisive. The first cause takes precedence. */
 function decided(story: readonly StoryStep[], run: StoryRun): StoryStep[] {

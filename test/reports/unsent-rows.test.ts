@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import type { Finding } from '../../checkers/contract.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
+import { buildStory } from '../../reports/story/build-story.ts'
 import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
@@ -22,7 +23,7 @@ const onB =
   (step: Step): Step =>
   (run, time) =>
     step(run, time, B)
-const lostSend: Step = (run, time) => run.bill(time, A, null, `{"id":${ID}}`)
+const lostSend: Step = (run, time, host = A) => run.bill(time, host, null, `{"id":${ID}}`)
 const kill: Step = (run, time) => run.observe(time, A, { kind: 'process-stopped', how: 'crash', reason: 'killed' })
 const read: Step = (run, time) => run.read(time, A, 0)
 const commit: Step = (run, time) => run.commit(time, A, 1, null)
@@ -53,7 +54,8 @@ function explain(own: readonly Step[], first = firstRound(), missed = 'topic bil
   const { trace } = service
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const [found] = findCauses({ finding, trace, timeline, nameOf: String }, () => undefined)
-  return { code: found?.cause.code, decisive: steps[(found?.steps[0]?.time ?? 0) / 10_000 - 1] }
+  const story = buildStory({ plan: SMALL, finding, trace, timeline, history: [] }).map(({ code }) => code)
+  return { code: found?.cause.code, story, decisive: steps[(found?.steps[0]?.time ?? 0) / 10_000 - 1] }
 }
 
 const THREE = [OTHER, OTHER + 1, OTHER + 2]
@@ -87,7 +89,10 @@ it.each<[string, Step[], Step, Step[], Step[]?]>([
   ],
   ['marks each row first', [...STORE, poll(OTHER, ID), mark('id = 2', 1), send(OTHER)], mark('id = 3', 1), [kill]],
 ])('blames a relay that %s', (_, before, decisive, after, first = firstRound()) => {
-  expect(explain([...before, decisive, ...after, poll()], first)).toEqual({ code: 'marked-without-send', decisive })
+  expect(explain([...before, decisive, ...after, poll()], first)).toMatchObject({
+    code: 'marked-without-send',
+    decisive,
+  })
 })
 
 it.each<[string, Step[]]>([
@@ -164,6 +169,11 @@ it('blames the send that a handler does not await, although the handler reads it
   const first = [...handle(0, FIRST), send(FIRST), commitAt(1), ...handle(1, FIRST, OTHER), send(OTHER), commitAt(2)]
   const own = [...handle(2, FIRST, OTHER, ID), lostSend, commitAt(3), kill]
   expect(explain(own, first, 'topic bills', 2).code).toBe('write-not-awaited')
+})
+
+it('does not blame the end of a handler for a row that another relay has taken', () => {
+  expect(explain([...STORE, kill]).story).toContain('process-ended')
+  expect(explain([...STORE, ...[poll(ID), lostSend].map(onB), kill]).story).not.toContain('process-ended')
 })
 
 it('does not blame a relay for a sink that it does not write', () => {

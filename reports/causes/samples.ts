@@ -1,0 +1,52 @@
+/** Finds in which order a service writes and commits for the records that it has not lost. */
+import { partitionName } from '../../src/base/partition-name.ts'
+import { askedCommits } from '../story/asked-commits.ts'
+import type { Attempt } from '../story/attempts.ts'
+import type { RecordCase } from '../story/service-steps.ts'
+import { type Fact, isSameProcess } from '../story/user-facts.ts'
+import { inputAt, type Scene } from './scene.ts'
+
+/** The order of the write and the offset commit for another record, which shows how the service normally behaves. */
+export interface Sample {
+  readonly write: Attempt
+  /** The commit was sent before the write had its response. */
+  readonly isEarly: boolean
+  /** The time from the commit to the start of the write. It is negative if the write started first. */
+  readonly afterUs: number
+  /**
+   * Whether the process committed during the write, or twice before it. Either shows that it did not await the write.
+   */
+  readonly isPassed: boolean
+}
+
+export const isWanted = ({ isWrite, place }: Attempt, { isInQuestion }: RecordCase): boolean =>
+  isWrite && isInQuestion(place)
+
+/** Samples the other records whose first write succeeded. */
+export function samplesBeside(told: RecordCase, scene: Scene): Sample[] {
+  const { reads, attempts, timeline, trace } = scene
+  const commits = askedCommits(timeline, trace)
+  return reads.flatMap(read =>
+    read.data.partitions.flatMap(({ topic, partition, firstOffset, lastOffset }) =>
+      Array.from({ length: lastOffset - firstOffset + 1 }, (_, nth) => firstOffset + nth).flatMap(offset => {
+        const id = inputAt(partitionName(topic, partition), offset, scene)
+        const own = attempts.filter(one => id !== told.id && one.ids.includes(id ?? '') && isWanted(one, told))
+        const [write] = own
+        if (write?.end === undefined || write.error !== undefined) return []
+        if (write.index < read.index || !isSameProcess(write, read)) return []
+        const commit = commits.find(
+          one =>
+            one.index > read.index &&
+            isSameProcess(one, read) &&
+            one.data.offsets.some(at => at.topic === topic && at.partition === partition && at.offset > offset),
+        )
+        if (commit === undefined || commit.data.transactionalId !== null) return []
+        const isBefore = ({ index }: Fact<'service-commits'>): boolean => index < write.end!.index
+        const isPassed = commits.some(
+          one => isBefore(one) && isSameProcess(one, read) && one.index > Math.min(commit.index, write.index),
+        )
+        return [{ write, isEarly: isBefore(commit), afterUs: write.event.time - commit.event.time, isPassed }]
+      }),
+    ),
+  )
+}

@@ -1,0 +1,125 @@
+/** Shows the detectors what the scripts of a workload did for its records, in the form that they know from services. */
+import type { Cause, CauseCode } from '../../checkers/catalogue/mistakes.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
+import { type Effect, effectsOf, isRequest, isWrite, type UserRequest } from '../chain/effects.ts'
+import { askedCommits } from '../story/asked-commits.ts'
+import type { Attempt } from '../story/attempts.ts'
+import { findSubject, fitOf, holds, IS_ID, isRowOf, type PartitionOffset, placeNamed } from '../story/find-subject.ts'
+import type { RecordCase, ServiceRun } from '../story/service-steps.ts'
+import type { ServiceWrite } from '../story/service-writes.ts'
+import { type Copy, copiesOf } from '../story/stored-copies.ts'
+import { isHarness } from '../story/telling-events.ts'
+import { factsOf, isSameProcess, userFacts } from '../story/user-facts.ts'
+import type { Scene } from './scene.ts'
+
+interface Input {
+  readonly id: string
+  readonly place: PartitionOffset
+}
+
+/** Returns undefined unless a script has polled the input that the finding is about. */
+export function scriptScene(run: ServiceRun): Scene | undefined {
+  const { finding, timeline, trace } = run
+  const { polls, writes: rows } = userFacts(timeline, trace)
+  const reads = polls.filter(({ data, event }) => data.isFetched !== true && !isHarness(event.host))
+  if (reads.length === 0 || finding.anomaly === 'no-progress') return undefined
+  const inputs = (run.inputs ?? []).flatMap(({ id, place }): Input[] => (place ? [{ id: String(id), place }] : []))
+  const inputAt = (partition: string, offset: number): Input | undefined =>
+    inputs.find(({ place }) => place.partition === partition && place.offset === offset)
+  const [given] = finding.records ?? []
+  const named = given ? { partition: given.key, offset: given.offset } : findSubject(finding, rows, timeline)?.record
+  const input = named ? inputAt(named.partition, named.offset) : undefined
+  const own = reads.filter(read => input !== undefined && holds(read, input.place))
+  if (input === undefined || own.length === 0) return undefined
+
+  const received = new Map(inputs.map(one => [one, reads.filter(read => holds(read, one.place))]))
+  const idsOf = (request: UserRequest): string[] =>
+    inputs
+      .filter(one => received.get(one)!.some(read => read.index < request.index && isSameProcess(read, request)))
+      .filter(one => isFor(request, one, run))
+      .map(({ id }) => id)
+  const requests = effectsOf(run).filter(isOfScript)
+  const attempts = requests.map(request => attemptOf(request, idsOf(request), run))
+  const copies = copiesOf(input.id, input.place, timeline)
+  const writes = requests
+    .filter((one, at) => isWrite(one) && attempts[at]!.ids.includes(input.id))
+    .map(one => writeOf(one, copies, run))
+  const told: RecordCase = {
+    name: `record ${input.id}`,
+    id: input.id,
+    record: input.place,
+    reads: own,
+    writes,
+    where: '',
+    elsewhere: [],
+    isInQuestion: () => true,
+    queries: [],
+  }
+  return { ...run, told, reads, attempts, textOf: () => undefined, idAt: (...place) => inputAt(...place)?.id }
+}
+
+const isOfScript = (effect: Effect): effect is UserRequest =>
+  isRequest(effect) && effect.work === undefined && !isHarness(effect.event.host)
+
+const rowOf = ({ given }: UserRequest): string | undefined => /^(?:get|put|delete) (\S+)/.exec(given)?.[1]
+
+/** The ids of a workload are small numbers, which may also be offsets or amounts. So they count only as ids. */
+function isFor(request: UserRequest, { id, place }: Input, { timeline }: ServiceRun): boolean {
+  const row = request.send === undefined ? rowOf(request) : undefined
+  if (row === undefined) return request.send !== undefined && fitOf(request.given.replaceAll("'", ''), id) === IS_ID
+  const named = placeNamed(row, timeline)
+  if (named !== null) return named.partition === place.partition && named.offset === place.offset
+  return isRowOf(row, id)
+}
+
+function attemptOf(request: UserRequest, ids: readonly string[], { timeline }: ServiceRun): Attempt {
+  const { index, event, incarnation, kind, given, writes, ended, error, send, shape } = request
+  return {
+    index,
+    event,
+    incarnation,
+    kind,
+    detail: send === undefined ? given : `to ${send.target}, ${given}`,
+    place: writes.at(-1) ?? '',
+    work: shape,
+    contents: [given],
+    isWrite: writes.length > 0,
+    ids,
+    end: ended === undefined ? undefined : { index: ended, event: timeline.events[ended]! },
+    result: undefined,
+    error,
+    isRefused: false,
+    isInjected: false,
+  }
+}
+
+function writeOf(request: UserRequest, copies: readonly Copy[], { timeline }: ServiceRun): ServiceWrite {
+  const { index, event, shape, given, writes, outcome, send, ended } = request
+  // An append that has waited for the transaction coordinator does not lead back to its request, but the result does.
+  const end = timeline.events[ended ?? -1]
+  const result = end?.code === 'call-ended' ? end.fields.result : ''
+  const returned = copies.find(one => one.fate === 'stored' && result === `${one.partition}: ${one.offset}`)
+  const stored = outcome === 'done' ? send?.action?.records[0] : returned
+  const what = stored ? `${given} is stored in ${stored.partition} at offset ${stored.offset}` : given
+  const text = (name: string, again: string): string => `writes its result for ${name}${again}: ${what}`
+  return { index, event, work: shape, place: writes[0]!, text, isDone: outcome === 'done' || stored !== undefined }
+}
+
+/**
+ * A script that seeks, looks its records up or commits offsets in its transactions already guards against repeats. It
+ * has another mistake, and the advice would name what it does.
+ */
+export function holdsForScripts({ code }: Cause, { told, attempts, timeline, trace }: Scene): boolean {
+  if (!REPEATS.has(code)) return true
+  const { id, record } = told!
+  const seeks = factsOf('call-begun', 'call', timeline, trace).some(({ data }) => data.call.startsWith('seek'))
+  const looksUp = attempts.some(({ isWrite: writes, ids }) => !writes && ids.includes(id))
+  const isTransactional = askedCommits(timeline, trace).some(
+    ({ data }) =>
+      data.transactionalId !== null &&
+      data.offsets.some(one => partitionName(one.topic, one.partition) === record.partition),
+  )
+  return !seeks && !looksUp && !isTransactional
+}
+
+const REPEATS: ReadonlySet<CauseCode> = new Set(['not-idempotent', 'never-commits', 'commit-off-by-one'])
