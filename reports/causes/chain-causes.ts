@@ -14,9 +14,9 @@ import type { AskControl } from './controls.ts'
 import { isHarmSeen } from './seen-harm.ts'
 import { type RecheckedRun, isGoneAfter } from './predictions.ts'
 import { readTooEarly, sameRead, staleCopy } from './read-shapes.ts'
+import { acknowledgedInVain, returnedEarly } from './return-shapes.ts'
 import { faultsDuring, type FoundCause } from './scene.ts'
 import {
-  acknowledgedInVain,
   beganAfterRecord,
   beginsAtEnd,
   committedUndone,
@@ -24,7 +24,6 @@ import {
   failedButApplied,
   finishedUndone,
   halfDone,
-  returnedEarly,
   storedTwice,
 } from './shapes.ts'
 import type { Shape, Suspicion } from './suspicion.ts'

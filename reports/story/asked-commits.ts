@@ -3,7 +3,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { type Fact, factsOf, isSameProcess } from './user-facts.ts'
 
-export interface AskedCommit extends Fact<'service-commits'> {
+interface AskedCommit extends Fact<'service-commits'> {
   /** The error with which the call of a script has ended. */
   readonly thrown?: string | undefined
 }
