@@ -71,6 +71,8 @@ export class ConsumerAccount {
   private readonly members = new Map<string, Set<Reader>>()
   /** By group and partition, the end of the log when the group first assigned the partition. */
   private readonly endsAtJoin = new Map<string, number>()
+  /** By group and partition, the processes to which the group has assigned it, in the order of the times. */
+  private readonly assignments = new Map<string, { readonly reader: Reader; readonly time: Micros }[]>()
   /** By group and partition, the latest real offset that was stored or refused. kafkajs commits -1 to reset one. */
   private readonly lastOffsets = new Map<string, LostOffset>()
 
@@ -92,7 +94,9 @@ export class ConsumerAccount {
   assigned(reader: Reader, group: string, partition: string, end: number): void {
     this.joins(reader, group)
     reader.owners.set(partition, (reader.owners.get(partition) ?? new Set<string>()).add(group))
-    if (!this.endsAtJoin.has(`${group} ${partition}`)) this.endsAtJoin.set(`${group} ${partition}`, end)
+    const [key, assignment] = [`${group} ${partition}`, { reader, time: this.now() }]
+    if (!this.endsAtJoin.has(key)) this.endsAtJoin.set(key, end)
+    if (this.assignments.get(key)?.push(assignment) === undefined) this.assignments.set(key, [assignment])
   }
 
   /** The coordinator has responded to a request for the committed offset. */
@@ -167,6 +171,12 @@ export class ConsumerAccount {
 
   membersOf(group: string | undefined): readonly Reader[] {
     return [...((group !== undefined && this.members.get(group)) || [])]
+  }
+
+  /** Whether the group had given the partition of this reading to another process at that time. */
+  isReassigned({ reader, group, partition }: Reading, at: Micros): boolean {
+    const latest = this.assignments.get(`${group} ${partition}`)?.findLast(({ time }) => time <= at)
+    return latest !== undefined && latest.reader !== reader
   }
 
   endAtJoin({ group, partition }: Reading): number | undefined {

@@ -34,6 +34,14 @@ class Run {
     return this.inGroup(group)
   }
 
+  /** Lets another process of the group act, and returns to this one. */
+  meanwhile(act: (other: this) => unknown): this {
+    const { reader } = this
+    act(this.start())
+    this.reader = reader
+    return this
+  }
+
   inGroup(group: string): this {
     this.group = group
     this.account.joins(this.reader, group)
@@ -132,6 +140,21 @@ describe('a partition that a commit leaves out', () => {
     ],
     begin,
   )
+
+  describe('after a rebalance', () => {
+    const moved = (act: (other: Run) => Run) => (run: Run) => run.write(P0).wait(2_000).meanwhile(act).wait(1)
+    const [assigned, read] = [moved(other => other.assign(P0)), moved(other => other.read(P0).write(P0))]
+    const committed = moved(other => other.read(P0).write(P0).commit(P0))
+    check(
+      [
+        ['may belong to another process', run => read(run).commit(P1), []],
+        ['may belong to one that has not fetched yet', run => assigned(run).commit(P1).wait(30_000), []],
+        ['may have come back committed', run => committed(run).assign(P0, 3).commit(P1).wait(30_000), []],
+        ['is a risk if it came back uncommitted', run => assigned(run).assign(P0).commit(P1).wait(30_000), OMITTED],
+      ],
+      begin,
+    )
+  })
 
   it('is no risk while the consumer has not fetched further, or if only another topic is committed', () => {
     const busy = new Run().start().assign(P0).fetch(P0, 0, false).read(P1).write(P0).commit(P1)

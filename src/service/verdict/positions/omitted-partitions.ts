@@ -43,7 +43,10 @@ export function omittedRecords(run: AccountedRun, reading: Reading): Unexplained
   if (later.some(({ offsets }) => offsets.has(partition))) return undefined
   // Another topic of the group may be a table, which is read from its start on purpose.
   const commit = later.find(
-    ({ offsets, isStored }) => isStored && [...offsets.keys()].some(name => topicOf(name) === topicOf(partition)),
+    ({ offsets, isStored, time }) =>
+      isStored &&
+      [...offsets.keys()].some(name => topicOf(name) === topicOf(partition)) &&
+      hasToCommit(run, reading, first.offset, time),
   )
   if (commit === undefined || reading.positions.at(-1)!.offset <= first.offset) return undefined
   const isLeft = successorOf(run, reading) === undefined && reading.fetchedAt - doneAt >= RESTS_US
@@ -58,6 +61,14 @@ export function omittedRecords(run: AccountedRun, reading: Reading): Unexplained
     `its later commits omitted this partition, although they succeeded for ${[...commit.offsets.keys()].join(', ')}`
   const { source, time } = commit
   return { cause: 'commit-omits-partition', text, source, host: reader.host, time, partition, records }
+}
+
+/** A process need not commit a partition that it has lost, or a record that another owner has committed since. */
+function hasToCommit({ account }: AccountedRun, reading: Reading, offset: number, at: Micros): boolean {
+  const { partition, beganAt } = reading
+  const covers = ({ group, offsets, time, isStored }: Commit): boolean =>
+    isStored && group === reading.group && time >= beganAt && time <= at && (offsets.get(partition) ?? 0) > offset
+  return !account.isReassigned(reading, at) && !account.membersOf(reading.group).some(one => one.commits.some(covers))
 }
 
 /** They include those after the loss of the partition, which the coordinator has refused. */
