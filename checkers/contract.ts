@@ -106,10 +106,7 @@ export interface Finding {
   /** `topic-partition`, if the finding concerns one partition. */
   readonly key?: string
   readonly offset?: number
-  /**
-   * In a trial of a user's code: the finding is about the simulated servers alone
-   * (src/trial/attribution/cluster-bugs.ts).
-   */
+  /** In a trial of a user's code: it is about the simulated servers alone (src/trial/attribution/cluster-bugs.ts). */
   readonly isClusterBug?: true
   /** From a user's `check`, or the default check of services: the name of the anomaly says nothing about its cause. */
   readonly isUsers?: true
@@ -256,6 +253,8 @@ export interface PlaceCounts {
   readonly hasOthers?: true
   /** Only with `ordered` or requests: how often the side effects of two steps of one key were compared. */
   readonly orderedPairs?: number
+  /** For each sink with results of records, how often those of two records of one key were compared. */
+  readonly orderedPairsBySink?: Readonly<Record<string, number>>
   /** Number of records and HTTP requests that the services had to process. */
   readonly records: number
   /** How many of them were requests; absent: the definition has none. */

@@ -70,6 +70,7 @@ it.each<[string, Partial<PlaceCounts>]>([
   ['handled-twice in topic mail', { allowed: { 'topic mail': ['handled-twice'] } }],
   ['refunds', { unchecked: ['refunds'] }],
   ['order', { orderedPairs: 0 }],
+  ['topic copies', { orderedPairsBySink: { 'table bills': 3, 'topic copies': 0 } }],
   ['4 of 9', { uncomparedRecords: 4 }],
 ])('a pass says what was not checked: %s', async (what, counts) => {
   const { stdout } = await merged([{ sideEffects: { ...COUNTS, ...counts } }])

@@ -247,7 +247,7 @@ function confirmed(tried: TriedService, learned: LearnedService, inputs: string,
   const { bufferedTopics = [], lossyInputs = [], observed } = learned
   const { verdict, records, finding, reason, isReferenceStuck } = tried
   // Only the trials of a run have entities, and so an order to compare.
-  const sideEffects = tried.sideEffects && without(tried.sideEffects, ['orderedPairs'])
+  const sideEffects = tried.sideEffects && without(tried.sideEffects, ['orderedPairs', 'orderedPairsBySink'])
   const start = 'tried it once, without faults'
   // The config is right, and a run has something to find.
   const loops = verdict === 'invalid' && 'livelock' in serviceEvidence(finding ?? {})

@@ -161,7 +161,11 @@ function observedBy(definition: ResolvedService, verdict: DefaultVerdict, order:
   const hasOrder = orderedFeedsOf(definition).length > 0 || (verdict.counts.requests ?? 0) > 0
   const risks = [...verdict.risks, ...(definition.allowed.includes(OUT_OF_ORDER) ? [] : order.risks)]
   return {
-    sideEffects: { ...verdict.counts, ...(hasOrder && { orderedPairs: order.pairs }) },
+    sideEffects: {
+      ...verdict.counts,
+      ...(hasOrder && { orderedPairs: order.pairs }),
+      ...(Object.keys(order.pairsBySink).length > 0 && { orderedPairsBySink: order.pairsBySink }),
+    },
     ...(notes.length > 0 && { notes }),
     ...(risks.length > 0 && { risks }),
   }
@@ -184,10 +188,10 @@ function checkOrder(
   // An unlisted topic that is only written after a fault may hold dead letters or alerts, which need no order.
   const isKnownResult = (sink: string): boolean =>
     isResult(sink) && (baseline.used.includes(sink) || sinks.of(sink).entry !== undefined)
-  const { findings, risks, pairs } = checkKeyOrder(definition, trial, isResult)
+  const { findings, risks, ...counts } = checkKeyOrder(definition, trial, isResult)
   const sequences = recordSequences({ ...definition, ordered: true }, trial.outside)
   const split = checkSplitKeys(definition, run, sequences, isKnownResult)
-  return { findings: [...findings, ...split.findings], risks: [...risks, ...split.risks], pairs }
+  return { findings: [...findings, ...split.findings], risks: [...risks, ...split.risks], ...counts }
 }
 
 /**

@@ -40,9 +40,11 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
   const unfed = [...new Set([...(sum?.unfed ?? []), ...(more.unfed ?? [])])].sort()
   const steps = ACCOUNTS.map(([code]) => [code, (sum?.steps?.[code] ?? 0) + (more.steps?.[code] ?? 0)] as const)
   const copies = (sum?.copies ?? 0) + (more.copies ?? 0)
-  const filtered = Object.keys({ ...sum?.filtered, ...more.filtered })
-    .sort()
-    .map(name => [name, (sum?.filtered?.[name] ?? 0) + (more.filtered?.[name] ?? 0)])
+  const sumsOf = (field: 'filtered' | 'orderedPairsBySink') =>
+    Object.keys({ ...sum?.[field], ...more[field] })
+      .sort()
+      .map(name => [name, (sum?.[field]?.[name] ?? 0) + (more[field]?.[name] ?? 0)])
+  const [filtered, pairsBySink] = [sumsOf('filtered'), sumsOf('orderedPairsBySink')]
   const apis = [sum?.api ?? [], more.api ?? []].flat()
   const hasState = (sum?.state ?? more.state) !== undefined
   const uncomparedRecords = (sum === undefined ? 0 : uncomparedIn(sum)) + uncomparedIn(more)
@@ -58,6 +60,7 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
     ...((sum?.orderedPairs ?? more.orderedPairs) === undefined
       ? {}
       : { orderedPairs: (sum?.orderedPairs ?? 0) + (more.orderedPairs ?? 0) }),
+    ...(pairsBySink.length > 0 && { orderedPairsBySink: Object.fromEntries(pairsBySink) }),
     ...(apis.length > 0 && { api: apis.reduce(addApiCounts) }),
     records: (sum?.records ?? 0) + more.records,
     ...((sum?.requests ?? more.requests) === undefined
@@ -196,10 +199,17 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
         ? []
         : [`values for ${uncomparedRecords} of ${inputsOf(counts)} (${UNCOMPARED_TRIALS})`]),
       ...part('', bookkeeping, " (remove `role: 'bookkeeping'`)"),
-      ...(orderedPairs === 0 ? ['order of keys (let several records share a key)'] : []),
+      ...(orderedPairs === 0
+        ? ['order of keys (let several records share a key)']
+        : part('order of keys in ', sinksWithoutOrder(counts), ` (${WITHOUT_ORDER})`)),
     ],
   }
 }
+
+const WITHOUT_ORDER = 'let several records share a key, and set `ordered: true`'
+
+const sinksWithoutOrder = ({ orderedPairsBySink = {} }: PlaceCounts): readonly string[] =>
+  Object.keys(orderedPairsBySink).filter(sink => orderedPairsBySink[sink] === 0)
 
 function sinksWithoutIds({ state = [] }: PlaceCounts): readonly string[] {
   return [...new Set(state.flatMap(({ sink, canHideLoss }) => (canHideLoss ? sink : [])))]
@@ -224,6 +234,8 @@ export function placeLines(counts: PlaceCounts): readonly string[] {
     lines.push(
       `order of keys: ${count(orderedPairs, 'pair')} compared${orderedPairs === 0 ? ', so it was not checked' : ''}`,
     )
+  const unordered = orderedPairs === 0 ? [] : sinksWithoutOrder(counts)
+  if (unordered.length > 0) lines.push(`order of keys was not checked in ${shortList(unordered, MAX_COUNTED_SINKS)}`)
   lines.push(...sentParts(counts), ...unfedTopics(counts).map(sink => `${sink}: ${UNFED}`))
   return [...apiParts(counts.api), ...lines, ...unchecked.map(feed => `feed ${feed}: sent, but not checked`)]
 }

@@ -95,9 +95,9 @@ it('counts only the pause that the trial had', NIGHTLY, async () => {
   expect(reducedConditionsOf(await runUnder(sessions('none'), { idleTime: 3_600_000 }))).toEqual({ idleTime: 660_000 })
 })
 
-it('checks the order of calls without the key only if the definition asks', NIGHTLY, async () => {
+it('checks the order of calls without the key', NIGHTLY, async () => {
   const options = { ...SINGLE, env: { SINK: 'anonymous' } }
-  expect((await runUnder(sessions('parallel', options), REORDERING)).verdict).toBe('valid')
+  expect((await runUnder(sessions('parallel', options), REORDERING)).verdict).toBe('invalid')
   const strict = sessions('parallel', { ...options, conditions: { ordered: true } })
   expect((await runUnder(strict, { keyBursts: 6, jitter: 20 })).verdict).toBe('invalid')
 })

@@ -13,9 +13,17 @@ function reordered(traces: readonly SideEffect[], upserts: readonly number[] = [
   return orderOf(traces, upserts).findings.map(({ records: both }) => both!.map(record => record!.offset))
 }
 
-function orderOf(traces: readonly SideEffect[], upserts: readonly number[], fields: object = { ordered: true }) {
+function orderOf(
+  traces: readonly SideEffect[],
+  upserts: readonly number[],
+  fields: object = { ordered: true },
+  conditions = {},
+) {
   const outside = new Map<string, unknown>()
-  const records = { 'steps-0': [1, 2, 3, 4].map(id => ({ id, offset: id, key: id < 4 ? 'a' : 'b' })) }
+  const records = {
+    'steps-0': [1, 2, 3, 4].map(id => ({ id, offset: id, key: id < 4 ? 'a' : 'b' })),
+    'other-0': [5, 6].map(id => ({ id, offset: id, key: `key ${id}` })),
+  }
   DRAINED_LOG.set(outside, { records } as unknown as DrainedLog)
   SIDE_EFFECTS.set(outside, [...traces])
   for (const id of upserts)
@@ -27,7 +35,7 @@ function orderOf(traces: readonly SideEffect[], upserts: readonly number[], fiel
       overwrites: true,
       time: 0,
     })
-  return checkKeyOrder({ feeds: [{ name: 'steps' }], ...fields }, { history: [], facts: { conditions: {} }, outside })
+  return checkKeyOrder({ feeds: [{ name: 'steps' }], ...fields }, { history: [], facts: { conditions }, outside })
 }
 
 const calls = (...ids: number[]): SideEffect[] => ids.map(id => ({ place: 'POST http://a', text: `100000${id}` }))
@@ -60,6 +68,30 @@ it.each([
   const outputs = [2, 1].map(id => ({ ...sent(id, 0), position, fields: { key: key ?? String(id) } }))
   const order = orderOf(outputs, [], fields)
   expect([order.findings.length, order.risks]).toMatchObject([failures, risks])
+})
+
+const output = (id: number, key: string | null): SideEffect => ({
+  ...sent(id, 0),
+  position: { partition: 'out-0', offset: 0 },
+  fields: { key },
+})
+
+it.each<[string, (ids: number[]) => [SideEffect[], number[]]]>([
+  ['POST http://a', ids => [calls(...ids), []]],
+  ['table parcels', ids => [ids.map(row), ids]],
+  ['topic out', ids => [ids.map(id => output(id, null)), []]],
+])('compares results in %s that do not contain the key', (sink, resultsOf) => {
+  const [wrong, right] = [resultsOf([3, 1, 2]), resultsOf([4, 1, 2, 3, 2])]
+  expect(orderOf(...wrong, {})).toMatchObject({ findings: [], risks: [{ limit: 'ordered', amount: 2 }] })
+  expect(orderOf(...wrong, {}, { ordered: 1 }).findings).toHaveLength(2)
+  expect(orderOf(...right, {})).toMatchObject({ findings: [], risks: [], pairsBySink: { [sink]: 2 } })
+})
+
+it('counts no pair in a sink whose order says nothing about a key', () => {
+  const feeds = [{ name: 'steps' }, { name: 'other' }]
+  const lookups = ['1000005 1000002', '1000006 1000001'].map(text => ({ place: 'POST http://b', text }))
+  const order = orderOf([...lookups, output(2, 'x'), output(1, 'y'), ...calls(1, 4)], [], { feeds })
+  expect([order.risks, order.pairsBySink]).toEqual([[], { 'POST http://a': 0, 'POST http://b': 0, 'topic out': 0 }])
 })
 
 it('demands that the last record of an upsert stays', () => {

@@ -3,10 +3,10 @@
  * ordered-steps.ts defines. In each sink (a table, topic or endpoint) only the first side effect of a step counts, so a
  * redelivery is not a reordering. If steps overwrite a row, the row must end with the write of the last step.
  *
- * The definition's `ordered` option names the feeds (input topics) and HTTP routes whose order matters. For any other
- * feed or route, two results are compared only if they are about the same thing: calls or overwritten rows that contain
- * the step's key, or output records with equal keys. All feeds and routes are checked in every trial. A reordering in
- * those that the option omits is only a risk, unless it names no feed and the trial has the condition `ordered`.
+ * All feeds (input topics) and HTTP routes are checked in every trial. The definition's `ordered` option names those
+ * whose order matters. A reordering in the others is only a risk, unless the option names no feed and the trial has the
+ * condition `ordered`. For them, output records with different keys are not compared. A result that also stems from
+ * other input, the result of a request, and an overwritten row are compared only if they contain the step's key.
  *
  * For example, the records A and B have one key, and A has the lower offset. Calls in the order A, B, A, B pass this
  * check, since the first calls are in order. B, A fails. So do the upserts A, B, A of one row, which leave A in it.
@@ -25,7 +25,14 @@ import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/opt
 import { ROW_WRITES, type RowWrite, tableOf } from '../../row-writes.ts'
 import { idsIn, isStored, type SideEffect, SIDE_EFFECTS } from '../../side-effects.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
-import { type OrderedStep, precedes, recordSequences, requestSequences, type Sequence } from './ordered-steps.ts'
+import {
+  type OrderedStep,
+  precedes,
+  recordSequences,
+  requestSequences,
+  type Sequence,
+  sourcesOfSteps,
+} from './ordered-steps.ts'
 
 export const OUT_OF_ORDER = 'out-of-order'
 
@@ -54,6 +61,8 @@ export interface KeyOrder {
   readonly risks: readonly AllowedDamage[]
   /** How often a side effect was compared with that of an earlier or a later step of its key. */
   readonly pairs: number
+  /** The pairs of records in each sink with results of records. The order in a sink with none was not checked. */
+  readonly pairsBySink: Readonly<Record<string, number>>
 }
 
 /**
@@ -94,19 +103,29 @@ export function checkKeyOrder(
   const isNamed = ({ route, position }: OrderedStep): boolean =>
     route === undefined ? feeds.includes(position!.topic) : routes.includes(route)
   const hasAllFeeds = isTried || definition.conditions?.ordered !== false
+  const sources = sourcesOfSteps(definition, outside)
   const subjectIn = (trace: SideEffect | undefined, step: OrderedStep): string | undefined => {
     // Kafka keeps order only per key, so the output records of requests are compared only if their keys are equal.
     if (step.route !== undefined && trace?.position !== undefined && isNamed(step)) return subjectOf(trace, step.key)
     if (step.route !== undefined && step.key === '') return undefined
     return isNamed(step) ? step.key : trace && isResult(trace.place) ? subjectOf(trace, step.key) : undefined
   }
+  // A result with the id of other input may only quote the record, as after a lookup, at any later time.
+  const isOwnResult = ({ place, ids, trace }: Effect, { position }: OrderedStep): boolean =>
+    position !== undefined &&
+    isResult(place) &&
+    (trace?.position === undefined || (trace.fields?.['key'] ?? null) === null) &&
+    [...ids].every(id => !sources.has(id) || sources.get(id) === position.topic)
   const sequences = [
     ...recordSequences(hasAllFeeds ? { ...definition, ordered: true } : definition, outside),
     ...requestSequences(definition, outside, history),
   ]
   const isSorted = (steps: Sequence): boolean => steps.slice(1).every((step, at) => steps[at]!.from <= step.from)
   invariant(sequences.every(isSorted), 'the steps of a key are in the order of the input')
-  const { overtaken, pairs } = compareEffects(sequences, outside, subjectIn)
+  const effects = effectsIn(outside)
+  const { overtaken, pairs } = compareEffects(sequences, effects, (effect, step) =>
+    isOwnResult(effect, step) ? step.key : subjectIn(effect.trace, step),
+  )
   const stale = overwrittenTables(sequences, outside).flatMap(({ row, stays, gone }): Reordering[] => {
     const newer = gone.findLast(one => precedes(stays.step, one.step))
     if (newer === undefined || subjectIn(row, stays.step) === undefined) return []
@@ -122,21 +141,25 @@ export function checkKeyOrder(
   const risks = [...groupBy(risky, ({ earlier }) => earlier.route === undefined).values()].map(same =>
     riskOf(same, feeds, routes),
   )
-  return { findings: all.filter(fails).map(findingOf), risks, pairs: counted.length }
+  const checkedFeeds = definition.feeds.flatMap(({ name, checked }) => (hasAllFeeds && checked !== false ? name : []))
+  const pairsBySink: Record<string, number> = {}
+  for (const [place, own] of groupBy(effects, effect => effect.place))
+    if (isResult(place) && own.some(({ ids }) => [...ids].some(id => checkedFeeds.includes(sources.get(id)!))))
+      pairsBySink[withoutCredentials(place)] = pairs.filter(one => one.place === place && one.earlier.position).length
+  return { findings: all.filter(fails).map(findingOf), risks, pairs: counted.length, pairsBySink }
 }
 
 function compareEffects(
   sequences: readonly Sequence[],
-  outside: ReadonlyOutside,
-  subjectIn: (trace: SideEffect | undefined, step: OrderedStep) => string | undefined,
+  effects: readonly Effect[],
+  subjectIn: (effect: Effect, step: OrderedStep) => string | undefined,
 ) {
   const known = new Map(sequences.flatMap((steps, index) => steps.map(step => [step.id, { step, index }])))
   const overtaken: Reordering[] = []
-  const pairs: Pair[] = []
+  const pairs: (Pair & Pick<Effect, 'place'>)[] = []
   const seen = new Set<string>()
   /** For each lane and key, the step that is latest in the input order among those that have taken effect. */
   const furthest = new Map<string, { readonly step: OrderedStep; readonly effect: Effect }>()
-  const effects = sequences.length === 0 ? [] : effectsIn(outside)
   const lanes = new Map<string, Set<string>>()
   for (const { place, lane, ids } of effects)
     for (const id of ids) lanes.set(`${place} ${id}`, (lanes.get(`${place} ${id}`) ?? new Set<string>()).add(lane))
@@ -147,14 +170,14 @@ function compareEffects(
       // A step whose output is in several partitions is skipped, because nothing shows which copy was written first.
       if (seen.has(`${effect.lane} ${step.id}`) || lanes.get(`${effect.place} ${step.id}`)!.size > 1) continue
       seen.add(`${effect.lane} ${step.id}`)
-      const subject = subjectIn(effect.trace, step)
+      const subject = subjectIn(effect, step)
       if (subject === undefined) continue
       const queue = `${effect.lane} ${index} ${subject}`
       const before = furthest.get(queue)
       if (before === undefined || before.step.from < step.from) furthest.set(queue, { step, effect })
       // Concurrent requests may take effect in any order.
       if (before === undefined || !(precedes(before.step, step) || precedes(step, before.step))) continue
-      pairs.push({ earlier: before.step, later: step })
+      pairs.push({ earlier: before.step, later: step, place: effect.place })
       const times = effect.time === undefined ? {} : { times: [before.effect.time!, effect.time] as const }
       if (precedes(step, before.step))
         overtaken.push({ earlier: step, later: before.step, writes: { place: effect.place, ...times } })

@@ -33,6 +33,17 @@ export type Sequence = readonly OrderedStep[]
 
 export const precedes = (one: OrderedStep, other: OrderedStep): boolean => one.until < other.from
 
+/** Returns the feed or the route of each step, by its id. A copy in another feed does not change it. */
+export function sourcesOfSteps({ feeds }: WithFeeds, outside: ReadonlyOutside): ReadonlyMap<number, string> {
+  const sources = new Map(sentRequests(outside).map(({ id, route }) => [id, route]))
+  for (const [name, records] of Object.entries(feeds.length === 0 ? {} : DRAINED_LOG.in(outside).records)) {
+    const topic = name.slice(0, name.lastIndexOf('-'))
+    for (const { id } of feeds.some(feed => feed.name === topic) ? records : [])
+      if (typeof id === 'number' && !sources.has(FIRST_ID + id)) sources.set(FIRST_ID + id, topic)
+  }
+  return sources
+}
+
 /** Returns the records of each key in the ordered feeds. A record that is in the log twice counts once. */
 export function recordSequences(definition: WithFeeds, outside: ReadonlyOutside): readonly Sequence[] {
   const topics = new Set(orderedFeedsOf(definition).map(({ name }) => name))
