@@ -1,4 +1,5 @@
 /** Declares the settings from which `ServiceTraffic` decides how long a trial waits for its services to finish. */
+import type { Feed } from './loaded-topics.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import type { Deployment } from '../../config/workload.ts'
 import type { LateWorkOptions } from './late-work.ts'
@@ -13,8 +14,7 @@ export interface Expectations extends LateWorkOptions {
    * new, and `LateWork` is not used.
    */
   readonly deployment: Deployment | undefined
-  /** The feeds whose records need side effects, so that no program may stop reading them. */
-  readonly checkedFeeds?: readonly string[]
+  readonly feeds?: readonly Feed[]
   readonly lateTopics?: readonly string[]
   /** The partitions that an operator adds, as `topic-partition`. */
   readonly addedPartitions?: readonly string[]

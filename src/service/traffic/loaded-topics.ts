@@ -2,7 +2,8 @@
  * Recognizes the topics that a process loads at its start and then leaves on purpose, as it does with a table. It must
  * have got all that the topic had when it asked, and have stopped fetching before it began its other work. A consumer
  * that stops halfway or later has stalled, and so has one that leaves a feed whose records need side effects.
- * A process that never asks for the topic has not stalled, because it may have the table from elsewhere.
+ * A process that never asks for a topic may have the table from elsewhere, and the state shows whether it has. That is
+ * not so for a feed, which is empty when a reference run starts, so each process must load it.
  */
 import type { LogEnd } from '../../../workloads/contract.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
@@ -28,8 +29,14 @@ export interface ReadTopic {
 /** In this run, these programs must not leave these topics. */
 export const MUST_FOLLOW = new OutsideKey<readonly ReadTopic[]>('service-must-follow', () => [])
 
+export interface Feed {
+  readonly name: string
+  /** Unless this is false, its records need side effects, so that no program may stop reading them. */
+  readonly checked?: boolean | undefined
+}
+
 interface Limits {
-  readonly checkedFeeds: readonly string[] | undefined
+  readonly feeds: readonly Feed[] | undefined
   readonly mustFollow: readonly ReadTopic[]
 }
 
@@ -131,8 +138,11 @@ export class LoadedTopics {
    * an earlier process has read it beside its other work, the program follows the topic, and has stalled.
    */
   leftBy(topic: string): readonly string[] {
-    const { checkedFeeds = [], mustFollow } = this.limits
-    if (checkedFeeds.includes(topic)) return []
+    const { feeds, mustFollow } = this.limits
+    const feed = feeds?.find(({ name }) => name === topic)
+    if (feed !== undefined && feed.checked !== false) return []
+    const skipsLoad = (program: string): boolean =>
+      [...this.readers].some(([env, one]) => one.program === program && env.isAlive && !one.topics.has(topic))
     const all = [...this.readers]
       .filter(([, { topics }]) => topics.has(topic))
       .map(([env, reader]) => ({ env, ...reader, later: this.workAfter(env, reader.topics, topic) }))
@@ -145,6 +155,7 @@ export class LoadedTopics {
       )
     const mayLeave = (program: string): boolean =>
       !mustFollow.some(one => one.program === program && one.topic === topic) &&
+      (feed === undefined || !skipsLoad(program)) &&
       !omitsPartition(all.flatMap(one => (one.program === program && one.env.isAlive ? one.topics.get(topic)! : [])))
     return all.flatMap(({ program, later }) => (later && !isKept(program, later) && mayLeave(program) ? program : []))
   }

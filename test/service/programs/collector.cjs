@@ -28,6 +28,14 @@ async function forward(event) {
   if (!response.ok) throw new Error(`api: ${response.status}`)
 }
 
+async function hasCommitted() {
+  const admin = kafka.admin()
+  await admin.connect()
+  const topics = await admin.fetchOffsets({ groupId: 'collector' })
+  await admin.disconnect()
+  return topics.length > 0
+}
+
 async function load(topic) {
   const admin = kafka.admin()
   await admin.connect()
@@ -61,6 +69,7 @@ async function follow(topic, givesUpBefore) {
 
 /** Reads without asking for the ends, for up to three seconds before its other work. A follower then goes on. */
 async function begin(topic, paused = []) {
+  if (MISTAKE === 'loads-only-once' && (await hasCommitted())) return
   const reader = kafka.consumer({ groupId: `reader-${Math.random()}`, maxWaitTimeInMs: 100 })
   await reader.connect()
   await reader.subscribe({ topic, fromBeginning: true })

@@ -36,6 +36,13 @@ it('fails a service that leaves a table before it has reached the end that it as
   expect((await runTrial(await planWithKill(workload), workload)).findings[0]?.anomaly).toBe('no-progress')
 })
 
+it('fails a service that loads a feed at its first start, and never asks for it after a restart', LONG, async () => {
+  // The pause lets the first process work for so long that it counts as having left the topic.
+  const faults = (['pause', 'kill'] as const).map(fault => ({ fault, point: 'after OffsetCommit' }))
+  expect(outcome(await runUnder(beginning('loads', 'loads-only-once'), {}, faults))).toBe('no-progress')
+  expect(outcome(await runUnder(beginning('loads', 'none'), {}, faults))).toBe('valid')
+})
+
 it('fails a service that leaves a topic at its restart, although it followed that topic before', LONG, async () => {
   const workload = loading('stops-at-backlog')
   expect((await runUnder(workload, {})).verdict).toBe('valid')
