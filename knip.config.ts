@@ -17,7 +17,7 @@ export default {
     'test/e2e/state/trial.config.ts',
     'bench/detect/services/*/trial.config.ts',
     'test/service/programs/{database-logins.ts,key-value.ts,lease.ts,log-reader.mjs,notices.mjs,stores-positions.mjs}',
-    'test/service/programs/{dispatcher,operations*}.mjs',
+    'test/service/programs/{dispatcher,notifier,operations*}.mjs',
     'test/**/*.{test,e2e}.ts',
     'test/setup/{build.ts,progress.ts,runner.ts,*.mjs}',
   ],
