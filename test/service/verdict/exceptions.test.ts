@@ -461,6 +461,7 @@ it.each<[string, Model, readonly Delivery[], string]>([
   ['only the trial makes it, and gets no token', registering(9), DOWN, 'wrong-state'],
   ['it fetches a token for each record', { ...EACH_TIME, baseline: ISSUES }, TWICE, 'nothing'],
   ['it fetches no token for each record', EACH_TIME, TWICE, 'handled-twice'],
+  ['it returns a token, but has input', { ...registering(0, 'ada'), baseline: ISSUES }, DOWN, 'handled-twice'],
 ])('a call without an id that is repeated, if %s', async (_, model, deliveries, expected) => {
   expect(await told([model, deliveries])).toBe(expected)
 })

@@ -32,14 +32,17 @@ export function isWorkOfProcess(rowsIn: (run: RunObservation) => readonly StateR
   // A service may fetch a token as often as it likes, and may renew it at an endpoint that only this trial needs.
   const issuers = [baseline, actual].flatMap(run => run.tokenIssuers ?? [])
   const all = [...usual, ...calls]
-  if (all.length > 0 && all.every(row => issuers.includes(row.source.place) && !hasId(row))) return true
+  const hasInput = (): boolean => {
+    const values = new Set(actual.steps.flatMap(valuesOf))
+    const input = [...values].map(asWords).filter(words => words.trim() !== '')
+    const isInput = (cell: string): boolean => values.has(cell) || input.some(words => asWords(cell).includes(words))
+    return all.some(row => hasId(row) || [...row.cells.values()].some(isInput))
+  }
+  // Any endpoint may return the token too, so one that gets values of the input still does the work of records.
+  if (all.length > 0 && all.every(row => issuers.includes(row.source.place))) return !hasInput()
   if (usual.length !== 1 || rowsIn(expected).length !== 1 || calls.length === 0) return false
   const { process, place, time = Infinity } = usual[0]!.source
-  if (process === undefined || !isOfFirstStep(time, baseline)) return false
-  const values = new Set(actual.steps.flatMap(valuesOf))
-  const input = [...values].map(asWords).filter(words => words.trim() !== '')
-  const hasInput = (cell: string): boolean => values.has(cell) || input.some(words => asWords(cell).includes(words))
-  if (all.some(row => hasId(row) || [...row.cells.values()].some(hasInput))) return false
+  if (process === undefined || !isOfFirstStep(time, baseline) || hasInput()) return false
   // A process logs in again whenever its credential is refused or has expired.
   if (baseline.logins?.includes(place) === true) return true
   const lost = actual.lostResponses?.filter(one => one.place === place) ?? []
