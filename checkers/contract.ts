@@ -253,7 +253,7 @@ export interface PlaceCounts {
   readonly hasOthers?: true
   /** Only with `ordered` or requests: how often the side effects of two steps of one key were compared. */
   readonly orderedPairs?: number
-  /** For each sink with results of records, how often those of two records of one key were compared. */
+  /** For each sink, the number of pairs of records with the same key whose order was checked. */
   readonly orderedPairsBySink?: Readonly<Record<string, number>>
   /** Number of records and HTTP requests that the services had to process. */
   readonly records: number

@@ -236,7 +236,9 @@ export const MISTAKES = {
   },
   'key-in-parallel': {
     evidence: 'One process began the write for a record before that for an earlier record of its key had ended.',
-    fix: 'Process the records of one key one after the other, in the order of their offsets. Run only different keys in parallel.',
+    fix:
+      'Process the records of one key one after the other, in the order of their offsets. Run only different keys ' +
+      'in parallel.',
   },
   'first-difference': {
     isSymptom: true,

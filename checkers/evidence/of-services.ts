@@ -22,7 +22,7 @@ type Lost = Input & {
   isHandedOn?: boolean
 }
 
-/** Why a consumer has skipped a record or got it again. `host` and `time` are those of its commit or first fetch. */
+/** Why a consumer has skipped a record or got it again. `host` and `time` describe its commit or first fetch. */
 export type AccountEvidence = {
   cause: AccountCause
   /** It lacks the last full stop. */

@@ -11,7 +11,7 @@ import type { Detector } from './scene.ts'
 
 /**
  * The first successful write of the input to the sink, with the statement that had returned its row to the writer.
- * @param isFirstTry whether the statement is instead that of the first try, which may have failed
+ * @param isFirstTry whether to use the first attempt's statement instead, which may have failed
  */
 function relayed({ links }: Trail, place: string, isFirstTry: boolean) {
   const writes = links.filter(({ effect }) => isWrite(effect) && isInSink(effect.work?.place ?? '', place))

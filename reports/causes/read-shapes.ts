@@ -24,7 +24,7 @@ function addsUp({ kind, work }: UserRequest): boolean {
   return kind === 'send' || (change !== undefined && (isInsert(change) || isRelativeChange(change)))
 }
 
-/** Whether the values that select the row, key or document of one write also occur in those of the other. */
+/** Whether two writes select their row, key or document by the same values. */
 function isOfSameRow(one: UserRequest, other: UserRequest): boolean {
   const [fewer, more] = [one, other].map(selectorOf).sort((a, b) => a.length - b.length)
   return hasValues(more!, fewer)

@@ -1,4 +1,4 @@
-/** Recognizes a send that has timed out. No client reports that on the wire, so it follows from what the client does. */
+/** Recognizes a send that has timed out. No client reports that on the wire, so we infer it from its actions. */
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import type { ServiceRun } from '../story/service-steps.ts'
 import { isSameProcess } from '../story/user-facts.ts'

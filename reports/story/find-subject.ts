@@ -78,7 +78,7 @@ function subjectInText(
   const rows = [...new Set(writes.map(write => write.key))]
   const place = key === undefined || offset === undefined ? null : { partition: key, offset }
   const whole = rows.filter(row => hasName(title, row)).sort((a, b) => b.length - a.length)[0]
-  // The 4 in the row `jobs-0/4` is an offset, so the row is not that of the record with the id 4.
+  // The 4 in the row `jobs-0/4` is an offset, so the row does not belong to the record with the id 4.
   const isOfOther = (row: string): boolean => {
     const at = records.length === 0 ? null : placeNamed(row, timeline)
     return at !== null && !records.some(one => one.key === at.partition && one.offset === at.offset)

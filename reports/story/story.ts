@@ -162,7 +162,7 @@ export function inOrder(steps: readonly StoryStep[]): StoryStep[] {
   return placed.sort((a, b) => a.at - b.at || eventOrder(a.step, b.step) || a.place - b.place).map(({ step }) => step)
 }
 
-/** Of two added steps at the same time, that of the earlier event comes first. A chain has the server's order. */
+/** Added steps with the same time follow the order of their events. A chain has the server's order. */
 function eventOrder(a: StoryStep, b: StoryStep): number {
   if (a.isOnChain && b.isOnChain) return 0
   return a.isAdded && b.isAdded && a.event !== null && b.event !== null ? a.event - b.event : 0

@@ -196,7 +196,7 @@ export class ConsumerAccount {
     return [...first.values()]
   }
 
-  /** For each of these partitions that was read, the beginning that `choose` picks from those of all programs. */
+  /** For each of these partitions that was read, the one among all programs' beginnings that `choose` picks. */
   beginnings(partitions: readonly { readonly name: string }[], choose: (...offsets: number[]) => number) {
     const all = partitions.map(({ name }) => [name, this.beginningsOf(name)] as const)
     return new Map(

@@ -1,4 +1,4 @@
-/** Tests the causes of races, caches and job queues in property suites, and those of a user's own check. */
+/** Tests the causes that property suites get for races, caches, job queues and a user's own check. */
 import { describe, expect, it } from 'vitest'
 import { SuiteTrace } from './suite-trace.ts'
 

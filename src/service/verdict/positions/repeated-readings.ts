@@ -21,7 +21,7 @@ import {
 
 /** A process that stores its position elsewhere has done so within this time after its work. */
 export const STORED_US = msToUs(10_000)
-/** A write that comes later after a delivery may be that of a timer. */
+/** A write that follows a delivery by more than this may come from a timer. */
 const PROMPT_US = msToUs(10_000)
 
 const writesFor = (run: AccountedRun, partition: string, record: LoggedRecord) =>
@@ -82,7 +82,7 @@ export function repeatedRecords(run: AccountedRun, reading: Reading): Unexplaine
 function isRepeatedBy(run: AccountedRun, reading: Reading, record: LoggedRecord): boolean {
   const holders = run.account.readingsOf(reading.partition).filter(one => deliveredAt(one, record.offset) !== undefined)
   const others = holders.filter(one => !isOfOneGroup(one) || (one.group !== reading.group && !hasOwnGroup(run, one)))
-  // The writes may be those of another group, which has got the record again after a crash.
+  // The writes may come from another group, which has got the record again after a crash.
   if ([...groupBy(others, ({ reader }) => reader.program).values()].some(({ length }) => length > 1)) return false
   const [since, times] = [deliveredAt(reading, record.offset)!, holders.map(one => deliveredAt(one, record.offset)!)]
   return [...groupBy(writesFor(run, reading.partition, record), ({ sink }) => sink).values()].some(
