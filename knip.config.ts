@@ -24,7 +24,7 @@ export default {
   project: [
     '{src,checkers,workloads,reports,bench,test,scripts}/**/*.{ts,tsx,mjs}',
     // These files are loaded by name, or are programs of users that the checks copy and run.
-    '!src/commonjs/types/**',
+    '!src/api/commonjs/types/**',
     '!test/released/*/project/*.mjs',
     '!src/trial/released/engine.mjs',
     '!scripts/{clients,services,user-project,runner-project}/**',

@@ -24,18 +24,14 @@ function filesOfCheck(name = '*'): string[] {
 
 const ALL = ['test/**/*.test.ts']
 const CHECKERS = testsIn('checkers', 'history')
-const SERVICE = testsIn('service', 'init', 'user')
-const CLI = [
-  ...testsIn('cli', 'campaign', 'artifacts', 'reports', 'trace', 'released', 'vitest', 'scripts', 'bench'),
-  ...testsIn('subjects/simulation'),
-  'test/*.test.ts',
-]
+const SERVICE = testsIn('service', 'cli/init', 'workloads/user')
+const CLI = [...testsIn('cli', 'api', 'campaign', 'reports', 'released', 'scripts', 'bench'), 'test/*.test.ts']
 
 const PROJECTS: Record<string, ProjectConfig> = {
   kafka: { include: ALL, exclude: [...CHECKERS, ...SERVICE, ...CLI, '**/node_modules/**'] },
   checkers: { include: CHECKERS },
   service: { include: SERVICE },
-  cli: { include: CLI },
+  cli: { include: CLI, exclude: [...SERVICE, '**/node_modules/**'] },
   // The four above in one. Projects share no workers, and each new worker loads and optimizes the simulator again.
   short: { include: ALL },
   long: { include: longFiles },

@@ -20,11 +20,11 @@ export {
   recordCountOf,
   stampOffsets,
 } from '../src/kafka/protocol/records/record-batch.ts'
-export { runCampaign } from '../src/subjects/simulation/simulated-subject.ts'
+export { runCampaign } from '../src/campaign/subjects/simulation/simulated-subject.ts'
 export { measureGuarantees } from '../src/campaign/guarantees.ts'
-export { inProcessExecutor } from '../src/subjects/simulation/executors/in-process-executor.ts'
-export { threadExecutor } from '../src/subjects/simulation/executors/thread-executor.ts'
-export { WorkerPool } from '../src/subjects/simulation/executors/worker-pool.ts'
+export { inProcessExecutor } from '../src/campaign/subjects/simulation/executors/in-process-executor.ts'
+export { threadExecutor } from '../src/campaign/subjects/simulation/executors/thread-executor.ts'
+export { WorkerPool } from '../src/campaign/subjects/simulation/executors/worker-pool.ts'
 export { runPlan, runTrial } from '../src/trial/run-plan.ts'
 export { findWorkload, WORKLOADS } from '../workloads/index.ts'
 export { loadConfiguredWorkloads } from '../src/trial/input/load-config.ts'

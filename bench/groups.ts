@@ -16,7 +16,7 @@ import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG } from '../src/config/cli
 import { DEFAULT_SERVER_CONFIG } from '../src/config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../src/config/cluster.ts'
 import { objectFrameCodec } from '../src/kafka/protocol/frame-codec.ts'
-import { Simulation } from '../src/sim/simulation.ts'
+import { Simulation } from '../src/simulator/kernel/simulation.ts'
 
 const BROKERS = ['broker-1', 'broker-2', 'broker-3']
 const HOSTS = 10

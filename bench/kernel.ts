@@ -3,9 +3,9 @@
  * frames with responses, over a codec that does nothing. The caller provides the clock, in milliseconds.
  */
 import type { Task } from '../src/base/task.ts'
-import type { Env } from '../src/sim-api/env.ts'
-import type { Frame } from '../src/sim-api/network.ts'
-import { Simulation } from '../src/sim/simulation.ts'
+import type { Env } from '../src/simulator/api/env.ts'
+import type { Frame } from '../src/simulator/api/network.ts'
+import { Simulation } from '../src/simulator/kernel/simulation.ts'
 
 const CODEC = { transfer: (frame: Frame) => ({ body: frame.body, size: 100, hash: 7 }) }
 const PING: Frame = { apiKey: 1, apiVersion: 0, isResponse: false, correlationId: 0, clientId: 'bench', body: {} }

@@ -2,7 +2,7 @@
  * The contract of checkers: their input and their results. Black-box checkers read only a history; white-box monitors
  * read observations while the trial runs. Both return findings as data, never only as prose.
  */
-import type { ObservationKind, Observer } from '../src/sim-api/observation.ts'
+import type { ObservationKind, Observer } from '../src/simulator/api/observation.ts'
 import type { History, Json, Operation } from '../src/history/operation.ts'
 import type { Cause } from './catalogue/mistakes.ts'
 import type { GuaranteeSet } from './guarantees.ts'

@@ -1,5 +1,5 @@
 /** Tells the abort markers that an operator has requested from those of transaction coordinators. */
-import type { ObservationOf } from '../src/sim-api/observation.ts'
+import type { ObservationOf } from '../src/simulator/api/observation.ts'
 
 type Transaction = Omit<ObservationOf<'operator-aborts'>, 'kind'>
 

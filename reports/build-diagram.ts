@@ -5,8 +5,8 @@
  * listed.
  */
 import type { Finding } from '../checkers/contract.ts'
-import type { HostTimeline, Messages, Timeline, TimelineEvent } from '../src/trace/timeline/timeline.ts'
-import { ROUTINE_ZK_APIS } from '../src/trace/words/zookeeper-messages.ts'
+import type { HostTimeline, Messages, Timeline, TimelineEvent } from './trace/timeline/timeline.ts'
+import { ROUTINE_ZK_APIS } from './trace/words/zookeeper-messages.ts'
 import type { DiagramMark, DiagramMessage, DiagramSection, DiagramSpan, MessageFate } from './report-model.ts'
 
 interface TimeWindow {

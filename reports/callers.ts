@@ -1,5 +1,5 @@
 /** Adds its callers to a line of the user's code. A line in a helper for HTTP or SQL says little by itself. */
-import type { Timeline } from '../src/trace/timeline/timeline.ts'
+import type { Timeline } from './trace/timeline/timeline.ts'
 import type { ReportStep } from './report-model.ts'
 import type { StoryStep } from './story/story.ts'
 

@@ -1,9 +1,9 @@
 /**
  * The logs of all partitions as `report.json` holds them: their batches, leaders and ISRs, and where replicas differ.
  */
-import type { ColumnarTrace } from '../src/trace/columnar-trace.ts'
-import { appendedBatches, isSameBatch } from '../src/trace/timeline/same-batch.ts'
-import type { BatchCell, PartitionTimeline, Timeline } from '../src/trace/timeline/timeline.ts'
+import type { ColumnarTrace } from '../src/simulator/trace/columnar-trace.ts'
+import { appendedBatches, isSameBatch } from './trace/timeline/same-batch.ts'
+import type { BatchCell, PartitionTimeline, Timeline } from './trace/timeline/timeline.ts'
 import type { LogCell, PartitionSection, ReportedReplicaLog } from './report-model.ts'
 
 const MAX_DIVERGENCES = 8

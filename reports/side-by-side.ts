@@ -2,7 +2,7 @@
  * Builds the table that compares a service's operations for a few records in the failing run and in a run without
  * faults.
  */
-import { shownWithin } from '../src/trace/words/phrases.ts'
+import { shownWithin } from './trace/words/phrases.ts'
 import type { RunColumns, SideBySide } from './report-model.ts'
 import { attemptText } from './story/attempts.ts'
 import { resultOf } from './story/compare-runs.ts'

@@ -1,8 +1,8 @@
 /** The texts of a run that come from the user's code or definition, which reports must show as they are. */
 import { messageOf } from '../src/base/log-message.ts'
-import type { ObservationKind } from '../src/sim-api/observation.ts'
-import type { ColumnarTrace } from '../src/trace/columnar-trace.ts'
-import type { Timeline } from '../src/trace/timeline/timeline.ts'
+import type { ObservationKind } from '../src/simulator/api/observation.ts'
+import type { ColumnarTrace } from '../src/simulator/trace/columnar-trace.ts'
+import type { Timeline } from './trace/timeline/timeline.ts'
 
 /** Observations whose texts are the user's, except for the host in `client`. */
 const OF_USER: ReadonlySet<ObservationKind> = new Set([

@@ -16,7 +16,7 @@ function filesBelow(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true, recursive: true })
     .filter(entry => entry.isFile() && /\.tsx?$/.test(entry.name))
     .map(entry => relative(ROOT, join(entry.parentPath, entry.name)))
-    .filter(path => !path.startsWith('reports/runs') && !path.startsWith('src/commonjs/types/'))
+    .filter(path => !path.startsWith('reports/runs') && !path.startsWith('src/api/commonjs/types/'))
     .sort()
 }
 
@@ -108,7 +108,7 @@ describe('a file', () => {
 it('no two files export a type of the same name', () => {
   // Service testing wraps databases and parts of Node, each with its own `Connection`, `Statement` or `Session`.
   const checked = files.filter(
-    path => !/^(?:src\/service|src\/subjects\/process|src\/init|bench|examples)\//.test(path),
+    path => !/^(?:src\/service|src\/campaign\/subjects\/process|src\/cli\/init|bench|examples)\//.test(path),
   )
   const declaration = /^export (?:abstract )?(?:type|interface|class) (\w+)/gm
   const filesByName = new Map<string, string[]>()
@@ -129,7 +129,9 @@ it('`trial check` loads no simulator, which would take most of its time', () => 
     for (const [, target] of text.matchAll(/(?:^|\n)(?:import|export) (?!type )[^'"]*?from '(\.[^']+)'/g))
       waiting.push(relative(ROOT, resolve(ROOT, dirname(path), target!)))
   }
-  expect([...loaded].filter(path => /^(?:src\/(?:sim|kafka\/broker|trial)|workloads)\//.test(path))).toEqual([])
+  expect(
+    [...loaded].filter(path => /^(?:src\/(?:simulator\/kernel|kafka\/broker|trial)|workloads)\//.test(path)),
+  ).toEqual([])
 })
 
 it('compiled code is bundled: sources ask `programFile` for a place, and scripts import entries of the bundle', () => {

@@ -11,29 +11,29 @@ afterAll(removeFolders)
 /** These run around a simulation, or in real time. */
 const REAL = [
   'replay',
-  'campaign',
   'cli',
-  'commonjs',
-  'init',
-  'subjects/client/live',
-  'vitest',
+  'api',
   'backend/kafka',
   'backend/processes',
   'backend/running',
-  'subjects/core',
-  'subjects/process',
-  'subjects/simulation',
+  'campaign/subjects/client/live',
+  'campaign/subjects/core',
+  'campaign/subjects/process',
+  'campaign/subjects/simulation',
 ].map(name => `src/${name}/`)
+
+function isSimulated(path: string): boolean {
+  if (path.startsWith('src/campaign/') && !path.startsWith('src/campaign/subjects/')) return false
+  return path !== 'src/planted.ts' && !path.includes('/generated/') && !REAL.some(start => path.startsWith(start))
+}
 
 it.each(['export const now = Date.now()', "export { setTimeout } from 'node:timers/promises'"])(
   'rejects `%s` in each folder of simulated code',
   code => {
-    const sources = ['src', 'checkers', 'workloads'].flatMap(top =>
+    const sources = ['src', 'checkers', 'workloads', 'reports/trace'].flatMap(top =>
       readdirSync(join(PACKAGE, top), { recursive: true, encoding: 'utf8' }).map(path => `${top}/${path}`),
     )
-    const planted = [...new Set(sources.map(path => `${dirname(path)}/planted.ts`))].filter(
-      path => path !== 'src/planted.ts' && !path.includes('/generated/') && !REAL.some(start => path.startsWith(start)),
-    )
+    const planted = [...new Set(sources.map(path => `${dirname(path)}/planted.ts`))].filter(isSimulated)
     const cwd = emptyFolder()
     cpSync(join(PACKAGE, '.oxlintrc.json'), join(cwd, '.oxlintrc.json'))
     for (const path of planted) {

@@ -2,18 +2,17 @@
 
 /** A folder may import only from the layers below its own. Imports of types count, too. */
 export const LAYERS: readonly (readonly string[])[] = [
-  ['commonjs'],
-  ['cli', 'vitest', 'index.ts', 'register.ts'],
-  ['campaign', 'init'],
-  ['subjects'],
+  ['api'],
+  ['cli', 'index.ts', 'register.ts'],
+  ['campaign'],
   ['replay'],
   ['trial', 'service'],
   ['backend'],
   ['workloads', 'reports'],
-  ['checkers', 'plan', 'sim'],
-  ['nemesis', 'trace'],
+  ['checkers', 'plan'],
+  ['nemesis'],
   ['kafka'],
-  ['sim-api', 'formats'],
+  ['simulator'],
   ['config', 'history'],
   ['base'],
 ]
@@ -33,7 +32,7 @@ export const RULES: readonly Rule[] = [
     name: 'checkers share only the protocol with the cluster, and know nothing of planned faults',
     // Otherwise the protocol could pass the code of a broker on to the checkers.
     folders: ['checkers', 'kafka/protocol'],
-    mustNotImport: ['kafka', '!kafka/protocol', 'nemesis', 'trace'],
+    mustNotImport: ['kafka', '!kafka/protocol', 'nemesis', 'simulator/trace'],
   },
   {
     name: 'the cluster and the reference clients cannot write the history by which they are checked',
@@ -51,15 +50,15 @@ export const RULES: readonly Rule[] = [
     mustNotImport: ['service/runtime/node', 'service/runtime/process', 'service/databases', 'service/workload'],
   },
   {
-    name: 'only the code that starts a simulation uses the simulator, and all other code uses `sim-api`',
-    folders: [...ALL, '!sim', '!backend', '!trial', '!service/databases', '!cli'],
-    mustNotImport: ['sim'],
+    name: 'only the code that starts a simulation uses its kernel, and all other code uses `simulator/api`',
+    folders: [...ALL, '!simulator/kernel', '!backend', '!trial', '!service/databases', '!cli'],
+    mustNotImport: ['simulator/kernel'],
   },
   {
     name: 'simulated code uses no real brokers or processes, and no readers of configuration files',
     folders: [
       'kafka',
-      'sim',
+      'simulator',
       'nemesis',
       'plan',
       'checkers',
@@ -68,6 +67,37 @@ export const RULES: readonly Rule[] = [
       'trial',
       '!trial/confirm',
     ],
-    mustNotImport: ['backend/kafka', 'backend/running', 'backend/processes', 'service/runtime/process', 'formats'],
+    mustNotImport: [
+      'backend/kafka',
+      'backend/running',
+      'backend/processes',
+      'service/runtime/process',
+      'config/formats',
+    ],
+  },
+  {
+    name: 'the cluster, the nemesis and the interface of the simulator do not read the trace',
+    folders: ['kafka', 'nemesis', 'simulator/api'],
+    mustNotImport: ['simulator/trace'],
+  },
+  {
+    name: 'the timeline and the descriptions of events depend only on the trace',
+    folders: ['reports/trace'],
+    mustNotImport: ['reports', '!reports/trace', 'checkers', 'nemesis', 'plan', '!plan/shrink/describe-choice.ts'],
+  },
+  {
+    name: 'settings do not depend on the readers of files',
+    folders: ['config', '!config/formats'],
+    mustNotImport: ['config/formats'],
+  },
+  {
+    name: 'subjects and `init` do not depend on the campaigns and commands that use them',
+    folders: ['campaign/subjects', 'cli/init'],
+    mustNotImport: ['campaign', '!campaign/subjects', 'cli/commands', 'simulator/kernel'],
+  },
+  {
+    name: 'the exports for Vitest depend on no command and on no other entry point',
+    folders: ['api/vitest'],
+    mustNotImport: ['api/commonjs', 'cli', 'index.ts', 'register.ts'],
   },
 ]

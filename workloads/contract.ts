@@ -22,7 +22,7 @@ import type {
   WorkloadShape,
 } from '../src/config/workload.ts'
 import type { GivenSettings } from '../src/config/given-settings.ts'
-import type { Env } from '../src/sim-api/env.ts'
+import type { Env } from '../src/simulator/api/env.ts'
 import type { History, Json, Operation } from '../src/history/operation.ts'
 import type { WorkloadDefinition } from './user/define-workload.ts'
 import type { Outside, ReadonlyOutside } from './outside.ts'
@@ -51,7 +51,7 @@ export interface ClientRecorder {
   invoke(f: string, value: Json, extra?: { readonly [key: string]: Json }): OpenOperation & { readonly index?: number }
 }
 
-/** Connects `async` code with the simulation; see `src/sim/async-edge.ts`. */
+/** Connects `async` code with the simulation; see `src/simulator/kernel/async-edge.ts`. */
 export interface Edge {
   toPromise<T>(future: Future<T>, env: Env): Promise<T>
   wrap<T>(code: () => Promise<T>): Future<T>

@@ -22,7 +22,7 @@ import {
   type WorkloadDraft,
   type WorkloadShape,
 } from '../src/config/workload.ts'
-import type { Env } from '../src/sim-api/env.ts'
+import type { Env } from '../src/simulator/api/env.ts'
 import type { Json } from '../src/history/operation.ts'
 import { runClient } from './clients/client-script.ts'
 import type { ClientContext, ClientRecorder, DrainContext, DrainResult, Workload } from './contract.ts'

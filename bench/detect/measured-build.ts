@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { programFile } from '../../src/base/package-folder.ts'
 import { ExitCode } from '../../src/base/exit-code.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
+import type { TrialSummary } from '../../src/campaign/subjects/trial-summary.ts'
 import { REPORTING_TIME, sumOf } from './processor-time.ts'
 import type { Batch, ColdBatch, Tallies, TimedTrial, TrialRequest } from './trial-process.ts'
 

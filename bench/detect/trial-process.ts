@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { DefectId } from '../../src/config/defects.ts'
-import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
+import type { TrialSummary } from '../../src/campaign/subjects/trial-summary.ts'
 import { processorSeconds } from './processor-time.ts'
 
 /** Fresh plans of the default workload. */

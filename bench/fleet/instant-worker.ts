@@ -3,12 +3,12 @@
  * packing and the starter are the real ones.
  */
 import { WORKLOADS } from '../../workloads/index.ts'
-import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
-import { createTrialRunner } from '../../src/subjects/simulation/campaign-trial.ts'
+import type { TrialSummary } from '../../src/campaign/subjects/trial-summary.ts'
+import { createTrialRunner } from '../../src/campaign/subjects/simulation/campaign-trial.ts'
 import { runWorker } from '../../src/campaign/fleet/fleet-worker.ts'
 import { parseRedisUrl, RedisConnection } from '../../src/campaign/fleet/redis.ts'
 import type { BatchRunner } from '../../src/campaign/fleet/trial-processes.ts'
-import { jobOf } from '../../src/subjects/simulation/jobs.ts'
+import { jobOf } from '../../src/campaign/subjects/simulation/jobs.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { buildId } from '../../src/trial/build-id.ts'
 import type { InstantWorker } from './local-fleet.ts'

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { PACKAGE } from '../../src/base/package-folder.ts'
-import type { Search } from '../../src/subjects/simulation/search/blocks.ts'
+import type { Search } from '../../src/campaign/subjects/simulation/search/blocks.ts'
 import type { GenerateOptions } from '../../src/plan/generate-options.ts'
 
 /** Such as `valkey-server`. */

@@ -5,7 +5,7 @@
  */
 import type { Json } from '../../src/history/operation.ts'
 import { CLUSTER_MISTAKES } from './cluster-mistakes.ts'
-import type { OfLine } from '../../src/sim-api/observations/service.ts'
+import type { OfLine } from '../../src/simulator/api/observations/service.ts'
 
 export interface Mistake {
   /** `loss`: work is lost, so a report does not offer to accept the wrong state that results. */

@@ -2,7 +2,7 @@
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Micros } from '../../src/base/time.ts'
 import { OWN_SOFTWARE } from '../../src/config/client.ts'
-import type { Exchange } from '../../src/sim-api/exchange.ts'
+import type { Exchange } from '../../src/simulator/api/exchange.ts'
 import type { WireWatch } from '../invariants/rules/watch.ts'
 
 export type ClientRule = 'position-goes-back' | 'position-skips' | 'sequence-reused' | 'offsets-from-non-owner'

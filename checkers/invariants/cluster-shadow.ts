@@ -9,7 +9,7 @@
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { MetadataMode, ServerSpec } from '../../src/config/cluster.ts'
-import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../src/simulator/api/observation.ts'
 import {
   Commit,
   type ObservedStep,

@@ -11,7 +11,7 @@
  * while data of its transaction is left. The last batch of each producer stays. An empty batch stays only if it is the
  * last of its producer or the last that was cleaned.
  */
-import type { ObservationOf, RemovedRecord } from '../../src/sim-api/observation.ts'
+import type { ObservationOf, RemovedRecord } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'

@@ -5,7 +5,7 @@
  * A leader that has dropped the state of a producer accepts any epoch in its next batch, and followers copy that batch
  * (ProducerAppendInfo#checkProducerEpoch).
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'

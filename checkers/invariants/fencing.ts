@@ -4,7 +4,7 @@
  * registration; heartbeats of an earlier process of this broker do not count (KIP-380, KIP-631). In ZooKeeper
  * mode a broker counts as fenced without its znode, and as unfenced with it, whatever metadata it has.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 

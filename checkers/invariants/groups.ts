@@ -13,7 +13,7 @@
  * and only if the configuration has permitted the loss that made the replicas differ (`LossesAfterCompaction`).
  */
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import { LossesAfterCompaction } from './losses-after-compaction.ts'

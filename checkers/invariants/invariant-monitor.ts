@@ -3,7 +3,7 @@
  * call `isNew` before they report a partition and node; otherwise a broken replica could be reported at every following
  * event.
  */
-import type { Observation, ObservationKind, ObservationOf } from '../../src/sim-api/observation.ts'
+import type { Observation, ObservationKind, ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ExplanationStep, Finding, Monitor } from '../contract.ts'
 import type { ViolationEvidence } from '../evidence/of-monitors.ts'
 import type { ClientKind } from '../clients/client-rules.ts'

@@ -4,8 +4,8 @@
  * cost hardly depends on the length of the logs.
  */
 import { belongsTo, type InModes } from '../../src/config/metadata-modes.ts'
-import type { Wiretap } from '../../src/sim-api/exchange.ts'
-import type { Observation, ObservationKind, Observer } from '../../src/sim-api/observation.ts'
+import type { Wiretap } from '../../src/simulator/api/exchange.ts'
+import type { Observation, ObservationKind, Observer } from '../../src/simulator/api/observation.ts'
 import { CLIENT_RULES, ClientRules } from '../clients/client-rules.ts'
 import type { CheckResult, Finding } from '../contract.ts'
 import { ClusterShadow } from './cluster-shadow.ts'

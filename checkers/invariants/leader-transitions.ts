@@ -4,7 +4,7 @@
  * has applied metadata with a later epoch of the partition, it appends no more records as leader of the earlier epoch.
  * That holds only with KRaft: in ZooKeeper mode metadata and roles come apart, and a broker may keep its old role.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 

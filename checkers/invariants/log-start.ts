@@ -3,7 +3,7 @@
  * whole log. Retention removes a segment only when the segment is too old or the log is too large, and a segment of
  * the metadata log only when a snapshot covers it.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'

@@ -6,7 +6,7 @@
  * happens when a paused leader of an earlier epoch continues without these records. The member then follows that leader
  * and truncates its log to match. The member has not applied the lost records, and no majority depends on it.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { ObservedStep } from './partition-shadow.ts'

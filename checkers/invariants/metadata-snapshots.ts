@@ -3,7 +3,7 @@
  * committed records. The voters of the quorum change one at a time, and each change waits until the previous change is
  * committed.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Violation, type Observed } from './invariant-monitor.ts'
 import type { ObservedStep } from './partition-shadow.ts'

@@ -1,5 +1,5 @@
 /** What the monitors know of one partition: its replicas, its committed log, its leader and its registration. */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ObservedEvent } from '../contract.ts'
 import { CommittedLog, ShadowLog } from './shadow-log.ts'
 

@@ -7,7 +7,7 @@
  * snapshot knows more than the log. After a producer has expired, a transaction marker restores its epoch, but not its
  * sequence.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow, ReplicaShadow } from './partition-shadow.ts'

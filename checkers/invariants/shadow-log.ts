@@ -10,7 +10,7 @@
  * may be missing or changed on every other replica. All other batches must be complete. compaction.ts checks what a
  * cleaner may change.
  */
-import { type Batch, BatchColumns } from '../../src/sim-api/batch-columns.ts'
+import { type Batch, BatchColumns } from '../../src/simulator/api/batch-columns.ts'
 
 export class ShadowLog {
   readonly batches = new BatchColumns()

@@ -5,7 +5,7 @@
  * A deposed leader that does not know its successor yet may hand out the same records as the successor.
  * Acknowledgements of these records are rejected, so from a deposed leader only persisted decisions count.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { ObservedStep } from './partition-shadow.ts'

@@ -4,8 +4,8 @@
  * depends neither on the replica's time index and segments nor on the clocks of producers and brokers. Of each batch it
  * knows only the largest timestamp, so it checks that the result lies in the right batch and is not too old.
  */
-import type { BatchColumns } from '../../src/sim-api/batch-columns.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { BatchColumns } from '../../src/simulator/api/batch-columns.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'

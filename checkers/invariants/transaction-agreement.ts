@@ -15,7 +15,7 @@
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { US_PER_SECOND } from '../../src/base/time.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { OperatorAborts } from '../operator-aborts.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'

@@ -3,7 +3,7 @@
  * harm, so a join counts only if the replica has loaded a shorter log than its fetch had claimed. A broker lacks its
  * epoch only while it starts, so the replica must have reached the offset of that fetch by then.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
 import type { ClusterObservations } from './observed-cluster.ts'
 

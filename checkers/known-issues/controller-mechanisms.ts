@@ -2,7 +2,7 @@
  * Detects known issues of the KRaft controller, in elections and in the eligible leader replicas (ELR, KIP-966).
  * `issue`: the switch (`--fix`) that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type Detection, type Detectors, type InPartition, keyOf, type Until } from './detector.ts'
 import type { MinIsrChanges } from './min-isr-changes.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'

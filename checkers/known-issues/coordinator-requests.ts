@@ -1,5 +1,5 @@
 /** The requests that brokers have read for their coordinators. Marks of known issues name them by `sendOrder`. */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 
 export type CoordinatorRequest = ObservationOf<'coordinator-request'>
 type Action = CoordinatorRequest['action']

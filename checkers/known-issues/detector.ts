@@ -7,7 +7,7 @@
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
-import type { ObservationKind, ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationKind, ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { Harm } from './harms.ts'
 import type { OffsetRange } from './offset-range.ts'
 

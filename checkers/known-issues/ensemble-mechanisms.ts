@@ -3,7 +3,7 @@
  * the follower then stopped without these writes on its disk, and the ensemble has lost one of them. Also detects
  * damage of a server's files that no checksum covers.
  */
-import type { Observation } from '../../src/sim-api/observation.ts'
+import type { Observation } from '../../src/simulator/api/observation.ts'
 import { describeWrite, type ObservedWrite, WriteHistory } from '../invariants/zookeeper/write-history.ts'
 import { onDamage } from './dependence.ts'
 import { harm, LOSS_OF_ZNODES } from './harms.ts'

@@ -2,7 +2,7 @@
  * Detects known issues of Kafka's group coordinators: with static members, with commits, and in the responses of a
  * coordinator that lags behind. `issue`: the switch (`--fix`) that corrects the behaviour.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { isUnawareOfSuccessor } from './deposed-leaders.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
 import { GroupPreconditions } from './group-preconditions.ts'

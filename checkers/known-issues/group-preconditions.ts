@@ -2,7 +2,7 @@
  * Verifies the preconditions of known issues of group coordinators from requests, states of groups and high watermarks.
  * A coordinator's mark only says where to look: a new bug near that code would emit the same mark.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { CoordinatorRequests } from './coordinator-requests.ts'
 import { type Detectors, keyOf } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'

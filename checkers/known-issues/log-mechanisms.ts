@@ -3,7 +3,7 @@
  * `issue`: the switch (`--fix`) that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
-import type { RemovedRecord } from '../../src/sim-api/observation.ts'
+import type { RemovedRecord } from '../../src/simulator/api/observation.ts'
 import { RETURN_OF_MEMBERS, WRONG_PRODUCER_STATE } from './harms.ts'
 import { type Detection, type Detectors, END_OF_RUN, keyOf } from './detector.ts'
 import type { LogTimes } from './log-times.ts'

@@ -8,7 +8,7 @@
  * That later record comes from the coordinator before step 1, whose write had timed out, and which did not know yet
  * that it had been replaced. The new coordinator had loaded the log before the later record was replicated.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { Detection } from './detector.ts'
 import { transactionKey } from './subjects.ts'
 

@@ -1,5 +1,5 @@
 /** Records the mechanisms of known issues (known-issues.ts) that nodes report while a trial runs. */
-import type { Observation, ObservationKind, Observer } from '../../src/sim-api/observation.ts'
+import type { Observation, ObservationKind, Observer } from '../../src/simulator/api/observation.ts'
 import { brokerEpochMechanisms } from './broker-epoch-mechanisms.ts'
 import { controllerMechanisms, lateRegistrations } from './controller-mechanisms.ts'
 import type { AnyDetector, Detection, Detectors } from './detector.ts'

@@ -1,5 +1,5 @@
 /** The changes of min.insync.replicas while a cluster runs, which are the precondition of several known issues. */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { Detectors } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 

@@ -1,5 +1,5 @@
 /** The leader epoch and ELR that the controller has registered for each partition, for detecting known issues. */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type InPartition, keyOf } from './detector.ts'
 
 export class PartitionRegistrations {

@@ -3,7 +3,7 @@
  * clients renumber their batches. `issue`: the switch (`--fix`) that corrects the behaviour. `text`: a part of a
  * sentence, see `Detection`.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
 import { joinDetectors, onlyIf } from './join-detectors.ts'
 import type { Mechanisms } from './mechanisms.ts'

@@ -2,7 +2,7 @@
  * Verifies the preconditions of known issues with idempotent producers from the batches in the logs of replicas. A mark
  * of a broker or client only says where to look: a new bug that loses producer state would emit the same mark.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type Detectors, type InPartition, keyOf } from './detector.ts'
 import { RememberedBatches } from './remembered-batches.ts'
 

@@ -2,8 +2,8 @@
  * The preconditions of the known issues that affect readers. A mark of a broker or client says only where to look: a
  * bug of the simulated cluster could publish it too, so each method checks it against appends and deliveries.
  */
-import type { BatchSummary } from '../../src/sim-api/log-contents.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { BatchSummary } from '../../src/simulator/api/log-contents.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type Detectors, type InPartition, keyOf } from './detector.ts'
 
 interface SharePartition {

@@ -7,8 +7,8 @@
  * The internal topics hold the state of transactions and groups, so a loss there is also reported as a mechanism of
  * its own, which may explain findings about them (`LOSS_OF_COORDINATOR_STATE`).
  */
-import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
-import type { Replica } from '../../src/sim-api/observations/replica.ts'
+import type { Observation, ObservationOf } from '../../src/simulator/api/observation.ts'
+import type { Replica } from '../../src/simulator/api/observations/replica.ts'
 import { ClusterShadow } from '../invariants/cluster-shadow.ts'
 import type { PartitionShadow } from '../invariants/partition-shadow.ts'
 import { ShadowLog } from '../invariants/shadow-log.ts'

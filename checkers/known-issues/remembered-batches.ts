@@ -2,8 +2,8 @@
  * The latest batches of each producer that a correct broker would remember, for each replica. A detector compares them
  * with the batches that a broker rejects: a broker must recognise a repeated batch that it remembers, not reject it.
  */
-import type { BatchColumns } from '../../src/sim-api/batch-columns.ts'
-import type { BatchSummary, ObservationOf } from '../../src/sim-api/observation.ts'
+import type { BatchColumns } from '../../src/simulator/api/batch-columns.ts'
+import type { BatchSummary, ObservationOf } from '../../src/simulator/api/observation.ts'
 
 /** Number of batches that a leader keeps for each producer (ProducerStateEntry.NUM_BATCHES_TO_RETAIN). */
 export const BATCHES_TO_RETAIN = 5

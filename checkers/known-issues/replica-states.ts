@@ -2,8 +2,8 @@
  * What each replica is and knows, followed from observations that brokers publish whether or not they have a known
  * issue. Detectors use it to verify the precondition of an issue.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
-import type { Replica } from '../../src/sim-api/observations/replica.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
+import type { Replica } from '../../src/simulator/api/observations/replica.ts'
 import { type Detectors, type InPartition, keyOf } from './detector.ts'
 
 /** A replica in the current process of its broker. */

@@ -2,7 +2,7 @@
  * Detects known issues of partition leaders, in the ISR and in the high watermark. `issue`: the switch (`--fix`)
  * that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type Detection, type Detectors, type InPartition, keyOf, type Until } from './detector.ts'
 import type { ClusterObservations } from './observed-cluster.ts'
 

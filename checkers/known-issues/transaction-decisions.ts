@@ -10,7 +10,7 @@
  * - A marker ends an open transaction in a leader's log, but the coordinator's last state is not the decision in that
  *   marker.
  */
-import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type Detection, keyOf } from './detector.ts'
 
 interface Decision {

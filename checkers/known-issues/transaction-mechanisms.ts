@@ -3,7 +3,7 @@
  * `issue`: the switch (`--fix`) that corrects the behaviour.
  */
 import { msToUs, usToMs } from '../../src/base/time.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { OperatorAborts } from '../operator-aborts.ts'
 import { onAbandonedBatch } from './dependence.ts'
 import { harm, WRONG_OUTCOME_OF_OFFSETS } from './harms.ts'

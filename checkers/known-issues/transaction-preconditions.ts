@@ -3,7 +3,7 @@
  * coordinator's mark only says where to look: a new bug near that code would emit the same mark.
  */
 import { usToMs } from '../../src/base/time.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { KEEPS_FILES } from '../invariants/rules/faults.ts'
 import { CoordinatorRequests } from './coordinator-requests.ts'
 import { type Detectors, type InPartition, keyOf } from './detector.ts'

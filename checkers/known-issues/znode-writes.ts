@@ -2,7 +2,7 @@
  * Who wrote each znode and when, from the proposals of ZooKeeper's leaders and the sessions of its clients. Detectors
  * verify here what a broker or controller reports about its own writes.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { Detectors } from './detector.ts'
 
 export interface ZnodeWrite {

@@ -1,5 +1,5 @@
 /** Detects the known issues of ZooKeeper mode's controller and brokers. `text`: a part of a sentence, see `Detection`. */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { brokerPath } from '../invariants/zookeeper/kafka-znodes.ts'
 import { LOSS_OF_COORDINATOR_STATE, RETURN_OF_REPLICAS } from './harms.ts'
 import { type Detection, type Detectors, keyOf, type Until } from './detector.ts'

@@ -2,7 +2,7 @@
  * The preconditions of the known issues of ZooKeeper mode. A mark of a broker or controller says only where to look:
  * a bug of the simulated cluster could publish it too, so each method checks it against znodes, sessions and roles.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { brokerPath } from '../invariants/zookeeper/kafka-znodes.ts'
 import { type Detectors, type InPartition, keyOf } from './detector.ts'
 import { type ZnodeWrite, ZnodeWrites } from './znode-writes.ts'

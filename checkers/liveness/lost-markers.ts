@@ -9,7 +9,7 @@
  * that still follow the deposed leader.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { Observation, Observer } from '../../src/sim-api/observation.ts'
+import type { Observation, Observer } from '../../src/simulator/api/observation.ts'
 
 interface Transaction {
   readonly epoch: number

@@ -1,6 +1,6 @@
 /** Finds the log appends of the record that a finding names, including those that were lost afterwards. */
 import { groupBy } from '../../src/base/group-by.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 import { findSubject, fitOf, namesInText } from '../story/find-subject.ts'
 import { reportedIds, userText } from '../story/finding-fields.ts'
 import { isLost, type AppendedRecord, leaderAppends, topicOf } from '../story/leader-appends.ts'

@@ -1,5 +1,5 @@
 /** Defines the control runs with which a detector decides between causes that look alike in a single run. */
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { SentInput } from '../story/input-steps.ts'
 import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 

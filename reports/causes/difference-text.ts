@@ -2,7 +2,7 @@
  * Summarizes where a run diverges from its reference run, which has the same input and no faults. Long statements are
  * shortened here, because the story shows them in full.
  */
-import { shownWithin } from '../../src/trace/words/phrases.ts'
+import { shownWithin } from '../trace/words/phrases.ts'
 import { type ResultDifference, resultOf, tokensOf } from '../story/compare-runs.ts'
 import type { FirstDifference } from '../story/first-difference.ts'
 import { verbOf } from '../story/service-queries.ts'

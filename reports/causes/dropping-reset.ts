@@ -1,5 +1,5 @@
 /** Finds the reset of a connection that has cost a real process its work on a record. */
-import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
+import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import type { Attempt } from '../story/attempts.ts'
 import { resetsBetween } from '../story/service-failures.ts'
 import { type Query, restOfTransaction } from '../story/service-queries.ts'

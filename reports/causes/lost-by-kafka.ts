@@ -2,8 +2,8 @@
 import { builtInEvidence } from '../../checkers/evidence/evidence.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
-import { type BatchSend, sendsOfBatch } from '../../src/trace/timeline/batch-sends.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { type BatchSend, sendsOfBatch } from '../trace/timeline/batch-sends.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { eventsAt } from '../story/events-at.ts'
 import { choiceSteps } from '../story/fault-steps.ts'
 import {

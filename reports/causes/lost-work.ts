@@ -4,7 +4,7 @@
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { HELD_WRITE } from '../../src/sim-api/observations/service.ts'
+import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
 import { holds } from '../story/find-subject.ts'
 import { isBaselineError } from '../story/finding-fields.ts'
 import { commitAfter, type ServiceCommit } from '../story/service-commits.ts'

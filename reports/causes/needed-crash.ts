@@ -1,5 +1,5 @@
 /** Decides whether an acknowledged record or request is lost only because a fault ended its process. */
-import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
+import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 import { type Act, isSameProcess } from '../story/user-facts.ts'
 import type { ProcessEnd } from './process-ends.ts'

@@ -2,7 +2,7 @@
 import { adviceFor, clientNamed } from '../../checkers/catalogue/client-settings.ts'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
-import type { BatchSend } from '../../src/trace/timeline/batch-sends.ts'
+import type { BatchSend } from '../trace/timeline/batch-sends.ts'
 import { presumedClient } from './client-advice.ts'
 import type { Scene } from './scene.ts'
 

@@ -1,9 +1,9 @@
 /** Builds the story steps that detectors give as evidence for a cause. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { listed } from '../../src/base/words.ts'
-import type { OfLine } from '../../src/sim-api/observations/service.ts'
-import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
-import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
+import type { OfLine } from '../../src/simulator/api/observations/service.ts'
+import { faultBegunIn } from '../trace/timeline/event-codes.ts'
+import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import type { Attempt } from '../story/attempts.ts'
 import { commitFact, commitText, type ServiceCommit } from '../story/service-commits.ts'
 import { howEnded, type RecordCase } from '../story/service-steps.ts'

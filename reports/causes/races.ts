@@ -2,7 +2,7 @@
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { ChangedValue, StateEvidence } from '../../checkers/sinks.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 import type { WriterDelivery } from '../story/deliveries.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
 import { type RowCase, rowCase } from '../story/row-case.ts'

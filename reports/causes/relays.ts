@@ -1,7 +1,7 @@
 /** Recognizes outbox relays, and detects a relay whose cursor has skipped a row. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
-import type { OfLine } from '../../src/sim-api/observations/service.ts'
+import type { OfLine } from '../../src/simulator/api/observations/service.ts'
 import { idsFound } from '../chain/input-trails.ts'
 import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
 import { removalOf } from '../story/first-difference.ts'

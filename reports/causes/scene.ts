@@ -2,7 +2,7 @@
  * Defines the input and output of the detectors that look for the cause of a failure, and the helpers that they share.
  */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
-import type { FaultSpan, Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { FaultSpan, Timeline } from '../trace/timeline/timeline.ts'
 import type { RecordCase, ServiceRun } from '../story/service-steps.ts'
 import type { StoryStep } from '../story/story.ts'
 import { type Fact, idsIn } from '../story/user-facts.ts'

@@ -5,7 +5,7 @@
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { msToUs } from '../../src/base/time.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 import { hasSucceeded } from '../story/attempts.ts'
 import { holds } from '../story/find-subject.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'

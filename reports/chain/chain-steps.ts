@@ -1,8 +1,8 @@
 /** Turns a chain into the steps of a story, in the order of time. Adjacent events may share a step. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { count, duration, listed } from '../../src/base/words.ts'
-import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import { offsets } from '../../src/trace/words/phrases.ts'
+import type { TimelineEvent } from '../trace/timeline/timeline.ts'
+import { offsets } from '../trace/words/phrases.ts'
 import { lastCopyStep } from '../story/leader-appends.ts'
 import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
 import type { ServiceRun } from '../story/service-steps.ts'

@@ -1,6 +1,6 @@
 /** Finds the faults that have touched a chain, and the ends of its processes. */
-import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
-import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
+import { faultBegunIn } from '../trace/timeline/event-codes.ts'
+import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-steps.ts'
 import { factsOf, processOf } from '../story/user-facts.ts'
 import type { EffectChain } from './chain.ts'

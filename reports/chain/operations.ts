@@ -1,7 +1,7 @@
 /** Lists the operations of a property suite, each with the events at which it began and ended. */
 import { masked } from '../../src/base/secrets/secrets.ts'
 import type { Json, Operation } from '../../src/history/operation.ts'
-import { shownWithin } from '../../src/trace/words/phrases.ts'
+import { shownWithin } from '../trace/words/phrases.ts'
 import { valueText } from '../page/value-text.ts'
 import type { FindingRun } from '../story/checker-steps.ts'
 import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'

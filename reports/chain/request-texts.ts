@@ -1,9 +1,9 @@
 /** Words a request of the user's code, and what the server did with it. */
 import { withoutCredentials } from '../../src/base/secrets/credentials.ts'
 import { count } from '../../src/base/words.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import { offsets, shownWithin } from '../../src/trace/words/phrases.ts'
+import { hasName } from '../trace/timeline/causes.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
+import { offsets, shownWithin } from '../trace/words/phrases.ts'
 import { shownUrl } from '../story/attempts.ts'
 import { isRepeated, producerText } from '../story/leader-appends.ts'
 import { changesNothing, rowsChanged } from '../story/service-queries.ts'

@@ -2,7 +2,7 @@
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
-import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { hasSucceeded } from '../story/attempts.ts'
 import { type AppendedRecord, leaderAppends, topicOf } from '../story/leader-appends.ts'
 import { fateOfAppend } from '../story/stored-copies.ts'

@@ -1,7 +1,7 @@
 /** Reads from a finding about a service which inputs and sinks it is about, and which of their effects lead to it. */
 import { type Cause, isSymptom } from '../../checkers/catalogue/mistakes.ts'
 import { builtInEvidence, serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 import { findSubject } from '../story/find-subject.ts'
 import { followedIds, MAX_INPUTS } from '../story/input-steps.ts'
 import { isAboutId, isBaselineError, isOfMissingResult } from '../story/finding-fields.ts'

@@ -2,7 +2,7 @@
  * Aligns the events of two runs by their longest common subsequence. Two events match if they have the same host and
  * text, regardless of their times.
  */
-import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import type { AlignedEvent } from './page-data.ts'
 
 type Event = Pick<TimelineEvent, 'time' | 'host' | 'text' | 'weight'>

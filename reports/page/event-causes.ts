@@ -2,8 +2,8 @@
  * Finds the nearest cause of each event that the page explains. This is done before the page is written, because the
  * script of the page must stay small and cannot contain the rules for causes.
  */
-import { causeOf } from '../../src/trace/timeline/causes.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { causeOf } from '../trace/timeline/causes.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 
 export interface EventCauses {
   /** For each event, the index of its nearest cause, or -1. */

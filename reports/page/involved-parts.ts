@@ -1,7 +1,7 @@
 /**
  * Decides whether the replicas and the controller quorum matter to a failure. If not, the HTML report collapses them.
  */
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { InvolvedParts } from './page-data.ts'
 

@@ -1,7 +1,7 @@
 /** Packs what the script of the page needs, as `packed.ts` describes it. */
 import { gzipSync } from 'node:zlib'
 import { codeOf } from '../../src/base/plain-text.ts'
-import type { ShownEvent } from '../../src/trace/timeline/timeline.ts'
+import type { ShownEvent } from '../trace/timeline/timeline.ts'
 import { Latencies } from '../history/latencies.ts'
 import { type HostLabels, labelled } from '../host-labels.ts'
 import { BODIES_PER_LINE, pack } from './packed.ts'

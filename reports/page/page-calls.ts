@@ -2,8 +2,8 @@
  * Adds the client calls of a user's code to the operations in the HTML report. They come from the trace, because the
  * history holds only the operations that checkers need.
  */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { PageOperation } from './page-data.ts'
 
 type Open = { -readonly [K in keyof PageOperation]: PageOperation[K] }

@@ -2,7 +2,7 @@
  * Defines the data for the browser script of the HTML report. `pack-page.ts` embeds it in the file. The report's text
  * is static HTML, and needs no script.
  */
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { Latencies } from '../history/latencies.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { CodeExcerpts } from './code-frame.ts'

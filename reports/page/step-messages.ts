@@ -3,9 +3,9 @@
  * caused an event, and so misses those of a step such as "sends record 3".
  */
 import type { Operation } from '../../src/history/operation.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import { produceRequestsOf } from '../../src/trace/timeline/produce-requests.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
+import { produceRequestsOf } from '../trace/timeline/produce-requests.ts'
 import type { StoryStep } from '../story/story.ts'
 import { firstAtLeast } from './search-sorted.ts'
 

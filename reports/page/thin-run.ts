@@ -2,7 +2,7 @@
  * Reduces a long run for the HTML report by dropping its least important messages and events, starting with routine
  * ones that are far from the failure. Indices that refer to messages and events are adjusted.
  */
-import type { Messages, Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { Messages, Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from '../story/story.ts'
 
 export interface RunOfPage {

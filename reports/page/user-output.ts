@@ -3,9 +3,9 @@
  */
 import { showInvisible } from '../../src/base/plain-text.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import { hasName } from '../trace/timeline/causes.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { messageOf } from '../../src/base/log-message.ts'
 import { callsIn } from '../story/attempts.ts'
 import { type StatementEffect, effectOf, isChange, queriesIn } from '../story/service-queries.ts'

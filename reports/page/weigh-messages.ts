@@ -1,5 +1,5 @@
 /** Decides which messages of a run matter, to choose which to draw, and which to keep of a long trace. */
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 
 /** Requests that clients send again and again, whatever happens. */
 const ROUTINE: ReadonlySet<string> = new Set(['ApiVersions', 'Metadata', 'FindCoordinator'])

@@ -2,7 +2,7 @@
  * Adds a story step if the record's partition was added after its topic was created, because consumers discover new
  * partitions only after a delay.
  */
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import type { RankedStep } from './user-steps.ts'

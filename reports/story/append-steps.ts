@@ -1,5 +1,5 @@
 /** Builds the story step in which a leader first appends the record to its log. */
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import { appendStep, isRepeated, leaderAppends, producerText } from './leader-appends.ts'
 import type { StoryStep } from './story.ts'

@@ -1,6 +1,6 @@
 /** Lists the offset commits that the user's code has asked for, in one form for services and for scripts. */
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { type Fact, factsOf, isSameProcess } from './user-facts.ts'
 
 interface AskedCommit extends Fact<'service-commits'> {

@@ -1,9 +1,9 @@
 /** Turns a checker's explanation into story steps, and links each to its timeline event and its history operation. */
 import type { ExplanationStep, Finding } from '../../checkers/contract.ts'
 import type { Operation } from '../../src/history/operation.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import { faultBegunIn } from '../trace/timeline/event-codes.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import { namesInFinding } from './finding-fields.ts'
 import type { StoryStep } from './story.ts'

@@ -1,6 +1,6 @@
 /** Builds story steps for the offset commits that moved a group past a record, or rewound the group to it. */
-import type { GroupTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
-import { valueAt } from '../../src/trace/timeline/track.ts'
+import type { GroupTimeline, Timeline } from '../trace/timeline/timeline.ts'
+import { valueAt } from '../trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'

@@ -2,8 +2,8 @@
  * Builds story steps for the actions of a group coordinator that explain a client event: offsets that expired before
  * the client reset its position, or a rebalance that began before its commit was rejected.
  */
-import { rebalanceIn } from '../../src/trace/timeline/event-codes.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { rebalanceIn } from '../trace/timeline/event-codes.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import type { RankedStep } from './user-steps.ts'
 

@@ -4,7 +4,7 @@
  */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Operation } from '../../src/history/operation.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 import { isHarness } from './telling-events.ts'
 

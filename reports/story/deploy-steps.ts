@@ -1,7 +1,7 @@
 /** Builds story steps for the signals with which a deploy stopped a process, and for the work that it left pending. */
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import { exitText } from '../../src/trace/words/deploys.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { TimelineEvent } from '../trace/timeline/timeline.ts'
+import { exitText } from '../trace/words/deploys.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import { type Act, factsOf, processOf } from './user-facts.ts'

@@ -2,7 +2,7 @@
  * Builds story steps for a difference from the reference run, which has the same input and no faults. They show the
  * operations for one record, and the other operations that interfered with them.
  */
-import { shownWithin } from '../../src/trace/words/phrases.ts'
+import { shownWithin } from '../trace/words/phrases.ts'
 import { attemptText, hasSucceeded } from './attempts.ts'
 import { isSurelyOf } from './compare-runs.ts'
 import type { FirstDifference, DeletedRecord } from './first-difference.ts'

@@ -1,5 +1,5 @@
 /** Looks up events by time in the timeline, which is sorted chronologically. */
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 
 /** Index of the first event at this time or later. */
 export function firstEventFrom(events: readonly TimelineEvent[], time: number): number {

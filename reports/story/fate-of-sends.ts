@@ -2,10 +2,10 @@
  * Adds to the story what became of a send() with an indefinite error, such as a timeout. The producer cannot know
  * whether the record was stored, but the brokers' logs show it.
  */
-import { failedCallText } from '../../src/trace/words/user-calls.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
-import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
+import { failedCallText } from '../trace/words/user-calls.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import { isSameBatch } from '../trace/timeline/same-batch.ts'
+import type { BatchCell, Timeline } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 
 export function withFatesOfSends(steps: readonly StoryStep[], timeline: Timeline, trace: ColumnarTrace): StoryStep[] {

@@ -7,7 +7,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { builtInEvidence, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Json } from '../../src/history/operation.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 import type { Attempt } from './attempts.ts'
 import { isInSink } from './row-match.ts'
 

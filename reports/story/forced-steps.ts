@@ -1,6 +1,6 @@
 /** Builds story steps for the actions of intermittent buggify sites (src/config/intermittent-sites.ts). */
 import type { Finding } from '../../checkers/contract.ts'
-import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import type { FaultyRun } from './fault-steps.ts'
 import { isNews, stepAt, type StoryStep } from './story.ts'
 import { violationOf } from './violation.ts'

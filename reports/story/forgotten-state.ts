@@ -4,9 +4,9 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
-import type { ObservationKind } from '../../src/sim-api/observation.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { ObservationKind } from '../../src/simulator/api/observation.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 
 const FORGETS_NAMED: ReadonlySet<ObservationKind> = new Set(['offsets-removed', 'group-deleted', 'transaction-state'])

@@ -2,10 +2,10 @@
  * Builds story steps for the last rebalance and the last producer fencing that moved work between a workload's clients.
  */
 import type { Finding } from '../../checkers/contract.ts'
-import { groupLeftIn } from '../../src/trace/timeline/event-codes.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import { places } from '../../src/trace/words/phrases.ts'
+import { groupLeftIn } from '../trace/timeline/event-codes.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
+import { places } from '../trace/words/phrases.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import { type Act, factsOf } from './user-facts.ts'
 

@@ -1,6 +1,6 @@
 /** Filters irrelevant events out of the story of a user's own check, because a reader would mistake them for causes. */
-import { groupLeftIn, rebalanceIn } from '../../src/trace/timeline/event-codes.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import { groupLeftIn, rebalanceIn } from '../trace/timeline/event-codes.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { goesBack } from './commit-steps.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep, UserStory } from './user-steps.ts'

@@ -2,7 +2,7 @@
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { callEvidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
-import { shownWithin } from '../../src/trace/words/phrases.ts'
+import { shownWithin } from '../trace/words/phrases.ts'
 import { findSubject, type PartitionOffset } from './find-subject.ts'
 import { reportedIds } from './finding-fields.ts'
 import { stepAt, type StoryStep } from './story.ts'

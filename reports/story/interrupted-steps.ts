@@ -1,8 +1,8 @@
 /** Builds story steps for clients that died, for example while handling a poll's records, and what they had written. */
 import { count } from '../../src/base/words.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import { isHarness } from './telling-events.ts'
 import { type Fact, factsOf, type UserFacts } from './user-facts.ts'

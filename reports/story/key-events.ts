@@ -1,5 +1,5 @@
 /** Selects the important events around the steps of the story, for the table in the HTML report. */
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { KeyEvent } from '../report-model.ts'
 import type { StoryStep } from './story.ts'
 import { isHarness } from './telling-events.ts'

@@ -1,6 +1,6 @@
 /** Lists the records that leaders appended to users' topics, including those that are no longer in any log. */
-import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
-import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
+import { isSameBatch } from '../trace/timeline/same-batch.ts'
+import type { BatchCell, Timeline } from '../trace/timeline/timeline.ts'
 import { eventAt } from './events-at.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import type { StoryStep } from './story.ts'

@@ -1,6 +1,6 @@
 /** Builds story steps for leader changes before a failure, because a new leader may have a stale log or stale state. */
 import type { Finding } from '../../checkers/contract.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 

@@ -1,6 +1,6 @@
 /** Builds the story step in which the coordinator removes a client from its group, so that it loses its partitions. */
-import { groupLeftIn } from '../../src/trace/timeline/event-codes.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { groupLeftIn } from '../trace/timeline/event-codes.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep } from './user-steps.ts'
 

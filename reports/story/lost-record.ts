@@ -2,11 +2,11 @@
  * Explains how an acknowledged record was lost: which replica dropped it, and which leader was elected without it.
  * Other replicas copy the log of their leader, so from that election on the record is gone.
  */
-import { ELECTED_BY } from '../../src/trace/words/controller.ts'
+import { ELECTED_BY } from '../trace/words/controller.ts'
 import type { Finding } from '../../checkers/contract.ts'
-import { furtherCauses } from '../../src/trace/timeline/further-causes.ts'
-import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
-import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
+import { furtherCauses } from '../trace/timeline/further-causes.ts'
+import { isSameBatch } from '../trace/timeline/same-batch.ts'
+import type { BatchCell, PartitionTimeline, Timeline } from '../trace/timeline/timeline.ts'
 import { eventAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 import { lastMemberSteps } from './zookeeper-steps.ts'

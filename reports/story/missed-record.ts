@@ -1,7 +1,7 @@
 /** Explains why none of a user's consumers received a record: they started after it, or it was deleted first. */
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import { valueAt } from '../../src/trace/timeline/track.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
+import { valueAt } from '../trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import { stepAt, type StoryStep, untimed } from './story.ts'

@@ -2,7 +2,7 @@
  * Completes the story of a monitor's finding. A monitor reports a wrong state, so the story adds the decisions that led
  * to that state, and the first rule that was broken on the way. It ends with the violation.
  */
-import { namesOf } from '../../src/trace/words/known-names.ts'
+import { namesOf } from '../trace/words/known-names.ts'
 import { checkerSteps } from './checker-steps.ts'
 import { eventStep, factsBefore, partitionSteps } from './partition-steps.ts'
 import type { StoryRun } from './story-rules.ts'

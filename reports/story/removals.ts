@@ -4,9 +4,9 @@
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { duration } from '../../src/base/words.ts'
-import type { Observation, ObservationOf, RemovedRecord } from '../../src/sim-api/observation.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { Observation, ObservationOf, RemovedRecord } from '../../src/simulator/api/observation.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import type { PartitionOffset } from './find-subject.ts'
 
 export interface Removal {

@@ -4,8 +4,8 @@
  * and become leader: clients then read the older record again.
  */
 import type { Finding } from '../../checkers/contract.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { BatchCell, PartitionTimeline, Timeline } from '../trace/timeline/timeline.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import { type Removal, removalsOf } from './removals.ts'
 import type { StoryFact, StoryStep } from './story.ts'

@@ -4,9 +4,9 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 import { factsOf } from './user-facts.ts'
 

@@ -2,8 +2,8 @@
  * Builds story steps for a record that is in a topic several times: who sent it again, and where each copy is stored.
  */
 import { stepAt } from './story.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { appendSteps } from './append-steps.ts'
 import { recordFor, withoutQuotes } from './fate-of-sends.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'

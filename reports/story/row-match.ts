@@ -2,7 +2,7 @@
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 import type { Attempt } from './attempts.ts'
 import { placesOf, readsFrom } from './service-queries.ts'
 import { idsIn } from './user-facts.ts'

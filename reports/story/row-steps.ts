@@ -4,8 +4,8 @@
  * the row already written when a record was redelivered.
  */
 import { accessOf } from '../../src/base/sql/classify.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 import type { StorySubject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 import type { RowRead, RowWrite, StatementRun, UserFacts } from './user-facts.ts'

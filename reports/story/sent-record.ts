@@ -4,12 +4,12 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import { appendStep, isLost, lastCopyStep, type AppendedRecord, leaderAppends, topicOf } from './leader-appends.ts'
 import { lostRecordSteps } from './lost-record.ts'
-import { isRecordText, produceRequestsOf } from '../../src/trace/timeline/produce-requests.ts'
+import { isRecordText, produceRequestsOf } from '../trace/timeline/produce-requests.ts'
 import type { StoryFact, StoryStep } from './story.ts'
 
 interface Append extends AppendedRecord {

@@ -1,9 +1,9 @@
 /** Finds a service's offset commit past a record, and the outcome of that commit. */
-import { COMMIT_REQUEST } from '../../src/sim-api/observations/service.ts'
+import { COMMIT_REQUEST } from '../../src/simulator/api/observations/service.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { askedCommits } from './asked-commits.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import type { StoryFact } from './story.ts'

@@ -1,9 +1,9 @@
 /** Finds the errors that a service's process got while it handled a record whose write is missing. */
 import type { Finding } from '../../checkers/contract.ts'
 import { provesError } from '../../src/base/log-message.ts'
-import { loggedMessage } from '../../src/trace/words/services.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { FaultSpan, Timeline } from '../../src/trace/timeline/timeline.ts'
+import { loggedMessage } from '../trace/words/services.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { FaultSpan, Timeline } from '../trace/timeline/timeline.ts'
 import type { WriterDelivery } from './deliveries.ts'
 import { isBaselineError } from './finding-fields.ts'
 import { placeOf, type Query } from './service-queries.ts'

@@ -4,9 +4,9 @@
 import { isSameSink, parseSink, sinkName } from '../../src/base/sink-name.ts'
 import { accessOf, classifyStatement, dialectOf, type SqlAccess } from '../../src/base/sql/classify.ts'
 import { normalizeSql } from '../../src/base/sql/tokens.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import { hasName } from '../trace/timeline/causes.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { ServiceWrite } from './service-writes.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 

@@ -2,7 +2,7 @@
  * Builds story steps that show how a row reached its state: the deliveries of the inputs that wrote it, and their
  * writes.
  */
-import { shownWithin } from '../../src/trace/words/phrases.ts'
+import { shownWithin } from '../trace/words/phrases.ts'
 import { type Attempt, attemptText } from './attempts.ts'
 import type { WriterDelivery, WritingStep } from './deliveries.ts'
 import type { RowCase } from './row-case.ts'

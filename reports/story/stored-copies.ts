@@ -1,6 +1,6 @@
 /** Finds the records in the brokers' logs that contain the id of an input record, and what became of each. */
-import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
+import type { BatchCell, PartitionTimeline, Timeline } from '../trace/timeline/timeline.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import { type AppendedRecord, replicasWith } from './leader-appends.ts'
 

@@ -3,7 +3,7 @@
  * none, or leaves gaps, the timeline of the run fills them (`build-story.ts`).
  */
 import type { StepFact } from '../../checkers/contract.ts'
-import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 
 /**
  * The structured meaning of a step. Code that inspects a step uses these fields and its event, rather than its text.

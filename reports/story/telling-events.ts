@@ -1,7 +1,7 @@
 /** Chooses the most relevant events of a run, to fill the gaps in the checker's explanation. */
-import { placeOf } from '../../src/trace/words/phrases.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import { placeOf } from '../trace/words/phrases.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { firstEventFrom, isBefore } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 

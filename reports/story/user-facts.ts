@@ -1,7 +1,7 @@
 /** Reads from the trace what a user's code did: the records that it received, and the rows that it read and changed. */
-import type { ObservationKind, ObservationOf } from '../../src/sim-api/observation.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { ObservationKind, ObservationOf } from '../../src/simulator/api/observation.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
 /** A timeline event, together with the full data that the trace has for it. */

@@ -5,9 +5,9 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import { hasName } from '../trace/timeline/causes.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { commitSteps, rankCommits } from './commit-steps.ts'
 import { findSubject, type PartitionOffset, type StorySubject } from './find-subject.ts'
 import { MAX_INPUTS, type SentInput, sentStep } from './input-steps.ts'

@@ -4,8 +4,8 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
-import type { BatchCell, Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import { lastTroubleOf } from '../../src/trace/timeline/causes.ts'
+import type { BatchCell, Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
+import { lastTroubleOf } from '../trace/timeline/causes.ts'
 import { checkerSteps, type FindingRun } from './checker-steps.ts'
 import { firstEventFrom } from './events-at.ts'
 import type { Removal } from './removals.ts'

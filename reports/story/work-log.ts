@@ -10,7 +10,7 @@ import { effectOf, type Query, verbOf } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../trace/timeline/timeline.ts'
 import { copiesOf } from './stored-copies.ts'
 
 export type LoggedRun = Pick<ServiceRun, 'timeline' | 'trace' | 'programs' | 'inputs'>

@@ -2,7 +2,7 @@
  * Explains why a replica that lacks a record was elected in ZooKeeper mode. The ISR had shrunk to that replica, and the
  * last member stays in the ISR when its session expires.
  */
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 

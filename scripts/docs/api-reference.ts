@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type Declared, type Doc, exportsOf, findDeclared, type Member } from './declarations.ts'
 import { anchorOf, ROOT } from './markdown.ts'
 
-const ENTRIES = { 'kafka-trial': 'src/index.ts', 'kafka-trial/vitest': 'src/vitest/index.ts' }
+const ENTRIES = { 'kafka-trial': 'src/index.ts', 'kafka-trial/vitest': 'src/api/vitest/index.ts' }
 /** What these contain may change with any release, so the reference names them without their members. */
 const OPAQUE = ['Workload']
 /** Several exported types extend each of these, so their members are listed once, in a section of their own. */

@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import type { Finding } from '../../checkers/contract.ts'
 import { selectCheckers } from '../../checkers/index.ts'
-import { jobOf, planOfJob } from '../../src/subjects/simulation/jobs.ts'
+import { jobOf, planOfJob } from '../../src/campaign/subjects/simulation/jobs.ts'
 import { belongsTo } from '../../src/config/metadata-modes.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { boundsOf } from '../../src/trial/follow/follow-violation.ts'

@@ -1,7 +1,7 @@
 /** The result of a finished campaign, as the summary on the terminal and the reporters receive it. */
 import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
 import type { Sweep } from '../plan/sweep/sweep.ts'
-import type { CampaignTotals } from '../subjects/totals.ts'
+import type { CampaignTotals } from './subjects/totals.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
 import { count } from '../base/words.ts'
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'

@@ -1,5 +1,5 @@
 /** The progress line of a campaign: its phase, its trials, and the remaining time once that can be estimated. */
-import type { CampaignTotals } from '../subjects/totals.ts'
+import type { CampaignTotals } from './subjects/totals.ts'
 import { count, timeSpan } from '../base/words.ts'
 
 /** Trials differ in length, so an estimate needs the duration of this many. */

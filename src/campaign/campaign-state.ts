@@ -10,7 +10,7 @@ import { isSystemError, reasonOf } from '../replay/run-store/write-file.ts'
 import { buildId } from '../trial/build-id.ts'
 import type { MarkCounts } from '../trial/coverage/coverage.ts'
 import type { FoldedTrials } from './folded-trials.ts'
-import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
+import type { Recipe } from './subjects/simulation/search/knowledge.ts'
 import { type CampaignName, readRecord, type TrialRecord, valueOf } from './trial-record.ts'
 import { listingFilesOnce } from '../base/code-counts.ts'
 

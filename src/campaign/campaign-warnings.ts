@@ -1,9 +1,9 @@
 /** Warnings about the user's settings that only the trials of a campaign reveal. */
 import { count } from '../base/words.ts'
-import { DEFAULT_TRIALS } from '../subjects/simulation/campaign-length.ts'
+import { DEFAULT_TRIALS } from './subjects/simulation/campaign-length.ts'
 import { DELIVERY_TIMEOUT_RAISED } from '../config/client-problems.ts'
 import { warningsOn } from '../trial/users/notes.ts'
-import type { CampaignTotals } from '../subjects/totals.ts'
+import type { CampaignTotals } from './subjects/totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 
 export const NOT_STRICT = 'some violations are only warnings or risks. A config with `strict: true` fails on them'

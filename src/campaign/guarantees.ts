@@ -3,10 +3,10 @@
  * stored plans and the seed. Time only adds trials to the rows that hold.
  */
 import type { MetadataMode } from '../config/cluster.ts'
-import { WorkerPool } from '../subjects/simulation/executors/worker-pool.ts'
-import { parallelSubject } from '../subjects/core/parallel-cases.ts'
-import { runSubjects } from '../subjects/core/run-subjects.ts'
-import type { Scheduler } from '../subjects/core/scheduler.ts'
+import { WorkerPool } from './subjects/simulation/executors/worker-pool.ts'
+import { parallelSubject } from './subjects/core/parallel-cases.ts'
+import { runSubjects } from './subjects/core/run-subjects.ts'
+import type { Scheduler } from './subjects/core/scheduler.ts'
 import { type GuaranteeRow, inTableOrder } from './guarantee-row.ts'
 import { GUARANTEE_ROWS } from './guarantee-rows.ts'
 import type { Lane } from './guarantee-trials.ts'

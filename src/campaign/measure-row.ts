@@ -6,7 +6,7 @@
 import { count } from '../base/words.ts'
 import { losesData } from '../nemesis/fault.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { CampaignTotals } from '../subjects/totals.ts'
+import type { CampaignTotals } from './subjects/totals.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import type { GuaranteeRow } from './guarantee-row.ts'
 import { type GuaranteeBatch, type KnownIssueOfRow, type Lane, RowTrials } from './guarantee-trials.ts'

@@ -1,7 +1,7 @@
 /** Prints why trials have no verdict. */
 import { shapeOf } from '../base/text-shape.ts'
 import type { UnknownTrial } from './campaign-outcome.ts'
-import type { CampaignOutput } from '../subjects/core/output.ts'
+import type { CampaignOutput } from './subjects/core/output.ts'
 import { reasonLine } from '../../checkers/verdict.ts'
 import { seedOf } from '../replay/portable-seed.ts'
 

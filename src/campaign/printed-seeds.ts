@@ -8,7 +8,7 @@ import type { CampaignRequest } from './campaign-request.ts'
 import type { TrialRecord } from './trial-record.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { Switches } from '../config/switches.ts'
-import { hasSweep } from '../subjects/simulation/sweep-trials.ts'
+import { hasSweep } from './subjects/simulation/sweep-trials.ts'
 
 export function withOrigin(trial: TrialRecord, request: CampaignRequest): TrialRecord {
   const workload = request.workloads.find(({ name }) => name === trial.workload)

@@ -7,23 +7,23 @@ import { startedAs } from '../replay/shell-command.ts'
 import { settingWarnings } from '../config/given-settings.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { trialSeed } from '../plan/seed-random.ts'
-import type { SimulatedOptions } from '../subjects/simulation/options.ts'
-import { SimulatedSubject } from '../subjects/simulation/simulated-subject.ts'
-import type { TrialSummary } from '../subjects/trial-summary.ts'
+import type { SimulatedOptions } from './subjects/simulation/options.ts'
+import { SimulatedSubject } from './subjects/simulation/simulated-subject.ts'
+import type { TrialSummary } from './subjects/trial-summary.ts'
 import { Announcer } from './announcer.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 import type { CampaignRecord } from './campaign-record.ts'
-import type { CampaignOutput } from '../subjects/core/output.ts'
+import type { CampaignOutput } from './subjects/core/output.ts'
 import type { CampaignRequest } from './campaign-request.ts'
-import { writeCorpus } from '../subjects/simulation/corpus-file.ts'
-import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
-import { runSubjects } from '../subjects/core/run-subjects.ts'
-import type { Subject } from '../subjects/core/subject.ts'
-import { WHOLE } from '../subjects/core/shards.ts'
-import { trialsOfShard } from '../subjects/simulation/search/blocks.ts'
+import { writeCorpus } from './subjects/simulation/corpus-file.ts'
+import type { Recipe } from './subjects/simulation/search/knowledge.ts'
+import { runSubjects } from './subjects/core/run-subjects.ts'
+import type { Subject } from './subjects/core/subject.ts'
+import { WHOLE } from './subjects/core/shards.ts'
+import { trialsOfShard } from './subjects/simulation/search/blocks.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import type { CommandRun } from '../subjects/process/campaign/run-command.ts'
+import type { CommandRun } from './subjects/process/campaign/run-command.ts'
 
 /** How the caller runs the trials: where, and until which signal. */
 interface Execution extends Partial<SimulatedOptions>, Pick<CommandRun, 'onFailedBaseline' | 'unreplayed'> {
@@ -110,7 +110,7 @@ async function processSubjects(
   const { workloads, baseSeed: seed, commands } = request
   if (workloads.length === 0) return []
   if (commands.faultWarning !== undefined) output.warn(`warning: ${commands.faultWarning}`)
-  const { processSubject } = await import('../subjects/process/campaign/run-command.ts')
+  const { processSubject } = await import('./subjects/process/campaign/run-command.ts')
   const { metadata, conditions, variant } = request.generate
   // Another thread would run the config file's workload of that name, and not the object that the caller has given.
   const jobs = ownWorkloads !== undefined ? 1 : request.hasDefaultJobs === true ? undefined : request.jobs

@@ -6,8 +6,8 @@ import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
 import type { SeedOrigin } from '../replay/seed-origin.ts'
 import { trialCommand } from '../replay/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'
-import type { TrialSummary } from '../subjects/trial-summary.ts'
-import type { Search } from '../subjects/simulation/search/blocks.ts'
+import type { TrialSummary } from './subjects/trial-summary.ts'
+import type { Search } from './subjects/simulation/search/blocks.ts'
 import type { ExitCode } from '../base/exit-code.ts'
 
 export interface TrialRecord extends Omit<TrialSummary, 'failure' | 'clusterBug' | 'isRepeated'> {

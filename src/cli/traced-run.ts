@@ -1,5 +1,5 @@
 /** Runs the plan that a command names, with a trace of all its events. */
-import { ColumnarTrace } from '../trace/columnar-trace.ts'
+import { ColumnarTrace } from '../simulator/trace/columnar-trace.ts'
 import { runTrial } from '../trial/run-plan.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import type { CommonFlags } from './command-context.ts'

@@ -1,6 +1,7 @@
 /**
  * Buggify sites that act only now and then, between the first fault of a trial and the end of its faults. Each action
- * is a random choice (src/sim/forced-choices.ts), so shrinking removes the needless ones and the story shows the rest.
+ * is a random choice (src/simulator/kernel/forced-choices.ts), so shrinking removes the needless ones and the story
+ * shows the rest.
  *
  * A site may do only what real Kafka can do on a slow machine or with other settings. The waits of requests may end
  * early. Sessions, elections, ISR lag and transactions never time out early, because guarantees depend on their length.

@@ -4,7 +4,7 @@
  * still report changes, but cannot commit them. All controllers count as voters until the metadata log has a
  * VotersRecord, and from then on those in the newest VotersRecord.
  */
-import type { Observation, ObservationKind, ObservationOf, Observer } from '../sim-api/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, Observer } from '../simulator/api/observation.ts'
 import { ObservedEnsemble } from './ensemble-view.ts'
 import type { ClusterView } from './ports.ts'
 

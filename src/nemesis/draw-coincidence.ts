@@ -7,7 +7,7 @@
  * coverage mark, or after a time.
  */
 import fc, { type Arbitrary } from 'fast-check'
-import { type PointNeed, pointsThatNeed, type StallPoint } from '../sim-api/pause-points.ts'
+import { type PointNeed, pointsThatNeed, type StallPoint } from '../simulator/api/pause-points.ts'
 import { ApiKey, type ApiName } from '../kafka/protocol/api-keys.ts'
 import type { FaultDraft, FaultBounds } from './draw-action.ts'
 import { type Focus, micros, target } from './draw-fields.ts'

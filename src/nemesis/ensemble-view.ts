@@ -1,5 +1,5 @@
 /** Follows the roles of ZooKeeper's servers and the sessions of brokers from observations. Empty with KRaft. */
-import type { Observation } from '../sim-api/observation.ts'
+import type { Observation } from '../simulator/api/observation.ts'
 import { epochOf } from '../kafka/protocol/zookeeper/transactions.ts'
 import type { EnsembleView } from './ports.ts'
 

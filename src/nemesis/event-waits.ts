@@ -3,7 +3,7 @@
  * awaited occurrence has happened or the wait has taken too long.
  */
 import type { Micros } from '../base/time.ts'
-import type { Observation } from '../sim-api/observation.ts'
+import type { Observation } from '../simulator/api/observation.ts'
 import { matches, type Occurrence, type TriggerEvent } from './trigger.ts'
 
 export interface Happening {

@@ -6,7 +6,7 @@
  *
  * This file finds exposures by comparing offsets and leader epochs, as replicas and the active controller report them.
  */
-import type { Observation } from '../sim-api/observation.ts'
+import type { Observation } from '../simulator/api/observation.ts'
 
 /** The end of a log and the start offset of each leader epoch, as in Kafka's leader epoch cache. */
 class Epochs {

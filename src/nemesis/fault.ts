@@ -19,7 +19,7 @@ import { isOccurrence, isTrigger, type Occurrence, type Trigger, type TriggerEve
 
 export { CLUSTER_FAMILIES, type FaultFamily, SERVICE_FAMILIES, UNTIL_HEALED } from './faults/define-fault.ts'
 
-export type { StallPoint } from '../sim-api/pause-points.ts'
+export type { StallPoint } from '../simulator/api/pause-points.ts'
 export type { QuotaName } from './ports.ts'
 export type { Role, Target } from './target.ts'
 export type { Occurrence, Trigger, TriggerEvent } from './trigger.ts'

@@ -4,7 +4,7 @@
  * What a kind of fault does is in its definition (`faults/`).
  */
 import { defined } from '../base/assert.ts'
-import type { Observation, ObservationKind, Observer } from '../sim-api/observation.ts'
+import type { Observation, ObservationKind, Observer } from '../simulator/api/observation.ts'
 import { describeAction } from './describe-fault.ts'
 import { EventWaits, type Happening, type Wait } from './event-waits.ts'
 import { Exposure } from './exposure.ts'

@@ -4,9 +4,9 @@
  */
 import type { Micros, Millis } from '../base/time.ts'
 import type { ServerConfig } from '../config/cluster.ts'
-import type { InjectedErrors } from '../sim-api/injected-errors.ts'
-import type { MessageFilter } from '../sim-api/network.ts'
-import type { FaultEffect } from '../sim-api/observations/fault-effects.ts'
+import type { InjectedErrors } from '../simulator/api/injected-errors.ts'
+import type { MessageFilter } from '../simulator/api/network.ts'
+import type { FaultEffect } from '../simulator/api/observations/fault-effects.ts'
 
 /**
  * What a client can be limited in: bytes a second, percent of a request thread, partitions created or deleted a

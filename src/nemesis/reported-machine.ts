@@ -3,7 +3,7 @@
  * reports the change to the trace together with the id of the fault (reported-world.ts).
  */
 import type { Micros, Millis } from '../base/time.ts'
-import type { FaultEffect } from '../sim-api/observations/fault-effects.ts'
+import type { FaultEffect } from '../simulator/api/observations/fault-effects.ts'
 import type { ClockPort, DiskPort, ProcessPort, ThreadsPort, WorldPort } from './ports.ts'
 
 /** An effect without the id of its fault. */

@@ -3,7 +3,7 @@
  * changes to the trace together with the id of the fault. This includes changes that the fault makes later, and those
  * that undo earlier ones.
  */
-import type { FaultEffect } from '../sim-api/observations/fault-effects.ts'
+import type { FaultEffect } from '../simulator/api/observations/fault-effects.ts'
 import type { AdminPort, NetworkPort, WorldPort } from './ports.ts'
 import { type Disturb, reportedClock, reportedDisk, reportedProcess, reportedThreads } from './reported-machine.ts'
 

@@ -8,7 +8,7 @@
  * ReplicationControlManager#handleBrokerUncleanShutdown), and elects the last known leader when no other replica is
  * left, whether it has lost data or not.
  */
-import type { ObservationOf } from '../sim-api/observation.ts'
+import type { ObservationOf } from '../simulator/api/observation.ts'
 import type { ClusterView } from './ports.ts'
 
 export interface SurvivalBudget {

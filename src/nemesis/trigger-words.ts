@@ -1,5 +1,5 @@
 /** Triggers in words: `0.19 s after the second ISR change of accounts-1`. */
-import { type DependencyOperation, OPERATIONS } from '../sim-api/injected-errors.ts'
+import { type DependencyOperation, OPERATIONS } from '../simulator/api/injected-errors.ts'
 import { apiName } from '../kafka/protocol/api-keys.ts'
 import type { Occurrence, Trigger, TriggerEvent } from './trigger.ts'
 import { duration, ordinal } from '../base/words.ts'

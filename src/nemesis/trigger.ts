@@ -1,6 +1,6 @@
 /**
  * Triggers: when a fault fires. Either at a time, or some time after the n-th occurrence of an event that a node
- * reports (an observation, src/sim-api/observation.ts).
+ * reports (an observation, src/simulator/api/observation.ts).
  */
 import type { Micros } from '../base/time.ts'
 import {
@@ -14,7 +14,7 @@ import {
   isWholeWithin,
 } from '../base/value-checks.ts'
 import { withoutPlace, fitsPoint } from '../config/injection-point.ts'
-import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../sim-api/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../simulator/api/observation.ts'
 
 /** The events that are no observations. */
 export const DERIVED_EVENTS = ['exposed', 'point-reached', 'new-mark'] as const
@@ -40,7 +40,9 @@ export interface TriggerEvent {
   readonly partition?: number
   /** True: only what a leader reports; false: only what a follower reports. */
   readonly asLeader?: boolean
-  /** For mark the name of the coverage mark, for dependency-used that of the operation, or that of the injection point. */
+  /**
+   * For mark the name of the coverage mark, for dependency-used that of the operation, or that of the injection point.
+   */
   readonly name?: string
   /** Only for injection-point: other points that the `*` in `name` would also stand for. */
   readonly except?: readonly string[]

@@ -25,7 +25,10 @@ export interface LatencyModel {
   readonly maxUs: Micros
 }
 
-/** The probabilities of the simulator's random events, or an `explicit` list of them. See `ChoiceModel` in src/sim. */
+/**
+ * The probabilities of the simulator's random events, or an `explicit` list of them. See `ChoiceModel` in
+ * src/simulator/kernel.
+ */
 type PlanChoices =
   | {
       readonly mode: 'drawn'
@@ -112,7 +115,7 @@ export interface Plan {
   readonly sendsAllForms?: true
   readonly latency: LatencyModel
   readonly fsync: LatencyModel
-  /** How tasks are delayed or reordered; see `InterleavingModel` in src/sim. */
+  /** How tasks are delayed or reordered; see `InterleavingModel` in src/simulator/kernel. */
   readonly interleaving: {
     readonly kind: 'off' | 'random' | 'pct'
     readonly probability: number

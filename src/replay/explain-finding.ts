@@ -13,7 +13,7 @@ import { type LoggedRun, type WorkLog, workLog } from '../../reports/story/work-
 import type { Workload } from '../../workloads/contract.ts'
 import type { History } from '../history/operation.ts'
 import type { Plan } from '../plan/plan.ts'
-import { buildTimeline } from '../trace/timeline/build-timeline.ts'
+import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import type { TracedReference } from '../trial/running-trial.ts'
 import { sentInputs } from './counterexample.ts'
 import { filesIn } from './user-code.ts'

@@ -1,5 +1,5 @@
 /** The faults, random events and operations of a failing plan that its report tries to do without. */
-import type { Timeline } from '../trace/timeline/timeline.ts'
+import type { Timeline } from '../../reports/trace/timeline/timeline.ts'
 import { type Element, elementsOf, isByItself, keepElements } from '../plan/shrink/elements.ts'
 import type { Plan } from '../plan/plan.ts'
 import { elementText } from './element-text.ts'

@@ -4,7 +4,7 @@
  */
 import type { Task } from '../base/task.ts'
 import { msToUs } from '../base/time.ts'
-import type { Env } from '../sim-api/env.ts'
+import type { Env } from '../simulator/api/env.ts'
 import { optionalKey, type Outside } from '../../workloads/outside.ts'
 import type { SideEffect } from './side-effects.ts'
 

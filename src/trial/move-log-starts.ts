@@ -6,7 +6,7 @@ import type { TopicSpec } from '../config/workload.ts'
 import type { Admin } from '../kafka/client/admin.ts'
 import { Producer } from '../kafka/client/producer.ts'
 import { fillerLike } from '../kafka/protocol/records/filler.ts'
-import type { Env } from '../sim-api/env.ts'
+import type { Env } from '../simulator/api/env.ts'
 
 /** Logs begin at 7, 8 or 9, so that even a few records take their offsets to two digits, where texts sort wrongly. */
 const startOf = (partition: number): number => 9 - (partition % 3)

@@ -11,7 +11,7 @@ import type { GuaranteeSet } from '../../checkers/guarantees.ts'
 import { sourceStack } from '../base/source-stack.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { CommittedTruncation } from '../kafka/raft/metadata-log.ts'
-import type { ProcessCrash } from '../sim/options.ts'
+import type { ProcessCrash } from '../simulator/kernel/options.ts'
 import { isError } from '../base/kinds.ts'
 import { withVerdict } from '../../checkers/verdict.ts'
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { isChangelog, isStreamsTopic } from '../../src/base/streams-topics.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
-import { inputTopics } from '../../src/subjects/process/learned-feeds.ts'
+import { inputTopics } from '../../src/campaign/subjects/process/learned-feeds.ts'
 
 const INTERNAL = [
   'shop-totals-changelog',

@@ -10,7 +10,7 @@ import { summaryOf } from '../../bench/detect/search-summary.ts'
 import { type Effort, isSettled, Searches, type SearchResult } from '../../bench/detect/searches.ts'
 import type { Batch } from '../../bench/detect/trial-process.ts'
 import { DEFECTS } from '../../src/config/defects.ts'
-import { WorkerPool } from '../../src/subjects/simulation/executors/worker-pool.ts'
+import { WorkerPool } from '../../src/campaign/subjects/simulation/executors/worker-pool.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'detect-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -4,7 +4,7 @@ import { Announcer } from '../../src/campaign/announcer.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { portableSeedOf } from '../../src/replay/portable-seed.ts'
-import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
+import type { TrialSummary } from '../../src/campaign/subjects/trial-summary.ts'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 
 const workload = BUILT_IN_WORKLOADS[0]!

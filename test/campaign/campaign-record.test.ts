@@ -3,9 +3,9 @@ import { expect, it } from 'vitest'
 import { ExitCode } from '../../src/base/exit-code.ts'
 import { CampaignRecord } from '../../src/campaign/campaign-record.ts'
 import { warningLines } from '../../src/campaign/campaign-warnings.ts'
-import { lostTrial } from '../../src/subjects/simulation/executors/thread-executor.ts'
-import { TestOutput } from '../../src/vitest/test-output.ts'
-import { testRequestOf } from '../../src/vitest/test-request.ts'
+import { lostTrial } from '../../src/campaign/subjects/simulation/executors/thread-executor.ts'
+import { TestOutput } from '../../src/api/vitest/test-output.ts'
+import { testRequestOf } from '../../src/api/vitest/test-request.ts'
 
 it.each([
   ['time', 'valid', ExitCode.NothingRun],

@@ -1,8 +1,8 @@
 /** Tests cases that run on several workers: the order of their results, errors and interrupts. */
 import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { runAllCases } from '../../src/subjects/core/parallel-cases.ts'
-import { INTERRUPTED } from '../../src/subjects/core/subject.ts'
+import { runAllCases } from '../../src/campaign/subjects/core/parallel-cases.ts'
+import { INTERRUPTED } from '../../src/campaign/subjects/core/subject.ts'
 
 /** Each case lasts for as many turns of the event loop as its number says. */
 function onTwoWorkers(cases: readonly number[], onEnd?: (turns: number) => void, signal?: AbortSignal) {

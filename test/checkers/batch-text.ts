@@ -2,7 +2,7 @@
  * Batches as text, for events that tests build by hand: `offset:content` or `first-last:content`. The same text and
  * epoch on two nodes means the same batch.
  */
-import type { BatchSummary } from '../../src/sim-api/observation.ts'
+import type { BatchSummary } from '../../src/simulator/api/observation.ts'
 
 export interface Writer {
   readonly producerId: number

@@ -2,8 +2,8 @@
  * Builds events for the white-box monitors by hand, on one partition: `orders-0`. `server-trace.ts` has the servers and
  * their metadata quorum, `batch-text.ts` the notation of batches.
  */
-import { BatchColumns } from '../../src/sim-api/batch-columns.ts'
-import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
+import { BatchColumns } from '../../src/simulator/api/batch-columns.ts'
+import type { Observation, ObservationOf } from '../../src/simulator/api/observation.ts'
 import { NOBODY, summaries, type Writer } from './batch-text.ts'
 import { hostOf, ServerTrace, type Surroundings } from './server-trace.ts'
 

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
 import { checkLiveness } from '../../checkers/liveness/liveness.ts'
 import { LostMarkers } from '../../checkers/liveness/lost-markers.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { abortableTransactions } from '../../src/trial/abort-hanging.ts'
 import { STRICT } from './history-fixture.ts'
 

@@ -4,7 +4,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
 import { Invariants } from '../../checkers/invariants/invariants.ts'
 import { MechanismRecorder } from '../../checkers/known-issues/mechanism-recorder.ts'
-import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../src/simulator/api/observation.ts'
 import { STRICT } from './history-fixture.ts'
 
 type Change = ObservationOf<'zk-proposed'>['changes'][number]

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { allowedLines, lossLines } from '../../src/cli/run/campaign-summary.ts'
 import { knownLines } from '../../src/cli/run/known-lines.ts'
 import { KNOWN_ISSUES } from '../../src/config/known-issues/known-issues.ts'
-import { emptyTotals } from '../../src/subjects/totals.ts'
+import { emptyTotals } from '../../src/campaign/subjects/totals.ts'
 
 it("counts what the configuration permits, what the user accepts, and Kafka's losses on a line each", () => {
   const totals = {

@@ -77,7 +77,7 @@ it("fails on request, and hides no finding about the user's code", LONG, async (
 })
 
 it('is a warning in a test suite, unless that asks for a failure', NIGHTLY, async () => {
-  const { runTrials } = await import(pathToFileURL(join(ENTRY, '../vitest/index.js')).href)
+  const { runTrials } = await import(pathToFileURL(join(ENTRY, '../api/vitest/index.js')).href)
   const { right: workload } = await import(pathToFileURL(join(folder, 'workloads.mjs')).href)
   const faults = { defects: ['KAFKA-13790'], faultRate: 'high' }
   const options = { workload, ...faults, seed: 'a', seeds: 2, shrinkBudget: 0, checkers: ['invariants'], out: folder }

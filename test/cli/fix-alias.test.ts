@@ -6,7 +6,7 @@ import { type GenerateFlags, generateOptionsOf } from '../../src/campaign/reques
 import { withGenerateFlags } from '../../src/cli/generate-flags.ts'
 import { mergeSettings } from '../../src/cli/settings.ts'
 import type { TrialConfig } from '../../src/trial/input/load-config.ts'
-import { runTrials, type RunTrialsOptions } from '../../src/vitest/index.ts'
+import { runTrials, type RunTrialsOptions } from '../../src/api/vitest/index.ts'
 import { LONG } from '../long.ts'
 
 const [ONE, OTHER] = ['KAFKA-14359', 'KAFKA-17754'] as const

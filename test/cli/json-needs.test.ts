@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { withoutReport } from '../../src/replay/run-store/report-failure.ts'
 import type { CampaignOutcome } from '../../src/campaign/campaign-outcome.ts'
-import { emptyTotals } from '../../src/subjects/totals.ts'
+import { emptyTotals } from '../../src/campaign/subjects/totals.ts'
 import { readRecord } from '../../src/campaign/trial-record.ts'
 import type { CliOutput } from '../../src/cli/output.ts'
 import { campaignJson, JSON_LINES } from '../../src/cli/reporters/json-reporters.ts'

@@ -58,7 +58,7 @@ describe('the entry of the command line', () => {
     const parsersOf = (...entries: string[]) =>
       loadedWith(...entries).filter(name => /^(?:@lezer|@rgrove|smol-toml)/.test(name))
     const commands = readdirSync(join(ROOT, 'src/cli/commands')).map(name => `src/cli/commands/${name}`)
-    const entries = [...commands, 'src/index.ts', 'src/vitest/index.ts']
+    const entries = [...commands, 'src/index.ts', 'src/api/vitest/index.ts']
     const readers = ['src/cli/commands/init.ts', 'src/cli/commands/doctor.ts']
     expect(parsersOf(...entries.filter(entry => !readers.includes(entry)))).toEqual([])
     for (const reader of readers) expect(parsersOf(reader)).not.toEqual([])

@@ -5,7 +5,7 @@ import { Command } from 'commander'
 import { afterAll, describe, expect, it } from 'vitest'
 import { seedArguments } from '../../src/replay/seed-arguments.ts'
 import { originOf, planOfOrigin } from '../../src/replay/seed-origin.ts'
-import { planOfJob } from '../../src/subjects/simulation/jobs.ts'
+import { planOfJob } from '../../src/campaign/subjects/simulation/jobs.ts'
 import type { TrialRecord } from '../../src/campaign/trial-record.ts'
 import { REPORTER_NAMES } from '../../src/cli/reporters/index.ts'
 import { originOfFlags, withSeedFlags } from '../../src/cli/seed-flags.ts'
@@ -129,7 +129,7 @@ describe('printed seeds and commands', NIGHTLY, () => {
 
   it('of runTrials replay', NIGHTLY, async () => {
     const [cwd, copy] = [project(), project()]
-    const suite = `import { runTrials } from ${JSON.stringify(ENTRY.replace('index.js', 'vitest/index.js'))}
+    const suite = `import { runTrials } from ${JSON.stringify(ENTRY.replace('index.js', 'api/vitest/index.js'))}
       const options = { seeds: 1, brokers: 1, operations: 1, chaosMs: 150, shrinkBudget: 0, families: ['crash', 'network'] }
       await runTrials({ ...options, workload: 'doomed', config: 'own.config.mjs' }).catch(({ message }) => console.log(message))`
     writeFileSync(join(cwd, 'suite.mjs'), suite)

@@ -6,7 +6,7 @@ import { CliOutput } from '../../src/cli/output.ts'
 import { reportSession } from '../../src/cli/serve/report-session.ts'
 import type { ServeRequest } from '../../src/cli/serve/serve-request.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
-import { LimitedTrace } from '../../src/trace/limited-trace.ts'
+import { LimitedTrace } from '../../src/simulator/trace/limited-trace.ts'
 import { runSession } from '../kafka/wire/served-session.ts'
 import { emptyFolder, removeFolders } from './run-cli.ts'
 

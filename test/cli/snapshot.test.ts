@@ -1,4 +1,4 @@
-/** What `trial snapshot` refuses without a broker. test/running/snapshot.test.ts has the brokers. */
+/** What `trial snapshot` refuses without a broker. test/backend/running/snapshot.test.ts has the brokers. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'

@@ -9,7 +9,7 @@ import type { Socket } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
 import type { StoryStep } from '../../reports/story/story.ts'
-import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { TimelineEvent } from '../../reports/trace/timeline/timeline.ts'
 import type { RuleInput } from '../reports/story/checked-story.ts'
 import { COMPILER_FLAGS } from '../setup/v8-flags.ts'
 

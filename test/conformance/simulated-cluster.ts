@@ -3,7 +3,7 @@
  */
 import { msToUs } from '../../src/base/time.ts'
 import { BROKER_PORT, CONTROLLER_PORT } from '../../src/config/cluster.ts'
-import type { Env } from '../../src/sim-api/env.ts'
+import type { Env } from '../../src/simulator/api/env.ts'
 import { SERVED } from '../../src/backend/served/served-backend.ts'
 import { World } from '../../src/backend/simulated/world.ts'
 import type { Address } from '../../src/kafka/wire/addresses.ts'

@@ -1,6 +1,6 @@
 /** An exposure is reported exactly when a replica that may be elected lacks committed records. */
 import { expect, test } from 'vitest'
-import type { Observation } from '../../src/sim-api/observation.ts'
+import type { Observation } from '../../src/simulator/api/observation.ts'
 import { Exposure } from '../../src/nemesis/exposure.ts'
 
 const NAMES = { topic: 't', topicId: 'T', partition: 0 }

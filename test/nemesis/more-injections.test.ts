@@ -3,10 +3,10 @@
  * undone.
  */
 import { describe, expect, it } from 'vitest'
-import { DiskError } from '../../src/sim-api/disk.ts'
+import { DiskError } from '../../src/simulator/api/disk.ts'
 import type { Fault, FaultAction } from '../../src/nemesis/fault.ts'
-import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import { PORT, request } from '../sim/world.ts'
+import { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import { PORT, request } from '../simulator/kernel/world.ts'
 import { MS, SmallWorld, at, fault } from './small-world.ts'
 import { SKIPPED } from './skip-reasons.ts'
 

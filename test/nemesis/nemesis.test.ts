@@ -1,7 +1,7 @@
 /** The nemesis does each kind of fault to a small world and undoes it, on time or when everything is healed. */
 import { describe, expect, it } from 'vitest'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
-import { PORT, request, watch } from '../sim/world.ts'
+import { PORT, request, watch } from '../simulator/kernel/world.ts'
 import { MS, SmallWorld, at, fault } from './small-world.ts'
 import { SKIPPED } from './skip-reasons.ts'
 

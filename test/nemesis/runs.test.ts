@@ -1,7 +1,7 @@
 /** Runs of faults: each is set off by what the one before has led to. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Observation, RaftRole } from '../../src/sim-api/observation.ts'
+import type { Observation, RaftRole } from '../../src/simulator/api/observation.ts'
 import { describeFault } from '../../src/nemesis/describe-fault.ts'
 import { NO_COORDINATORS } from '../../src/nemesis/draw-action.ts'
 import { faultSchedule } from '../../src/nemesis/draw-faults.ts'

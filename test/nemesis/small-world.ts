@@ -2,15 +2,15 @@
  * Three brokers, two controllers and a client on the kernel, with no Kafka in them: every process listens, and writes
  * one byte that it syncs and one that it does not. What the cluster knows is told by the test.
  */
-import type { Env } from '../../src/sim-api/env.ts'
-import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
+import type { Env } from '../../src/simulator/api/env.ts'
+import type { Observation, ObservationOf } from '../../src/simulator/api/observation.ts'
 import { ObservedCluster } from '../../src/nemesis/cluster-view.ts'
 import type { Fault, FaultAction, Target } from '../../src/nemesis/fault.ts'
 import { Nemesis, type SurvivalBudget } from '../../src/nemesis/nemesis.ts'
 import { type AdminPort, CAPABILITIES, type LeaderMove, type WorldPort } from '../../src/nemesis/ports.ts'
-import type { Simulation } from '../../src/sim/simulation.ts'
-import type { TraceSink } from '../../src/trace/trace.ts'
-import { PORT, request, world } from '../sim/world.ts'
+import type { Simulation } from '../../src/simulator/kernel/simulation.ts'
+import type { TraceSink } from '../../src/simulator/trace/trace.ts'
+import { PORT, request, world } from '../simulator/kernel/world.ts'
 
 export const MS = 1_000
 export const CONTROLLER = 'controller-101'

@@ -1,7 +1,7 @@
 /** The fault that holds threads at a pause point. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { STALL_POINT_NAMES } from '../../src/sim-api/pause-points.ts'
+import { STALL_POINT_NAMES } from '../../src/simulator/api/pause-points.ts'
 import type { Fault, FaultAction, StallPoint } from '../../src/nemesis/fault.ts'
 import { at, fault, SmallWorld } from './small-world.ts'
 

@@ -1,6 +1,6 @@
 /** Whole trials in ZooKeeper mode with damaged disks of the ensemble, and with a fix that only KRaft has. */
 import { describe, expect, it } from 'vitest'
-import type { Observation } from '../../src/sim-api/observation.ts'
+import type { Observation } from '../../src/simulator/api/observation.ts'
 import type { Fault, FaultAction } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'

@@ -1,6 +1,6 @@
 /** Tests that a varied plan keeps to the options of its campaign, and that a branch keeps the run until its moment. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../src/sim-api/observation.ts'
+import type { Observation } from '../../src/simulator/api/observation.ts'
 import { FAULT_FAMILIES, isFault } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'

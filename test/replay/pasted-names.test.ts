@@ -3,7 +3,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import * as fc from 'fast-check'
 import { defineWorkload } from '../../src/index.ts'
 import { pastedNames } from '../../src/replay/pasted-names.ts'
-import { replayToken, runTrials } from '../../src/vitest/index.ts'
+import { replayToken, runTrials } from '../../src/api/vitest/index.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import seeds from '../released/701697b0/seeds.json' with { type: 'json' }

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { TracedRun } from '../../src/replay/failure-report.ts'
 import { shortServiceOutput } from '../../src/replay/service-output.ts'
-import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
+import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from '../reports/story/service-trace.ts'
 
 it('prints the ten lines that lead up to the end of the story', () => {

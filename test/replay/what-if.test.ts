@@ -10,7 +10,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { sizeOf } from '../../src/trial/plan-size.ts'
 import { findWorkload } from '../../workloads/index.ts'
-import { tracedPlan } from '../trace/traced-plan.ts'
+import { tracedPlan } from '../reports/trace/traced-plan.ts'
 import { LONG } from '../long.ts'
 
 /** Two crashes of leaders lose a record, because replicas truncate to their high watermark. */

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { callersOfHelper } from '../../reports/callers.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../../reports/trace/timeline/timeline.ts'
 import { LONG } from '../long.ts'
 import { run, SERVICE, service } from './planted-mistakes.ts'
 

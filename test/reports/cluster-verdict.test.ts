@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import type { ClusterRow, TopicAnswer } from '../../reports/cluster/cluster-report.ts'
 import { verdictOf } from '../../reports/cluster/cluster-verdict.ts'
 import type { FailureGroup } from '../../src/config/described-cluster.ts'
-import { unanswered } from '../../src/subjects/cluster-config/topic-answers.ts'
+import { unanswered } from '../../src/campaign/subjects/cluster-config/topic-answers.ts'
 
 const FINE: TopicAnswer = { records: { outcome: 'kept', acknowledged: 1 }, writes: { outcome: 'continue', waitMs: 0 } }
 const LOSES: TopicAnswer = { ...FINE, records: { outcome: 'lost', acknowledged: 1, lost: 1, partition: 0 } }

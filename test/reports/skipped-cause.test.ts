@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import type { Scene } from '../../reports/causes/scene.ts'
 import { beganAtEnd } from '../../reports/causes/told-by-finding.ts'
 import { skippedRecord } from '../../src/service/verdict/ids/record-findings.ts'
-import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
+import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 
 it('names the begin at the end of a partition', () => {

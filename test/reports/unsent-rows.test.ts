@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import type { Finding } from '../../checkers/contract.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
-import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
+import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 

@@ -35,7 +35,7 @@ beforeEach(() => {
   write('package.json', '{ "type": "module" }')
   write('src/trial/write-build-id.ts', 'export {}\n')
   write('src/index.ts', `import { two } from './two.ts'\nexport const one = two\n`)
-  write('src/vitest/index.ts', `export { two } from '../two.ts'\n`)
+  write('src/api/vitest/index.ts', `export { two } from '../two.ts'\n`)
   write('src/two.ts', 'export const two = new Uint8Array(2)\n')
   expect(build(root)).toBe(0)
 })
@@ -75,7 +75,7 @@ it('declares NoInfer where a declaration uses it, once', LONG, () => {
 
 it('bundles what entries share into one file, with a source map that embeds no source', LONG, () => {
   expect(read('dist/src/index.js')).toContain('from "./parts/two.js"')
-  expect(read('dist/src/vitest/index.js')).toContain('from "../parts/two.js"')
+  expect(read('dist/src/api/vitest/index.js')).toContain('from "../parts/two.js"')
   const { sources, sourcesContent } = JSON.parse(read('dist/src/parts/two.js.map')) as Record<string, string[]>
   expect([sources, sourcesContent]).toEqual([['../../../src/two.ts'], undefined])
 })
@@ -99,10 +99,10 @@ it('leaves alone what is up to date', LONG, () => {
 it('compiles what has changed, and deletes what a deleted source has left', LONG, () => {
   write('src/index.ts', 'export const one = 1\n')
   rmSync(join(root, 'src/two.ts'))
-  rmSync(join(root, 'src/vitest/index.ts'))
+  rmSync(join(root, 'src/api/vitest/index.ts'))
   expect(build(root)).toBe(0)
   expect(read('dist/src/index.js')).toContain('const one = 1;')
-  for (const left of ['src/two.d.ts', 'src/parts/two.js', 'src/parts/two.js.map', 'src/vitest/index.js'])
+  for (const left of ['src/two.d.ts', 'src/parts/two.js', 'src/parts/two.js.map', 'src/api/vitest/index.js'])
     expect(existsSync(join(root, 'dist', left)), left).toBe(false)
 })
 

@@ -1,7 +1,7 @@
 /** Tests with a simulated service that allowed damage reaches the user, and that a guessed role hides no loss. */
 import { afterAll, expect, it } from 'vitest'
 import { defineService, type ServiceOptions } from '../../src/index.ts'
-import { replayToken, runTrials } from '../../src/vitest/index.ts'
+import { replayToken, runTrials } from '../../src/api/vitest/index.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { runUnder } from './conditions/run-under.ts'

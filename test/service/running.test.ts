@@ -1,8 +1,8 @@
 /** Tests a service in operation: committed offsets, new groups, late work, unchecked feeds, and a failed start. */
 import { describe, expect, it } from 'vitest'
-import type { CampaignOptions } from '../../src/subjects/simulation/options.ts'
-import { runCampaign } from '../../src/subjects/simulation/simulated-subject.ts'
-import { provesNothing } from '../../src/subjects/totals.ts'
+import type { CampaignOptions } from '../../src/campaign/subjects/simulation/options.ts'
+import { runCampaign } from '../../src/campaign/subjects/simulation/simulated-subject.ts'
+import { provesNothing } from '../../src/campaign/subjects/totals.ts'
 import type { Deployment } from '../../src/config/workload.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import type { Plan } from '../../src/plan/plan.ts'

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { ServiceDefinition } from '../../src/service/definition/definition.ts'
 import { defineService } from '../../src/index.ts'
-import { runTrials } from '../../src/vitest/index.ts'
+import { runTrials } from '../../src/api/vitest/index.ts'
 import { LONG, NIGHTLY } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))

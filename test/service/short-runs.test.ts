@@ -12,7 +12,7 @@ import { FIRST_ID } from '../../src/service/side-effects.ts'
 import { defineService } from '../../src/service/workload/define-service.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { planOfSeed, surveyPoints } from '../../src/trial/users/scenario-trial.ts'
-import { runTrials } from '../../src/vitest/index.ts'
+import { runTrials } from '../../src/api/vitest/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { LONG, NIGHTLY } from '../long.ts'
 

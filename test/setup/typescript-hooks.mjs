@@ -10,7 +10,7 @@ const ROOT = new URL('../../', import.meta.url).href
 /** The examples import the package as its users do, but tests run the sources. */
 const ENTRIES = new Map([
   ['kafka-trial', `${ROOT}src/index.ts`],
-  ['kafka-trial/vitest', `${ROOT}src/vitest/index.ts`],
+  ['kafka-trial/vitest', `${ROOT}src/api/vitest/index.ts`],
 ])
 
 /** Files that tests write elsewhere stand for a user's project, which the product has to load without this help. */

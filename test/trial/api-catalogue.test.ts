@@ -5,7 +5,7 @@ import { ALL_API_KEYS, ApiKey, apiName } from '../../src/kafka/protocol/api-keys
 import { encodeEnvelope } from '../../src/kafka/controller/envelope.ts'
 import { RpcClient } from '../../src/kafka/rpc/rpc-client.ts'
 import { API_CATALOGUE } from '../../src/trial/api-catalogue.ts'
-import { SmallCluster } from '../scenarios/small-cluster.ts'
+import { SmallCluster } from '../kafka/scenarios/small-cluster.ts'
 
 const served = API_CATALOGUE.filter(({ servedBy }) => servedBy.length > 0)
 

@@ -10,7 +10,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 for (const folder of ['src', 'checkers', 'workloads', 'reports']) mkdirSync(join(root, folder))
 
 it.each([
-  ['src/sim/kernel.ts', true],
+  ['src/simulator/kernel/kernel.ts', true],
   ['reports/story/story.ts', true],
   ['reports/page/client/main.tsx', true],
   ['reports/page/client/client.css', true],

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { corpusFiles, expectationOf } from '../../src/cli/commands/corpus.ts'
-import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
+import { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { findWorkload } from '../../workloads/index.ts'

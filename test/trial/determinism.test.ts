@@ -9,7 +9,7 @@ import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/g
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
+import { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { type RunOptions, runPlan } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import type { Workload } from '../../workloads/contract.ts'

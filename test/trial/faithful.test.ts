@@ -1,6 +1,6 @@
 /** Runs a few default trials of the faithful build; `npm run check -- campaign` runs thousands. */
 import { describe, expect } from 'vitest'
-import { runTrials } from '../../src/vitest/index.ts'
+import { runTrials } from '../../src/api/vitest/index.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { variants } from '../long.ts'
 

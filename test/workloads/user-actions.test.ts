@@ -5,7 +5,7 @@
  * from the start.
  */
 import { describe, expect, it } from 'vitest'
-import type { Observation, ObservationOf, Observer } from '../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf, Observer } from '../../src/simulator/api/observation.ts'
 import type { History, Json } from '../../src/history/operation.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'

@@ -5,8 +5,8 @@
 import { copyValue } from '../../src/base/copy-value.ts'
 import { shownValue } from '../../src/base/shown-value.ts'
 import type { Future } from '../../src/base/task.ts'
-import type { Env } from '../../src/sim-api/env.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { Env } from '../../src/simulator/api/env.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { RemoteTransactions, transactionIsOver } from './remote-transactions.ts'
 
 /** Operations of a transaction. Reads see its own writes. When the client's function throws, nothing is written. */

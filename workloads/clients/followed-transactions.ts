@@ -1,6 +1,6 @@
 /** Observes in a traced run which rows each transaction of an SQLite database has read and changed. */
 import type { Database as SqliteDatabase } from 'node-sqlite3-wasm'
-import type { Env } from '../../src/sim-api/env.ts'
+import type { Env } from '../../src/simulator/api/env.ts'
 import { RowChanges } from './row-changes.ts'
 import { RowReads } from './row-reads.ts'
 import type { SqlTransaction, SqlValue } from './sql-database.ts'

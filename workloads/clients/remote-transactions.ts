@@ -7,7 +7,7 @@
 import { Future } from '../../src/base/task.ts'
 import { type Micros, US_PER_MS } from '../../src/base/time.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
-import type { Env } from '../../src/sim-api/env.ts'
+import type { Env } from '../../src/simulator/api/env.ts'
 
 /** A request or a response takes at least LEAST_US, and less than SPREAD_US more. */
 const LEAST_US: Micros = 500

@@ -6,7 +6,7 @@
  * puts its number into `temp.user_version`, and every rollback, also to a savepoint, puts back the number before.
  */
 import type { Database as SqliteDatabase } from 'node-sqlite3-wasm'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { FollowedTable, quoted, type FollowedRow, rowIn } from './followed-tables.ts'
 
 type ChangedRow = ObservationOf<'database-written'>['rows'][number]

@@ -5,7 +5,7 @@
  */
 import type { Database as SqliteDatabase } from 'node-sqlite3-wasm'
 import { shownValue } from '../../src/base/shown-value.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type FollowedTable, quoted, rowIn } from './followed-tables.ts'
 import { concernsRows, withValues } from './sql-text.ts'
 

@@ -9,7 +9,7 @@ import { upperBoundSize } from '../../src/kafka/client/producer-batch.ts'
 import { Producer, type ProducerRecord } from '../../src/kafka/client/producer.ts'
 import type { SendResult } from '../../src/kafka/client/send-result.ts'
 import { fillerLike } from '../../src/kafka/protocol/records/filler.ts'
-import type { Env } from '../../src/sim-api/env.ts'
+import type { Env } from '../../src/simulator/api/env.ts'
 import type { ClientContext } from '../contract.ts'
 import { REDUCED_CONDITIONS } from '../outside.ts'
 

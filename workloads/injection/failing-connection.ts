@@ -4,9 +4,9 @@
  * messages are lost when the process ends.
  */
 import type { Micros } from '../../src/base/time.ts'
-import type { Env } from '../../src/sim-api/env.ts'
-import type { CloseReason, Connection, Frame } from '../../src/sim-api/network.ts'
-import type { InjectedError } from '../../src/sim-api/injected-errors.ts'
+import type { Env } from '../../src/simulator/api/env.ts'
+import type { CloseReason, Connection, Frame } from '../../src/simulator/api/network.ts'
+import type { InjectedError } from '../../src/simulator/api/injected-errors.ts'
 
 /** Sees each message of one connection before a fault can refuse, delay or drop it. */
 export interface MessageGate {

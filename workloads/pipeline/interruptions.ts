@@ -2,7 +2,7 @@
 import type { Task } from '../../src/base/task.ts'
 import type { Micros } from '../../src/base/time.ts'
 import type { Period } from '../../src/config/workload.ts'
-import type { Env } from '../../src/sim-api/env.ts'
+import type { Env } from '../../src/simulator/api/env.ts'
 import type { GroupMember } from '../clients/group-member.ts'
 import { type Outside, OutsideKey } from '../outside.ts'
 

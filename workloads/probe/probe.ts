@@ -1,7 +1,7 @@
 /**
  * What `trial guarantees FILE` runs on a user's cluster: a client for each topic keeps writing to all its partitions
- * while one failure happens. `src/subjects/cluster-config` writes the plans, so `trial run` does not offer this
- * workload.
+ * while one failure happens. `src/campaign/subjects/cluster-config` writes the plans, so `trial run` does not offer
+ * this workload.
  */
 import type { TopicState } from '../../checkers/probe/probe-history.ts'
 import { InvariantError } from '../../src/base/assert.ts'

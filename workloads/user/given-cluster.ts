@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { shownValue as shown } from '../../src/base/shown-value.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import { count } from '../../src/base/words.ts'
-import { readCluster } from '../../src/formats/cluster/read-cluster.ts'
+import { readCluster } from '../../src/config/formats/cluster/read-cluster.ts'
 import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../../src/config/client.ts'
 import { DEFAULT_SERVER_CONFIG, METADATA_MODES, type ServerConfig } from '../../src/config/cluster.ts'
 import {

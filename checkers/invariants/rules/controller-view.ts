@@ -1,6 +1,6 @@
 /** What each controller has done and heard since it last became active. */
 import type { Micros } from '../../../src/base/time.ts'
-import type { ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { isEarly } from './faults.ts'
 import { type Asked, entry, type Watch } from './watch.ts'

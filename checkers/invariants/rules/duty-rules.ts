@@ -4,7 +4,7 @@
  */
 import type { Micros, Millis } from '../../../src/base/time.ts'
 import { isCompacted, resolveTopicConfig, type TopicConfig } from '../../../src/config/topic.ts'
-import type { Replica } from '../../../src/sim-api/observations/replica.ts'
+import type { Replica } from '../../../src/simulator/api/observations/replica.ts'
 import { controllerView } from './controller-view.ts'
 import { faultsView, timeSince } from './faults.ts'
 import type { Broke, Rule } from './rule-monitor.ts'

@@ -4,7 +4,7 @@
 import { type Millis, US_PER_MS } from '../../../src/base/time.ts'
 import { CONTROLLER_PORT } from '../../../src/config/cluster.ts'
 import { shareSettings } from '../../../src/config/share.ts'
-import type { Exchange } from '../../../src/sim-api/exchange.ts'
+import type { Exchange } from '../../../src/simulator/api/exchange.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../src/kafka/protocol/errors.ts'
 import { faultsView, timeSince } from './faults.ts'
 import type { Rule } from './rule-monitor.ts'

@@ -1,5 +1,5 @@
 /** What the reference producer promises about its requests, and about the results that it reports. */
-import type { ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../src/kafka/protocol/errors.ts'
 import {
   baseSequenceOf,

@@ -1,7 +1,7 @@
 /** What each member of the metadata quorum knows: its role, its log, and the voters that it must count (KIP-853). */
 import type { Micros } from '../../../src/base/time.ts'
 import type { FetchRequest } from '../../../src/kafka/protocol/generated/types.ts'
-import type { RaftRole } from '../../../src/sim-api/observation.ts'
+import type { RaftRole } from '../../../src/simulator/api/observation.ts'
 import { replicaIdOf } from './replica-views.ts'
 import type { Watch } from './watch.ts'
 

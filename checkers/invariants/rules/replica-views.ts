@@ -1,6 +1,6 @@
 /** What each broker process knows of its own replicas: role, ISR, high watermark, and the fetches of followers. */
 import type { Micros } from '../../../src/base/time.ts'
-import type { Replica } from '../../../src/sim-api/observations/replica.ts'
+import type { Replica } from '../../../src/simulator/api/observations/replica.ts'
 import type { FetchRequest } from '../../../src/kafka/protocol/generated/types.ts'
 import { entry, type Watch } from './watch.ts'
 

@@ -1,7 +1,7 @@
 /** What the leaders of share-partitions and the share coordinator promise (KIP-932). */
 import type { Micros } from '../../../src/base/time.ts'
 import { shareSettings } from '../../../src/config/share.ts'
-import type { ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { hasCommittedSince } from './group-rules.ts'
 import type { Rule } from './rule-monitor.ts'

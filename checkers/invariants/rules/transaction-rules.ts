@@ -1,6 +1,6 @@
 /** What a transaction coordinator and the leaders that write its markers promise (KIP-98, KIP-890). */
 import type { Micros } from '../../../src/base/time.ts'
-import type { ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { hasCommittedSince } from './group-rules.ts'
 import { replicaViews } from './replica-views.ts'

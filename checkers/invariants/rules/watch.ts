@@ -8,8 +8,8 @@
 import type { Micros, Millis } from '../../../src/base/time.ts'
 import { CONTROLLER_PORT, type ServerConfig } from '../../../src/config/cluster.ts'
 import type { TopicSpec } from '../../../src/config/workload.ts'
-import type { Exchange, Stage, Wiretap } from '../../../src/sim-api/exchange.ts'
-import type { Observation, ObservationKind, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Exchange, Stage, Wiretap } from '../../../src/simulator/api/exchange.ts'
+import type { Observation, ObservationKind, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import {
   ApiKey,
   type ApiName,

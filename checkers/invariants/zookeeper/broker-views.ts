@@ -1,7 +1,7 @@
 /** What each running broker of ZooKeeper mode believes: its roles, its metadata cache, and what it was told to delete. */
 import { partitionName } from '../../../src/base/partition-name.ts'
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
-import type { Replica } from '../../../src/sim-api/observations/replica.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
+import type { Replica } from '../../../src/simulator/api/observations/replica.ts'
 
 export interface ReplicaRole {
   readonly leaderEpoch: number

@@ -7,7 +7,7 @@
  * for agreement as long as its bound allows.
  */
 import { partitionName } from '../../../src/base/partition-name.ts'
-import type { Replica } from '../../../src/sim-api/observations/replica.ts'
+import type { Replica } from '../../../src/simulator/api/observations/replica.ts'
 import type { ClusterShadow } from '../cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type MonitoredAnomaly, type Violation } from '../invariant-monitor.ts'
 import type { PartitionShadow } from '../partition-shadow.ts'

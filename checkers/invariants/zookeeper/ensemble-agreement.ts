@@ -2,7 +2,7 @@
  * The promises of Zab: a committed write is in the history of every later leader, a zxid names one write, and a server
  * that begins to serve has exactly the znodes that the history up to its zxid makes.
  */
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from '../cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext } from '../invariant-monitor.ts'
 import type { ObservedStep } from '../partition-shadow.ts'

@@ -3,8 +3,8 @@
  * lack a write whose response was lost. They parse the znodes themselves, so that they share no error with the cluster.
  */
 import { partitionName } from '../../../src/base/partition-name.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
-import type { Replica } from '../../../src/sim-api/observations/replica.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
+import type { Replica } from '../../../src/simulator/api/observations/replica.ts'
 import { type ObservedWrite, WriteHistory, type Znode } from './write-history.ts'
 
 /** One version of the `state` znode of a partition. */

@@ -3,7 +3,7 @@
  * writes, an ISR keeps its last member and loses the dead, and brokers act only on states that ZooKeeper has held, that
  * were meant for their incarnation, and that are no older than their own roles.
  */
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from '../cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext } from '../invariant-monitor.ts'
 import { proposal } from './ensemble-agreement.ts'

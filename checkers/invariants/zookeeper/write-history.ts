@@ -3,7 +3,7 @@
  * in its leader's history, so all proposals form a tree, and the committed writes are one path in it. A new leader
  * commits its whole history; if that lacks a committed write, the znodes step back to what the leader has.
  */
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 
 type Change = ObservationOf<'zk-proposed'>['changes'][number]
 

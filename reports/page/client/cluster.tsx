@@ -1,8 +1,8 @@
 /** Shows the metadata quorum or ZooKeeper, the groups, the transactions and the clocks at the selected time. */
 import type { ComponentChildren } from 'preact'
-import { sessionWords } from '../../../src/trace/timeline/sessions.ts'
-import type { GroupTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
-import { type Track, valueAt } from '../../../src/trace/timeline/track.ts'
+import { sessionWords } from '../../trace/timeline/sessions.ts'
+import type { GroupTimeline, Timeline } from '../../trace/timeline/timeline.ts'
+import { type Track, valueAt } from '../../trace/timeline/track.ts'
 import { type ExplorerState, QUORUM } from './explorer-state.ts'
 import { hostStatus } from './host-status.ts'
 

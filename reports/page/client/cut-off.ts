@@ -1,8 +1,8 @@
 /**
  * Decides which hosts a network fault has isolated. A cut link has two ends, but usually only one of them is isolated.
  */
-import type { HostTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
-import { valueAt } from '../../../src/trace/timeline/track.ts'
+import type { HostTimeline, Timeline } from '../../trace/timeline/timeline.ts'
+import { valueAt } from '../../trace/timeline/track.ts'
 
 interface Cut {
   readonly word: 'cut off' | 'cut off one way' | 'a link is cut'

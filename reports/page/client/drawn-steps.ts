@@ -1,6 +1,6 @@
 /** Where the diagram draws each step of the story, and with which words. */
-import { hasName } from '../../../src/trace/timeline/causes.ts'
-import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
+import { hasName } from '../../trace/timeline/causes.ts'
+import type { Timeline } from '../../trace/timeline/timeline.ts'
 import type { StoryStep } from '../../story/story.ts'
 import type { PageData } from '../page-data.ts'
 

@@ -1,7 +1,7 @@
 /** Describes a host's status at a given time, with a few words and a colour. */
-import { fencedWord } from '../../../src/trace/timeline/sessions.ts'
-import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
-import { valueAt } from '../../../src/trace/timeline/track.ts'
+import { fencedWord } from '../../trace/timeline/sessions.ts'
+import type { Timeline } from '../../trace/timeline/timeline.ts'
+import { valueAt } from '../../trace/timeline/track.ts'
 import { cutOf } from './cut-off.ts'
 
 export interface HostStatus {

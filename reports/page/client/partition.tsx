@@ -1,6 +1,6 @@
 /** Shows a partition's leader, ISR and high watermark at the selected time, and on demand its replicas' logs. */
-import type { PartitionTimeline } from '../../../src/trace/timeline/timeline.ts'
-import { valueAt } from '../../../src/trace/timeline/track.ts'
+import type { PartitionTimeline } from '../../trace/timeline/timeline.ts'
+import { valueAt } from '../../trace/timeline/track.ts'
 import { type ExplorerState, REPLICAS } from './explorer-state.ts'
 import { hostStatus } from './host-status.ts'
 import { indexOf } from './replica-index.ts'

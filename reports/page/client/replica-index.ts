@@ -1,7 +1,7 @@
 /** Indexes a replica's batches, to look up what its log contained at any time without scanning them all. */
-import { appendedBatches } from '../../../src/trace/timeline/same-batch.ts'
-import type { BatchCell, PartitionTimeline, ReplicaTimeline } from '../../../src/trace/timeline/timeline.ts'
-import { type Track, valueAt } from '../../../src/trace/timeline/track.ts'
+import { appendedBatches } from '../../trace/timeline/same-batch.ts'
+import type { BatchCell, PartitionTimeline, ReplicaTimeline } from '../../trace/timeline/timeline.ts'
+import { type Track, valueAt } from '../../trace/timeline/track.ts'
 import { lastAtMost } from '../search-sorted.ts'
 
 type GoneBatch = BatchCell & { readonly gone: NonNullable<BatchCell['gone']> }

@@ -1,7 +1,7 @@
 /** The logs of a partition at a time as a table: replicas as rows, offsets as columns, and what is wrong with them. */
-import { isSameBatch } from '../../../src/trace/timeline/same-batch.ts'
-import type { BatchCell, PartitionTimeline } from '../../../src/trace/timeline/timeline.ts'
-import { valueAt } from '../../../src/trace/timeline/track.ts'
+import { isSameBatch } from '../../trace/timeline/same-batch.ts'
+import type { BatchCell, PartitionTimeline } from '../../trace/timeline/timeline.ts'
+import { valueAt } from '../../trace/timeline/track.ts'
 import type { RecordIds } from '../page-data.ts'
 import { shownTime } from '../shown-time.ts'
 import { idIn, withoutPayload } from './record-names.ts'

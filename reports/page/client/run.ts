@@ -2,8 +2,8 @@
  * Precomputes what the interactive view needs of a run: the importance of events, and the times at which the cursor
  * stops.
  */
-import { hasName } from '../../../src/trace/timeline/causes.ts'
-import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
+import { hasName } from '../../trace/timeline/causes.ts'
+import type { Timeline } from '../../trace/timeline/timeline.ts'
 import type { PageContents } from '../page-data.ts'
 import { FINAL_READER } from '../page-labels.ts'
 import { type DrawnStep, drawnSteps } from './drawn-steps.ts'

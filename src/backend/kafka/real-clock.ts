@@ -4,8 +4,8 @@
  * received before its real time, so the interval of each operation in the history contains its real execution.
  */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { Simulation } from '../../sim/simulation.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { Simulation } from '../../simulator/kernel/simulation.ts'
 
 /** The longest stretch of virtual time that is simulated in one step. */
 const SLICE_US = 50 * US_PER_MS

@@ -1,6 +1,6 @@
 /** Runs one server of a plan as a JVM, and applies the crashes, pauses and restarts of its simulated machine to it. */
 import type { ServerHandle } from '../../kafka/broker/start-server.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { KafkaServer, Settings } from './jvm/kafka-server.ts'
 import { cutPower, type KeptBytes } from './jvm/power-cut.ts'
 import { type ObservedServer, ServerObserver } from './observe/server-observer.ts'

@@ -3,8 +3,8 @@
  * crosses the simulated network, including those between servers, so network faults work as in any other trial.
  */
 import { connect, type Socket } from 'node:net'
-import type { Env } from '../../sim-api/env.ts'
-import { CHUNK, type Connection, type Frame } from '../../sim-api/network.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import { CHUNK, type Connection, type Frame } from '../../simulator/api/network.ts'
 import { FrameSplitter } from '../../kafka/wire/frame-splitter.ts'
 import { LOOPBACK } from './jvm/jvm-group.ts'
 import type { ServerObserver } from './observe/server-observer.ts'

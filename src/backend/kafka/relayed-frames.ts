@@ -3,7 +3,7 @@
  * passed on as raw bytes unless it re-encodes identically, because a user's build of Kafka may have versions and fields
  * that 4.3.1 lacks.
  */
-import { CHUNK, type Chunk, chunkFrame, type Frame } from '../../sim-api/network.ts'
+import { CHUNK, type Chunk, chunkFrame, type Frame } from '../../simulator/api/network.ts'
 import { decodeRequest, decodeResponse, encodeFrame } from '../../kafka/protocol/frame-bytes.ts'
 
 /** A request begins with its length, API key, API version, correlation id and client id. */

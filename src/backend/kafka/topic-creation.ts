@@ -3,8 +3,8 @@
  * each topic is given the assignment that it had in the simulation. Small segments are requested through
  * `internal.segment.bytes`, as in Kafka's own tests, because `segment.bytes` has a minimum of 1 MiB.
  */
-import type { Frame } from '../../sim-api/network.ts'
-import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
+import type { Frame } from '../../simulator/api/network.ts'
+import type { Observation, ObservationKind, Observer } from '../../simulator/api/observation.ts'
 import { ApiKey, type RequestOf, type ResponseOf } from '../../kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import { isRequest } from '../../kafka/protocol/frame-bytes.ts'

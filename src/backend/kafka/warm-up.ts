@@ -18,7 +18,7 @@ import {
 } from '../../config/client.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import { shareSettings } from '../../config/share.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { DrivenTrial, Setup } from '../backend.ts'
 

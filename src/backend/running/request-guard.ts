@@ -9,7 +9,7 @@ import { messageTable } from '../../kafka/protocol/codec.ts'
 import { isRequest } from '../../kafka/protocol/frame-bytes.ts'
 import { type FieldTable, within } from '../../kafka/protocol/schema.ts'
 import { ZERO_UUID } from '../../kafka/protocol/uuid.ts'
-import type { Frame } from '../../sim-api/network.ts'
+import type { Frame } from '../../simulator/api/network.ts'
 
 const ONLY_READ: readonly number[] = [
   ApiKey.ApiVersions,

@@ -4,7 +4,7 @@
  */
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import { US_PER_MS, US_PER_SECOND } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { World } from '../simulated/world.ts'
 

@@ -6,7 +6,7 @@
  * long as virtual time stays at most `LEAD_US` ahead.
  */
 import type { Micros } from '../../base/time.ts'
-import type { Simulation } from '../../sim/simulation.ts'
+import type { Simulation } from '../../simulator/kernel/simulation.ts'
 
 /** The most that virtual time advances before the sockets are read again. */
 const SLICE_US = 50_000

@@ -5,7 +5,7 @@
 import type { ServerConfig } from '../../config/cluster.ts'
 import { isCompacted, resolveTopicConfig, type TopicConfig } from '../../config/topic.ts'
 import { topicDefaults } from '../../kafka/metadata/effective-config.ts'
-import type { Observation, ObservationKind, ObservationOf, Observer } from '../../sim-api/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 
 /** The weakest values that the durability settings of a topic have had. */
 export interface TopicSettings {

@@ -3,7 +3,7 @@
  * in a replay, so that both give the same events. Clients with the same client id share one simulated machine.
  */
 import { BROKER_PORT, type MetadataMode } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Nemesis } from '../../nemesis/nemesis.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
 import { type AddressOf } from '../../kafka/wire/addresses.ts'

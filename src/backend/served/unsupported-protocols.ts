@@ -1,6 +1,6 @@
 /** Detects a real client that uses a protocol which the cluster lacks, and would otherwise retry silently forever. */
 import { TrialError } from '../../base/trial-error.ts'
-import type { Observer } from '../../sim-api/observation.ts'
+import type { Observer } from '../../simulator/api/observation.ts'
 
 /** `tell` is called once. */
 export function observeUnsupported(tell: (problem: TrialError) => void): Observer {

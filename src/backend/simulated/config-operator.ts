@@ -8,7 +8,7 @@ import { msToUs } from '../../base/time.ts'
 import { Admin } from '../../kafka/client/admin.ts'
 import type { ReplicaMove } from '../../kafka/client/cluster-calls.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../config/client.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 const BACKOFF_MS = 50
 const MAX_ATTEMPTS = 200

@@ -2,7 +2,7 @@
 import type { Task } from '../../base/task.ts'
 import { type ClusterConfig, ensembleOf } from '../../config/cluster.ts'
 import { zookeeperSettings } from '../../config/zookeeper.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { openSession } from '../../kafka/zookeeper/ensemble/client/open-session.ts'
 import { ANY_VERSION } from '../../kafka/zookeeper/ensemble/session.ts'
 

@@ -6,7 +6,7 @@
 import type { Task } from '../../base/task.ts'
 import { electLeadersRequest, reassignmentsRequest } from '../../kafka/client/partition-calls.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiKey, type RequestOf } from '../../kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import type { Draft } from '../../kafka/protocol/codec.ts'

@@ -1,5 +1,5 @@
 /** Tracks the requested topic configs, and detects when a delayed earlier request overwrites the latest value. */
-import type { ObservationOf } from '../../sim-api/observation.ts'
+import type { ObservationOf } from '../../simulator/api/observation.ts'
 import type { PlannedConfigChange } from './config-operator.ts'
 
 type TopicChange = Extract<PlannedConfigChange, { topic: string; name: string }>

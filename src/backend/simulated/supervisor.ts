@@ -4,8 +4,8 @@
  * ends. One that has crashed on a bug stays down, and the crash is reported.
  */
 import type { Micros } from '../../base/time.ts'
-import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
-import type { Simulation } from '../../sim/simulation.ts'
+import type { Observation, ObservationKind, Observer } from '../../simulator/api/observation.ts'
+import type { Simulation } from '../../simulator/kernel/simulation.ts'
 
 interface Supervised {
   readonly simulation: Simulation

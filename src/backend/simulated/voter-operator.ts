@@ -7,7 +7,7 @@
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { CONTROLLER_PORT } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { METADATA_VERSION_FEATURE } from '../../kafka/metadata/features.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../kafka/protocol/errors.ts'

@@ -8,9 +8,9 @@ import { supports } from '../../config/service-runtimes.ts'
 import { orNone } from '../../replay/run-store/seed-log.ts'
 import { reasonOf as errorText } from '../../replay/run-store/write-file.ts'
 import { startedAs } from '../../replay/shell-command.ts'
-import type { CampaignOutput } from '../../subjects/core/output.ts'
-import { untilDeadline } from '../../subjects/core/until-deadline.ts'
-import type { TrialSummary } from '../../subjects/trial-summary.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
+import { untilDeadline } from '../subjects/core/until-deadline.ts'
+import type { TrialSummary } from '../subjects/trial-summary.ts'
 import { reasonOf } from '../../trial/same-failure.ts'
 import type { CampaignOutcome } from '../campaign-outcome.ts'
 import type { CampaignRecord, TrialListener } from '../campaign-record.ts'
@@ -143,8 +143,8 @@ export class EarlierFailures implements TrialListener {
       return thread.replay({ ...options, stored, workload: workload.name, startedAs: startedAs() }, signal)
     const began = Date.now()
     // The runtime for real processes takes a while to load.
-    const { runCommand } = await import('../../subjects/process/campaign/run-command.ts')
-    const { readExperimentToken } = await import('../../subjects/process/experiment-token.ts')
+    const { runCommand } = await import('../subjects/process/campaign/run-command.ts')
+    const { readExperimentToken } = await import('../subjects/process/experiment-token.ts')
     const only = readExperimentToken(stored.token ?? '')
     const run = { ...options, seed: stored.seed, faults: [], only, words: commands.words }
     const summary = await untilDeadline(deadline, signal, limited =>

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { programFile } from '../../base/package-folder.ts'
 import type { ReplayedPin } from '../../replay/replay-pin.ts'
-import type { TrialSummary } from '../../subjects/trial-summary.ts'
+import type { TrialSummary } from '../subjects/trial-summary.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import type { StoredFailure } from './failure-store.ts'
 

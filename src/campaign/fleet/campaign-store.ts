@@ -5,7 +5,7 @@
 import { isCount, isFields, isFlag, isListOf, isOneOf, isShaped, isText } from '../../base/value-checks.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { KEEP_MS, type StoredRequest } from '../campaign-state.ts'
-import type { Recipe } from '../../subjects/simulation/search/knowledge.ts'
+import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import { campaignKey, type Fingerprint } from './fingerprint.ts'
 import { isRecipes, type Journal, type JournalContent, readJournal } from './journal.ts'
 import { checked, parsed } from './packing.ts'

@@ -5,10 +5,10 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { without } from '../../base/without.ts'
-import type { WorkerOptions } from '../../subjects/simulation/options.ts'
-import type { CampaignJob, TrialSummary } from '../../subjects/trial-summary.ts'
-import type { CampaignHost, Executor } from '../../subjects/simulation/executors/executor.ts'
-import { lostTrial } from '../../subjects/simulation/executors/thread-executor.ts'
+import type { WorkerOptions } from '../subjects/simulation/options.ts'
+import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
+import type { CampaignHost, Executor } from '../subjects/simulation/executors/executor.ts'
+import { lostTrial } from '../subjects/simulation/executors/thread-executor.ts'
 import { type TrialBatch, MAX_BATCH_TRIALS, sharedOptions } from './messages.ts'
 import { readSummaries } from './result-checks.ts'
 

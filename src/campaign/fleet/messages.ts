@@ -19,9 +19,9 @@ import { ALL_FAMILIES, FAULT_RATES, PROFILE_NAMES } from '../../plan/generate-op
 import { SIMULATED_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
 import { isScenario } from '../../plan/sweep/scenario.ts'
 import { isVariation } from '../../plan/vary-plan.ts'
-import type { WorkerOptions } from '../../subjects/simulation/options.ts'
-import type { CampaignJob } from '../../subjects/trial-summary.ts'
-import { SEARCHES } from '../../subjects/simulation/search/blocks.ts'
+import type { WorkerOptions } from '../subjects/simulation/options.ts'
+import type { CampaignJob } from '../subjects/trial-summary.ts'
+import { SEARCHES } from '../subjects/simulation/search/blocks.ts'
 import { checked } from './packing.ts'
 
 export const MAX_BATCH_TRIALS = 200

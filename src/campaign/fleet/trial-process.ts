@@ -3,10 +3,10 @@
  * trial that kills this process leaves the worker alive.
  */
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
-import type { WorkerOptions } from '../../subjects/simulation/options.ts'
-import type { CampaignJob, TrialSummary } from '../../subjects/trial-summary.ts'
-import { threadExecutor } from '../../subjects/simulation/executors/thread-executor.ts'
-import { WorkerPool } from '../../subjects/simulation/executors/worker-pool.ts'
+import type { WorkerOptions } from '../subjects/simulation/options.ts'
+import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
+import { threadExecutor } from '../subjects/simulation/executors/thread-executor.ts'
+import { WorkerPool } from '../subjects/simulation/executors/worker-pool.ts'
 import type { TrialBatch } from './messages.ts'
 
 export type FromProcess =

@@ -4,8 +4,8 @@
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { programFile } from '../../base/package-folder.ts'
-import type { TrialSummary } from '../../subjects/trial-summary.ts'
-import { lostTrial } from '../../subjects/simulation/executors/thread-executor.ts'
+import type { TrialSummary } from '../subjects/trial-summary.ts'
+import { lostTrial } from '../subjects/simulation/executors/thread-executor.ts'
 import type { TrialBatch } from './messages.ts'
 import type { FromProcess } from './trial-process.ts'
 

@@ -40,7 +40,7 @@ export function findSource(name: string, outs: readonly string[], warn: Warn): R
 export async function reproductionOf({ source, workloads }: RunSource, warn: Warn): Promise<Reproduction> {
   // Only a recording can come from `trial client`, and its workload takes a while to load.
   const all = existsSync(typeof source === 'string' ? source : (source.run ?? ''))
-    ? [...workloads, (await import('../../subjects/client/library-workload.ts')).libraryWorkload]
+    ? [...workloads, (await import('../subjects/client/library-workload.ts')).libraryWorkload]
     : workloads
   return typeof source === 'string' ? findReproduction(source, all) : reproductionOfSeed(source, all, warn)
 }

@@ -1,5 +1,5 @@
 /** The replay behind `trial replay`, `trial client TOKEN`, `trial corpus run` and `replayToken`. */
-import type { CampaignOutput } from '../../subjects/core/output.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
 import type { ReplayTarget } from './find-target.ts'
 import type { Replayed, ReplaySettings } from './replayed.ts'
 import { simulate } from './simulate.ts'

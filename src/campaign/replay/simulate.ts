@@ -1,6 +1,6 @@
 /** Replays a plan or a recording in the simulation, compares it with the recorded run, and prepares its report. */
 import { digestTexts } from '../../../reports/text/terminal-digest.ts'
-import type { CampaignOutput } from '../../subjects/core/output.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
 import { prepareOut, prepareReport } from '../../replay/run-store/write-artifacts.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'

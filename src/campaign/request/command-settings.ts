@@ -3,7 +3,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { checkConditions } from '../../plan/conditions/named-conditions.ts'
 import type { GenerateOptions } from '../../plan/generate-options.ts'
-import type { Search } from '../../subjects/simulation/search/blocks.ts'
+import type { Search } from '../subjects/simulation/search/blocks.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { isClientFault } from '../../plan/sweep/fault-catalogue.ts'
 

@@ -1,7 +1,7 @@
 /** The options of `trial guarantees FILE...`, and what they ask for. */
 import { Option } from 'commander'
 import { TrialError } from '../../base/trial-error.ts'
-import type { Requirement } from '../../subjects/cluster-config/requirements.ts'
+import type { Requirement } from '../../campaign/subjects/cluster-config/requirements.ts'
 import { type ClusterFacts, FAILURE_GROUPS } from '../../config/described-cluster.ts'
 import type { CommonFlags } from '../command-context.ts'
 import { metadataSetting } from '../metadata-option.ts'

@@ -14,8 +14,8 @@ import {
   type ComparedAnswers,
   compareAnswers,
   obstacleToRealBrokers,
-} from '../../subjects/cluster-config/real-answers.ts'
-import { answersOf } from '../../subjects/cluster-config/topic-answers.ts'
+} from '../../campaign/subjects/cluster-config/real-answers.ts'
+import { answersOf } from '../../campaign/subjects/cluster-config/topic-answers.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Outcome } from '../../base/outcome.ts'
 import { runOnKafka } from '../../trial/confirm/run-on-kafka.ts'

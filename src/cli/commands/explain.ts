@@ -24,7 +24,7 @@ import { describeFault, FAULT_DESCRIPTIONS } from '../../nemesis/describe-fault.
 import { describeNemesisFault } from '../../plan/nemesis-plan.ts'
 import { withoutHolds } from '../../nemesis/holds.ts'
 import type { FaultKind } from '../../nemesis/fault.ts'
-import { describeChoice } from '../../trace/words/describe-choice.ts'
+import { describeChoice } from '../../plan/shrink/describe-choice.ts'
 import { takesRuns } from '../takes-runs.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import type { CliOutput } from '../output.ts'

@@ -34,9 +34,9 @@ import { supports } from '../../config/service-runtimes.ts'
 import { EarlierFailures, type EarlierOptions } from '../../campaign/earlier/earlier-failures.ts'
 import { checkRequest } from '../../campaign/run-request.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
+import type { CommandSurvey } from '../../campaign/subjects/process/command-survey.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
-import { provesNothing } from '../../subjects/totals.ts'
+import { provesNothing } from '../../campaign/subjects/totals.ts'
 
 const GROUPS: OptionGroups = {
   'How many trials:': ['--seeds', '--time', '--until-failure', '--max-failures', '--seed', '--watch'],

@@ -1,14 +1,14 @@
 /** Prints the diagnosis of each service of a campaign that has not worked even without faults. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { supports } from '../../config/service-runtimes.ts'
-import { diagnoseInThread } from '../../init/doctor/diagnose-in-thread.ts'
-import { diagnosed } from '../../init/doctor/diagnose.ts'
-import { asExamination, examine } from '../../init/doctor/examine.ts'
-import { observedProcess } from '../../init/observe.ts'
-import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
+import { diagnoseInThread } from '../init/doctor/diagnose-in-thread.ts'
+import { diagnosed } from '../init/doctor/diagnose.ts'
+import { asExamination, examine } from '../init/doctor/examine.ts'
+import { observedProcess } from '../init/observe.ts'
+import type { CommandSurvey } from '../../campaign/subjects/process/command-survey.ts'
 import type { CliOutput } from '../output.ts'
 import { printError, printRemarks, printStages, writeLog } from './print-diagnosis.ts'
-import type { SurveyOptions } from '../../subjects/process/survey-command.ts'
+import type { SurveyOptions } from '../../campaign/subjects/process/survey-command.ts'
 
 /**
  * @param surveys of the real processes, which need not run again

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { masked } from '../../base/secrets/secrets.ts'
 import { plainText } from '../../base/plain-text.ts'
-import type { Diagnosis } from '../../init/doctor/diagnose.ts'
+import type { Diagnosis } from '../init/doctor/diagnose.ts'
 import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import { writeWhole } from '../../replay/run-store/write-file.ts'
 import type { CliOutput } from '../output.ts'

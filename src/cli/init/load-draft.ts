@@ -1,10 +1,10 @@
 /** Loads a draft before `trial init` writes it, so that `trial run` and `trial doctor` can always read the file. */
 import { masked } from '../../base/secrets/secrets.ts'
 import type { TrialError } from '../../base/trial-error.ts'
-import { configText } from '../../init/config-text.ts'
-import type { Draft } from '../../init/draft.ts'
-import { commandOf } from '../../init/try-command.ts'
-import { type ConfigPlace, PLACEHOLDER_TOPIC, workloadOf } from '../../init/try-draft.ts'
+import { configText } from './config-text.ts'
+import type { Draft } from './draft.ts'
+import { commandOf } from './try-command.ts'
+import { type ConfigPlace, PLACEHOLDER_TOPIC, workloadOf } from './try-draft.ts'
 import { writeConfig } from './draft-file.ts'
 
 /** A definition with an `entry` must have some input, so it gets a placeholder until a topic is known. */

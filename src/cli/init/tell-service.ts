@@ -2,12 +2,12 @@
 import { STORES, storesOf } from '../../service/definition/stores.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { masked } from '../../base/secrets/secrets.ts'
-import type { LearnedService } from '../../init/learn-service.ts'
-import { migrationText } from '../../init/learners/tables-learner.ts'
-import { placeText } from '../../init/project.ts'
-import { sinkAssumptions } from '../../init/propose-sinks.ts'
+import type { LearnedService } from './learn-service.ts'
+import { migrationText } from './learners/tables-learner.ts'
+import { placeText } from './project.ts'
+import { sinkAssumptions } from './propose-sinks.ts'
 import type { CliOutput } from '../output.ts'
-import type { Draft } from '../../init/draft.ts'
+import type { Draft } from './draft.ts'
 
 const WIDTH = 10
 /** The labels of facts that neither identify the service nor limit a verdict. */

@@ -6,7 +6,7 @@ import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../c
 import { risksOf } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { type EndRecord, valueOf } from '../../campaign/trial-record.ts'
-import { notesIn } from '../../subjects/totals.ts'
+import { notesIn } from '../../campaign/subjects/totals.ts'
 import type { Reporter, ReporterDefinition, ReporterDestination } from './reporter.ts'
 import { listingFilesOnce, writesThatNeverRan } from '../../base/code-counts.ts'
 import { portableSeedOf } from '../../replay/portable-seed.ts'

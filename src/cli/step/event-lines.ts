@@ -1,6 +1,6 @@
 /** Events of a timeline as lines of text. */
 import { formatTime } from '../../base/time.ts'
-import type { Timeline, TimelineEvent } from '../../trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../../../reports/trace/timeline/timeline.ts'
 
 /** Places a line below the text of an event. */
 const INDENT = ' '.repeat(11)

@@ -1,8 +1,8 @@
 /** `trial replay --until` and `--step`: the state of the cluster at a time, and the way from event to event. */
 import { createInterface } from 'node:readline'
 import { formatTime } from '../../base/time.ts'
-import { describeState, subjectsOf } from '../../trace/timeline/state/describe-state.ts'
-import type { Timeline } from '../../trace/timeline/timeline.ts'
+import { describeState, subjectsOf } from '../../../reports/trace/timeline/state/describe-state.ts'
+import type { Timeline } from '../../../reports/trace/timeline/timeline.ts'
 import type { CliOutput } from '../output.ts'
 import { eventLine, lastEvents } from './event-lines.ts'
 import { Stepper } from './stepper.ts'

@@ -4,8 +4,8 @@
  */
 import { formatTime } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { describeState } from '../../trace/timeline/state/describe-state.ts'
-import type { Timeline, TimelineEvent } from '../../trace/timeline/timeline.ts'
+import { describeState } from '../../../reports/trace/timeline/state/describe-state.ts'
+import type { Timeline, TimelineEvent } from '../../../reports/trace/timeline/timeline.ts'
 import { virtualTime } from '../suggest.ts'
 import { eventLine, messageLine } from './event-lines.ts'
 

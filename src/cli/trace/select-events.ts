@@ -1,9 +1,9 @@
 /** Selects the events that `trial trace` prints. */
 import { closest } from '../../base/closest.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { ColumnarTrace, TraceEvent } from '../../trace/columnar-trace.ts'
-import { describeEvent, hostsOf } from '../../trace/words/describe-event.ts'
-import type { EventKind, EventWords, Names, Weight } from '../../trace/words/event-words.ts'
+import type { ColumnarTrace, TraceEvent } from '../../simulator/trace/columnar-trace.ts'
+import { describeEvent, hostsOf } from '../../../reports/trace/words/describe-event.ts'
+import type { EventKind, EventWords, Names, Weight } from '../../../reports/trace/words/event-words.ts'
 
 export interface EventSelection {
   readonly host?: string | undefined

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
-import { FILE_USES_FD, type FileUse } from '../../subjects/simulation/executors/file-uses.ts'
+import { FILE_USES_FD, type FileUse } from '../../campaign/subjects/simulation/executors/file-uses.ts'
 
 export class CampaignProcess {
   private readonly child: ChildProcess

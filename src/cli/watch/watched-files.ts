@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, sep } from 'node:path'
 import { isEnvFile } from '../../base/secrets/env-file.ts'
 import { isInPackages } from '../../base/native-path.ts'
-import { type FileRead, type FileUse, stateOf } from '../../subjects/simulation/executors/file-uses.ts'
+import { type FileRead, type FileUse, stateOf } from '../../campaign/subjects/simulation/executors/file-uses.ts'
 
 export interface FileChange {
   readonly path: string

@@ -8,15 +8,15 @@ import { isReloadable, reload } from '../../base/reload.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 import type { EarlierOptions } from '../../campaign/earlier/earlier-failures.ts'
 import { ReplayThread } from '../../campaign/earlier/replay-thread.ts'
-import type { Executor } from '../../subjects/simulation/executors/executor.ts'
+import type { Executor } from '../../campaign/subjects/simulation/executors/executor.ts'
 import {
   reportFileUses,
   reportRead,
   reportWritten,
   WATCHED_THREADS,
-} from '../../subjects/simulation/executors/file-uses.ts'
-import { threadExecutor } from '../../subjects/simulation/executors/thread-executor.ts'
-import { WorkerPool } from '../../subjects/simulation/executors/worker-pool.ts'
+} from '../../campaign/subjects/simulation/executors/file-uses.ts'
+import { threadExecutor } from '../../campaign/subjects/simulation/executors/thread-executor.ts'
+import { WorkerPool } from '../../campaign/subjects/simulation/executors/worker-pool.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { commandFiles } from './command-files.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'

@@ -788,7 +788,7 @@ const issues = [
       'the missing records.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/log/LogManager.scala',
     methods: ['LogManager#recoverAbandonedFutureLogs'],
-    test: 'test/scenarios/alter-log-dirs.test.ts',
+    test: 'test/kafka/scenarios/alter-log-dirs.test.ts',
     upstream: {
       status: 'not-found',
       searched: 'recoverAbandonedFutureLogs, future log behind the current log',
@@ -1051,7 +1051,7 @@ const issues = [
       'GroupMetadataManager#throwIfInstanceIdIsUnreleased',
       'ConsumerHeartbeatRequestManager#handleSpecificExceptionInResponse',
     ],
-    test: 'test/user/static-member-locked-out.test.ts',
+    test: 'test/workloads/user/static-member-locked-out.test.ts',
     upstream: {
       status: 'reported',
       name: 'pull request 23542',

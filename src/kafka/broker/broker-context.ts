@@ -6,7 +6,7 @@ import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts
 import type { ShareCoordinator } from '../coordinator/share/share-coordinator.ts'
 import type { SharePersister } from '../coordinator/share/share-persister.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { ZERO_UUID } from '../protocol/uuid.ts'
 import type { LogManager } from '../storage/log-manager.ts'

@@ -7,7 +7,7 @@
  * expire after an hour.
  */
 import type { Millis } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ANONYMOUS, quotaFor, unlimitedKeyFor } from '../metadata/client-quota-image.ts'
 import type { AppliedQuota, ClientQuotasImage as QuotaImage } from '../metadata/client-quota-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'

@@ -7,8 +7,8 @@
  * Only a stall makes this time long enough, so without one the records are sent as they were read.
  */
 import type { Task } from '../../base/task.ts'
-import { DiskError, type File } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
+import { DiskError, type File } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { isStorageError } from '../storage/guarded-disk.ts'
 import type { FetchResult } from './fetch-read.ts'
 

@@ -4,7 +4,7 @@
  * lets the first batch through. `early-fetch-answer`: a response before there is enough data, as if the purgatory were
  * full.
  */
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { RequestedPartition } from './fetch-context.ts'
 import type { FetchParams } from './fetch-read.ts'
 

@@ -4,7 +4,7 @@
  */
 import { invariant } from '../../base/assert.ts'
 import type { Task } from '../../base/task.ts'
-import type { Disk } from '../../sim-api/disk.ts'
+import type { Disk } from '../../simulator/api/disk.ts'
 import { META_PROPERTIES } from '../storage/file-names.ts'
 
 export interface MetaProperties {

@@ -2,7 +2,7 @@
  * Reports requests to coordinators as the broker has read them, before any handler acts. Detectors of known issues
  * compare a coordinator's decisions with these requests.
  */
-import type { ObservationOf } from '../../sim-api/observation.ts'
+import type { ObservationOf } from '../../simulator/api/observation.ts'
 import type { ApiName } from '../protocol/api-keys.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import type { BrokerContext } from './broker-context.ts'

@@ -6,7 +6,7 @@
  */
 import type { Millis } from '../../base/time.ts'
 import { msToUs } from '../../base/time.ts'
-import type { Env, Timer } from '../../sim-api/env.ts'
+import type { Env, Timer } from '../../simulator/api/env.ts'
 
 export interface DelayedOperation {
   /**

@@ -12,8 +12,8 @@ import { DelayedProduce, pendingAppend } from './delayed-produce.ts'
 import type { Partition } from './replication/partition.ts'
 import type { Purgatory } from './purgatory.ts'
 import type { Replicas } from './replication/replicas.ts'
-import { cutShort } from '../../sim-api/force.ts'
-import type { Env } from '../../sim-api/env.ts'
+import { cutShort } from '../../simulator/api/force.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 export interface StateLogsHost {
   readonly env: Env

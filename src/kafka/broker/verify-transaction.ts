@@ -10,7 +10,7 @@
 import { partitionName } from '../../base/partition-name.ts'
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
-import { limit } from '../../sim-api/limit.ts'
+import { limit } from '../../simulator/api/limit.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { requiresVerification } from '../storage/verification.ts'

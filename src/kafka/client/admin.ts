@@ -5,7 +5,7 @@
  */
 import type { Task } from '../../base/task.ts'
 import type { AdminConfig } from '../../config/client.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { ElectionType } from '../protocol/election-type.ts'
 import { AdminCaller } from './admin-call.ts'
 import type { AdminResult } from './admin-call.ts'

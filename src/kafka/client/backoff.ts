@@ -8,7 +8,7 @@ import { unit } from '../../base/random.ts'
 import type { RandomCause } from '../../base/random.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Micros, Millis } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 const JITTER = 0.2
 

@@ -1,6 +1,6 @@
 /** Creates the broker connections of a client from its configuration. */
 import type { Millis } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { RpcClient } from '../rpc/rpc-client.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 

@@ -1,6 +1,6 @@
 /** Objects that the parts of a consumer share. */
 import type { ConsumerConfig } from '../../config/client.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { PollingClient } from './polling-client.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'

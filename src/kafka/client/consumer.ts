@@ -8,7 +8,7 @@ import { msToUs } from '../../base/time.ts'
 import type { Micros, Millis } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ConsumerConfig } from '../../config/client.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { PollingClient } from './polling-client.ts'
@@ -31,7 +31,7 @@ import type { RebalanceListener } from './group/subscription.ts'
 import { PositionResolver } from './position-resolver.ts'
 import { Wakeup } from './wakeup.ts'
 import { isRegExp } from '../../base/kinds.ts'
-import { cutShort } from '../../sim-api/force.ts'
+import { cutShort } from '../../simulator/api/force.ts'
 
 export interface PollResult {
   readonly records: readonly ConsumerRecord[]

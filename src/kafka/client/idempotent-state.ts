@@ -10,7 +10,7 @@
  * KAFKA-14034 makes the bug frequent: any rejection counts as proof, for all partitions at once (as earlier versions
  * of the producers of librdkafka and Redpanda did).
  */
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ErrorCode, errorName, isRetriable } from '../protocol/errors.ts'
 import type { PartitionSequences } from './partition-sequences.ts'
 import type { ProducerBatch } from './producer-batch.ts'

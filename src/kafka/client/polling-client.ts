@@ -9,9 +9,9 @@ import type { RpcResult } from '../rpc/rpc-client.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 import type { BrokerNode } from './cluster-metadata.ts'
 import type { Wakeup } from './wakeup.ts'
-import { forcedStall } from '../../sim-api/force.ts'
+import { forcedStall } from '../../simulator/api/force.ts'
 import { apiName } from '../protocol/api-keys.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Millis } from '../../base/time.ts'
 
 type Handler<Response> = (result: RpcResult<Response>) => void

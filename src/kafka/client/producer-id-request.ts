@@ -2,7 +2,7 @@
 import { msToUs } from '../../base/time.ts'
 import type { Micros } from '../../base/time.ts'
 import type { ProducerConfig } from '../../config/client.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, errorName, isRetriable } from '../protocol/errors.ts'
 import type { InitProducerIdResponse } from '../protocol/generated/types.ts'

@@ -9,7 +9,7 @@
  */
 import { invariant } from '../../base/assert.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { PartitionSequences } from './partition-sequences.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 

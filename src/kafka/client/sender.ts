@@ -13,7 +13,7 @@ import { msToUs } from '../../base/time.ts'
 import type { Task } from '../../base/task.ts'
 import type { Micros } from '../../base/time.ts'
 import type { ProducerConfig } from '../../config/client.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, errorName, isRetriable, refreshesMetadata } from '../protocol/errors.ts'
 import type { ProduceResponse, ProduceResponsePartitionProduceResponse } from '../protocol/generated/types.ts'
@@ -34,7 +34,7 @@ import { TransactionSender } from './transaction/transaction-sender.ts'
 import { TransactionManager } from './transaction/transactions.ts'
 import { Turns } from './turns.ts'
 import type { Wakeup } from './wakeup.ts'
-import { cutShort } from '../../sim-api/force.ts'
+import { cutShort } from '../../simulator/api/force.ts'
 
 /** What the sender needs of its producer. */
 export interface SenderContext {

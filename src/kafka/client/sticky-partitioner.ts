@@ -3,7 +3,7 @@
  * `batch.size` bytes, then draws another, uniformly or with a preference for short queues.
  */
 import { below } from '../../base/random.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 export interface PartitionChoices {
   /** Number of partitions of the topic. */

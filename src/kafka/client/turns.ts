@@ -4,7 +4,7 @@
  * virtual clock. The first 1 000 iterations in a row are free; each later one takes a millisecond.
  */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 const FREE_TURNS = 1_000
 /** The wait of each later iteration. After a longer time without an iteration, counting begins again. */

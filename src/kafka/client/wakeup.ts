@@ -7,7 +7,7 @@ import { invariant } from '../../base/assert.ts'
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
 import type { Micros } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { Turns } from './turns.ts'
 
 export class Wakeup {

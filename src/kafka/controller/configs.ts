@@ -11,7 +11,7 @@ import type { ServerConfig } from '../../config/cluster.ts'
 import { type ConfigKey, configValueProblem } from '../../config/config-key.ts'
 import { CLIENT_METRICS_CONFIGS, GROUP_CONFIGS, groupConfigProblem } from '../../config/group-configs.ts'
 import { TOPIC_CONFIGS, topicConfigProblem, topicNameProblem } from '../../config/topic.ts'
-import type { Observation } from '../../sim-api/observation.ts'
+import type { Observation } from '../../simulator/api/observation.ts'
 import { changedValue, ConfigOperation } from '../metadata/config-operations.ts'
 import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from '../metadata/effective-config.ts'
 import {

@@ -1,5 +1,5 @@
 /** Publishes changes of the active controller's uncommitted state to observers. */
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { CLUSTER_DEFAULT } from '../metadata/effective-config.ts'
 import type { MetadataDelta } from '../metadata/metadata-delta.ts'
 import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'

@@ -11,7 +11,7 @@ import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { CONTROLLER_PORT } from '../../config/cluster.ts'
 import type { ServerConfig, ServerSpec } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { ControllerRegistration } from '../metadata/controller-registration.ts'
 import {
   controllersRegister,

@@ -6,7 +6,7 @@
 import type { Millis } from '../../base/time.ts'
 import { CONTROLLER_PORT, controllersOf } from '../../config/cluster.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { describeControllers } from '../metadata/describe-cluster.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ApiKey } from '../protocol/api-keys.ts'

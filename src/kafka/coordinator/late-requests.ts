@@ -18,7 +18,7 @@
  * REQUEST_TIMED_OUT, which the client does not receive if it has given up the connection.
  */
 import type { KnownIssueId } from '../../config/known-issues/known-issues.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 

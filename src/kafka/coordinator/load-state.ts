@@ -7,8 +7,8 @@
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Millis } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
-import { limit } from '../../sim-api/limit.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import { limit } from '../../simulator/api/limit.ts'
 import { ControlType, controlTypeOf } from '../protocol/records/control-records.ts'
 import {
   baseOffsetOf,

@@ -2,7 +2,7 @@
  * API keys, and the version ranges that a 4.3.1 broker supports: those of Kafka's message definitions, without the
  * newest version if it is unstable (ApiKeys). Keys 4 to 7 exist only in ZooKeeper mode, and have the definitions of 3.9.
  */
-import { CHUNK } from '../../sim-api/network.ts'
+import { CHUNK } from '../../simulator/api/network.ts'
 import type { KRaftApiTypes } from './generated/api-types.ts'
 import { MESSAGE_TABLES } from './generated/tables.ts'
 import type { ZooKeeperApiTypes } from './zookeeper/generated/api-types.ts'

@@ -5,7 +5,7 @@
  * always has header v0, because the client may not know the broker's versions yet
  * (ApiMessageType#responseHeaderVersion).
  */
-import type { Frame } from '../../sim-api/network.ts'
+import type { Frame } from '../../simulator/api/network.ts'
 import { apiDescription, ApiKey, isApiKey, type RequestOf } from './api-keys.ts'
 import { compiledMessage, messageTable } from './codec.ts'
 import type { CompiledMessage } from './compile-message.ts'

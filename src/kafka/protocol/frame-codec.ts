@@ -6,7 +6,7 @@
  */
 import { invariant } from '../../base/assert.ts'
 import { mix, mixBytes, mixString } from '../../base/random.ts'
-import { CHUNK, type Chunk, type Frame } from '../../sim-api/network.ts'
+import { CHUNK, type Chunk, type Frame } from '../../simulator/api/network.ts'
 import { decodeRequest, decodeResponse, encodeFrame, frameShape } from './frame-bytes.ts'
 import type { CompiledMessage } from './compile-message.ts'
 import { utf8Length } from './wire.ts'

@@ -11,7 +11,7 @@
 import { msToUs } from '../../base/time.ts'
 import type { Millis } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { connectionRateOf } from '../metadata/client-quota-image.ts'
 import type { ClientQuotasImage } from '../metadata/client-quota-image.ts'
 import type { Acceptor, ArrivingConnection } from '../rpc/rpc-server.ts'

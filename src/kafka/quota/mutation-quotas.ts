@@ -8,7 +8,7 @@
  */
 import type { Millis } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ANONYMOUS, quotaFor } from '../metadata/client-quota-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { ApiError } from '../protocol/api-error.ts'

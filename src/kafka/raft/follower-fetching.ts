@@ -8,7 +8,7 @@
 import { unit } from '../../base/random.ts'
 import type { Task } from '../../base/task.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
-import { limit } from '../../sim-api/limit.ts'
+import { limit } from '../../simulator/api/limit.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'

@@ -1,6 +1,6 @@
 /** Batches of the metadata log: decoded for the raft listeners, and reported as observations of the trial. */
-import { BatchColumns } from '../../sim-api/batch-columns.ts'
-import type { Env } from '../../sim-api/env.ts'
+import { BatchColumns } from '../../simulator/api/batch-columns.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { decodeMetadataRecord, type MetadataRecord } from '../protocol/metadata-records.ts'
 import {
   baseOffsetOf,

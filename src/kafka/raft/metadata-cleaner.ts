@@ -1,6 +1,6 @@
 /** Deletes old snapshots, and the part of the log that a later snapshot covers (KafkaRaftLog#maybeClean). */
 import type { ServerConfig } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Log } from '../storage/log.ts'
 import { lastContainedLogTimestamp, type SnapshotId } from './snapshot-content.ts'
 import type { SnapshotStore } from './snapshot-store.ts'

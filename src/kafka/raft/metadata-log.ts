@@ -9,7 +9,7 @@ import { invariant, InvariantError } from '../../base/assert.ts'
 import type { Task } from '../../base/task.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import { resolveTopicConfig } from '../../config/topic.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { encodeMetadataRecord, type MetadataRecord } from '../protocol/metadata-records.ts'
 import {
   buildRaftControlBatch,

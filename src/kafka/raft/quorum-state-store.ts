@@ -7,7 +7,7 @@
  */
 import { invariant } from '../../base/assert.ts'
 import type { Task } from '../../base/task.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 export interface ElectionState {
   readonly epoch: number

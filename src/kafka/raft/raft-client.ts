@@ -14,7 +14,7 @@
 import { Future, type Task } from '../../base/task.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import { CONTROLLER_PORT } from '../../config/cluster.ts'
-import type { Env, Timer } from '../../sim-api/env.ts'
+import type { Env, Timer } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'

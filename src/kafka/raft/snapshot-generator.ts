@@ -10,7 +10,7 @@
 import type { Task } from '../../base/task.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { checksumOfRecords, imageRecords } from '../metadata/image-records.ts'
 import { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'

@@ -9,8 +9,8 @@
 import { invariant } from '../../base/assert.ts'
 import type { Task } from '../../base/task.ts'
 import { type Millis, msToUs } from '../../base/time.ts'
-import type { File } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { File } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { offsetFileName } from '../storage/file-names.ts'
 import type { SnapshotId } from './snapshot-content.ts'
 

@@ -27,7 +27,7 @@ import type { Quorum } from './quorum.ts'
 import { errorForLeader, isOfOtherCluster, leaderEndpoints } from './request-checks.ts'
 import type { Leader } from './roles.ts'
 import { LISTENER_NAME, type Voter, type VoterSet } from './voter-set.ts'
-import { cutShort } from '../../sim-api/force.ts'
+import { cutShort } from '../../simulator/api/force.ts'
 
 /** A new voter must have fetched within the last hour (LeaderState#isReplicaCaughtUp). */
 const HOUR_US = 3_600_000_000

@@ -1,6 +1,6 @@
 /** The buggify site `corrupt-fetch`. TCP's checksum misses some damage, which is why each batch has its own CRC. */
-import type { Env } from '../../sim-api/env.ts'
-import { isForced } from '../../sim-api/force.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import { isForced } from '../../simulator/api/force.ts'
 import type { FetchResponsePartitionData } from '../protocol/generated/types.ts'
 
 /** If the site acts, flips a bit of the last batch. It changes a copy, because the leader's log may share the bytes. */

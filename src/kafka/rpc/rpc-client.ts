@@ -13,12 +13,12 @@ import { invariant } from '../../base/assert.ts'
 import { unit } from '../../base/random.ts'
 import { Future } from '../../base/task.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { Env, Timer } from '../../sim-api/env.ts'
-import type { Connection, Frame } from '../../sim-api/network.ts'
+import type { Env, Timer } from '../../simulator/api/env.ts'
+import type { Connection, Frame } from '../../simulator/api/network.ts'
 import { apiDescription, ApiKey, type RequestOf, type ResponseOf, apiName } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { Draft } from '../protocol/codec.ts'
-import { cutShort } from '../../sim-api/force.ts'
+import { cutShort } from '../../simulator/api/force.ts'
 
 /** By API key: limits below the newest versions, as inter.broker.protocol.version sets them. */
 export type HighestVersions = ReadonlyMap<number, number>

@@ -6,8 +6,8 @@
 import { invariant } from '../../base/assert.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Micros, Millis } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { Connection, Frame } from '../../sim-api/network.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { Connection, Frame } from '../../simulator/api/network.ts'
 import type { ApiKey, ApiName, KeyOf, RequestOf, ResponseOf } from '../protocol/api-keys.ts'
 import type { Draft } from '../protocol/codec.ts'
 

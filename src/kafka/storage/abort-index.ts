@@ -4,8 +4,8 @@
  * of the markers. The file is created with the first aborted transaction.
  */
 import type { Task } from '../../base/task.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { File } from '../../sim-api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { File } from '../../simulator/api/disk.ts'
 
 const ENTRY_SIZE = 34
 const VERSION = 0

@@ -2,8 +2,8 @@
  * The batch fields that a log needs, read once when the batch is appended or replayed. Searches for a position read
  * single fields in place instead (see the readers in src/kafka/protocol/records).
  */
-import { DAMAGED } from '../../sim-api/batch-columns.ts'
-import type { BatchSummary } from '../../sim-api/observation.ts'
+import { DAMAGED } from '../../simulator/api/batch-columns.ts'
+import type { BatchSummary } from '../../simulator/api/observation.ts'
 import { ControlType, controlTypeOf, markerCoordinatorEpoch } from '../protocol/records/control-records.ts'
 import {
   attributesOf,

@@ -12,7 +12,7 @@
  */
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { isStorageError } from './guarded-disk.ts'
 
 const VERSION = 0

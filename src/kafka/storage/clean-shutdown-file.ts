@@ -4,7 +4,7 @@
  * broker did not run in between.
  */
 import type { Task } from '../../base/task.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { CLEAN_SHUTDOWN_FILE } from './file-names.ts'
 
 export class CleanShutdownFile {

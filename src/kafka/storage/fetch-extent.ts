@@ -1,5 +1,5 @@
 /** What a fetch learns from the positions of batches in the segments of a log, without reading their records. */
-import type { File } from '../../sim-api/disk.ts'
+import type { File } from '../../simulator/api/disk.ts'
 import type { AbortedTransaction } from './abort-index.ts'
 import type { Log } from './log.ts'
 

@@ -6,7 +6,7 @@
  */
 import type { Millis } from '../../base/time.ts'
 import type { TopicConfig } from '../../config/topic.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { LocalLog } from './local-log.ts'
 
 export class FlushPolicy {

@@ -5,8 +5,8 @@
  * KAFKA_STORAGE_ERROR.
  */
 import type { Task } from '../../base/task.ts'
-import { DiskError } from '../../sim-api/disk.ts'
-import type { Disk, File } from '../../sim-api/disk.ts'
+import { DiskError } from '../../simulator/api/disk.ts'
+import type { Disk, File } from '../../simulator/api/disk.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 

@@ -4,8 +4,8 @@
  * append where it is, and the log stays in use: known issues failed-index-repeats-offsets and
  * failed-index-loses-abort.
  */
-import { DiskError, type IndexName } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
+import { DiskError, type IndexName } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { GuardedDisk } from './guarded-disk.ts'

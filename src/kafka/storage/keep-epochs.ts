@@ -3,7 +3,7 @@
  * KAFKA-15608: the copy knows only the epochs of its records, and lacks epochs without records. This function reports
  * that, or with `--fix KAFKA-15608` transfers the epochs to the copy.
  */
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Log } from './log.ts'
 
 export function keepEpochs(env: Env, replaced: Log, copy: Log): void {

@@ -8,7 +8,7 @@
  */
 import type { Task } from '../../base/task.ts'
 import { invariant } from '../../base/assert.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { CheckpointFile } from './checkpoint-file.ts'
 import { LEADER_EPOCH_CHECKPOINT } from './file-names.ts'
 

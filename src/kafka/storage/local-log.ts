@@ -4,7 +4,7 @@
  */
 import type { Task } from '../../base/task.ts'
 import type { TopicConfig } from '../../config/topic.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { AbortedTransaction } from './abort-index.ts'
 import type { BatchHeader } from './batch-header.ts'
 import { SWAP_SUFFIX } from './file-names.ts'

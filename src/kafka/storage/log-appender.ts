@@ -2,7 +2,7 @@
  * Appends batches to a log, as leader or follower, and rolls its segments (Kafka: UnifiedLog#append, #roll).
  */
 import type { TopicConfig } from '../../config/topic.ts'
-import { isForced } from '../../sim-api/force.ts'
+import { isForced } from '../../simulator/api/force.ts'
 import { appended, appendedBefore, nothingAppended, UnexpectedAppendOffset, type AppendInfo } from './append-info.ts'
 import { validateReplicatedRecords } from './append-validation.ts'
 import { readBatchHeader, type BatchHeader } from './batch-header.ts'

@@ -8,8 +8,8 @@
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Millis } from '../../base/time.ts'
-import { DiskError } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
+import { DiskError } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { CleanShutdownFile } from './clean-shutdown-file.ts'
 import {
   CLEANER_CHECKPOINT,

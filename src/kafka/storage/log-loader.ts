@@ -14,7 +14,7 @@
  *   copying nor truncating a compacted log creates a gap between segments (see LocalLog#roll).
  */
 import type { TopicConfig } from '../../config/topic.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import {
   baseOffsetOf,
   batchSizeOf,

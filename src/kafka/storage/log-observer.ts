@@ -3,10 +3,10 @@
  * its events. A copy of a log in another log directory has none before it is complete.
  */
 import type { TopicConfig } from '../../config/topic.ts'
-import { BatchColumns } from '../../sim-api/batch-columns.ts'
-import type { IndexName } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { ObservationOf } from '../../sim-api/observation.ts'
+import { BatchColumns } from '../../simulator/api/batch-columns.ts'
+import type { IndexName } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { ObservationOf } from '../../simulator/api/observation.ts'
 import { batchSizeOf, isWholeBatchAt, lastOffsetOf } from '../protocol/records/record-batch.ts'
 import { inspectBatch, inspectRecords } from './batch-header.ts'
 import type { BatchHeader } from './batch-header.ts'

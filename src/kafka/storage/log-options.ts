@@ -1,7 +1,7 @@
 /** Options for opening a log, and the reasons for truncating it or advancing its start. */
 import type { ServerConfig } from '../../config/cluster.ts'
 import type { TopicConfig } from '../../config/topic.ts'
-import type { ObservationOf } from '../../sim-api/observation.ts'
+import type { ObservationOf } from '../../simulator/api/observation.ts'
 
 export interface LogOptions {
   readonly topic: string

@@ -4,8 +4,8 @@
  * after a load or a truncation. The metadata log does not track producers.
  */
 import type { TopicConfig } from '../../config/topic.ts'
-import type { File } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { File } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { BatchHeader } from './batch-header.ts'

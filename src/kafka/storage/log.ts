@@ -12,7 +12,7 @@
 import { invariant } from '../../base/assert.ts'
 import type { Task } from '../../base/task.ts'
 import type { TopicConfig } from '../../config/topic.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { AbortedTransaction } from './abort-index.ts'

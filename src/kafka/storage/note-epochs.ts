@@ -5,7 +5,7 @@
  * may be too high. Unlike other observations of logs, `epoch-behind-gap` also comes from future logs, the copies that
  * KIP-113 makes in another log directory: such a copy keeps these epochs when it replaces the log.
  */
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { BatchHeader } from './batch-header.ts'
 import type { LeaderEpochCache } from './leader-epoch-cache.ts'
 

@@ -5,7 +5,7 @@
  * file of high watermarks, which is only written periodically.
  */
 import type { Task } from '../../base/task.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { CheckpointFile } from './checkpoint-file.ts'
 
 export class OffsetCheckpoint {

@@ -6,8 +6,8 @@
  * Unlike Kafka, the file is not preallocated, so its size determines the number of entries.
  */
 import type { Task } from '../../base/task.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { File } from '../../sim-api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { File } from '../../simulator/api/disk.ts'
 import { int32, putInt32 } from '../protocol/big-endian.ts'
 import { IndexFailure } from './index-failure.ts'
 

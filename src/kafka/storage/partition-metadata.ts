@@ -6,7 +6,7 @@ import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { CheckpointFile } from './checkpoint-file.ts'
 import { PARTITION_METADATA } from './file-names.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 export class PartitionMetadata extends CheckpointFile {
   private readonly of: string

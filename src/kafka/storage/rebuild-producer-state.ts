@@ -2,7 +2,7 @@
  * Updates the producer state to an offset of the log: loads the newest usable snapshot at or below it, then reads the
  * log from there (UnifiedLog#rebuildProducerState). Used when a log is loaded and after every truncation.
  */
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { batchSizeOf, isTransactionalOf, isWholeBatchAt } from '../protocol/records/record-batch.ts'
 import { readBatchHeader } from './batch-header.ts'
 import { encodeSnapshot, producersBelow, producersToBeFetched } from './producer-snapshot.ts'

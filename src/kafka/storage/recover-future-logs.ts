@@ -3,8 +3,8 @@
  * that a broker makes to move a replica to another log directory. A copy in the directory assigned by the metadata
  * replaces its log now. A copy of a replica that has left this broker is deleted. All other copies are completed later.
  */
-import { DiskError } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
+import { DiskError } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { isStorageError } from './guarded-disk.ts'
 import type { LogManager } from './log-manager.ts'
 import type { Log } from './log.ts'

@@ -1,7 +1,7 @@
 /** Periodic tasks of the log manager, as KafkaScheduler runs them. */
 import { type Millis, msToUs } from '../../base/time.ts'
 import type { Task } from '../../base/task.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { untilOffline } from './log-directory-env.ts'
 
 interface Rounds {

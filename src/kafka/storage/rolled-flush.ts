@@ -8,9 +8,9 @@
  * example because of distant timestamps.
  */
 import type { Task } from '../../base/task.ts'
-import type { File } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
-import { forcedStall } from '../../sim-api/force.ts'
+import type { File } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import { forcedStall } from '../../simulator/api/force.ts'
 
 /** About the longest time for which the buggify site `slow-flush` keeps the background threads busy. */
 const BUSY_MS = 2_000

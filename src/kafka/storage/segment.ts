@@ -5,8 +5,8 @@
 import { invariant } from '../../base/assert.ts'
 import type { Task } from '../../base/task.ts'
 import type { TopicConfig } from '../../config/topic.ts'
-import type { File } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { File } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import {

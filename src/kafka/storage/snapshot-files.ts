@@ -2,8 +2,8 @@
  * The producer snapshot files in the directory of one log, by offset. Creating this object reads the directory once.
  */
 import { msToUs } from '../../base/time.ts'
-import type { File } from '../../sim-api/disk.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { File } from '../../simulator/api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { DELETED_SUFFIX, offsetFileName, offsetOfFile, SNAPSHOT_SUFFIX } from './file-names.ts'
 import type { ProducerEntry } from './producer-entry.ts'
 import { decodeSnapshot, encodeSnapshot } from './producer-snapshot.ts'

@@ -5,8 +5,8 @@
  * Timestamps increase, and offsets never decrease. All records up to an entry's offset have at most its timestamp.
  */
 import type { Task } from '../../base/task.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { File } from '../../sim-api/disk.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { File } from '../../simulator/api/disk.ts'
 import { int32, int64, putInt32, putInt64 } from '../protocol/big-endian.ts'
 import { IndexFailure } from './index-failure.ts'
 

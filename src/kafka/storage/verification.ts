@@ -8,7 +8,7 @@
  * Guards exist only in memory and belong to the producer state of one log.
  */
 import type { ServerConfig } from '../../config/cluster.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 /** Compared by identity: a later guard of the same producer is another guard. */
 export interface VerificationGuard {

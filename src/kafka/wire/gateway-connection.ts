@@ -2,7 +2,7 @@
  * One TCP connection of a client outside: turns its bytes into requests of a simulated connection, and the responses
  * into bytes. The simulated connection begins with the first request, because its header names the client.
  */
-import type { Connection, Frame } from '../../sim-api/network.ts'
+import type { Connection, Frame } from '../../simulator/api/network.ts'
 import { apiDescription, ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { decodeRequest, encodeFrame } from '../protocol/frame-bytes.ts'

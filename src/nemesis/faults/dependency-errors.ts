@@ -15,7 +15,7 @@ import {
   OPERATIONS,
   SQL_ERRORS,
   STORE_ERRORS,
-} from '../../sim-api/injected-errors.ts'
+} from '../../simulator/api/injected-errors.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'

@@ -9,7 +9,7 @@
  */
 import fc from 'fast-check'
 import { isCount, isFlag, isOneOf } from '../../base/value-checks.ts'
-import { INDEX_NAMES, type IndexName } from '../../sim-api/disk.ts'
+import { INDEX_NAMES, type IndexName } from '../../simulator/api/disk.ts'
 import { isTarget, partitionOf } from '../target.ts'
 import { defineFault, ONE_CRASH } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'

@@ -7,7 +7,7 @@
 import fc from 'fast-check'
 import { isCount, isOneOf, isOptional } from '../../base/value-checks.ts'
 import { duration } from '../../base/words.ts'
-import { pointsThatNeed, STALL_POINT_NAMES, STALL_POINTS } from '../../sim-api/pause-points.ts'
+import { pointsThatNeed, STALL_POINT_NAMES, STALL_POINTS } from '../../simulator/api/pause-points.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 

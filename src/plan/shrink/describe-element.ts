@@ -1,7 +1,7 @@
 /** Describes an element of a plan (an operation, a fault, a server, ...) in words, for shrinking and its report. */
 import { describeUnusual } from '../../config/unusual-settings.ts'
 import { describeFault } from '../../nemesis/describe-fault.ts'
-import { describeChoice } from '../../trace/words/describe-choice.ts'
+import { describeChoice } from './describe-choice.ts'
 import type { Element } from './elements.ts'
 import { describeNemesisFault, isOfNemesis } from '../nemesis-plan.ts'
 import type { Plan } from '../plan.ts'

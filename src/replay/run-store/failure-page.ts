@@ -14,8 +14,8 @@ import { inputLines, userOutput } from '../../../reports/page/user-output.ts'
 import { findSubject } from '../../../reports/story/find-subject.ts'
 import { placeOfSent } from '../../../reports/story/sent-record.ts'
 import { userFacts } from '../../../reports/story/user-facts.ts'
-import type { Timeline } from '../../trace/timeline/timeline.ts'
-import { bodyText } from '../../trace/trace-lines.ts'
+import type { Timeline } from '../../../reports/trace/timeline/timeline.ts'
+import { bodyText } from '../../../reports/trace/trace-lines.ts'
 import type { TracedRun } from '../failure-report.ts'
 
 /**

@@ -24,7 +24,7 @@ import type { Content } from './descriptors.ts'
 import { jsonParts } from './json-parts.ts'
 import { type ReportCandidate, type ReportLocation, placeFor } from './report-place.ts'
 import { checksumOf, type NewRun, writeRun } from './run-folder.ts'
-import { traceLines } from '../../trace/trace-lines.ts'
+import { traceLines } from '../../../reports/trace/trace-lines.ts'
 import { isSystemError, reasonOf, writeWhole } from './write-file.ts'
 
 export const DEFAULT_OUT = 'reports/runs'

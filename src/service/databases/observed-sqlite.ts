@@ -1,14 +1,14 @@
 /** Records the statements and results of a service's SQLite connection as events, for the report of a failure. */
 import { accessOf } from '../../base/sql/classify.ts'
 import { isUtf8 } from 'node:buffer'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Connection, StatementEnd } from './sqlite/connection.ts'
 import { nameOf, SqliteFailure } from './sqlite/result-codes.ts'
 import type { Statement } from './sqlite/statement.ts'
 import { literalOf, rowOf, type Value } from './sqlite/values.ts'
 import { shownValue } from './sqlite-databases.ts'
 import { shortened } from '../../base/shortened.ts'
-import { type OfLine, uncutField } from '../../sim-api/observations/service.ts'
+import { type OfLine, uncutField } from '../../simulator/api/observations/service.ts'
 
 const LONGEST = 400
 

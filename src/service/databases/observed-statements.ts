@@ -3,14 +3,14 @@
  * the report of a failure.
  */
 import { accessOf } from '../../base/sql/classify.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { boundValues, guessedText, sizedValues, textOfValue } from './postgres/binary-values.ts'
 import { errorFields, message, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
 import { rowsOf } from './postgres/rows.ts'
 import type { EndedStatement } from '../probe.ts'
 import type { ByteTap } from '../runtime/runtime.ts'
 import { shortened } from '../../base/shortened.ts'
-import { type OfLine, uncutField } from '../../sim-api/observations/service.ts'
+import { type OfLine, uncutField } from '../../simulator/api/observations/service.ts'
 
 /** The codes of SSLRequest and GSSENCRequest, each of which the server answers with a single byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])

@@ -1,8 +1,8 @@
 /** Injects errors into a service's SQLite statements, and leaves the transaction as the real error would. */
 import type { SqlStatement } from '../../base/sql/classify.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { DependencyOperation } from '../../sim-api/injected-errors.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { DependencyOperation } from '../../simulator/api/injected-errors.ts'
 import type { Dependencies } from '../dependencies/dependencies.ts'
 import { idsIn } from '../side-effects.ts'
 import { BUSY, FULL, IOERR, SqliteFailure } from './sqlite/result-codes.ts'

@@ -5,7 +5,7 @@
 import { EPOCH_MS } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { fullFolderError } from '../../backend/processes/full-folder.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { consumerSpec } from '../../../workloads/draft-parts.ts'

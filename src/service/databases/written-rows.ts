@@ -3,7 +3,7 @@
  * were written to which tables, in which order, and which writes failed.
  */
 import { classifySql, classifyStatement, type SqlStatement } from '../../base/sql/classify.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import { type DatabaseError, ROW_WRITES } from '../row-writes.ts'
 import { idsIn } from '../side-effects.ts'

@@ -3,7 +3,7 @@
  * as long as `fetch` does. A service that still waits after that has no timeout at all, and is to blame for the stall.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 
 /** A little more than `headersTimeout` of undici. */

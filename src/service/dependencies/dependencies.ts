@@ -4,9 +4,9 @@
  * error at a service's start or in its idle time would use up a fault and test nothing.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { InjectedError, InjectedErrorName, DependencyOperation } from '../../sim-api/injected-errors.ts'
-import type { DependencyFailure } from '../../sim-api/observations/dependency.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { InjectedError, InjectedErrorName, DependencyOperation } from '../../simulator/api/injected-errors.ts'
+import type { DependencyFailure } from '../../simulator/api/observations/dependency.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import type { InjectedResponse } from '../../base/failure-response.ts'

@@ -5,7 +5,7 @@
 import { TrialError } from '../../base/trial-error.ts'
 import { decodeUtf8 } from '../../base/utf8.ts'
 import type { PlanOperation } from '../../config/workload.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { type Decoded, fingerprintOf } from '../../kafka/protocol/records/record-text.ts'
 import { encodeRecord, type PayloadOf, type ReadRecord } from '../../../workloads/clients/records.ts'
 import { optionalKey, type Outside } from '../../../workloads/outside.ts'

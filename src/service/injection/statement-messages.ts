@@ -4,8 +4,8 @@
  * `ServiceMessage` of an HTTP call.
  */
 import type { Outside } from '../../../workloads/outside.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { Observation } from '../../sim-api/observation.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { Observation } from '../../simulator/api/observation.ts'
 import { ObservedStatements } from '../databases/observed-statements.ts'
 import { STORE_TRIALS } from '../databases/store-host.ts'
 import { possibleIds } from '../feeds/encoded-ids.ts'
@@ -13,7 +13,7 @@ import type { ByteTap, HttpRequest } from '../runtime/runtime.ts'
 import { idsIn, sideEffectOfCall } from '../side-effects.ts'
 import type { FollowIds, ServiceMessage, ServiceMessageReader } from './service-message.ts'
 import { idsOrEntities } from './input-records.ts'
-import { NO_LINE } from '../../sim-api/observations/service.ts'
+import { NO_LINE } from '../../simulator/api/observations/service.ts'
 
 /** The database at the other end of a connection. */
 interface Wire {

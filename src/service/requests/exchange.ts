@@ -4,8 +4,8 @@
  */
 import { Future } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
-import { type Chunk, chunkFrame } from '../../sim-api/network.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import { type Chunk, chunkFrame } from '../../simulator/api/network.ts'
 import { decodeResponse, encodeRequest, type RequestMessage, type ResponseMessage } from './http-messages.ts'
 import type { Listener } from './load-balancer.ts'
 

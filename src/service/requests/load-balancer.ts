@@ -2,7 +2,7 @@
  * The simulated load balancer in front of a service. It knows which processes of a trial listen for HTTP, and gives
  * them the trial's requests in turn.
  */
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import { isAccepted } from './http-messages.ts'
 

@@ -4,9 +4,9 @@
  */
 import type { MessageGate } from '../../../workloads/injection/failing-connection.ts'
 import type { Micros } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
-import type { HTTP_ERRORS } from '../../sim-api/injected-errors.ts'
-import type { Connection } from '../../sim-api/network.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { HTTP_ERRORS } from '../../simulator/api/injected-errors.ts'
+import type { Connection } from '../../simulator/api/network.ts'
 import type { ConnectionTap } from '../../kafka/wire/tap/tap.ts'
 import type { ConnectionObserver } from '../databases/sqlite/connection.ts'
 import type { Storage } from '../databases/sqlite/storage.ts'
@@ -16,7 +16,7 @@ import type { UnsupportedVersion } from '../../kafka/wire/unsupported-version.ts
 import type { RunCoverage } from '../coverage/run-coverage.ts'
 import type { InjectedResponse } from '../../base/failure-response.ts'
 import type { ConsumerCall } from '../traffic/consumer-account.ts'
-import type { FetchControl } from '../../sim-api/observations/service.ts'
+import type { FetchControl } from '../../simulator/api/observations/service.ts'
 
 export interface ServiceRuntime {
   /** Starts a process that lives no longer than `surroundings.env`, and reports its output and connections. */

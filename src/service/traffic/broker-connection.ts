@@ -4,7 +4,7 @@
  */
 import type { SilentConnection } from '../../../checkers/contract.ts'
 import type { Micros } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../kafka/protocol/errors.ts'
 import {

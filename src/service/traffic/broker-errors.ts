@@ -4,8 +4,8 @@
  * taken out of the request, the rest is handled as usual, and the errors join its response. So nothing of it is stored,
  * and responses keep their order.
  */
-import type { Env } from '../../sim-api/env.ts'
-import type { BROKER_ERRORS, DependencyOperation } from '../../sim-api/injected-errors.ts'
+import type { Env } from '../../simulator/api/env.ts'
+import type { BROKER_ERRORS, DependencyOperation } from '../../simulator/api/injected-errors.ts'
 import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import type {
   ProduceResponse,

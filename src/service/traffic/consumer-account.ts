@@ -4,7 +4,7 @@
  * Partitions are named `topic-partition`.
  */
 import type { Micros } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 /** One process of a program. */
 export interface Reader {

@@ -6,7 +6,7 @@
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Deployment } from '../../config/workload.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { Expectations } from './expectations.ts'
 

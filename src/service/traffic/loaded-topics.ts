@@ -12,7 +12,7 @@ import { type Micros, msToUs } from '../../base/time.ts'
 import { batchPositions, lastOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
 import type { LogNames } from '../../kafka/wire/tap/log-names.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { BrokerConnection } from './broker-connection.ts'
 import type { LogShapes } from './log-shapes.ts'
 

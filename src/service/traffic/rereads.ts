@@ -3,7 +3,7 @@
  * minutes. A "round" is one more fetch of the same records.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 
 /** No fault makes a process fetch records that it has itself committed this many times in a row. */
 const MAX_ROUNDS_BEHIND_COMMIT = 50

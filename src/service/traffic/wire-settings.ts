@@ -2,7 +2,7 @@
  * Reads the timeouts, static group membership and fetch size of a service's Kafka clients from their requests. A trial
  * needs the timeouts to give clients with unusually long ones more time to recover.
  */
-import type { Env } from '../../sim-api/env.ts'
+import type { Env } from '../../simulator/api/env.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { ClientSettings } from '../../../workloads/user/scripts/client-settings.ts'
 

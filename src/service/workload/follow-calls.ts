@@ -4,7 +4,7 @@
  * caller learns of that.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Connection } from '../../sim-api/network.ts'
+import type { Connection } from '../../simulator/api/network.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import { CLIENT_SETTINGS } from '../../../workloads/user/scripts/client-settings.ts'
@@ -27,7 +27,7 @@ import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { SERVICE_WATCH } from '../watch.ts'
 import { OPERATIONS } from '../operation-log.ts'
 import { shortened } from '../../base/shortened.ts'
-import { NO_LINE, type OfLine, uncutField } from '../../sim-api/observations/service.ts'
+import { NO_LINE, type OfLine, uncutField } from '../../simulator/api/observations/service.ts'
 
 /** Calls that change nothing, so they show no work. */
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])

@@ -24,7 +24,7 @@ import { accessOf } from '../../base/sql/classify.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Reader } from '../traffic/consumer-account.ts'
 import { OPERATIONS } from '../operation-log.ts'
-import { type FetchControl, NO_LINE, type OfLine } from '../../sim-api/observations/service.ts'
+import { type FetchControl, NO_LINE, type OfLine } from '../../simulator/api/observations/service.ts'
 
 /** The most characters of an error message that a trace keeps. */
 const LONGEST = 1_000

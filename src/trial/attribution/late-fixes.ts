@@ -4,8 +4,8 @@
  */
 import { type FixSwitch, type Fixes, switchWhileRunning } from '../../config/known-issues/known-issues.ts'
 import type { LateFix } from '../../plan/plan.ts'
-import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
-import type { Simulation } from '../../sim/simulation.ts'
+import { CHECKPOINT_EVERY } from '../../simulator/kernel/digest.ts'
+import type { Simulation } from '../../simulator/kernel/simulation.ts'
 import type { TrialResult } from '../trial-result.ts'
 
 /** Serves one trial. Further runs that its checks need get the same fixes. */

@@ -4,7 +4,7 @@
  */
 import { partitionName } from '../../base/partition-name.ts'
 import { EPOCH_MS, type Micros, US_PER_SECOND, usToMs } from '../../base/time.ts'
-import type { Observation, ObservationKind, ObservationOf, Observer } from '../../sim-api/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 import { LateMessages } from './late-messages.ts'
 import { MemberPartitions } from './member-partitions.ts'
 import { FencedProducers } from './fenced-producers.ts'

@@ -4,7 +4,7 @@
  * well. The names of these counts (marks) are `fault KIND` and `EVENT under KIND`.
  */
 import type { Micros } from '../../base/time.ts'
-import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
+import type { Observation, ObservationKind, Observer } from '../../simulator/api/observation.ts'
 import { type FaultKind, MOMENTARY_KINDS } from '../../nemesis/fault.ts'
 import type { MarkCounts } from './coverage.ts'
 

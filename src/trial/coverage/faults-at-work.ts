@@ -6,7 +6,7 @@
 import { partitionName } from '../../base/partition-name.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { ValueCheck } from '../../base/value-checks.ts'
-import type { Observation, ObservationKind, ObservationOf, Observer } from '../../sim-api/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 import type { History, Operation } from '../../history/operation.ts'
 import { definitionOf, FAULT_KINDS, type FaultKind, MOMENTARY_KINDS } from '../../nemesis/fault.ts'
 import { type FieldChecks, SERVICE_FAMILIES } from '../../nemesis/faults/define-fault.ts'

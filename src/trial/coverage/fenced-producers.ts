@@ -1,5 +1,5 @@
 /** Finds the marks for producers that go on although the coordinator has aborted their transaction. */
-import type { ObservationOf } from '../../sim-api/observation.ts'
+import type { ObservationOf } from '../../simulator/api/observation.ts'
 
 const MARKS = { 'timed-out': 'producer-goes-on-after-timeout', takeover: 'zombie-goes-on-during-takeover' } as const
 

@@ -10,7 +10,7 @@
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
-import type { Observation, ObservationOf } from '../../sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../simulator/api/observation.ts'
 import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
 
 type Role = 'leader' | 'coordinator' | 'controller'

@@ -5,7 +5,7 @@
  *   partition-taken-from-living-member    a member gets a partition that another running member still holds
  */
 import { partitionName } from '../../base/partition-name.ts'
-import type { Observation, ObservationOf } from '../../sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../simulator/api/observation.ts'
 
 interface Owner {
   readonly node: string

@@ -12,7 +12,7 @@
  */
 import { partitionName } from '../../base/partition-name.ts'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
-import type { Observation, ObservationKind, ObservationOf, Observer } from '../../sim-api/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { MarkCounts } from './coverage.ts'
 

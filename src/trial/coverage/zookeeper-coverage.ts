@@ -1,5 +1,5 @@
 /** The marks of ZooKeeper mode. They count from the election of the first controller on: the start is no coverage. */
-import type { Observation } from '../../sim-api/observation.ts'
+import type { Observation } from '../../simulator/api/observation.ts'
 
 /** Marks that every campaign in this mode prints, whether reached or not. */
 export const ZOOKEEPER_MARKS = [

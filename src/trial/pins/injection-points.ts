@@ -1,6 +1,6 @@
 /** Records the events of a run at which the faults of its plan could fire: the injection points of the current code. */
 import type { Micros } from '../../base/time.ts'
-import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
+import type { Observation, ObservationKind, Observer } from '../../simulator/api/observation.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { matches, type TriggerEvent } from '../../nemesis/trigger.ts'
 import type { Plan } from '../../plan/plan.ts'

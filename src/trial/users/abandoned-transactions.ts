@@ -2,7 +2,7 @@
  * Finds transactions that a user's client left open when it died, because it came back with another transactional id.
  * Only a producer with the same id ends such a transaction before its timeout.
  */
-import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
+import type { Observation, ObservationKind, Observer } from '../../simulator/api/observation.ts'
 import { DRAIN_HOST } from '../../backend/reserved-hosts.ts'
 
 export interface AbandonedTransaction {

@@ -6,7 +6,7 @@
 import type { Finding, ObservedEvent, StepFact } from '../../../checkers/contract.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
-import type { Observation, ObservationKind, ObservationOf, Observer } from '../../sim-api/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 
 const KINDS: readonly ObservationKind[] = [
   'client-call-failed',

@@ -4,7 +4,7 @@
  */
 import type { LogEnd } from '../../../workloads/contract.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
+import type { Observation, ObservationKind, Observer } from '../../simulator/api/observation.ts'
 
 const KINDS: readonly ObservationKind[] = ['became-leader', 'log-append', 'topic-deleted']
 

@@ -3,8 +3,8 @@
  * also sees the records of users' own producers and of the internal topics, which are in no history.
  */
 import { partitionName } from '../../base/partition-name.ts'
-import type { BatchSummary } from '../../sim-api/log-contents.ts'
-import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
+import type { BatchSummary } from '../../simulator/api/log-contents.ts'
+import type { Observation, ObservationKind, Observer } from '../../simulator/api/observation.ts'
 
 const KINDS: readonly ObservationKind[] = ['log-append', 'log-start', 'high-watermark', 'became-leader']
 

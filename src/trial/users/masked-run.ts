@@ -1,7 +1,7 @@
 /** Keeps the secrets of a service out of all that a run hands to its caller: result, observations and errors. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { keepVisible, masked } from '../../base/secrets/secrets.ts'
-import type { Observer } from '../../sim-api/observation.ts'
+import type { Observer } from '../../simulator/api/observation.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { RunOptions } from '../running-trial.ts'
 import type { TrialResult } from '../trial-result.ts'

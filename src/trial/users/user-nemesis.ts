@@ -24,7 +24,7 @@ import { duration } from '../../base/words.ts'
 import { definitionOf, type FaultAction, type FaultFamily, isAction, UNTIL_HEALED } from '../../nemesis/fault.ts'
 import type { Nemesis } from '../../nemesis/nemesis.ts'
 import { FIRST_NEMESIS_ID, type NemesisPlan } from '../../plan/nemesis-plan.ts'
-import type { Timer } from '../../sim-api/env.ts'
+import type { Timer } from '../../simulator/api/env.ts'
 import { NemesisTargets } from './nemesis-targets.ts'
 
 /** The fault phase waits at most this long for the function to return, so that a short plan does not cut it off. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { cutPower } from '../../../src/backend/kafka/jvm/power-cut.ts'
 import { ServerObserver } from '../../../src/backend/kafka/observe/server-observer.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import {
   encodeMetadataRecord,

@@ -1,8 +1,8 @@
 /** The executor of a fleet gives the answers of one thread, whatever its queue does with jobs and results. */
 import { describe, expect, it } from 'vitest'
-import type { CampaignOptions } from '../../../src/subjects/simulation/options.ts'
-import { runCampaign } from '../../../src/subjects/simulation/simulated-subject.ts'
-import type { CampaignJob, TrialSummary } from '../../../src/subjects/trial-summary.ts'
+import type { CampaignOptions } from '../../../src/campaign/subjects/simulation/options.ts'
+import { runCampaign } from '../../../src/campaign/subjects/simulation/simulated-subject.ts'
+import type { CampaignJob, TrialSummary } from '../../../src/campaign/subjects/trial-summary.ts'
 import { fleetExecutor, type JobListener, type JobQueue } from '../../../src/campaign/fleet/fleet-executor.ts'
 import { type TrialBatch, readBatch } from '../../../src/campaign/fleet/messages.ts'
 import { pack } from '../../../src/campaign/fleet/packing.ts'

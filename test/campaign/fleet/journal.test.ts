@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { trialsWith } from '../../../src/campaign/campaign-outcome.ts'
 import { CampaignTally } from '../../../src/campaign/campaign-tally.ts'
 import { Journal, readJournal } from '../../../src/campaign/fleet/journal.ts'
-import { indexInCampaign } from '../../../src/subjects/core/shards.ts'
+import { indexInCampaign } from '../../../src/campaign/subjects/core/shards.ts'
 import { readRecord, type TrialRecord } from '../../../src/campaign/trial-record.ts'
 import { LONG } from '../../long.ts'
 

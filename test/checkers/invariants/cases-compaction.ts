@@ -2,7 +2,7 @@
  * Cases about the log cleaner: what it may remove, and that the other invariants accept its changes. The wall clock
  * shows 10 days.
  */
-import type { ObservationOf, RemovedRecord } from '../../../src/sim-api/observation.ts'
+import type { ObservationOf, RemovedRecord } from '../../../src/simulator/api/observation.ts'
 import type { ClusterTrace, TraceCase, TraceCases } from '../cluster-fixture.ts'
 
 const DAY = 86_400_000

@@ -1,5 +1,5 @@
 /** Cases about group coordinators: their committed state, and the owners of partitions. */
-import type { ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 import type { ClusterTrace, TraceCase, TraceCases } from '../cluster-fixture.ts'
 
 const state = (

@@ -1,5 +1,5 @@
 /** Cases about a single replica: hw-regression, log-start-regression, premature-removal, producer-state-mismatch. */
-import type { ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { of, type ClusterTrace, type TraceCases } from '../cluster-fixture.ts'
 
 const NOW = 1_000_000

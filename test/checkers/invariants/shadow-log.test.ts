@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest'
 import { CommittedLog, ShadowLog } from '../../../checkers/invariants/shadow-log.ts'
 import { below, draw32 } from '../../../src/base/random.ts'
-import { type Batch, BatchColumns, DAMAGED } from '../../../src/sim-api/batch-columns.ts'
+import { type Batch, BatchColumns, DAMAGED } from '../../../src/simulator/api/batch-columns.ts'
 
 const batch = (baseOffset: number, lastOffset: number, leaderEpoch = 1, crc = baseOffset): Batch => ({
   baseOffset,

@@ -1,6 +1,6 @@
 /** Tests the known issue fetch-without-broker-epoch: what the leader reports, the fix, and which joins count. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { brokerEpochOf, Fixture } from '../../kafka/broker/replication/partition-fixture.ts'
 import { committed, elected, ledIn, loaded, Recorded, WHERE } from './recorded-mechanisms.ts'
 

@@ -1,5 +1,5 @@
 /** Requests and states that establish the preconditions of known issues of coordinators. */
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { PRODUCER, Recorded } from './recorded-mechanisms.ts'
 
 type Request = ObservationOf<'coordinator-request'>

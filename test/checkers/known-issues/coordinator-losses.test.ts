@@ -1,6 +1,6 @@
 /** Tests when a known issue that loses committed records explains the anomalies of coordinators. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import {
   committed,
   elected,

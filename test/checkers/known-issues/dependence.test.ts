@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { LATE_COMMIT, lateAdd, seeing } from './coordinator-events.ts'
 import {
   accepted,

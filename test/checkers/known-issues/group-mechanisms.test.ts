@@ -1,6 +1,6 @@
 /** Tests the detection of mechanisms of group coordinators, with similar events that must not be detected. */
 import { describe, expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { groupState, LATE_COMMIT, overtaken, seeing } from './coordinator-events.ts'
 import { committed, ledIn, Recorded } from './recorded-mechanisms.ts'
 

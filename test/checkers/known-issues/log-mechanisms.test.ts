@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import { RULE_BOOKS } from '../../../checkers/invariants/rules/rule-books.ts'
 import type { Finding } from '../../../checkers/contract.ts'
-import { BatchColumns } from '../../../src/sim-api/batch-columns.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import { BatchColumns } from '../../../src/simulator/api/batch-columns.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import { cleaned, faulted, ledIn, loaded, logStart, Recorded, WHERE } from './recorded-mechanisms.ts'
 

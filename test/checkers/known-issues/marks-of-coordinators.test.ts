@@ -1,7 +1,7 @@
 /** A mark of a producer, its leader or a coordinator counts only if ordinary observations show the precondition. */
 import { expect, it } from 'vitest'
-import { BatchColumns } from '../../../src/sim-api/batch-columns.ts'
-import type { BatchSummary, Observation } from '../../../src/sim-api/observation.ts'
+import { BatchColumns } from '../../../src/simulator/api/batch-columns.ts'
+import type { BatchSummary, Observation } from '../../../src/simulator/api/observation.ts'
 import {
   fault,
   groupState,

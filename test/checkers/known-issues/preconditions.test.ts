@@ -4,8 +4,8 @@
  */
 import { expect, it } from 'vitest'
 import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
-import { BatchColumns } from '../../../src/sim-api/batch-columns.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import { BatchColumns } from '../../../src/simulator/api/batch-columns.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import {
   applied,
   batch,

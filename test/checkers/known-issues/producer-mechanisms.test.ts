@@ -1,7 +1,7 @@
 /** Tests the detection of mechanisms of idempotent producers, with similar events that must not be detected. */
 import { describe, expect, it } from 'vitest'
-import { BatchColumns } from '../../../src/sim-api/batch-columns.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import { BatchColumns } from '../../../src/simulator/api/batch-columns.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { batch, forgotten, PRODUCER, Recorded, shrunk, WHERE, written } from './recorded-mechanisms.ts'
 
 it('producer-state-behind-log-start: also who wrote below the offset where a replica begins its log anew', () => {

@@ -1,6 +1,6 @@
 /** Tests the detection of mechanisms of the metadata quorum, with similar events that must not be detected. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { ledIn, Recorded } from './recorded-mechanisms.ts'
 
 const enters = (role: 'leader' | 'unattached', epoch: number, isVoter: boolean): Observation => ({

@@ -1,7 +1,7 @@
 /** Tests the detection of mechanisms of what consumers and share groups get, with similar events that must not be detected. */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 describe('a reader that was told that its position is out of range', () => {

@@ -5,9 +5,9 @@
 import type { Finding } from '../../../checkers/contract.ts'
 import { suspectedIssues, suspectsFor, withHarm } from '../../../checkers/known-issues/known-issues.ts'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
-import { BatchColumns } from '../../../src/sim-api/batch-columns.ts'
+import { BatchColumns } from '../../../src/simulator/api/batch-columns.ts'
 import type { MetadataMode } from '../../../src/config/cluster.ts'
-import type { BatchSummary, Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { BatchSummary, Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import type { Json } from '../../../src/history/operation.ts'
 
 export const WHERE = { topicId: 'id', topic: 'orders', partition: 0 } as const

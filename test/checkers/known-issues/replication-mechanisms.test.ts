@@ -1,6 +1,6 @@
 /** Tests the detection of mechanisms of elections, the ISR and the high watermark, with similar events that must not be detected. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { configured, elrCleared, elrOutlived, forgotten, Recorded, registration, WHERE } from './recorded-mechanisms.ts'
 
 it('pending-isr-overwritten concerns every producer of the partition, even none', () => {

@@ -1,6 +1,6 @@
 /** Tests the detector of a late EndTxn request that decides a later transaction. */
 import { describe, expect, it } from 'vitest'
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ledIn, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 describe('KAFKA-17754', () => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { suspectedIssues } from '../../../checkers/known-issues/known-issues.ts'
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { fault, lateAdd, overtaken, request } from './coordinator-events.ts'
 import { DUPLICATE, ledIn, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
 

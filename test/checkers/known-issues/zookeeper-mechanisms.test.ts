@@ -1,6 +1,6 @@
 /** Tests that the mark of a known issue of ZooKeeper mode is detected only together with the issue's precondition. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { ORDERS, STATE, ZooKeeperTrace } from '../zookeeper-trace.ts'
 
 /** `holds`: with the precondition; otherwise as a bug of the cluster would publish the same mark. */

@@ -200,7 +200,7 @@ export const TOOL_FORMS: readonly Form[] = [
   },
   {
     command: 'snapshot',
-    // Each line ends before it connects. test/running/snapshot.test.ts has the brokers.
+    // Each line ends before it connects. test/backend/running/snapshot.test.ts has the brokers.
     acts: [
       ['snapshot --out a.json', { '--bootstrap-server a': /takes HOST:PORT/ }],
       ['snapshot --bootstrap-server a', { '--out a.json': /takes HOST:PORT/ }],

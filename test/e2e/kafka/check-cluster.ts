@@ -10,8 +10,8 @@ import { join, resolve } from 'node:path'
 import { Command } from 'commander'
 import type { ClusterReport } from '../../../reports/cluster/cluster-report.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
-import type { ComparedAnswers } from '../../../src/subjects/cluster-config/real-answers.ts'
-import { broker, combined, described } from '../../formats/cluster/server-files.ts'
+import type { ComparedAnswers } from '../../../src/campaign/subjects/cluster-config/real-answers.ts'
+import { broker, combined, described } from '../../config/formats/cluster/server-files.ts'
 
 const { parts } = new Command('check-cluster')
   .option('--parts <LIST>', 'real, large', 'real,large')

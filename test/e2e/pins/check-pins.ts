@@ -27,7 +27,7 @@ export default { workloads: [defineService({
   feeds: [{ name: 'orders' }], writes: [{ name: 'bills' }],
 })] }`
 
-const TEST = `import { replayToken } from ${JSON.stringify(ENTRY.replace('index.js', 'vitest/index.js'))}
+const TEST = `import { replayToken } from ${JSON.stringify(ENTRY.replace('index.js', 'api/vitest/index.js'))}
 console.log((await replayToken(process.argv[2], { expect: 'valid', config: 'own.config.mjs' })).verdict)`
 
 function project(...steps: readonly string[]): string {

@@ -9,8 +9,8 @@ import { OffsetStore } from '../../../src/kafka/coordinator/group/offsets/offset
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { errorName } from '../../../src/kafka/protocol/errors.ts'
 import type { OffsetCommitResponse, TxnOffsetCommitResponse } from '../../../src/kafka/protocol/generated/types.ts'
-import { TransactionClient } from '../../scenarios/transaction-client.ts'
-import type { Producer } from '../../scenarios/transaction-client.ts'
+import { TransactionClient } from '../scenarios/transaction-client.ts'
+import type { Producer } from '../scenarios/transaction-client.ts'
 import { ask, commit, coordinatorHost, fetch, form, SERVER, setUp } from './group-requests.ts'
 import { type TestClient, World } from './simulated-cluster.ts'
 

@@ -7,8 +7,8 @@ import { BROKER_PORT, DEFAULT_SERVER_CONFIG, brokersOf } from '../../../src/conf
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
 import type { FixSwitch } from '../../../src/config/known-issues/known-issues.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { inZooKeeperMode, scaledZooKeeper } from '../../../src/plan/cluster-of.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../../src/kafka/protocol/errors.ts'
@@ -23,7 +23,7 @@ import type {
 } from '../../../src/kafka/protocol/generated/types.ts'
 import { batchPositions, buildBatch, readRecords } from '../../../src/kafka/protocol/records/record-batch.ts'
 import { RpcClient } from '../../../src/kafka/rpc/rpc-client.ts'
-import { Simulation } from '../../../src/sim/simulation.ts'
+import { Simulation } from '../../../src/simulator/kernel/simulation.ts'
 
 const SERVER: ServerConfig = {
   ...DEFAULT_SERVER_CONFIG,

@@ -12,9 +12,9 @@ import type { SendResult } from '../../../src/kafka/client/send-result.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG, DEFAULT_PRODUCER_CONFIG } from '../../../src/config/client.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../../../src/config/cluster.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
 import { bytesFrameCodec } from '../../../src/kafka/protocol/frame-codec.ts'
-import { Simulation } from '../../../src/sim/simulation.ts'
+import { Simulation } from '../../../src/simulator/kernel/simulation.ts'
 
 const servers: ServerSpec[] = [1, 2, 3].map(nodeId => ({
   nodeId,

@@ -9,7 +9,7 @@ import type { ControllerReply } from '../../../src/kafka/controller/controller-c
 import { MetadataImage } from '../../../src/kafka/metadata/metadata-image.ts'
 import { registerController } from '../../../src/kafka/controller/register-controller.ts'
 import { RegistrationSender } from '../../../src/kafka/controller/registration-sender.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { projectMessage } from '../../../src/kafka/protocol/codec.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'

@@ -2,10 +2,10 @@
 import { describe, expect, test } from 'vitest'
 import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import { checkLateCommit, checkLateInit, checkLateJoin } from '../../../src/kafka/coordinator/late-requests.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { ApiError } from '../../../src/kafka/protocol/api-error.ts'
-import { Recorder, world } from '../../sim/world.ts'
+import { Recorder, world } from '../../simulator/kernel/world.ts'
 
 type Check = (env: Env, id: string, sendOrder: number) => void
 

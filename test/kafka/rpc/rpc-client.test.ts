@@ -7,7 +7,7 @@ import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { objectFrameCodec } from '../../../src/kafka/protocol/frame-codec.ts'
 import { RpcClient, type RpcResult } from '../../../src/kafka/rpc/rpc-client.ts'
 import { RpcServer, type RpcRequest } from '../../../src/kafka/rpc/rpc-server.ts'
-import { PORT, world } from '../../sim/world.ts'
+import { PORT, world } from '../../simulator/kernel/world.ts'
 
 const MS = 1_000
 const TIMEOUT_MS = 100

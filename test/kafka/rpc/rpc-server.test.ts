@@ -4,7 +4,7 @@ import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { objectFrameCodec } from '../../../src/kafka/protocol/frame-codec.ts'
 import { RpcClient } from '../../../src/kafka/rpc/rpc-client.ts'
 import { RpcServer } from '../../../src/kafka/rpc/rpc-server.ts'
-import { PORT, world } from '../../sim/world.ts'
+import { PORT, world } from '../../simulator/kernel/world.ts'
 
 it.each(['server', 'client'])('reports once that the %s has closed a connection', closer => {
   const simulation = world(['client', 'server'], { codec: objectFrameCodec })

@@ -3,7 +3,7 @@ import { describe, expect } from 'vitest'
 import { below } from '../../../src/base/random.ts'
 import type { Task } from '../../../src/base/task.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
 import {
   baseOffsetOf,
   batchPositions,
@@ -13,7 +13,7 @@ import {
 } from '../../../src/kafka/protocol/records/record-batch.ts'
 import type { Log } from '../../../src/kafka/storage/log.ts'
 import { LogManager } from '../../../src/kafka/storage/log-manager.ts'
-import { world } from '../../sim/world.ts'
+import { world } from '../../simulator/kernel/world.ts'
 import { sequenced, TOPIC_ID, topicConfig } from './log-fixture.ts'
 import { itScaled } from '../../long.ts'
 

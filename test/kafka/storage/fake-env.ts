@@ -9,10 +9,10 @@ import type { Buggify } from '../../../src/config/buggify.ts'
 import { NO_BUGGIFY } from '../../../src/config/buggify.ts'
 import type { Defects } from '../../../src/config/defects.ts'
 import type { Fixes } from '../../../src/config/known-issues/known-issues.ts'
-import type { Disk, File } from '../../../src/sim-api/disk.ts'
-import type { Env, Timer } from '../../../src/sim-api/env.ts'
-import type { Network } from '../../../src/sim-api/network.ts'
-import type { Observation, ObservationKind, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Disk, File } from '../../../src/simulator/api/disk.ts'
+import type { Env, Timer } from '../../../src/simulator/api/env.ts'
+import type { Network } from '../../../src/simulator/api/network.ts'
+import type { Observation, ObservationKind, ObservationOf } from '../../../src/simulator/api/observation.ts'
 
 class FakeFile implements File {
   path: string

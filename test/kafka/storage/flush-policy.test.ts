@@ -1,10 +1,10 @@
 /** Tests `flush.messages` and `flush.ms` by what a power failure leaves of a topic on one broker. */
 import { expect, it } from 'vitest'
-import { answersOf } from '../../../src/subjects/cluster-config/topic-answers.ts'
+import { answersOf } from '../../../src/campaign/subjects/cluster-config/topic-answers.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { probe } from '../../../workloads/probe/probe.ts'
-import { clusterOf, placedTopic, serversIn, trialsOf } from '../../subjects/cluster-config/described.ts'
+import { clusterOf, placedTopic, serversIn, trialsOf } from '../../campaign/subjects/cluster-config/described.ts'
 
 const NODE = { ...clusterOf(serversIn(1, ['broker', 'controller'], [null]), {}), topics: [placedTopic('a', [[1]])] }
 const FAILS_AT_US = 42_000_000

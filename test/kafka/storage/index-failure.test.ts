@@ -1,8 +1,8 @@
 /** A write to an index fails without an I/O error: what the log is like afterwards, and after a restart. */
 import { describe, expect, it } from 'vitest'
 import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
-import { DiskError } from '../../../src/sim-api/disk.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
+import { DiskError } from '../../../src/simulator/api/disk.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
 import { buildEndTxnMarker } from '../../../src/kafka/protocol/records/control-records.ts'
 import { batchPositions, baseOffsetOf } from '../../../src/kafka/protocol/records/record-batch.ts'
 import { GuardedDisk } from '../../../src/kafka/storage/guarded-disk.ts'

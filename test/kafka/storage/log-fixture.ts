@@ -8,7 +8,7 @@ import type { BatchInput } from '../../../src/kafka/protocol/records/record-batc
 import { Log } from '../../../src/kafka/storage/log.ts'
 import type { LoadOptions } from '../../../src/kafka/storage/log-options.ts'
 import { batchPositions } from '../../../src/kafka/protocol/records/record-batch.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
 
 export const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAABQ'
 export const DIRECTORY = 'data/orders-0'

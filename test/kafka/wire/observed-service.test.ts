@@ -1,7 +1,7 @@
 /** Tests that the requests of a service, and their responses, are observed as our own clients observe theirs. */
 import { expect, it } from 'vitest'
-import type { Env } from '../../../src/sim-api/env.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { buildBatch, stampOffsets } from '../../../src/kafka/protocol/records/record-batch.ts'

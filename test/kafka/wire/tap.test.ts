@@ -1,8 +1,8 @@
 /** Tests that one tap pairs requests with responses for all its subscribers. */
 import { expect, it } from 'vitest'
-import type { Env } from '../../../src/sim-api/env.ts'
-import type { Frame } from '../../../src/sim-api/network.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
+import type { Frame } from '../../../src/simulator/api/network.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { HistoryRecorder } from '../../../src/history/history-recorder.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'

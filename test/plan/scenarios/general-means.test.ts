@@ -2,7 +2,12 @@
 import { expect, it } from 'vitest'
 import { isServerConfig } from '../../../src/config/server-checks.ts'
 import { SERVER_RANGES, withRoomToLinger } from '../../../src/config/setting-ranges.ts'
-import { POINTS_BY_NEED, type PointNeed, pointsThatNeed, STALL_POINT_NAMES } from '../../../src/sim-api/pause-points.ts'
+import {
+  POINTS_BY_NEED,
+  type PointNeed,
+  pointsThatNeed,
+  STALL_POINT_NAMES,
+} from '../../../src/simulator/api/pause-points.ts'
 import { drawCoincidence } from '../../../src/nemesis/draw-coincidence.ts'
 import { isFault, targetsOf } from '../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'

@@ -3,7 +3,7 @@
  * line made the plans, runs, corpus and shard in `project`.
  */
 import { afterAll, expect, it } from 'vitest'
-import { libraryToken } from '../../../src/subjects/client/live/library-token.ts'
+import { libraryToken } from '../../../src/campaign/subjects/client/live/library-token.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
 import { releaseOfBuild } from '../../../src/trial/released/releases.ts'

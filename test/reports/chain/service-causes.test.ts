@@ -6,7 +6,7 @@ import type { AskControl } from '../../../reports/causes/controls.ts'
 import { findCauses } from '../../../reports/causes/find-causes.ts'
 import type { Attempt } from '../../../reports/story/attempts.ts'
 import { causeLines } from '../../../reports/text/cause-lines.ts'
-import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from '../story/service-trace.ts'
 import { FINDING } from '../story/story-parts.ts'
 

@@ -9,7 +9,7 @@ import { rulerTicks } from '../../../reports/page/client/diagram/ruler.ts'
 import { TimeView } from '../../../reports/page/client/time-view.ts'
 import { clientScript } from '../../../reports/page/client-script.ts'
 import type { AlignedEvent, PageOperation } from '../../../reports/page/page-data.ts'
-import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
+import type { Timeline } from '../../../reports/trace/timeline/timeline.ts'
 
 const operation = (index: number, more: Partial<PageOperation>): PageOperation => ({
   index,

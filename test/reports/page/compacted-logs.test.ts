@@ -6,10 +6,10 @@
 import { beforeAll, expect, it } from 'vitest'
 import { logBounds, logTable } from '../../../reports/page/client/replica-logs.ts'
 import { partitionSections } from '../../../reports/partition-sections.ts'
-import { describePartition } from '../../../src/trace/timeline/state/describe-partition.ts'
+import { describePartition } from '../../../reports/trace/timeline/state/describe-partition.ts'
 import type { TracedRun } from '../../../src/replay/failure-report.ts'
-import type { BatchCell, PartitionTimeline } from '../../../src/trace/timeline/timeline.ts'
-import { tracedPlan } from '../../trace/traced-plan.ts'
+import type { BatchCell, PartitionTimeline } from '../../../reports/trace/timeline/timeline.ts'
+import { tracedPlan } from '../trace/traced-plan.ts'
 
 let run: TracedRun
 let table: PartitionTimeline

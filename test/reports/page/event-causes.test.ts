@@ -1,8 +1,8 @@
 /** The page carries the nearest cause of each event that it explains. */
 import { expect, it } from 'vitest'
 import { eventCauses } from '../../../reports/page/event-causes.ts'
-import { causesOf } from '../../../src/trace/timeline/causes.ts'
-import type { Timeline, TimelineEvent } from '../../../src/trace/timeline/timeline.ts'
+import { causesOf } from '../../../reports/trace/timeline/causes.ts'
+import type { Timeline, TimelineEvent } from '../../../reports/trace/timeline/timeline.ts'
 
 const event = (time: number, kind: TimelineEvent['kind'], weight: TimelineEvent['weight']): TimelineEvent => ({
   time,

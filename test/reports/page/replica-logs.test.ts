@@ -1,7 +1,7 @@
 /** The table of replica logs: what each replica holds at a time, and what is wrong with it. */
 import { expect, it } from 'vitest'
 import { changedOffset, logBounds, logTable } from '../../../reports/page/client/replica-logs.ts'
-import type { BatchCell, PartitionTimeline, ReplicaTimeline } from '../../../src/trace/timeline/timeline.ts'
+import type { BatchCell, PartitionTimeline, ReplicaTimeline } from '../../../reports/trace/timeline/timeline.ts'
 
 const batch = (firstOffset: number, from: number, more: Partial<BatchCell> = {}): BatchCell => ({
   firstOffset,

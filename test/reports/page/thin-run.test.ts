@@ -6,9 +6,9 @@ import { thinRun } from '../../../reports/page/thin-run.ts'
 import { unpackText } from '../../../reports/page/unpack.ts'
 import { weighMessages } from '../../../reports/page/weigh-messages.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
-import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
-import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
-import type { HostTimeline, Timeline, TimelineEvent } from '../../../src/trace/timeline/timeline.ts'
+import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
+import type { HostTimeline, Timeline, TimelineEvent } from '../../../reports/trace/timeline/timeline.ts'
 
 const COUNT = 150_000
 const EVERY_US = 1_000

@@ -4,8 +4,8 @@ import { buildStory as build, type StoryInput } from '../../../reports/story/bui
 import { followedIds } from '../../../reports/story/input-steps.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
 import { violationOf } from '../../../reports/story/violation.ts'
-import { hasName } from '../../../src/trace/timeline/causes.ts'
-import type { Timeline, TimelineEvent } from '../../../src/trace/timeline/timeline.ts'
+import { hasName } from '../../../reports/trace/timeline/causes.ts'
+import type { Timeline, TimelineEvent } from '../../../reports/trace/timeline/timeline.ts'
 
 export * from '../../../reports/story/build-story.ts'
 

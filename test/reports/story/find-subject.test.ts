@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { findSubject } from '../../../reports/story/find-subject.ts'
-import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
-import type { PartitionTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
+import type { PartitionTimeline, Timeline } from '../../../reports/trace/timeline/timeline.ts'
 import { ServiceTrace } from './service-trace.ts'
 import { FINDING } from './story-parts.ts'
 

@@ -1,8 +1,8 @@
 /** Stories call exactly those commits of SQLite lost that a process does not find after a power failure. */
 import { expect, it } from 'vitest'
 import { queriesFor } from '../../../reports/story/service-queries.ts'
-import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
-import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { observeSqlite } from '../../../src/service/databases/observed-sqlite.ts'
 import { trial } from '../../service/runtime/node/programs.ts'
 import { NIGHTLY } from '../../long.ts'

@@ -2,9 +2,9 @@
 import { expect, describe, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
-import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
-import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
+import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../../plan/fixture.ts'
 import { FINDING, textOf } from './story-parts.ts'
 

@@ -4,9 +4,9 @@ import type { Finding } from '../../../checkers/contract.ts'
 import { namesInFinding } from '../../../reports/story/finding-fields.ts'
 import { forgottenSteps } from '../../../reports/story/forgotten-state.ts'
 import { removalsOf } from '../../../reports/story/removals.ts'
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
-import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
-import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
+import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 
 const REPLICA = { topic: 'orders', topicId: 'id', partition: 0 }
 const START: ObservationOf<'log-start'> = {

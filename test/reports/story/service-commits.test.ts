@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import type { PartitionOffset } from '../../../reports/story/find-subject.ts'
 import { commitAfter } from '../../../reports/story/service-commits.ts'
 import { factsOf } from '../../../reports/story/user-facts.ts'
-import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from './service-trace.ts'
 
 it('takes no later confirmation for that of a refused commit', () => {

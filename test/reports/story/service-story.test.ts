@@ -4,7 +4,7 @@ import type { Finding } from '../../../checkers/contract.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
 import { whatBroke } from '../../../reports/story/what-broke.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
-import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../../plan/fixture.ts'
 import { ServiceTrace } from './service-trace.ts'
 

@@ -1,8 +1,8 @@
 /** A trace of an unmodified service that reads `orders` and writes `bills`, for tests of its stories. */
-import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { buildBatch, crcOf, lastOffsetOf, stampOffsets } from '../../../src/kafka/protocol/records/record-batch.ts'
-import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
+import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 

@@ -3,9 +3,9 @@ import { expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
 import { whatBroke } from '../../../reports/story/what-broke.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
-import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
-import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
+import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../../plan/fixture.ts'
 
 it('explains a lost update by the reads and the writes of both clients', () => {

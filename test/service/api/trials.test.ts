@@ -21,9 +21,9 @@ import { ITEMS, keyValue, lease, REGISTER, SET, withToken } from './services.ts'
 import { isInstance } from '../../../src/plan/service/one-instance.ts'
 import { chooseNetwork } from '../../../src/service/runtime/process/network/choose-network.ts'
 import { commandOf } from '../../../src/service/workload/command-workload.ts'
-import { ProcessReferences } from '../../../src/subjects/process/process-references.ts'
-import { runProcesses } from '../../../src/subjects/process/run-processes.ts'
-import { failuresOf } from '../../../src/subjects/process/sweep-results.ts'
+import { ProcessReferences } from '../../../src/campaign/subjects/process/process-references.ts'
+import { runProcesses } from '../../../src/campaign/subjects/process/run-processes.ts'
+import { failuresOf } from '../../../src/campaign/subjects/process/sweep-results.ts'
 
 const LOADER = fileURLToPath(new URL('../../../scripts/run-typescript.mjs', import.meta.url))
 const PROGRAM = fileURLToPath(new URL('../programs/key-value.ts', import.meta.url))

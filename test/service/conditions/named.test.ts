@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { amountText, DAY, MINUTE, readAmount } from '../../../src/plan/conditions/units.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
-import { runTrials } from '../../../src/vitest/index.ts'
+import { runTrials } from '../../../src/api/vitest/index.ts'
 import { NIGHTLY } from '../../long.ts'
 
 const sessions = (options: Partial<ServiceOptions> = {}) =>

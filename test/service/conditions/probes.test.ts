@@ -4,13 +4,13 @@ import { CATALOGUE } from '../../../src/plan/conditions/catalogue.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
-import { createTrialRunner } from '../../../src/subjects/simulation/campaign-trial.ts'
-import type { Scheduled } from '../../../src/subjects/simulation/scheduled-run.ts'
-import { runTrials } from '../../../src/vitest/index.ts'
+import { createTrialRunner } from '../../../src/campaign/subjects/simulation/campaign-trial.ts'
+import type { Scheduled } from '../../../src/campaign/subjects/simulation/scheduled-run.ts'
+import { runTrials } from '../../../src/api/vitest/index.ts'
 import { LONG } from '../../long.ts'
 import { scheduledRuns } from '../variants/scheduled-runs.ts'
 import { stockroom } from '../variants/stockroom.ts'
-import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
+import type { TrialSummary } from '../../../src/campaign/subjects/trial-summary.ts'
 
 const OPTIONS = { generate: DEFAULT_GENERATE_OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
 const ALL_OFF = Object.fromEntries(CATALOGUE.map(({ name }) => [name, false]))

@@ -7,7 +7,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { withOldDates } from '../../../src/service/feeds/old-dates.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
-import { ProbeRuns } from '../../../src/subjects/simulation/probe-runs.ts'
+import { ProbeRuns } from '../../../src/campaign/subjects/simulation/probe-runs.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { runUnder } from './run-under.ts'
 

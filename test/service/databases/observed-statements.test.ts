@@ -1,8 +1,8 @@
 /** Tests that traces tell what a service asked of PostgreSQL, and what it got. */
 import { accessOf } from '../../../src/base/sql/classify.ts'
 import { expect, it } from 'vitest'
-import type { Env } from '../../../src/sim-api/env.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { errorMessage, message, queryMessage } from '../../../src/service/databases/postgres/protocol.ts'
 import { statementMessages } from '../../../src/service/databases/postgres/rows.ts'
 import { ObservedStatements } from '../../../src/service/databases/observed-statements.ts'

@@ -1,6 +1,6 @@
 /** The parts of MongoDB's and MySQL's protocols that need no server. `npm run check -- stores` has the servers. */
 import { describe, expect, it } from 'vitest'
-import { InjectedErrors } from '../../../src/sim-api/injected-errors.ts'
+import { InjectedErrors } from '../../../src/simulator/api/injected-errors.ts'
 import { textOf } from '../../../src/service/databases/mongodb/commands.ts'
 import { bson, type Document, fromUser, plain } from '../../../src/service/databases/mongodb/documents.ts'
 import { decode, encode } from '../../../src/service/databases/mongodb/messages.ts'
@@ -11,8 +11,8 @@ import { command, loginPayload, okPayload, OWN_LOGIN, packets } from '../../../s
 import { repeatableSql, secondsOf, statementsOfScript } from '../../../src/service/databases/mysql/sql.ts'
 import { followMysql } from '../../../src/service/databases/mysql/transcript.ts'
 import type { BeginStatement } from '../../../src/service/databases/stores/engine.ts'
-import { missedDocument } from '../../../src/init/records/documents.ts'
-import { changed, valueAt } from '../../../src/init/records/shape.ts'
+import { missedDocument } from '../../../src/cli/init/records/documents.ts'
+import { changed, valueAt } from '../../../src/cli/init/records/shape.ts'
 import { acceptAnyMongodbUrl } from '../../../src/service/runtime/node/modules/mongodb-options.ts'
 
 function refuse(what: string): never {

@@ -1,6 +1,6 @@
 /** A service that swallows the error of a dependency loses a record, and its twin that tries again does not. */
 import { expect, it } from 'vitest'
-import type { ObservationOf, Observer } from '../../../src/sim-api/observation.ts'
+import type { ObservationOf, Observer } from '../../../src/simulator/api/observation.ts'
 import { defineService, type ServiceCall, type ServiceDefinition } from '../../../src/index.ts'
 import { type ActionOf, type Fault, isFault } from '../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'

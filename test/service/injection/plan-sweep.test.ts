@@ -1,17 +1,17 @@
 /** Which experiments a sweep has, in which order, and what its result says about those that did not run. */
 import { describe, expect, it } from 'vitest'
-import { Scheduler } from '../../../src/subjects/core/scheduler.ts'
+import { Scheduler } from '../../../src/campaign/subjects/core/scheduler.ts'
 import { sweepTable } from '../../../src/plan/sweep/sweep-table.ts'
 import { chosenFaults } from '../../../src/plan/sweep/chosen-faults.ts'
-import { INJECTED_ERRORS } from '../../../src/sim-api/injected-errors.ts'
+import { INJECTED_ERRORS } from '../../../src/simulator/api/injected-errors.ts'
 import { type Experiment, experimentText } from '../../../src/plan/sweep/experiment.ts'
 import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
 import type { Aim, InjectionPoint } from '../../../src/config/injection-point.ts'
 import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
 import { refusalOf } from '../../../src/plan/sweep/refusals.ts'
-import { withConfirmation } from '../../../src/subjects/process/run-findings.ts'
-import { PlannedSweep } from '../../../src/subjects/process/planned-sweep.ts'
-import { type ExperimentResult, whyTooShort } from '../../../src/subjects/process/sweep-results.ts'
+import { withConfirmation } from '../../../src/campaign/subjects/process/run-findings.ts'
+import { PlannedSweep } from '../../../src/campaign/subjects/process/planned-sweep.ts'
+import { type ExperimentResult, whyTooShort } from '../../../src/campaign/subjects/process/sweep-results.ts'
 
 const around = (name: string, point: Omit<InjectionPoint, 'name'>): InjectionPoint[] =>
   ['before', 'after'].map(phase => ({ ...point, name: `${phase} ${name}` }))

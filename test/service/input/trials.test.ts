@@ -11,9 +11,9 @@ import {
   type JudgedTrial,
   type ServiceOptions,
 } from '../../../src/index.ts'
-import { readExperimentToken, experimentToken } from '../../../src/subjects/process/experiment-token.ts'
-import { runSubjects } from '../../../src/subjects/core/run-subjects.ts'
-import { ProcessSubject } from '../../../src/subjects/process/process-subject.ts'
+import { readExperimentToken, experimentToken } from '../../../src/campaign/subjects/process/experiment-token.ts'
+import { runSubjects } from '../../../src/campaign/subjects/core/run-subjects.ts'
+import { ProcessSubject } from '../../../src/campaign/subjects/process/process-subject.ts'
 import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
-import type { Frame } from '../../../src/sim-api/network.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
+import type { Frame } from '../../../src/simulator/api/network.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import {
   ClientBugs,

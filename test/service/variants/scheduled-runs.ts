@@ -1,11 +1,11 @@
 /** Runs single trials of a service, and experiments whose runs a test replaces by their verdicts. */
 import type { Verdict } from '../../../checkers/contract.ts'
 import { RunList } from '../../../src/plan/conditions/run-list.ts'
-import { createTrialRunner } from '../../../src/subjects/simulation/campaign-trial.ts'
-import { runInputs } from '../../../src/subjects/simulation/experiment-inputs.ts'
-import type { WorkerOptions } from '../../../src/subjects/simulation/options.ts'
-import { type Scheduled, scheduledRun } from '../../../src/subjects/simulation/scheduled-run.ts'
-import type { CheckedRun } from '../../../src/subjects/simulation/trial-context.ts'
+import { createTrialRunner } from '../../../src/campaign/subjects/simulation/campaign-trial.ts'
+import { runInputs } from '../../../src/campaign/subjects/simulation/experiment-inputs.ts'
+import type { WorkerOptions } from '../../../src/campaign/subjects/simulation/options.ts'
+import { type Scheduled, scheduledRun } from '../../../src/campaign/subjects/simulation/scheduled-run.ts'
+import type { CheckedRun } from '../../../src/campaign/subjects/simulation/trial-context.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 
 const host = { onFailure: async () => false, onExecution() {} }

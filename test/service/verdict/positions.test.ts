@@ -12,7 +12,7 @@ import {
   unexplainedSkips,
 } from '../../../src/service/verdict/positions/check-positions.ts'
 import { whyAtEnd } from '../../../src/service/verdict/positions/late-beginnings.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
 
 const [P0, P1, TABLE, REPLIES] = ['orders-0', 'orders-1', 'prices-0', 'replies-0']
 const FIRST = { [P0]: 0, [P1]: 10, [TABLE]: 20 } as Record<string, number>

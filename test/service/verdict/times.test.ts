@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { EPOCH_MS } from '../../../src/base/time.ts'
 import { ClockTimes } from '../../../src/service/baseline/clock-times.ts'
-import { MachineClock } from '../../../src/sim/clock.ts'
+import { MachineClock } from '../../../src/simulator/kernel/clock.ts'
 import { type Delivery, type Handler, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
 
 const HOUR = 3_600_000

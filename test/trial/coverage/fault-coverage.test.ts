@@ -1,6 +1,6 @@
 /** Tests the counts of faults, and of events during or shortly after a fault. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { FaultCoverage } from '../../../src/trial/coverage/fault-coverage.ts'
 
 const MS = 1_000

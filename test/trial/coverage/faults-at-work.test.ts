@@ -1,8 +1,8 @@
 /** Tests which faults count as tried, and that campaigns add them up. */
 import { expect, it } from 'vitest'
-import { addToTotals, emptyTotals } from '../../../src/subjects/totals.ts'
-import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import { addToTotals, emptyTotals } from '../../../src/campaign/subjects/totals.ts'
+import type { TrialSummary } from '../../../src/campaign/subjects/trial-summary.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import type { MarkCounts } from '../../../src/trial/coverage/coverage.ts'
 import { FaultsAtWork, faultsAtWorkIn } from '../../../src/trial/coverage/faults-at-work.ts'
 

@@ -1,6 +1,6 @@
 /** The marks for partitions that pass from one member of a group to another. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { Coverage } from '../../../src/trial/coverage/coverage.ts'
 
 const partitions = [{ topic: 'orders', partition: 0 }]

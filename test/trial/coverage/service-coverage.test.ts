@@ -1,6 +1,6 @@
 /** Tests the counts of faults that meet a service between two of its steps. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ServiceCoverage } from '../../../src/trial/coverage/service-coverage.ts'
 

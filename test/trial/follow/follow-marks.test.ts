@@ -1,7 +1,7 @@
 /** The marks of follow-ups need an invalid trial, so their threshold is in a campaign with defects. */
 import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
-import { runCampaign } from '../../../src/subjects/simulation/simulated-subject.ts'
+import { runCampaign } from '../../../src/campaign/subjects/simulation/simulated-subject.ts'
 import { NIGHTLY } from '../../long.ts'
 
 it('a campaign with defects follows violations, and reaches clients', NIGHTLY, async () => {

@@ -5,7 +5,7 @@ import { type Consequence, CONSEQUENCES } from '../../../src/plan/follow-up/cons
 import { followUpPlan } from '../../../src/plan/follow-up/follow-up-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
-import { isFaultOfDefects } from '../../../src/subjects/simulation/detect.ts'
+import { isFaultOfDefects } from '../../../src/campaign/subjects/simulation/detect.ts'
 import { isDue, paceAfter } from '../../../src/trial/follow/follow-pace.ts'
 import { boundsOf, violationsOf } from '../../../src/trial/follow/follow-violation.ts'
 import { leadsOf } from '../../../src/trial/follow/leads.ts'

@@ -1,6 +1,6 @@
 /** Tests that a finding of a user's own check says what happened to the clients before. */
 import { expect, it } from 'vitest'
-import type { Observation } from '../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { ClientEvents } from '../../../src/trial/users/client-events.ts'
 
 const PLACE = { topic: 'orders', partition: 1 }

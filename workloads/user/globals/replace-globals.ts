@@ -8,8 +8,8 @@ import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers'
 import timersPromises from 'node:timers/promises'
-import { Immediate, Timeout, type Timers } from '../../../src/sim-api/node/timers.ts'
-import { temporalClockOf, temporalIn } from '../../../src/sim-api/node/temporal.ts'
+import { Immediate, Timeout, type Timers } from '../../../src/simulator/api/node/timers.ts'
+import { temporalClockOf, temporalIn } from '../../../src/simulator/api/node/temporal.ts'
 
 type Realm = typeof globalThis
 type Group =

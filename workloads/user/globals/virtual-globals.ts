@@ -1,11 +1,11 @@
 /** Runs a client or a nemesis with virtual clocks, timers and randomness, and catches its unhandled rejections. */
 import { AsyncResource, createHook } from 'node:async_hooks'
 import { catchRejections, type RejectionHandler } from '../../../src/base/rejections.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
-import { clocksOf } from '../../../src/sim-api/node/clock.ts'
-import { type TimerChain, NO_CHAIN } from '../../../src/sim-api/node/pace.ts'
-import { randomFunctionsOf, randomSourceOf } from '../../../src/sim-api/node/random.ts'
-import { timeoutSignal, type TimerOwner, timersOf } from '../../../src/sim-api/node/timers.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
+import { clocksOf } from '../../../src/simulator/api/node/clock.ts'
+import { type TimerChain, NO_CHAIN } from '../../../src/simulator/api/node/pace.ts'
+import { randomFunctionsOf, randomSourceOf } from '../../../src/simulator/api/node/random.ts'
+import { timeoutSignal, type TimerOwner, timersOf } from '../../../src/simulator/api/node/timers.ts'
 import { replaceGlobals, VIRTUAL_CONTEXT, type VirtualContext, type VirtualFunctions } from './replace-globals.ts'
 
 /** The part of the simulation in which the code runs. */

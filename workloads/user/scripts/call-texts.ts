@@ -3,7 +3,7 @@ import { partitionName, type TopicPartition } from '../../../src/base/partition-
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { decodeUtf8 } from '../../../src/base/utf8.ts'
 import type { OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'
-import type { ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 
 export const partitionsText = (partitions: readonly TopicPartition[]): string =>
   partitions.map(({ topic, partition }) => partitionName(topic, partition)).join(', ')

@@ -9,7 +9,7 @@
 import { Future, type Task } from '../../../src/base/task.ts'
 import { type Micros, msToUs } from '../../../src/base/time.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
 import type { ClientContext, Edge } from '../../contract.ts'
 import { ClientPoints } from '../../injection/client-points.ts'
 import { ClientGlobals } from '../globals/client-globals.ts'

@@ -15,7 +15,7 @@ import {
 } from '../../../src/config/client.ts'
 import { clientConfigProblem, givenOnly, producerConfigOf } from '../../../src/config/client-problems.ts'
 import type { TopicSpec } from '../../../src/config/workload.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import { AsyncAdmin } from './async-admin.ts'
 import { AsyncConsumer, type ConsumerWatch } from './async-consumer.ts'

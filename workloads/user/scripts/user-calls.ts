@@ -5,7 +5,7 @@
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { Future, type Task } from '../../../src/base/task.ts'
 import type { OperationType } from '../../../src/history/operation.ts'
-import type { Env } from '../../../src/sim-api/env.ts'
+import type { Env } from '../../../src/simulator/api/env.ts'
 import type { Edge, OpenOperation } from '../../contract.ts'
 import { callingLine, callingStack } from './user-place.ts'
 import { isError } from '../../../src/base/kinds.ts'

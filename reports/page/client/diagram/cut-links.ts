@@ -2,8 +2,8 @@
  * Groups the network links that are cut at a given time by host. The host with the most cut links takes its incoming
  * and outgoing links first, and this repeats for the remaining links.
  */
-import type { Timeline } from '../../../../src/trace/timeline/timeline.ts'
-import { valueAt } from '../../../../src/trace/timeline/track.ts'
+import type { Timeline } from '../../../trace/timeline/timeline.ts'
+import { valueAt } from '../../../trace/timeline/track.ts'
 
 /** Hosts are indices in the timeline's hosts. */
 export interface CutLink {

@@ -1,5 +1,5 @@
 /** Names of the hosts beside the diagram, each with its state at the cursor. */
-import { valueAt } from '../../../../src/trace/timeline/track.ts'
+import { valueAt } from '../../../trace/timeline/track.ts'
 import type { ExplorerState } from '../explorer-state.ts'
 import { hostStatus } from '../host-status.ts'
 

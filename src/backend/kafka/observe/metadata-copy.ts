@@ -2,8 +2,8 @@
  * Follows one real server's copy of the metadata log. While that server leads the quorum, each record that it appends
  * is reported as a simulated controller reports it.
  */
-import type { Observation, ObservationOf } from '../../../sim-api/observation.ts'
-import type { Replica } from '../../../sim-api/observations/replica.ts'
+import type { Observation, ObservationOf } from '../../../simulator/api/observation.ts'
+import type { Replica } from '../../../simulator/api/observations/replica.ts'
 import {
   mergePartition,
   NO_LEADER,

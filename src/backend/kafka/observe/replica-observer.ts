@@ -1,7 +1,7 @@
 /** Reports what happens to one replica on a real broker, in the observations that a simulated broker makes. */
-import { BatchColumns } from '../../../sim-api/batch-columns.ts'
-import type { Observation } from '../../../sim-api/observation.ts'
-import type { Replica } from '../../../sim-api/observations/replica.ts'
+import { BatchColumns } from '../../../simulator/api/batch-columns.ts'
+import type { Observation } from '../../../simulator/api/observation.ts'
+import type { Replica } from '../../../simulator/api/observations/replica.ts'
 import type { PartitionImage } from '../../../kafka/metadata/partition-image.ts'
 import { ControlType, controlTypeOf, markerCoordinatorEpoch } from '../../../kafka/protocol/records/control-records.ts'
 import { changeOf, LogFiles, type StoredBatch, type LogOnDisk } from './log-files.ts'

@@ -6,9 +6,9 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Frame } from '../../../sim-api/network.ts'
-import type { Observation, ObservationKind } from '../../../sim-api/observation.ts'
-import type { Replica } from '../../../sim-api/observations/replica.ts'
+import type { Frame } from '../../../simulator/api/network.ts'
+import type { Observation, ObservationKind } from '../../../simulator/api/observation.ts'
+import type { Replica } from '../../../simulator/api/observations/replica.ts'
 import { ApiKey, type ResponseOf } from '../../../kafka/protocol/api-keys.ts'
 import { isRequest } from '../../../kafka/protocol/frame-bytes.ts'
 import { MetadataCopy } from './metadata-copy.ts'

@@ -3,13 +3,13 @@
  * request that gets a response without an error.
  */
 import { BROKER_PORT, brokersOf, type ClusterConfig } from '../../../config/cluster.ts'
-import type { Env } from '../../../sim-api/env.ts'
-import type { Frame } from '../../../sim-api/network.ts'
+import type { Env } from '../../../simulator/api/env.ts'
+import type { Frame } from '../../../simulator/api/network.ts'
 import type { StrayPort } from '../../../nemesis/ports.ts'
 import { apiDescription, ApiKey, type ApiName } from '../../../kafka/protocol/api-keys.ts'
 import { projectMessage } from '../../../kafka/protocol/codec.ts'
 import { RpcClient } from '../../../kafka/rpc/rpc-client.ts'
-import type { Simulation } from '../../../sim/simulation.ts'
+import type { Simulation } from '../../../simulator/kernel/simulation.ts'
 import { STRAY_HOST } from '../../reserved-hosts.ts'
 import { type BadRequests, type Flaw, hasError, keyOf, type Known, withFlaw } from './bad-request.ts'
 import { CONTROLLER_REQUESTS } from './controller-requests.ts'

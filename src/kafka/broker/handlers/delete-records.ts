@@ -7,7 +7,7 @@ import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { DelayedDeleteRecords, deleteRecordsOnLeader, NO_LOW_WATERMARK } from '../delayed-delete-records.ts'
 import type { Deletion } from '../delayed-delete-records.ts'
-import { cutShort } from '../../../sim-api/force.ts'
+import { cutShort } from '../../../simulator/api/force.ts'
 
 interface Outcome {
   readonly topic: string

@@ -5,7 +5,7 @@
 import type { Task } from '../../../base/task.ts'
 import type { Millis } from '../../../base/time.ts'
 import { partitionName } from '../../../base/partition-name.ts'
-import { limit } from '../../../sim-api/limit.ts'
+import { limit } from '../../../simulator/api/limit.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'

@@ -40,7 +40,7 @@ import type { PendingAppend } from '../delayed-produce.ts'
 import type { Partition } from '../replication/partition.ts'
 import { NOTHING_TO_VERIFY, produceError, verifyForProduce } from '../verify-transaction.ts'
 import type { TransactionalBatches, Verdicts } from '../verify-transaction.ts'
-import { cutShort } from '../../../sim-api/force.ts'
+import { cutShort } from '../../../simulator/api/force.ts'
 
 /** Size of a frame's length field, which is not part of the request size. */
 const LENGTH_SIZE = 4

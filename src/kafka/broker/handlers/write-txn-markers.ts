@@ -18,7 +18,7 @@ import type { BrokerContext } from '../broker-context.ts'
 import { DelayedProduce, pendingAppend } from '../delayed-produce.ts'
 import type { PendingAppend } from '../delayed-produce.ts'
 import type { Partition } from '../replication/partition.ts'
-import { cutShort } from '../../../sim-api/force.ts'
+import { cutShort } from '../../../simulator/api/force.ts'
 
 type Marker = WriteTxnMarkersRequestWritableTxnMarker
 

@@ -3,7 +3,7 @@
  * newer leader epoch than the fetch. Then updates the high watermark, which may decrease on a follower, and the log
  * start offset.
  */
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { FetchResponsePartitionData } from '../../protocol/generated/types.ts'
 import { baseOffsetOf, isWholeBatchAt, lastOffsetOf } from '../../protocol/records/record-batch.ts'
 import { validateReplicatedRecords } from '../../storage/append-validation.ts'

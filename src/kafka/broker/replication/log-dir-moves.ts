@@ -16,7 +16,7 @@
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { Log } from '../../storage/log.ts'
@@ -25,7 +25,7 @@ import { makeRoomForCutBatch } from './append-fetched.ts'
 import { divergence } from './partition-reads.ts'
 import type { Partition } from './partition.ts'
 import { truncationPoint } from './truncation-point.ts'
-import { forcedStall } from '../../../sim-api/force.ts'
+import { forcedStall } from '../../../simulator/api/force.ts'
 
 /**
  * Time between two copy steps; each step copies at most one chunk. Models the speed of a disk, and is not a Kafka

@@ -1,7 +1,7 @@
 /** The interfaces through which a partition uses its broker and its log. */
 import type { ServerConfig } from '../../../config/cluster.ts'
 import type { TopicConfig } from '../../../config/topic.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Log } from '../../storage/log.ts'
 import type { Purgatory } from '../purgatory.ts'

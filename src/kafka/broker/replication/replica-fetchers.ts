@@ -3,7 +3,7 @@
  */
 import type { Task } from '../../../base/task.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { HighestVersions } from '../../rpc/rpc-client.ts'
 import { LeaderEndpoint } from './leader-endpoint.ts'
 import type { Partition } from './partition.ts'

@@ -1,7 +1,7 @@
 /** Reports what a share-partition decides about its records, for the checkers. */
 import { DeliveryState } from '../../coordinator/share/state-batches.ts'
 import type { StateBatch } from '../../coordinator/share/state-batches.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { Partition } from '../replication/partition.ts'
 import { mergeBatches } from './merge-batches.ts'
 

@@ -7,7 +7,7 @@ import { msToUs } from '../../../base/time.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'
 import type { ConsumerConfig } from '../../../config/client.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { AssignedPartitions } from './assignment.ts'
 import type { CommitOutcome, OffsetCommits } from './offset-commits.ts'
 

@@ -16,7 +16,7 @@ import { nameOf } from '../topic-partition.ts'
 import type { ClassicMembership } from './classic-member.ts'
 import { decodeSubscription, encodeAssignment, encodeSubscription } from '../../protocol/consumer-protocol.ts'
 import type { Generation } from './generation.ts'
-import { forcedStall } from '../../../sim-api/force.ts'
+import { forcedStall } from '../../../simulator/api/force.ts'
 import type { Task } from '../../../base/task.ts'
 
 export type JoinOutcome =

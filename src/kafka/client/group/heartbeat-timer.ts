@@ -2,7 +2,7 @@
 import { msToUs } from '../../../base/time.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { ConsumerConfig } from '../../../config/client.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { Backoff } from '../backoff.ts'
 
 export class HeartbeatTimer {

@@ -4,7 +4,7 @@
  * the coordinator waits for this even if the member never took over B.
  */
 import type { TopicPartition } from '../../../base/partition-name.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'
 import { sortedPartitions } from '../topic-partition.ts'
 

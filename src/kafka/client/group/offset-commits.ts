@@ -6,7 +6,7 @@
  */
 import type { Micros } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { OffsetCommitResponse } from '../../protocol/generated/types.ts'

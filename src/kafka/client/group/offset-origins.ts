@@ -5,7 +5,7 @@
  * Kafka 3.9 has no topic ids in OffsetCommit and OffsetFetch, so there the id goes into the metadata of the offset.
  */
 import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { ZERO_UUID } from '../../protocol/uuid.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'
 import type { ConsumerRecord } from '../completed-fetch.ts'

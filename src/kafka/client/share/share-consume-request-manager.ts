@@ -10,7 +10,7 @@
 import { msToUs } from '../../../base/time.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { ShareConsumerConfig } from '../../../config/client.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { ShareFetchResponse, ShareFetchResponsePartitionData } from '../../protocol/generated/types.ts'

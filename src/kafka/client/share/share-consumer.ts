@@ -14,7 +14,7 @@ import type { Micros, Millis } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { ShareConsumerConfig } from '../../../config/client.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { PollingClient } from '../polling-client.ts'
 import type { BrokerRpc } from '../broker-rpc.ts'
 import { ClusterMetadata } from '../cluster-metadata.ts'
@@ -24,7 +24,7 @@ import { ShareConsumeRequestManager } from './share-consume-request-manager.ts'
 import { type AcquiredRecord, recordKey, ShareFetchBuffer } from './share-fetch-buffer.ts'
 import { ShareMembership } from './share-member.ts'
 import type { AcknowledgeOutcome, Acknowledgement, SharePollResult, ShareRecord } from './share-record.ts'
-import { cutShort } from '../../../sim-api/force.ts'
+import { cutShort } from '../../../simulator/api/force.ts'
 
 const MAX_IN_FLIGHT = 100
 

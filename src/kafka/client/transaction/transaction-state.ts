@@ -21,7 +21,7 @@
  * KAFKA-14831). Unlike in Kafka, a producer in fatal-error keeps its first fatal error in `lastError`.
  */
 import { TrialError } from '../../../base/trial-error.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 
 export type TransactionPhase =

@@ -6,7 +6,7 @@
  * Unlike Kafka, UNKNOWN_PRODUCER_ID fails the transaction even if retention explains the error: the broker deleted all
  * records of the producer. No 4.x broker returns this error.
  */
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { ErrorCode, isRetriable } from '../../protocol/errors.ts'
 import type { ProducerBatch } from '../producer-batch.ts'
 import { ProducerSequences } from '../producer-sequences.ts'

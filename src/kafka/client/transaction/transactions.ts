@@ -16,7 +16,7 @@
  */
 import { TrialError } from '../../../base/trial-error.ts'
 import { partitionName } from '../../../base/partition-name.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { ApiKey, ResponseOf } from '../../protocol/api-keys.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
 import type { BrokerRpc } from '../broker-rpc.ts'

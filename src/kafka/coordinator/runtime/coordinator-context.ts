@@ -5,7 +5,7 @@
  */
 import { Fifo } from '../../../base/fifo.ts'
 import type { Future, Task } from '../../../base/task.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { coordinatorError } from '../coordinator-errors.ts'

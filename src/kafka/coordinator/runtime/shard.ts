@@ -7,7 +7,7 @@
  * appended but never commit disappear with the shard when leadership is lost.
  */
 import { Fifo } from '../../../base/fifo.ts'
-import type { Env, Timer } from '../../../sim-api/env.ts'
+import type { Env, Timer } from '../../../simulator/api/env.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Millis } from '../../../base/time.ts'
 import type { CoordinatorRecord } from '../coordinator-record.ts'

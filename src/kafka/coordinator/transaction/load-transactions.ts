@@ -1,7 +1,7 @@
 /** Reads the transactional ids of a state partition (TransactionStateManager#loadTransactionMetadata). */
 import type { Task } from '../../../base/task.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { DecodeError } from '../../protocol/wire.ts'
 import { TRANSACTION_TOPIC } from '../internal-topics.ts'

@@ -12,7 +12,7 @@ import { partitionName, type TopicPartition } from '../../../base/partition-name
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

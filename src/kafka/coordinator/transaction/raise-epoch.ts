@@ -4,7 +4,7 @@
  * known issue last-epoch-not-stored.
  */
 import type { Millis } from '../../../base/time.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { NO_EPOCH, type TransactionFields, type TransactionMetadata } from './transaction-metadata.ts'
 
 /** @throws ApiError as `prepareIncrementEpoch` */

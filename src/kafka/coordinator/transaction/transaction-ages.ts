@@ -9,7 +9,7 @@
  */
 import type { Micros, Millis } from '../../../base/time.ts'
 import { usToMs } from '../../../base/time.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { TransactionMetadata } from './transaction-metadata.ts'
 
 interface FirstSeen {

@@ -5,7 +5,7 @@
 import type { Task } from '../../../base/task.ts'
 import type { Millis } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { TRANSACTION_TOPIC } from '../internal-topics.ts'

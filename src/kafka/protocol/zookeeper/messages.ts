@@ -1,6 +1,6 @@
 /** The bodies of ZooKeeper's frames. Bodies are JSON values that nobody changes, so the receiver shares them. */
 import type { Millis } from '../../../base/time.ts'
-import type { Connection, Frame } from '../../../sim-api/network.ts'
+import type { Connection, Frame } from '../../../simulator/api/network.ts'
 import type { ZkKey, ZkKeyName } from './keys.ts'
 import type { Read, Request, Response, WatchEvent } from './operations.ts'
 import type { Snapshot, Txn } from './transactions.ts'

@@ -10,8 +10,8 @@ import { msToUs } from '../../../base/time.ts'
 import type { Millis } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
-import type { Env } from '../../../sim-api/env.ts'
-import type { StallPoint } from '../../../sim-api/pause-points.ts'
+import type { Env } from '../../../simulator/api/env.ts'
+import type { StallPoint } from '../../../simulator/api/pause-points.ts'
 import {
   batchSizeOf,
   isControlOf,

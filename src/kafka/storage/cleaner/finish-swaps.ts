@@ -10,7 +10,7 @@
  * on, are removed. Any other `.swap` files complete their cleaning: all other files in the offset range of the new
  * segments are removed. This includes producer snapshots, as in Kafka; newer snapshots contain the same information.
  */
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { batchSizeOf, isWholeBatchAt, nextOffsetOf } from '../../protocol/records/record-batch.ts'
 import { CLEANED_SUFFIX, DELETED_SUFFIX, LOG_SUFFIX, offsetOfFile, SWAP_SUFFIX } from '../file-names.ts'
 

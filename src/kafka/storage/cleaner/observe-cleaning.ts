@@ -3,8 +3,8 @@
  * does not use the cleaner's own decisions, so that a checker can verify them independently.
  */
 import type { Millis } from '../../../base/time.ts'
-import type { Env } from '../../../sim-api/env.ts'
-import type { RemovedRecord } from '../../../sim-api/observation.ts'
+import type { Env } from '../../../simulator/api/env.ts'
+import type { RemovedRecord } from '../../../simulator/api/observation.ts'
 import {
   baseOffsetOf,
   batchSizeOf,

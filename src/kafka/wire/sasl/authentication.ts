@@ -2,7 +2,7 @@
  * SASL for clients that insist on it (SaslServerAuthenticator). It ends here: the cluster never sees these requests,
  * and the recorded session has no passwords. Clients that send no SaslHandshake need none.
  */
-import type { Frame } from '../../../sim-api/network.ts'
+import type { Frame } from '../../../simulator/api/network.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { decodeRequest, encodeFrame, isRequest, type RequestFrame } from '../../protocol/frame-bytes.ts'

@@ -2,7 +2,7 @@
  * The one tap between clients outside and the brokers. It pairs the requests of a connection with their responses, and
  * tells its subscribers: the history of a served session (session-tap.ts), the observations of a service (service/).
  */
-import type { Frame } from '../../../sim-api/network.ts'
+import type { Frame } from '../../../simulator/api/network.ts'
 import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../protocol/api-keys.ts'
 import { isRequest } from '../../protocol/frame-bytes.ts'
 import { type DecodedExchange, type DecodedMessages, DECODERS } from './decode.ts'

@@ -1,7 +1,7 @@
 /** The parts of a controller, as the handlers of its events see them. */
 import type { ServerConfig } from '../../../config/cluster.ts'
 import type { TopicConfig } from '../../../config/topic.ts'
-import type { Env, Timer } from '../../../sim-api/env.ts'
+import type { Env, Timer } from '../../../simulator/api/env.ts'
 import type { ApiKey, ResponseOf } from '../../protocol/api-keys.ts'
 import type { LeaderAndIsrResponse } from '../../protocol/zookeeper/generated/types.ts'
 import type { ChannelManager } from './channel-manager.ts'

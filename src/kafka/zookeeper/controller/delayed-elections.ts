@@ -1,6 +1,6 @@
 /** Holds the response to ElectLeaders until this broker's own metadata shows the new leaders (DelayedElectLeader). */
 import { type Millis, msToUs } from '../../../base/time.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { ElectionResult } from './leader-elections.ts'

@@ -1,7 +1,7 @@
 /** The controller's one thread and its queue (ControllerEventManager). Watches and requests only add events. */
 import { Fifo } from '../../../base/fifo.ts'
 import { Future, type Task, Turn } from '../../../base/task.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 
 export type ControllerEventHandler = () => Task<void> | void
 

@@ -8,7 +8,7 @@
 import { partitionName } from '../../../base/partition-name.ts'
 import { Future, type Task } from '../../../base/task.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import { effectiveTopicConfig } from '../../metadata/effective-config.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { ApiKey, RequestOf, ResponseOf } from '../../protocol/api-keys.ts'

@@ -2,7 +2,7 @@
  * Publishes what the controller learns and decides, with the meaning that these observations have in KRaft. A partition
  * is published as ZooKeeper is known to hold it, which is not always what the controller has in memory.
  */
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { RegisteredBroker } from '../metadata/kafka-zk-client.ts'
 import {
   type ZkControllerContext,

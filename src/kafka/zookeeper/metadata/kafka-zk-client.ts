@@ -3,7 +3,7 @@
  * controller epoch belong to the controller. All throw KeeperError for a code that they do not expect.
  */
 import type { Task } from '../../../base/task.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { Stat } from '../ensemble/session.ts'
 import { BrokerRegistrar } from './broker-registrar.ts'
 import { observeConfigs } from './observe-configs.ts'

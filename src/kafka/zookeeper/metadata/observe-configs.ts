@@ -2,7 +2,7 @@
  * Publishes each version of the configs of a topic or broker once. The first broker that knows of it does so, which is
  * a reader if the writer got no response.
  */
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { Stat } from '../ensemble/session.ts'
 import type { ConfigEntity } from './entity-names.ts'
 import { configPath, DEFAULT_ENTITY } from './paths.ts'

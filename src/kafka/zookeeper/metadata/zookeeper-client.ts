@@ -6,7 +6,7 @@ import { Fifo } from '../../../base/fifo.ts'
 import { all, Future, Lock, Signal, type Task } from '../../../base/task.ts'
 import type { Millis } from '../../../base/time.ts'
 import type { ZooKeeperSettings } from '../../../config/zookeeper.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { Code, Read, Request, Response, Session, SessionOptions, WatchEvent } from '../ensemble/session.ts'
 
 /** KeeperException. SESSIONEXPIRED also stands for ZooKeeperClientExpiredException. */

@@ -3,8 +3,8 @@
  * injects errors, lets commands wait in virtual time, runs them on the real server, and reports writes to the checks.
  */
 import { msToUs } from '../../../base/time.ts'
-import type { Timer } from '../../../sim-api/env.ts'
-import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'
+import type { Timer } from '../../../simulator/api/env.ts'
+import type { DependencyOperation } from '../../../simulator/api/injected-errors.ts'
 import { type PendingWrite, tableOf } from '../../row-writes.ts'
 import { idsIn } from '../../side-effects.ts'
 import type { StoreClient, StoreMachine } from '../stores/store-machine.ts'

@@ -4,8 +4,8 @@
  */
 import { classifyStatement } from '../../../base/sql/classify.ts'
 import { msToUs } from '../../../base/time.ts'
-import type { Timer } from '../../../sim-api/env.ts'
-import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'
+import type { Timer } from '../../../simulator/api/env.ts'
+import type { DependencyOperation } from '../../../simulator/api/injected-errors.ts'
 import { idsIn } from '../../side-effects.ts'
 import type { StoreClient } from '../stores/store-machine.ts'
 import { pinning, unlessExists } from './databases.ts'

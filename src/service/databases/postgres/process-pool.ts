@@ -3,7 +3,7 @@
  * lose its process between transactions, and its settings and prepared statements are then restored in the next process
  * that it gets. When no session can give up its process, the pool grows.
  */
-import type { Env, Timer } from '../../../sim-api/env.ts'
+import type { Env, Timer } from '../../../simulator/api/env.ts'
 import type { PostgresDatabase } from './database.ts'
 import type { PostgresProcess } from './process.ts'
 import { message, queryMessage } from './protocol.ts'

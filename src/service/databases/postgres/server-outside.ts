@@ -1,6 +1,6 @@
 /** Supplies one PostgreSQL process with the simulation's virtual time, seeded random bytes and timers. */
 import { msToUs } from '../../../base/time.ts'
-import type { Env, Timer } from '../../../sim-api/env.ts'
+import type { Env, Timer } from '../../../simulator/api/env.ts'
 import type { Outside } from './process.ts'
 
 export class ServerOutside implements Outside {

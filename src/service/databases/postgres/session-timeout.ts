@@ -3,7 +3,7 @@
  * PostgreSQL would exit the backend process, and a PGlite process must never exit.
  */
 import { msToUs } from '../../../base/time.ts'
-import type { Env, Timer } from '../../../sim-api/env.ts'
+import type { Env, Timer } from '../../../simulator/api/env.ts'
 import type { PostgresProcess } from './process.ts'
 
 /** The error with which a session ends. */

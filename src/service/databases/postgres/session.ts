@@ -3,7 +3,7 @@
  * requests as units (a query, or the messages up to a Sync), and tracks the transaction, settings and prepared
  * statements, so that the pool can move the session to another backend process.
  */
-import { type Chunk, chunkFrame, type Connection } from '../../../sim-api/network.ts'
+import { type Chunk, chunkFrame, type Connection } from '../../../simulator/api/network.ts'
 import type { Catalog } from './catalog.ts'
 import type { PostgresProcess } from './process.ts'
 import {

@@ -4,8 +4,8 @@
  */
 import { classifySql, type SqlStatement } from '../../../base/sql/classify.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
-import type { Env } from '../../../sim-api/env.ts'
-import type { InjectedErrorName, DependencyOperation } from '../../../sim-api/injected-errors.ts'
+import type { Env } from '../../../simulator/api/env.ts'
+import type { InjectedErrorName, DependencyOperation } from '../../../simulator/api/injected-errors.ts'
 import type { Dependencies } from '../../dependencies/dependencies.ts'
 import { idsIn } from '../../side-effects.ts'
 import { errorFields, errorMessage, message, queryMessage, splitMessages } from './protocol.ts'

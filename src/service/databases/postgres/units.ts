@@ -3,8 +3,8 @@
  * query, or all messages up to a Sync or Flush. The rows of a COPY belong to the unit of their statement.
  */
 import { classifyStatement } from '../../../base/sql/classify.ts'
-import type { Env } from '../../../sim-api/env.ts'
-import type { Connection } from '../../../sim-api/network.ts'
+import type { Env } from '../../../simulator/api/env.ts'
+import type { Connection } from '../../../simulator/api/network.ts'
 import { boundValues } from './binary-values.ts'
 import { commandTags, errorFields, message, type Message, splitMessages, textsOf } from './protocol.ts'
 

@@ -3,7 +3,7 @@
  * crash loses the writes since the last fsync. A power loss may lose them, but a killed process does not.
  */
 import { US_PER_SECOND } from '../../../base/time.ts'
-import type { FileSystem } from '../../../sim-api/disk.ts'
+import type { FileSystem } from '../../../simulator/api/disk.ts'
 import type { StoreMachine } from '../stores/store-machine.ts'
 import type { Keyspace, RedisSnapshot } from './keyspace.ts'
 

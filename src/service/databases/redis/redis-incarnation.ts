@@ -3,7 +3,7 @@
  * commands, and the delivery of messages to subscribers.
  */
 import { type Millis, msToUs } from '../../../base/time.ts'
-import type { Timer } from '../../../sim-api/env.ts'
+import type { Timer } from '../../../simulator/api/env.ts'
 import type { Wire } from '../stores/real-server.ts'
 import type { StoreMachine } from '../stores/store-machine.ts'
 import type { EverySecond } from './durability.ts'

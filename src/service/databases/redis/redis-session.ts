@@ -3,8 +3,8 @@
  * transactions, blocking commands and subscriptions in virtual time.
  */
 import { type Millis, msToUs } from '../../../base/time.ts'
-import type { Timer } from '../../../sim-api/env.ts'
-import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'
+import type { Timer } from '../../../simulator/api/env.ts'
+import type { DependencyOperation } from '../../../simulator/api/injected-errors.ts'
 import { idsIn } from '../../side-effects.ts'
 import type { Wire } from '../stores/real-server.ts'
 import type { StoreClient, StoreSession } from '../stores/store-machine.ts'

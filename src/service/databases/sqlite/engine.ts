@@ -3,7 +3,7 @@
  * and random numbers. SQLite writes and syncs its journals on the simulated disk, so it recovers from a crash as it
  * would on a real disk.
  */
-import { DiskError } from '../../../sim-api/disk.ts'
+import { DiskError } from '../../../simulator/api/disk.ts'
 import { FileLocks } from './locks.ts'
 import { CANTOPEN, FULL, IOERR, OK } from './result-codes.ts'
 import { MemoryStorage, type Storage, type StoredFile } from './storage.ts'

@@ -3,13 +3,13 @@
  * a failure.
  */
 import { accessOf } from '../../../base/sql/classify.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { EndedStatement } from '../../probe.ts'
 import type { ByteTap } from '../../runtime/runtime.ts'
 import type { BeginStatement, Transcript } from './engine.ts'
 import { Framer } from './framer.ts'
 import { shortened } from '../../../base/shortened.ts'
-import { type OfLine, uncutField } from '../../../sim-api/observations/service.ts'
+import { type OfLine, uncutField } from '../../../simulator/api/observations/service.ts'
 
 const MAX_TEXT = 400
 

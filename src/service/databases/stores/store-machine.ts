@@ -4,9 +4,9 @@
  */
 import type { Micros } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import type { Env, Timer } from '../../../sim-api/env.ts'
-import type { DependencyOperation, StoreErrorName } from '../../../sim-api/injected-errors.ts'
-import { type Chunk, chunkFrame, type Connection } from '../../../sim-api/network.ts'
+import type { Env, Timer } from '../../../simulator/api/env.ts'
+import type { DependencyOperation, StoreErrorName } from '../../../simulator/api/injected-errors.ts'
+import { type Chunk, chunkFrame, type Connection } from '../../../simulator/api/network.ts'
 import type { Outside } from '../../../../workloads/outside.ts'
 import { DEPENDENCIES } from '../../dependencies/dependencies.ts'
 import { ROW_WRITES, type RowWrites } from '../../row-writes.ts'

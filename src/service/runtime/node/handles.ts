@@ -2,7 +2,7 @@
  * Counts the handles that keep a simulated Node process alive: timers, connections and listening servers. As in Node,
  * the process exits when no handle is left and no promise job adds another.
  */
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 
 export class Handles {
   private readonly env: Env

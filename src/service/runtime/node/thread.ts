@@ -7,7 +7,7 @@ import { Socket } from 'node:net'
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
 import { catchRejections, type RejectionHandler } from '../../../base/rejections.ts'
 import type { Surroundings } from '../runtime.ts'
-import { oldStyle } from '../../../sim-api/node/callable.ts'
+import { oldStyle } from '../../../simulator/api/node/callable.ts'
 import { Pristine } from './pristine.ts'
 import { catchingPackage, isCalledByService, prepareStacks, type StackReader } from './stacks.ts'
 

@@ -7,7 +7,7 @@
  */
 import type { Outside } from '../../../../workloads/outside.ts'
 import type { RefusedConnection, RefusedUser } from '../../../plan/sweep/sweep.ts'
-import type { Observer } from '../../../sim-api/observation.ts'
+import type { Observer } from '../../../simulator/api/observation.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { PortProtocol } from '../../definition/definition.ts'
 import type { HttpRequest, ServiceRuntime } from '../runtime.ts'

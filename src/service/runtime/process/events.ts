@@ -3,7 +3,7 @@
  * simulation as a recorded `ProcessEvent`, and the simulation acts on the real process through `RealHalf`.
  */
 import { optionalKey } from '../../../../workloads/outside.ts'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
 import type { OutsideAnswer } from '../runtime.ts'
 import type { Wire } from './contract.ts'

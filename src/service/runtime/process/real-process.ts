@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Env } from '../../../sim-api/env.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
 import type { OutsideAnswer } from '../runtime.ts'

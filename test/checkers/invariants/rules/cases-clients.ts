@@ -1,5 +1,5 @@
 /** A case for each rule of coordinators, share-partitions and clients, and for their disturbances and timeouts. */
-import type { ObservationOf } from '../../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../../src/simulator/api/observation.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import { buildBatch } from '../../../../src/kafka/protocol/records/record-batch.ts'
 import { ORDERS, produced, produceOf, type RuleCase, TOPIC_ID, type Wire } from './wire-fixture.ts'

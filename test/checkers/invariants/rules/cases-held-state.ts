@@ -1,6 +1,6 @@
 /** Cases for the rules about roles, sessions and locks, and for rules after a change of voters or log directories. */
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
-import type { ObservationOf } from '../../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../../src/simulator/api/observation.ts'
 import { active, inTopic, register, SERVER_CASES, win } from './cases-servers.ts'
 import { fetchOf, ORDERS, type RuleCase, type Wire } from './wire-fixture.ts'
 

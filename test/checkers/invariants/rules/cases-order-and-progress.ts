@@ -1,7 +1,7 @@
 /** Cases for the lower bound of the high watermark, and for the order of renumbered batches. */
 import { DEFAULT_SERVER_CONFIG } from '../../../../src/config/cluster.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
-import type { ObservationOf } from '../../../../src/sim-api/observation.ts'
+import type { ObservationOf } from '../../../../src/simulator/api/observation.ts'
 import { fetched, fetchOf, ORDERS, type RuleCase, type Wire } from './wire-fixture.ts'
 
 const LAG_MS = DEFAULT_SERVER_CONFIG.replicaLagTimeMaxMs + 10

@@ -1,6 +1,6 @@
 /** A case for each rule of replicas, the quorum and the controller, and for their disturbances and timeouts. */
-import { BatchColumns } from '../../../../src/sim-api/batch-columns.ts'
-import type { ObservationOf } from '../../../../src/sim-api/observation.ts'
+import { BatchColumns } from '../../../../src/simulator/api/batch-columns.ts'
+import type { ObservationOf } from '../../../../src/simulator/api/observation.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import { buildBatch } from '../../../../src/kafka/protocol/records/record-batch.ts'
 import { fetched, fetchOf, ORDERS, produced, produceOf, type RuleCase, TOPIC_ID, type Wire } from './wire-fixture.ts'

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Task } from '../../../../src/base/task.ts'
 import { msToUs } from '../../../../src/base/time.ts'
-import type { ObservationOf, Observation } from '../../../../src/sim-api/observation.ts'
+import type { ObservationOf, Observation } from '../../../../src/simulator/api/observation.ts'
 import { ApiKey, type ResponseOf } from '../../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../../../src/kafka/protocol/errors.ts'
 import { LONG } from '../../../long.ts'

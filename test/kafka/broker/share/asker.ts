@@ -1,7 +1,7 @@
 /** Sends single requests about share groups to the brokers of a `ShareCluster`. */
 import type { Task } from '../../../../src/base/task.ts'
 import { msToUs } from '../../../../src/base/time.ts'
-import type { Env } from '../../../../src/sim-api/env.ts'
+import type { Env } from '../../../../src/simulator/api/env.ts'
 import { ApiKey } from '../../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import type {

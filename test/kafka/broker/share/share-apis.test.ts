@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { Task } from '../../../../src/base/task.ts'
 import { msToUs } from '../../../../src/base/time.ts'
-import type { Env } from '../../../../src/sim-api/env.ts'
+import type { Env } from '../../../../src/simulator/api/env.ts'
 import { ApiKey } from '../../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import type {

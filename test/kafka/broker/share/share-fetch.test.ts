@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { Task } from '../../../../src/base/task.ts'
 import { msToUs, US_PER_MS } from '../../../../src/base/time.ts'
-import type { Env } from '../../../../src/sim-api/env.ts'
+import type { Env } from '../../../../src/simulator/api/env.ts'
 import { ApiKey } from '../../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../../../src/kafka/protocol/errors.ts'
 import type { ShareFetchResponse } from '../../../../src/kafka/protocol/generated/types.ts'

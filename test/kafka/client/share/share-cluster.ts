@@ -17,10 +17,10 @@ import type { ClusterConfig, ServerSpec } from '../../../../src/config/cluster.t
 import type { DefectId } from '../../../../src/config/defects.ts'
 import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
 import type { ShareSettings } from '../../../../src/config/share.ts'
-import type { Env } from '../../../../src/sim-api/env.ts'
-import type { Observation, ObservationOf } from '../../../../src/sim-api/observation.ts'
+import type { Env } from '../../../../src/simulator/api/env.ts'
+import type { Observation, ObservationOf } from '../../../../src/simulator/api/observation.ts'
 import { bytesFrameCodec } from '../../../../src/kafka/protocol/frame-codec.ts'
-import { Simulation } from '../../../../src/sim/simulation.ts'
+import { Simulation } from '../../../../src/simulator/kernel/simulation.ts'
 
 const servers: ServerSpec[] = [1, 2, 3].map(nodeId => ({
   nodeId,

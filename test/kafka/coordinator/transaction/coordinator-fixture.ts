@@ -16,7 +16,7 @@ import type {
 import type { TransactionFields } from '../../../../src/kafka/coordinator/transaction/transaction-metadata.ts'
 import { partitionName } from '../../../../src/base/partition-name.ts'
 import type { Task } from '../../../../src/base/task.ts'
-import type { Connection, Frame, Network } from '../../../../src/sim-api/network.ts'
+import type { Connection, Frame, Network } from '../../../../src/simulator/api/network.ts'
 import { errorName } from '../../../../src/kafka/protocol/errors.ts'
 import { metadataRecord } from '../../../../src/kafka/protocol/metadata-records.ts'
 import { FakeEnv } from '../../storage/fake-env.ts'

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { below } from '../../../../src/base/random.ts'
 import type { Task } from '../../../../src/base/task.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../../src/config/cluster.ts'
-import type { Env } from '../../../../src/sim-api/env.ts'
+import type { Env } from '../../../../src/simulator/api/env.ts'
 import {
   batchPositions,
   isValidBatch,
@@ -15,7 +15,7 @@ import {
 } from '../../../../src/kafka/protocol/records/record-batch.ts'
 import type { Log } from '../../../../src/kafka/storage/log.ts'
 import { LogManager } from '../../../../src/kafka/storage/log-manager.ts'
-import { Recorder, world } from '../../../sim/world.ts'
+import { Recorder, world } from '../../../simulator/kernel/world.ts'
 import { FakeDisk } from '../fake-env.ts'
 import { TOPIC_ID, topicConfig } from '../log-fixture.ts'
 import { CompactedLog, contentsOf, keyed } from './compacted-log.ts'

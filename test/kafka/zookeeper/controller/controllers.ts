@@ -7,7 +7,7 @@ import { BROKER_PORT, DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../../
 import type { DefectId } from '../../../../src/config/defects.ts'
 import type { FixSwitch } from '../../../../src/config/known-issues/known-issues.ts'
 import { zookeeperSettings } from '../../../../src/config/zookeeper.ts'
-import type { Env } from '../../../../src/sim-api/env.ts'
+import type { Env } from '../../../../src/simulator/api/env.ts'
 import { MetadataImage } from '../../../../src/kafka/metadata/metadata-image.ts'
 import { ApiKey } from '../../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../../../src/kafka/protocol/errors.ts'

@@ -3,10 +3,10 @@ import type { Future } from '../../../../src/base/task.ts'
 import { msToUs } from '../../../../src/base/time.ts'
 import { type ClusterConfig, DEFAULT_SERVER_CONFIG } from '../../../../src/config/cluster.ts'
 import type { ZooKeeperSettings } from '../../../../src/config/zookeeper.ts'
-import type { Observation } from '../../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../../src/simulator/api/observation.ts'
 import { objectFrameCodec } from '../../../../src/kafka/protocol/frame-codec.ts'
-import type { SimulationOptions } from '../../../../src/sim/options.ts'
-import type { Simulation } from '../../../../src/sim/simulation.ts'
+import type { SimulationOptions } from '../../../../src/simulator/kernel/options.ts'
+import type { Simulation } from '../../../../src/simulator/kernel/simulation.ts'
 import { openSession } from '../../../../src/kafka/zookeeper/ensemble/client/open-session.ts'
 import { startZooKeeperServer } from '../../../../src/kafka/zookeeper/ensemble/server/start-zookeeper-server.ts'
 import type {
@@ -17,7 +17,7 @@ import type {
   SessionState,
   WatchEvent,
 } from '../../../../src/kafka/zookeeper/ensemble/session.ts'
-import { world } from '../../../sim/world.ts'
+import { world } from '../../../simulator/kernel/world.ts'
 
 export const SETTINGS = {
   tickTimeMs: 120,

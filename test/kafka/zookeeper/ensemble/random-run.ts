@@ -1,6 +1,6 @@
 /** One seed: random sessions through random faults, with the verdict and with what occurred. */
 import { below, draw32 } from '../../../../src/base/random.ts'
-import type { SimulationOptions } from '../../../../src/sim/options.ts'
+import type { SimulationOptions } from '../../../../src/simulator/kernel/options.ts'
 import { create, Ensemble, read } from './ensemble.ts'
 import { type Anomaly, checkSessions } from './check-sessions.ts'
 import { RandomFaults } from './random-faults.ts'

@@ -1,6 +1,6 @@
 /** Clients that run random operations on a few directories, and record what each of their sessions saw, in order. */
 import type { Task } from '../../../../src/base/task.ts'
-import type { Env } from '../../../../src/sim-api/env.ts'
+import type { Env } from '../../../../src/simulator/api/env.ts'
 import { openSession } from '../../../../src/kafka/zookeeper/ensemble/client/open-session.ts'
 import type {
   Check,

@@ -1,6 +1,6 @@
 /** Zab by directed schedules: synchronization, disks, the known issue and the defects. */
 import { describe, expect, it } from 'vitest'
-import type { SimulationOptions } from '../../../../src/sim/options.ts'
+import type { SimulationOptions } from '../../../../src/simulator/kernel/options.ts'
 import { ZkKey } from '../../../../src/kafka/protocol/zookeeper/keys.ts'
 import { oneIn } from '../../../long.ts'
 import { create, divergedServers, Ensemble, read, setData, type TestClient } from './ensemble.ts'

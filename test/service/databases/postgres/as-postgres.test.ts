@@ -1,6 +1,6 @@
 /** Sessions get what a real server gives them, or the trial says why not. */
 import { beforeAll, describe, expect, it } from 'vitest'
-import type { Observation } from '../../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../../src/simulator/api/observation.ts'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { LONG } from '../../../long.ts'
 import { createDatabase } from './sessions.ts'

@@ -1,7 +1,7 @@
 /** Tests that a statement outside a transaction block is a transaction like any other. `server.test.ts` runs them. */
 import { describe, expect, it } from 'vitest'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
-import type { Observation } from '../../../../src/sim-api/observation.ts'
+import type { Observation } from '../../../../src/simulator/api/observation.ts'
 import { runWithDatabase, type WorldOptions } from './world.ts'
 
 export const TICKETS = `

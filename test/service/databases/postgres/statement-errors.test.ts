@@ -1,6 +1,6 @@
 /** Injected errors leave the session and its transaction as real ones do. */
 import { beforeAll, describe, expect, it } from 'vitest'
-import type { InjectedError } from '../../../../src/sim-api/injected-errors.ts'
+import type { InjectedError } from '../../../../src/simulator/api/injected-errors.ts'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { LONG } from '../../../long.ts'
 import { createDatabase } from './sessions.ts'

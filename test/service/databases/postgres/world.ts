@@ -1,6 +1,6 @@
 /** Runs a program with node-postgres beside a database, in a small simulation. */
-import type { InjectedError } from '../../../../src/sim-api/injected-errors.ts'
-import type { Observation, Observer } from '../../../../src/sim-api/observation.ts'
+import type { InjectedError } from '../../../../src/simulator/api/injected-errors.ts'
+import type { Observation, Observer } from '../../../../src/simulator/api/observation.ts'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { EmptyPolls } from '../../../../src/service/databases/postgres/empty-polls.ts'
 import { PostgresServer } from '../../../../src/service/databases/postgres/server.ts'

@@ -1,6 +1,6 @@
 /** Whole trials of a service with Redis, with plans made by hand. */
 import { describe, expect, it } from 'vitest'
-import type { ObservationOf, Observer } from '../../../../src/sim-api/observation.ts'
+import type { ObservationOf, Observer } from '../../../../src/simulator/api/observation.ts'
 import { defineService, type ServiceOptions } from '../../../../src/index.ts'
 import type { Fault } from '../../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'

@@ -1,6 +1,6 @@
 /** A real Redis behind a machine of a small simulation, and clients that speak RESP to it. */
-import type { Env } from '../../../../src/sim-api/env.ts'
-import { type Chunk, chunkFrame } from '../../../../src/sim-api/network.ts'
+import type { Env } from '../../../../src/simulator/api/env.ts'
+import { type Chunk, chunkFrame } from '../../../../src/simulator/api/network.ts'
 import { objectFrameCodec } from '../../../../src/kafka/protocol/frame-codec.ts'
 import { REDIS } from '../../../../src/service/databases/redis/redis-engine.ts'
 import * as resp from '../../../../src/service/databases/redis/resp.ts'
@@ -8,7 +8,7 @@ import { findProgram } from '../../../../src/service/databases/stores/find-progr
 import { Framer } from '../../../../src/service/databases/stores/framer.ts'
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
 import type { RedisDefinition } from '../../../../src/service/definition/definition.ts'
-import { Simulation } from '../../../../src/sim/simulation.ts'
+import { Simulation } from '../../../../src/simulator/kernel/simulation.ts'
 
 export const redisProgram = () => findProgram('redis', REDIS.program, undefined, '.')
 export const startRedis = () => REDIS.start(redisProgram())

@@ -1,6 +1,6 @@
 /** Tests that the stacks of errors do not depend on whether a run is traced: services write them into records. */
 import { expect, it } from 'vitest'
-import { ColumnarTrace } from '../../../../src/trace/columnar-trace.ts'
+import { ColumnarTrace } from '../../../../src/simulator/trace/columnar-trace.ts'
 import { output } from './programs.ts'
 
 const FAILS = `

@@ -6,7 +6,7 @@
  */
 import type { Task } from '../../../../base/task.ts'
 import type { InitialVoter } from '../../../../config/cluster.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import { METADATA_DIRECTORY } from '../../../raft/metadata-directory.ts'
 import { BOOTSTRAP_SNAPSHOT, encodeSnapshot } from '../../../raft/snapshot-content.ts'
 import { SnapshotStore } from '../../../raft/snapshot-store.ts'

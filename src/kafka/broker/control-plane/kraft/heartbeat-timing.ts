@@ -5,7 +5,7 @@
 import { unit } from '../../../../base/random.ts'
 import type { Millis } from '../../../../base/time.ts'
 import type { ServerConfig } from '../../../../config/cluster.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 
 /** With `backsOffHeartbeats` the delay doubles from this value up to broker.session.timeout.ms. */
 const FIRST_BACKOFF_MS = 100

@@ -4,7 +4,7 @@
  */
 import { Lock, type Task } from '../../../../base/task.ts'
 import type { Defects } from '../../../../config/defects.ts'
-import type { ControlledPartition } from '../../../../sim-api/observations/control-requests.ts'
+import type { ControlledPartition } from '../../../../simulator/api/observations/control-requests.ts'
 import { MetadataDelta } from '../../../metadata/metadata-delta.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'

@@ -6,7 +6,7 @@
  * those that only older brokers send. It does not list them.
  */
 import type { Future } from '../../../../base/task.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import {
   advertisedVersions,
   ApiKey,

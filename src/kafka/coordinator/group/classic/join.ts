@@ -14,7 +14,7 @@
  */
 import type { Future } from '../../../../base/task.ts'
 import { invariant } from '../../../../base/assert.ts'
-import { limit } from '../../../../sim-api/limit.ts'
+import { limit } from '../../../../simulator/api/limit.ts'
 import { ApiError } from '../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { JoinGroupRequest } from '../../../protocol/generated/types.ts'

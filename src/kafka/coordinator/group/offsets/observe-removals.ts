@@ -1,6 +1,6 @@
 /** Tells observers which committed offsets a coordinator has removed, and why. */
-import type { Env } from '../../../../sim-api/env.ts'
-import type { ObservationOf } from '../../../../sim-api/observation.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
+import type { ObservationOf } from '../../../../simulator/api/observation.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
 
 type Removal = ObservationOf<'offsets-removed'>

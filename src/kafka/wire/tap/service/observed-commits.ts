@@ -1,5 +1,5 @@
 /** Offsets that a service commits. */
-import { COMMIT_REQUEST } from '../../../../sim-api/observations/service.ts'
+import { COMMIT_REQUEST } from '../../../../simulator/api/observations/service.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../protocol/errors.ts'
 import type { Member } from '../decode.ts'
 import type { TappedExchange, Subscriber } from '../tap.ts'

@@ -1,5 +1,5 @@
 /** Produce requests of a service. */
-import { type OfLine, sendRequest } from '../../../../sim-api/observations/service.ts'
+import { type OfLine, sendRequest } from '../../../../simulator/api/observations/service.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import {
   baseSequenceOf,

@@ -4,7 +4,7 @@
  * themselves. Findings, triggers of faults and the story of a failure are built from them.
  */
 import type { TopicPartition } from '../../../../base/partition-name.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import type { Decoded } from '../../../protocol/records/record-text.ts'
 import { ZERO_UUID } from '../../../protocol/uuid.ts'
 import type { NamedPartition } from '../log-names.ts'
@@ -14,7 +14,7 @@ import { ObservedMembers } from './observed-members.ts'
 import { ObservedReads } from './observed-reads.ts'
 import { ObservedSends } from './observed-sends.ts'
 import { ObservedTransactions } from './observed-transactions.ts'
-import { NO_LINE, type OfLine } from '../../../../sim-api/observations/service.ts'
+import { NO_LINE, type OfLine } from '../../../../simulator/api/observations/service.ts'
 
 export interface ServiceSurroundings {
   readonly env: Env

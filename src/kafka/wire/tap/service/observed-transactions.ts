@@ -1,5 +1,5 @@
 /** Transactions of a service. */
-import type { ObservationOf } from '../../../../sim-api/observation.ts'
+import type { ObservationOf } from '../../../../simulator/api/observation.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../protocol/errors.ts'
 import type { TappedExchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'

@@ -1,7 +1,7 @@
 /** The order in which a client tries the servers, and its pauses between them (StaticHostProvider). */
 import { below } from '../../../../base/random.ts'
 import { msToUs, type Micros } from '../../../../base/time.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import type { SessionOptions } from '../session.ts'
 
 export class HostProvider {

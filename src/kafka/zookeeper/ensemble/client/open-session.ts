@@ -3,8 +3,8 @@ import { invariant } from '../../../../base/assert.ts'
 import { Future } from '../../../../base/task.ts'
 import { msToUs, type Micros } from '../../../../base/time.ts'
 import { ZOOKEEPER_CLIENT_PORT } from '../../../../config/zookeeper.ts'
-import type { Env, Timer } from '../../../../sim-api/env.ts'
-import type { Connection } from '../../../../sim-api/network.ts'
+import type { Env, Timer } from '../../../../simulator/api/env.ts'
+import type { Connection } from '../../../../simulator/api/network.ts'
 import { ZkKey } from '../../../protocol/zookeeper/keys.ts'
 import {
   NOTHING,

@@ -4,8 +4,8 @@
  * CommitProcessor, FinalRequestProcessor).
  */
 import { ZOOKEEPER_CLIENT_PORT, type ZooKeeperSettings } from '../../../../config/zookeeper.ts'
-import type { Env } from '../../../../sim-api/env.ts'
-import type { Connection } from '../../../../sim-api/network.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
+import type { Connection } from '../../../../simulator/api/network.ts'
 import { ZkKey } from '../../../protocol/zookeeper/keys.ts'
 import {
   NOTHING,

@@ -1,7 +1,7 @@
 /** A server's data directory: files named by a zxid, records with a checksum, and the atomic replacement of a file. */
 import { crc32c } from '../../../../base/crc32c.ts'
 import type { Task } from '../../../../base/task.ts'
-import type { Disk, File } from '../../../../sim-api/disk.ts'
+import type { Disk, File } from '../../../../simulator/api/disk.ts'
 import { int32, putInt32 } from '../../../protocol/big-endian.ts'
 import { decodeValue, encodeValue } from '../../../protocol/zookeeper/json-value.ts'
 

@@ -5,7 +5,7 @@
 import { below } from '../../../../base/random.ts'
 import { Signal, type Task } from '../../../../base/task.ts'
 import type { ZooKeeperSettings } from '../../../../config/zookeeper.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import type { Response } from '../../../protocol/zookeeper/operations.ts'
 import type { Snapshot, Txn } from '../../../protocol/zookeeper/transactions.ts'
 import { CorruptDataError, pathOf, zxidsOf } from './data-files.ts'

@@ -1,7 +1,7 @@
 /** The choice of a leader: the server with the newest history among a majority (FastLeaderElection). */
 import { Future, type Task } from '../../../../base/task.ts'
 import { msToUs, type Millis } from '../../../../base/time.ts'
-import type { Timer } from '../../../../sim-api/env.ts'
+import type { Timer } from '../../../../simulator/api/env.ts'
 import type { Vote } from '../../../protocol/zookeeper/messages.ts'
 import { isMajority, type Peer } from './peer.ts'
 import { VoteLinks } from './vote-links.ts'

@@ -1,6 +1,6 @@
 /** The two epochs that a server must never forget, each in a file of its own (QuorumPeer). */
 import type { Task } from '../../../../base/task.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import { epochOf } from '../../../protocol/zookeeper/transactions.ts'
 import { CorruptDataError, DATA_DIRECTORY, readRecords, replaceFile } from './data-files.ts'
 

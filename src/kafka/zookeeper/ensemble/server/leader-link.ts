@@ -2,8 +2,8 @@
 import { Signal, type Task } from '../../../../base/task.ts'
 import type { Micros } from '../../../../base/time.ts'
 import { ZOOKEEPER_QUORUM_PORT } from '../../../../config/zookeeper.ts'
-import type { Env, Timer } from '../../../../sim-api/env.ts'
-import type { Connection } from '../../../../sim-api/network.ts'
+import type { Env, Timer } from '../../../../simulator/api/env.ts'
+import type { Connection } from '../../../../simulator/api/network.ts'
 import type { ZkFrame } from '../../../protocol/zookeeper/messages.ts'
 
 export class LeaderLink {

@@ -1,8 +1,8 @@
 /** One term of a leader: discovery of the new epoch, synchronization of a majority, and then broadcast (Leader). */
 import { Signal, type Task } from '../../../../base/task.ts'
 import { ZOOKEEPER_QUORUM_PORT } from '../../../../config/zookeeper.ts'
-import type { Timer } from '../../../../sim-api/env.ts'
-import type { Connection } from '../../../../sim-api/network.ts'
+import type { Timer } from '../../../../simulator/api/env.ts'
+import type { Connection } from '../../../../simulator/api/network.ts'
 import { ZkKey } from '../../../protocol/zookeeper/keys.ts'
 import {
   NOTHING,

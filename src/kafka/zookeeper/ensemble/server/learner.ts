@@ -1,6 +1,6 @@
 /** A follower as its leader sees it, and how it is brought up to date (LearnerHandler). */
 import type { Task } from '../../../../base/task.ts'
-import type { Connection } from '../../../../sim-api/network.ts'
+import type { Connection } from '../../../../simulator/api/network.ts'
 import { ZkKey } from '../../../protocol/zookeeper/keys.ts'
 import { sendRequest, type Sync, type ZkRequests } from '../../../protocol/zookeeper/messages.ts'
 import type { Txn } from '../../../protocol/zookeeper/transactions.ts'

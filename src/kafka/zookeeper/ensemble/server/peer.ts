@@ -2,7 +2,7 @@
 import { msToUs, type Micros } from '../../../../base/time.ts'
 import type { ServerSpec } from '../../../../config/cluster.ts'
 import type { ZooKeeperSettings } from '../../../../config/zookeeper.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import type { ClientService } from './client-service.ts'
 import type { Database } from './database.ts'
 import type { Epochs } from './epochs.ts'

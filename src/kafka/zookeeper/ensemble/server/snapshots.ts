@@ -1,6 +1,6 @@
 /** Snapshots on the disk (FileSnap). */
 import type { Task } from '../../../../base/task.ts'
-import { type Disk, DiskError } from '../../../../sim-api/disk.ts'
+import { type Disk, DiskError } from '../../../../simulator/api/disk.ts'
 import type { Snapshot } from '../../../protocol/zookeeper/transactions.ts'
 import { appendRecord, CorruptDataError, openEmpty, pathOf, readRecords, replaceFile, zxidsOf } from './data-files.ts'
 

@@ -1,7 +1,7 @@
 /** The transaction log: files named by their first zxid (FileTxnLog). */
 import type { Task } from '../../../../base/task.ts'
-import type { File } from '../../../../sim-api/disk.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { File } from '../../../../simulator/api/disk.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import type { Txn } from '../../../protocol/zookeeper/transactions.ts'
 import { appendRecord, DATA_DIRECTORY, openEmpty, pathOf, readRecords, zxidsOf } from './data-files.ts'
 

@@ -2,7 +2,7 @@
 import type { Micros } from '../../../../base/time.ts'
 import type { ServerSpec } from '../../../../config/cluster.ts'
 import { ZOOKEEPER_ELECTION_PORT } from '../../../../config/zookeeper.ts'
-import type { Connection } from '../../../../sim-api/network.ts'
+import type { Connection } from '../../../../simulator/api/network.ts'
 import { ZkKey } from '../../../protocol/zookeeper/keys.ts'
 import { sendRequest, type Vote } from '../../../protocol/zookeeper/messages.ts'
 import { type Peer, ticksUs } from './peer.ts'

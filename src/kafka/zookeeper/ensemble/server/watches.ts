@@ -1,6 +1,6 @@
 /** The watches that one connection has at its server. Each fires once (WatchManager, DataTree#setWatches). */
-import type { Env } from '../../../../sim-api/env.ts'
-import type { Connection } from '../../../../sim-api/network.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
+import type { Connection } from '../../../../simulator/api/network.ts'
 import { ZkKey } from '../../../protocol/zookeeper/keys.ts'
 import { sendRequest, type ZkRequests } from '../../../protocol/zookeeper/messages.ts'
 import type { Code, Read, WatchEvent } from '../../../protocol/zookeeper/operations.ts'

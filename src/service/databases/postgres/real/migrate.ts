@@ -1,6 +1,6 @@
 /** Runs a service's migrations on a real PostgreSQL server, to produce the data with which each run begins. */
 import { TrialError } from '../../../../base/trial-error.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import { POSTGRES } from '../../../runtime/routes.ts'
 import type { AfterMigrations, MigratedStore } from '../../migration-program.ts'
 import type { OwnMigration as Migration } from '../../own-migrations.ts'

@@ -4,7 +4,7 @@
  * server arrive as recorded inputs, so a replay gives the same events.
  */
 import { classifySql } from '../../../../base/sql/classify.ts'
-import type { Env, Timer } from '../../../../sim-api/env.ts'
+import type { Env, Timer } from '../../../../simulator/api/env.ts'
 import { Dependencies } from '../../../dependencies/dependencies.ts'
 import { POSTGRES } from '../../../runtime/routes.ts'
 import { commandTags, errorMessage, type Message, splitMessages } from '../protocol.ts'

@@ -2,7 +2,7 @@
  * Relays one client connection to a real PostgreSQL. It splits the requests into units (a query, or the messages up to
  * a Sync), and finds the end of each unit's response.
  */
-import { type Chunk, chunkFrame, type Connection } from '../../../../sim-api/network.ts'
+import { type Chunk, chunkFrame, type Connection } from '../../../../simulator/api/network.ts'
 import {
   ASKS_TO_ENCRYPT,
   CANCELS,

@@ -10,7 +10,7 @@ import {
   type RandomSource,
   randomUUID,
   randomValues,
-} from '../../../../sim-api/node/random.ts'
+} from '../../../../simulator/api/node/random.ts'
 import type { Incarnation } from '../incarnation.ts'
 import { keysOf } from './keys.ts'
 import { signaturesOf, webSignature } from './signatures.ts'

@@ -1,10 +1,10 @@
 /** Runs web events in virtual time for a service: `AbortSignal.timeout`, event timestamps and message channels. */
 import { EventEmitter } from 'node:events'
 import type { Incarnation } from '../incarnation.ts'
-import { timeoutSignal, type Timers } from '../../../../sim-api/node/timers.ts'
-import { instancesOf } from '../../../../sim-api/node/callable.ts'
+import { timeoutSignal, type Timers } from '../../../../simulator/api/node/timers.ts'
+import { instancesOf } from '../../../../simulator/api/node/callable.ts'
 import { guarded } from './process.ts'
-import { validateFunction } from '../../../../sim-api/node/validate.ts'
+import { validateFunction } from '../../../../simulator/api/node/validate.ts'
 
 export function abortSignalOf(timers: Timers): typeof AbortSignal {
   const timeout = (ms: number): AbortSignal => timeoutSignal(timers, ms)

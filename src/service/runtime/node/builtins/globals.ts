@@ -4,11 +4,11 @@
  */
 import type { Incarnation } from '../incarnation.ts'
 import { queueMicrotaskOf } from './events.ts'
-import { SilentObserver } from '../../../../sim-api/node/clock.ts'
+import { SilentObserver } from '../../../../simulator/api/node/clock.ts'
 import { jsonOf } from './json.ts'
 import type { Parts } from './parts.ts'
 import { refuse } from './refuse.ts'
-import { temporalIn, temporalOf } from '../../../../sim-api/node/temporal.ts'
+import { temporalIn, temporalOf } from '../../../../simulator/api/node/temporal.ts'
 import { webStorageGlobals } from './web-storage.ts'
 
 export function globalsOf(incarnation: Incarnation, parts: Parts): Record<string, unknown> {

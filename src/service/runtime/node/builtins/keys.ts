@@ -4,8 +4,8 @@
  */
 import * as realCrypto from 'node:crypto'
 import type { Incarnation } from '../incarnation.ts'
-import type { RandomSource } from '../../../../sim-api/node/random.ts'
-import { withNamedValues } from '../../../../sim-api/node/callable.ts'
+import type { RandomSource } from '../../../../simulator/api/node/random.ts'
+import { withNamedValues } from '../../../../simulator/api/node/callable.ts'
 import { refuse } from './refuse.ts'
 
 type Done = (error: unknown, ...values: readonly unknown[]) => void

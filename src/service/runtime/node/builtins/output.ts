@@ -6,7 +6,7 @@ import { inspector, isInspected } from '../../../../base/debugging.ts'
 import { masked } from '../../../../base/secrets/secrets.ts'
 import { formatTime } from '../../../../base/time.ts'
 import type { Incarnation } from '../incarnation.ts'
-import type { clocksOf } from '../../../../sim-api/node/clock.ts'
+import type { clocksOf } from '../../../../simulator/api/node/clock.ts'
 
 type Done = (error?: Error | null) => void
 

@@ -4,8 +4,8 @@
  */
 import type { Incarnation } from '../incarnation.ts'
 import type { ModuleLoader } from '../modules/module-loader.ts'
-import { clocksOf } from '../../../../sim-api/node/clock.ts'
-import { type RandomSource, randomSourceOf } from '../../../../sim-api/node/random.ts'
+import { clocksOf } from '../../../../simulator/api/node/clock.ts'
+import { type RandomSource, randomSourceOf } from '../../../../simulator/api/node/random.ts'
 import { mathOf, webcryptoOf } from './crypto.ts'
 import { abortSignalOf, eventsOf, messagesOf } from './events.ts'
 import { type FileModules, filesOf } from './fs/file-module.ts'
@@ -15,7 +15,7 @@ import { type NetModule, netOf } from './net/net.ts'
 import { tlsOf } from './net/tls.ts'
 import { type Output, outputOf } from './output.ts'
 import { processOf, type ProcessOptions } from './process.ts'
-import { timersOf } from '../../../../sim-api/node/timers.ts'
+import { timersOf } from '../../../../simulator/api/node/timers.ts'
 import { compressionStreamsOf, zlibOf } from './zlib.ts'
 
 type Made<T extends (...given: never[]) => unknown> = ReturnType<T>

@@ -9,11 +9,11 @@ import { decodeLeniently } from '../../../../base/file-text.ts'
 import { noteGiven, noteVariable, readForService } from '../../../env-files.ts'
 import type { Incarnation } from '../incarnation.ts'
 import type { Surroundings } from '../../runtime.ts'
-import type { clocksOf } from '../../../../sim-api/node/clock.ts'
+import type { clocksOf } from '../../../../simulator/api/node/clock.ts'
 import type { Output } from './output.ts'
 import { refuse } from './refuse.ts'
 import { systemError } from './system-error.ts'
-import { validateFunction, withCode } from '../../../../sim-api/node/validate.ts'
+import { validateFunction, withCode } from '../../../../simulator/api/node/validate.ts'
 
 const PID = 4242
 const MEMORY = { rss: 2 ** 26, heapTotal: 2 ** 25, heapUsed: 2 ** 24, external: 2 ** 20, arrayBuffers: 2 ** 16 }

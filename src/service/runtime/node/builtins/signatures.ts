@@ -4,7 +4,7 @@
  */
 import * as realCrypto from 'node:crypto'
 import { types } from 'node:util'
-import type { RandomSource } from '../../../../sim-api/node/random.ts'
+import type { RandomSource } from '../../../../simulator/api/node/random.ts'
 import { bytesOf, CURVES, inverse, scalarOf } from './keys.ts'
 import { withoutWarnings } from './without-warnings.ts'
 

@@ -1,7 +1,7 @@
 /** Implements `subtle.generateKey` for a simulated service, by importing keys built from the trial's seed. */
 import { createPublicKey, type KeyObject, webcrypto } from 'node:crypto'
 import type { Incarnation } from '../incarnation.ts'
-import type { RandomSource } from '../../../../sim-api/node/random.ts'
+import type { RandomSource } from '../../../../simulator/api/node/random.ts'
 import { CURVES, privateKeyOf } from './keys.ts'
 
 type Usage = webcrypto.KeyUsage

@@ -5,8 +5,8 @@
 import { Duplex, type Transform } from 'node:stream'
 import * as realZlib from 'node:zlib'
 import type { Incarnation } from '../incarnation.ts'
-import { callable, oldStyle } from '../../../../sim-api/node/callable.ts'
-import { withCode } from '../../../../sim-api/node/validate.ts'
+import { callable, oldStyle } from '../../../../simulator/api/node/callable.ts'
+import { withCode } from '../../../../simulator/api/node/validate.ts'
 
 const TAKES_US = 50
 const KINDS = ['Deflate', 'Inflate', 'DeflateRaw', 'InflateRaw', 'Gzip', 'Gunzip', 'Unzip']

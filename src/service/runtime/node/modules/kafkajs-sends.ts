@@ -7,7 +7,7 @@
 import { withSlashes } from '../../../../base/native-path.ts'
 import { partitionName } from '../../../../base/partition-name.ts'
 import { shortened } from '../../../../base/shortened.ts'
-import type { Env } from '../../../../sim-api/env.ts'
+import type { Env } from '../../../../simulator/api/env.ts'
 import { possibleIdsOf } from '../../../side-effects.ts'
 import type { Packages } from './module-packages.ts'
 

@@ -2,8 +2,8 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { openProject, projectOf } from '../../../../../src/init/project.ts'
-import { findServices } from '../../../../../src/init/survey.ts'
+import { openProject, projectOf } from '../../../../../src/cli/init/project.ts'
+import { findServices } from '../../../../../src/cli/init/survey.ts'
 import { readMigrations } from '../../../../../src/service/databases/migrations.ts'
 import { folder, output } from '../programs.ts'
 

@@ -4,7 +4,7 @@ import { secretsIn } from '../../../../../src/base/secrets/credentials.ts'
 import { addSecret, forgetSecrets, masked } from '../../../../../src/base/secrets/secrets.ts'
 import { maskedCall } from '../../../../../src/service/runtime/process/secrets/masked-call.ts'
 import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'
-import { valuesOfCommand, WrittenValues } from '../../../../../src/init/written-values.ts'
+import { valuesOfCommand, WrittenValues } from '../../../../../src/cli/init/written-values.ts'
 
 afterEach(forgetSecrets)
 

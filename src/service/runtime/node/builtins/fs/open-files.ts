@@ -1,6 +1,6 @@
 /** Keeps the file descriptor table of a simulated service. Descriptors 0, 1 and 2 are stdin, stdout and stderr. */
 import { constants } from 'node:fs'
-import { DiskError, type File } from '../../../../../sim-api/disk.ts'
+import { DiskError, type File } from '../../../../../simulator/api/disk.ts'
 import type { Output } from '../output.ts'
 import { fileError } from '../system-error.ts'
 import type { Overlay, PathLike } from './overlay.ts'

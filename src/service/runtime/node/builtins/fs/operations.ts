@@ -4,13 +4,13 @@
  */
 import { constants } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { WithOwnDates } from '../../../../../sim-api/node/own-dates.ts'
-import type { RandomSource } from '../../../../../sim-api/node/random.ts'
+import type { WithOwnDates } from '../../../../../simulator/api/node/own-dates.ts'
+import type { RandomSource } from '../../../../../simulator/api/node/random.ts'
 import { fileError } from '../system-error.ts'
 import type { OpenFiles } from './open-files.ts'
 import type { Overlay, PathLike } from './overlay.ts'
 import { entryOf, statsOf } from './stats.ts'
-import { invalidType } from '../../../../../sim-api/node/validate.ts'
+import { invalidType } from '../../../../../simulator/api/node/validate.ts'
 
 type Encoding = BufferEncoding | 'buffer' | null | undefined
 

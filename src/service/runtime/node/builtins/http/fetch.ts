@@ -7,7 +7,7 @@ import { Readable } from 'node:stream'
 import type { Incarnation } from '../../incarnation.ts'
 import { type ControlledHandler, type Handler, withCallbacks } from './fetch-handler.ts'
 import type { HttpModule } from './http.ts'
-import type { Timers } from '../../../../../sim-api/node/timers.ts'
+import type { Timers } from '../../../../../simulator/api/node/timers.ts'
 
 /** The defaults of undici, the client behind `fetch`. */
 const CONNECT_MS = 10_000

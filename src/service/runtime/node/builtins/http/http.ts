@@ -6,9 +6,9 @@ import * as realHttp from 'node:http'
 import * as realHttps from 'node:https'
 import type { Duplex } from 'node:stream'
 import type { Incarnation } from '../../incarnation.ts'
-import { callable, oldStyle } from '../../../../../sim-api/node/callable.ts'
+import { callable, oldStyle } from '../../../../../simulator/api/node/callable.ts'
 import { inOrderOfAccept, simulated } from '../net/server.ts'
-import type { Timers } from '../../../../../sim-api/node/timers.ts'
+import type { Timers } from '../../../../../simulator/api/node/timers.ts'
 import { limitSlowRequests } from './slow-requests.ts'
 
 type Connect = (options: object) => Duplex

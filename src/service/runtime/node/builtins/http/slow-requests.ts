@@ -5,8 +5,8 @@
 import type { IncomingMessage, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { type Micros, msToUs } from '../../../../../base/time.ts'
-import type { Env } from '../../../../../sim-api/env.ts'
-import type { Timeout, Timers } from '../../../../../sim-api/node/timers.ts'
+import type { Env } from '../../../../../simulator/api/env.ts'
+import type { Timeout, Timers } from '../../../../../simulator/api/node/timers.ts'
 
 interface ParsedSocket extends Socket {
   /** The parser is null after a protocol upgrade. */

@@ -5,7 +5,7 @@
 import { EventEmitter } from 'node:events'
 import type { Incarnation } from '../../incarnation.ts'
 import { refuse } from '../refuse.ts'
-import { withCode } from '../../../../../sim-api/node/validate.ts'
+import { withCode } from '../../../../../simulator/api/node/validate.ts'
 
 type Given = readonly unknown[]
 type Piece = string | Uint8Array

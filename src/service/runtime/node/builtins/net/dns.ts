@@ -2,10 +2,10 @@
 import * as realDns from 'node:dns'
 import { isIP } from 'node:net'
 import type { Incarnation } from '../../incarnation.ts'
-import { withNamedValues } from '../../../../../sim-api/node/callable.ts'
+import { withNamedValues } from '../../../../../simulator/api/node/callable.ts'
 import { systemError } from '../system-error.ts'
 import { addressOf, nameOf } from './addresses.ts'
-import { validateFunction } from '../../../../../sim-api/node/validate.ts'
+import { validateFunction } from '../../../../../simulator/api/node/validate.ts'
 
 /** A look-up takes this much virtual time. */
 const LOOKUP_US = 100

@@ -3,7 +3,7 @@
  * so it covers every HTTP client, and both external hosts and other programs of the trial. If a call must fail without
  * an effect, its last bytes never reach the server.
  */
-import type { CloseReason } from '../../../../../sim-api/network.ts'
+import type { CloseReason } from '../../../../../simulator/api/network.ts'
 import { RequestReader } from '../../../../dependencies/http-requests.ts'
 import type { Address, CallFate } from '../../../runtime.ts'
 import type { Incarnation } from '../../incarnation.ts'

@@ -1,8 +1,8 @@
 /** Assembles `node:net` for a simulated service, from the sockets of socket.ts and the servers of server.ts. */
 import * as realNet from 'node:net'
 import type { Incarnation } from '../../incarnation.ts'
-import type { Timers } from '../../../../../sim-api/node/timers.ts'
-import { callable, instancesOf, oldStyle } from '../../../../../sim-api/node/callable.ts'
+import type { Timers } from '../../../../../simulator/api/node/timers.ts'
+import { callable, instancesOf, oldStyle } from '../../../../../simulator/api/node/callable.ts'
 import { simulated } from './server.ts'
 import { ServiceSocket } from './socket.ts'
 

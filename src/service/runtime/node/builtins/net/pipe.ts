@@ -3,7 +3,7 @@
  * requests, and all other hosts receive them unchanged.
  */
 import type { Micros } from '../../../../../base/time.ts'
-import { type Chunk, chunkFrame, type CloseReason, type Connection } from '../../../../../sim-api/network.ts'
+import { type Chunk, chunkFrame, type CloseReason, type Connection } from '../../../../../simulator/api/network.ts'
 import { GatewayConnection, isBadRequest } from '../../../../../kafka/wire/gateway-connection.ts'
 import { Authentication, SCRAM_PASSWORD } from '../../../../../kafka/wire/sasl/authentication.ts'
 import type { Incarnation } from '../../incarnation.ts'

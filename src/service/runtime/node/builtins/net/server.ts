@@ -1,12 +1,12 @@
 /** Makes Node's real `net.Server` and its subclasses listen on a port of the service's simulated machine. */
 import { Server as HttpServer } from 'node:http'
 import * as net from 'node:net'
-import type { Connection } from '../../../../../sim-api/network.ts'
+import type { Connection } from '../../../../../simulator/api/network.ts'
 import type { Incarnation } from '../../incarnation.ts'
-import { callable } from '../../../../../sim-api/node/callable.ts'
+import { callable } from '../../../../../simulator/api/node/callable.ts'
 import { refuse } from '../refuse.ts'
 import { errnoOf } from '../system-error.ts'
-import type { Timers } from '../../../../../sim-api/node/timers.ts'
+import type { Timers } from '../../../../../simulator/api/node/timers.ts'
 import { ServiceSocket } from './socket.ts'
 import { TcpHandle } from './tcp-handle.ts'
 

@@ -1,6 +1,6 @@
 /** Adds latency to a service's connection to a database or external host. Bytes keep their order. */
 import type { Micros } from '../../../../../base/time.ts'
-import type { Env } from '../../../../../sim-api/env.ts'
+import type { Env } from '../../../../../simulator/api/env.ts'
 import type { Delays } from '../../../runtime.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import type { OwnedEnd } from './outside.ts'

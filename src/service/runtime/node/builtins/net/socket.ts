@@ -3,10 +3,10 @@ import * as net from 'node:net'
 import type { Incarnation } from '../../incarnation.ts'
 import { SimulatedSocket } from '../../thread.ts'
 import { refuse } from '../refuse.ts'
-import type { Timeout, Timers } from '../../../../../sim-api/node/timers.ts'
+import type { Timeout, Timers } from '../../../../../simulator/api/node/timers.ts'
 import { lookupFor } from './dns.ts'
 import { TcpHandle } from './tcp-handle.ts'
-import { validateNumber } from '../../../../../sim-api/node/validate.ts'
+import { validateNumber } from '../../../../../simulator/api/node/validate.ts'
 
 /** The value is fixed, because the defaults of Node 20 and 22 differ, which would change how writes are split. */
 const HIGH_WATER_MARK = 2 ** 16

@@ -5,7 +5,7 @@
 import { executionAsyncId } from 'node:async_hooks'
 import type { Socket } from 'node:net'
 import { msToUs } from '../../../../../base/time.ts'
-import type { CloseReason, Connection } from '../../../../../sim-api/network.ts'
+import type { CloseReason, Connection } from '../../../../../simulator/api/network.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import { errnoOf, systemError } from '../system-error.ts'
 import { addressOf, nameOf } from './addresses.ts'

@@ -5,9 +5,9 @@
 import * as net from 'node:net'
 import * as realTls from 'node:tls'
 import type { Incarnation } from '../../incarnation.ts'
-import type { Timers } from '../../../../../sim-api/node/timers.ts'
+import type { Timers } from '../../../../../simulator/api/node/timers.ts'
 import type { NetModule } from './net.ts'
-import { callable, oldStyle } from '../../../../../sim-api/node/callable.ts'
+import { callable, oldStyle } from '../../../../../simulator/api/node/callable.ts'
 import { simulated } from './server.ts'
 import { ServiceSocket } from './socket.ts'
 

@@ -1,0 +1,34 @@
+/** Jest gives a test its own `process.env` and `console`. Trials use both while they run, as in other test runners. */
+import { replaceGlobals } from '../../../workloads/user/globals/replace-globals.ts'
+import type { Realm } from './copy-into.ts'
+
+let running = 0
+const restores: (() => void)[] = []
+let original: { readonly env: NodeJS.ProcessEnv; readonly warn: Console['warn'] }
+
+/** Assigning a new object to `process.env` would not change the variables of the real process. */
+function setVariables(env: NodeJS.ProcessEnv): void {
+  for (const name of new Set([...Object.keys(process.env), ...Object.keys(env)])) {
+    if (env[name] === undefined) delete process.env[name]
+    else if (process.env[name] !== env[name]) process.env[name] = env[name]
+  }
+}
+
+/** Calls may overlap: the original environment returns when the last has ended. */
+export async function withTestEnvironment<T>(realm: Realm, run: () => Promise<T>): Promise<T> {
+  if (running++ === 0) original = { env: { ...process.env }, warn: console.warn }
+  try {
+    // The test may have installed fake timers, which clients must not get.
+    restores.push(replaceGlobals(realm))
+    setVariables(realm.process.env)
+    const own = realm.console
+    if (own !== console) console.warn = (...given) => own.warn(...given)
+    return await run()
+  } finally {
+    if (--running === 0) {
+      for (const restore of restores.splice(0).reverse()) restore()
+      setVariables(original.env)
+      console.warn = original.warn
+    }
+  }
+}

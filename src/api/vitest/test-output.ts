@@ -1,0 +1,48 @@
+/** The output of a campaign inside a test: warnings go to the console, and other text is kept for the test's error. */
+import { plainText } from '../../base/plain-text.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { CampaignOutput } from '../../campaign/subjects/core/output.ts'
+
+/** Enough for the last output of a process that did not start. */
+const MAX_LINES = 40
+
+export class TestOutput implements CampaignOutput {
+  /** The latest lines that the command line would have printed. */
+  readonly lines: string[] = []
+  readonly errors: string[] = []
+
+  line(text: string): void {
+    if (this.lines.push(plainText(text)) > MAX_LINES) this.lines.shift()
+  }
+
+  note(text: string): void {
+    this.line(text)
+  }
+
+  progress(): void {}
+
+  /** For what a test shows also when it passes. A program that calls `runTrials` may use stdout for its own result. */
+  print(text: string): void {
+    process.stderr.write(`${plainText(text)}\n`)
+  }
+
+  warn(sentence: string): void {
+    console.warn(plainText(sentence))
+  }
+
+  error(error: unknown): void {
+    const hint = error instanceof TrialError && error.hint !== undefined ? ` (${error.hint})` : ''
+    this.errors.push(`  error   ${error instanceof Error ? error.message : String(error)}${hint}`)
+  }
+
+  attempt(write: () => unknown): boolean {
+    try {
+      const sentence = write()
+      if (typeof sentence === 'string') this.warn(sentence)
+      return true
+    } catch (error) {
+      this.error(error)
+      return false
+    }
+  }
+}

@@ -1,0 +1,121 @@
+/** Makes the request of a campaign from the options of `runTrials`. */
+import type { Workload } from '../../../workloads/contract.ts'
+import { isShipped, BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
+import { homeOutsideTests } from '../../replay/reproduce-lines.ts'
+import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
+import { oneOf } from '../../base/setting-values.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { CampaignOutput } from '../../campaign/subjects/core/output.ts'
+import type { CampaignRequest } from '../../campaign/campaign-request.ts'
+import { campaignRequestOf } from '../../campaign/request/campaign-settings.ts'
+import { unusedSettings } from '../../campaign/request/unused-settings.ts'
+import { checkOptions } from '../../base/unused-options.ts'
+import { flagOf, supports } from '../../config/service-runtimes.ts'
+import { readSwitches } from '../../campaign/request/switches.ts'
+import { type GenerateOptions, hasClusterFamilies } from '../../plan/generate-options.ts'
+import { loadConfig, type TrialConfig } from '../../trial/input/load-config.ts'
+import { inOptionNames, type OptionSettings, settingsOf, withOptionNames } from './option-settings.ts'
+import type { RunTrialsOptions } from './trial-options.ts'
+import { configForProcesses } from './test-config.ts'
+
+const DEFAULTS = {
+  seeds: '100',
+  maxFailures: '1',
+  shrinkBudget: '200',
+  unknown: 'fail',
+  out: DEFAULT_OUT,
+  report: 'on-failure',
+  trace: 'full',
+}
+
+/** @throws TrialError */
+export async function testRequestOf(options: RunTrialsOptions, output: CampaignOutput): Promise<CampaignRequest> {
+  const given = settingsOf(options, sentence => output.warn(sentence))
+  try {
+    const request = await requestOf(options, given)
+    for (const warning of unusedOptions(request, options, given)) output.warn(inOptionNames(warning, given.givenAs))
+    return request
+  } catch (error) {
+    throw error instanceof TrialError ? withOptionNames(error, given.givenAs) : error
+  }
+}
+
+async function requestOf(options: RunTrialsOptions, { settings, givenAs }: OptionSettings): Promise<CampaignRequest> {
+  const named = options.config ? await loadConfig(options.config) : {}
+  const workload = workloadOf(options.workload, named)
+  const hasProcesses = supports(workload, 'real-processes')
+  const config = hasProcesses ? await configForProcesses(options.config) : named
+  const workloads = [workload]
+  const findConfig = async (): Promise<string | undefined> => {
+    const home = await homeOutsideTests(workload)
+    return typeof home === 'string' ? undefined : home.config
+  }
+  const request = campaignRequestOf(
+    {
+      ...DEFAULTS,
+      // A workflow sets the variable to an empty text when its expression has no value.
+      seed: process.env['TRIAL_SEED'] || workload.name,
+      shrink: options.shrinkBudget !== 0,
+      ...settings,
+      ...readSwitches({ failOnClusterBug: false, ...settings }, config),
+    },
+    {
+      workloads,
+      areNamed: true,
+      configFile: options.config || (hasProcesses ? await findConfig() : undefined),
+      hasDefaultSeeds: !givenAs.has('seeds'),
+    },
+  )
+  return {
+    ...request,
+    findConfig,
+    hasDefaultLength: !givenAs.has('seeds'),
+    ...(supports(workload, 'random-trials') && { generate: withPlanOptions(request.generate, options, givenAs) }),
+    ...(givenAs.get('time') === 'timeMs' && { timeMs: Number(options.timeMs) }),
+    ...(typeof options.requireMarks === 'object' && { thresholds: { ...options.requireMarks } }),
+  }
+}
+
+/** @returns warnings. @throws TrialError('usage') for an option that is refused */
+function unusedOptions(
+  request: CampaignRequest,
+  { workload }: RunTrialsOptions,
+  { settings, givenAs }: OptionSettings,
+): string[] {
+  // False is the default of a switch. With 0, `seeds` and `shrinkBudget` switch their step off for every workload.
+  const isOff = (name: string): boolean => Reflect.get(settings, name) === (name in DEFAULTS ? '0' : false)
+  const isInThisThread = typeof workload !== 'string' && !isShipped(workload)
+  return checkOptions([...givenAs.keys()].filter(name => !isOff(name)).map(flagOf), [
+    isInThisThread && request.jobs > 1 && { flags: ['--jobs'], why: 'is for a workload that is given by its name' },
+    ...unusedSettings(request, settings),
+  ])
+}
+
+function workloadOf(workload: Workload | string, config: TrialConfig): Workload {
+  if (typeof workload !== 'string') return workload
+  const known = new Map([...BUILT_IN_WORKLOADS, ...(config.workloads ?? [])].map(one => [one.name, one]))
+  return known.get(oneOf('workload', workload, [...known.keys()]))!
+}
+
+/**
+ * Unlike the flags, `families` and `profile` never imply an exotic cluster, and `families` keeps its order. Both decide
+ * which trials a seed gives, and an existing suite must keep its trials.
+ */
+function withPlanOptions(
+  { exotic, ...generate }: GenerateOptions,
+  options: RunTrialsOptions,
+  givenAs: OptionSettings['givenAs'],
+): GenerateOptions {
+  const { families, chaosMs = 0 } = options
+  const isAsked =
+    options.exotic === true ||
+    options.configuration === 'any' ||
+    (givenAs.get('faults') === 'faults' && hasClusterFamilies(generate.families))
+  const isOrdered = givenAs.get('faults') === 'families' && Array.isArray(families)
+  return {
+    ...generate,
+    ...(exotic === true && isAsked && { exotic }),
+    ...(isOrdered && families.every(one => generate.families.includes(one)) && { families }),
+    ...(givenAs.get('simTime') === 'chaosMs' && { chaosMs }),
+  }
+}

@@ -1,0 +1,21 @@
+/** Where a campaign and its subjects print: the terminal, or the output of a test. */
+import { plainText } from '../../../base/plain-text.ts'
+
+export interface CampaignOutput {
+  readonly verbose?: boolean
+  line(text: string): void
+  /** A line that a quiet run leaves out. */
+  note(text: string): void
+  progress(line: string | (() => string), force?: boolean): void
+  warn(sentence: string): void
+  error(error: unknown, verbose: boolean): void
+  /** Reports the error of `write` instead of throwing it. @returns false after an error */
+  attempt(write: () => unknown): boolean
+}
+
+/** Shows a step of the work on the progress line. Only `--verbose` keeps it on the screen. */
+export function printStep(text: string, output: CampaignOutput): void {
+  if (output.verbose === true) output.note(text)
+  // Of a process's output below the sentence, only the last line fits.
+  else output.progress(plainText(text.replace(/\n[^]*\n|\n/, '')))
+}

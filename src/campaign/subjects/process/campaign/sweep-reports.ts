@@ -1,0 +1,227 @@
+/**
+ * Writes the reports for the failures, risks and stalls that a sweep of real processes has found. Each report replays
+ * the run's recording with tracing on, which gives the same verdict again.
+ */
+import { dirname, resolve } from 'node:path'
+import type { Workload } from '../../../../../workloads/contract.ts'
+import { earlyLines } from '../../../../replay/early-lines.ts'
+import { type ReportRequest, traceRun } from '../../../../replay/failure-report.ts'
+import { reportFailure, type ReportedFailure, type ReportOptions } from '../../../../replay/run-store/report-failure.ts'
+import { homeOf, reproduceLines } from '../../../../replay/reproduce-lines.ts'
+import { pathHere, trialCommand } from '../../../../replay/shell-command.ts'
+import { DEFAULT_OUT, prepareReport } from '../../../../replay/run-store/write-artifacts.ts'
+import { masked } from '../../../../base/secrets/secrets.ts'
+import type { Sweep } from '../../../../plan/sweep/sweep.ts'
+import { count } from '../../../../base/words.ts'
+import type { Candidate } from '../candidates.ts'
+import type { Confirmed } from '../confirm.ts'
+import { experimentText } from '../../../../plan/sweep/experiment.ts'
+import { experimentToken } from '../experiment-token.ts'
+import { isOfStart } from '../../../../config/injection-point.ts'
+import type { ProcessRun } from '../run-processes.ts'
+import type { Failure } from '../sweep-failures.ts'
+import { describeStall } from '../stalled-run.ts'
+import { findConfigFile } from '../../../../trial/input/load-config.ts'
+import { type ShrunkFailure, unshrunk } from '../../../../trial/shrink-failure.ts'
+import type { CampaignOutput } from '../../core/output.ts'
+import type { Risk } from '../../../../plan/conditions/condition-results.ts'
+import { shortIdOf } from '../../../../replay/run-store/short-ids.ts'
+import type { Switches } from '../../../../config/switches.ts'
+import { riskFields } from '../../../../replay/risk-fields.ts'
+
+export interface SweepReports {
+  readonly out: string
+  readonly writesReports: boolean
+  readonly keepsTraces: boolean
+  readonly configFile: string | undefined
+  readonly switches: Switches
+  /** The command-line arguments that define the service, if no config file does. */
+  readonly words?: readonly string[] | undefined
+}
+
+const textOf = ({ experiments }: Candidate): string =>
+  experiments.flat().length === 0 ? experimentText([]) : experiments.map(experimentText).join('; ')
+
+/** If the report cannot be written, the error is printed and the failure is returned without one. */
+export async function writeReport(
+  failed: ShrunkFailure & Pick<ReportRequest, 'references'>,
+  workload: Workload,
+  settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces'> &
+    Pick<ReportOptions, 'home' | 'repeated' | 'isRenewed' | 'place'>,
+  output: CampaignOutput,
+): Promise<ReportedFailure> {
+  const { out, writesReports, keepsTraces, home, repeated, place, isRenewed = false } = settings
+  const options = {
+    out,
+    write: writesReports,
+    trace: keepsTraces,
+    home,
+    isRenewed,
+    place,
+    ...(repeated && { repeated }),
+  }
+  const { failure, write } = await reportFailure(failed, workload, options)
+  // The user needs no warning that a campaign has replaced its own report.
+  return output.attempt(isRenewed ? () => void write() : write) ? failure : { ...failure, report: null }
+}
+
+/**
+ * Describes a failure that has just been seen, since a user or a CI job may end the campaign during its confirmation.
+ * The reporters get it only later, so that each of them has it once.
+ * @returns the path of the report
+ */
+export async function reportUnconfirmed(
+  seen: Failure,
+  workload: Workload,
+  options: SweepReports,
+  output: CampaignOutput,
+): Promise<string | undefined> {
+  try {
+    const { reported } = await reportConfirmed(seen, workload, options, output, 'unconfirmed')
+    output.warn(reported.text.replace(/^FAIL/, 'UNCONFIRMED'))
+    return reported.report ?? undefined
+  } catch {
+    // An error in the explanation must not cost the user the command. The final report will show that error.
+    const { command } = repetitionOf(seen, seen.finding.anomaly, '', workload, options)
+    output.warn(earlyLines({ plan: seen.run.plan, finding: seen.finding }, workload, command))
+    return undefined
+  }
+}
+
+/** `early`: more repetitions follow. `renewed`: the report replaces an early one. */
+type Stage = 'unconfirmed' | 'early' | 'renewed' | 'final'
+
+function howOftenOf({ failed, runs, cutShort }: Failure, stage: Stage): string {
+  if (stage === 'unconfirmed') return 'it failed once. That is unconfirmed so far'
+  if (stage === 'early') return 'it failed again when the experiment was repeated'
+  if (failed > 0) return `it failed again in ${failed} of ${count(runs, 'run')}`
+  if (runs > 0) return `it failed once. That is unconfirmed: it did not recur in ${count(runs, 'more run')}`
+  if (cutShort === undefined) return 'it failed once'
+  const limit = cutShort === 'time' ? '--time' : 'an interrupt'
+  return `it failed once. That is unconfirmed, because ${limit} has prevented its repetition`
+}
+
+/** Reports a failure with the result of its repetitions so far. All reports of one failure have the same path. */
+export async function reportConfirmed(
+  confirmed: Failure,
+  workload: Workload,
+  options: SweepReports,
+  output: CampaignOutput,
+  stage: Stage,
+): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
+  const { run, finding, experiments, instances, failed, runs, firstReport } = confirmed
+  const howOften = `With ${count(instances, 'real process', 'real processes')}, ${howOftenOf(confirmed, stage)}.`
+  const repeated = repetitionOf(confirmed, finding.anomaly, howOften, workload, options)
+  const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
+  const home = homeOf(workload, options.configFile)
+  const isRenewed = stage === 'renewed' || firstReport !== undefined
+  const place = stage === 'unconfirmed' ? 'new' : firstReport ? { replaces: dirname(firstReport) } : undefined
+  const reported = await writeReport(
+    { ...failure, references: run.references, needsConditions: confirmed.needsConditions },
+    workload,
+    { ...options, home, repeated, isRenewed, place },
+    output,
+  )
+  const repetition = { round: textOf(confirmed), faults: experiments.flat().length, failed, runs }
+  return { failure, reported: { ...reported, token: repeated.token, repetition } }
+}
+
+export async function reportRisk(
+  risk: Confirmed,
+  workload: Workload,
+  options: SweepReports,
+  output: CampaignOutput,
+): Promise<Risk> {
+  const { reported } = await reportConfirmed(risk, workload, options, output, 'final')
+  const { anomaly, title, token, command, report, causes: [cause] = [] } = reported
+  // The command is printed on the line of the risk, so it uses a short id: a token may hold all records.
+  const out = resolve(options.out) === resolve(DEFAULT_OUT) ? [] : ['--out', pathHere(options.out)]
+  const short = report === null ? undefined : trialCommand('replay', shortIdOf(token!), ...out)
+  const { variant } = risk.run.plan
+  const faults = risk.experiments.flat().length > 0 && { faults: textOf(risk) }
+  return {
+    conditions: risk.conditions ?? {},
+    ...(variant !== undefined && { variant }),
+    anomaly,
+    title,
+    ...riskFields(risk.finding, cause),
+    ...faults,
+    ...(risk.require !== undefined && { require: risk.require }),
+    token,
+    command: command.replace(trialCommand('replay', token!), whole => short ?? whole),
+    report,
+  }
+}
+
+/** Reports a run whose last experiment has stalled the service, without enough evidence for a failure. */
+export async function reportStall(
+  run: ProcessRun,
+  workload: Workload,
+  options: SweepReports,
+  output: CampaignOutput,
+): Promise<{ readonly fields: NonNullable<Sweep['stall']>; readonly lines: readonly string[] }> {
+  const { subject, candidate, experiment } = describeStall(run)
+  const repeated = repetitionOf({ ...candidate, run }, subject.anomaly, 'It was seen once.', workload, options)
+  let report: string | null = null
+  if (options.writesReports) {
+    const { finding: _, ...request } = unshrunk({ plan: run.plan, result: run.result, finding: subject, workload })
+    const home = homeOf(workload, options.configFile)
+    const traced = await traceRun({ ...request, subject, home, repeated }, workload)
+    const prepared = prepareReport(traced, options.out, { trace: options.keepsTraces })
+    if (output.attempt(() => prepared.write(undefined))) report = prepared.report
+  }
+  return {
+    fields: { round: experimentText(experiment), token: repeated.token, report },
+    lines: [...(report === null ? [] : [`  report  ${report}`]), `  replay  ${repeated.command}`],
+  }
+}
+
+/** Returns the token that repeats these experiments, and the command that replays the token. */
+export function replayOf(
+  { experiments, instances, input, metadata, conditions, variant }: Candidate,
+  anomaly: string,
+  workload: Workload,
+  { configFile, words, switches: { isolate = false } }: SweepReports,
+): { readonly token: string; readonly command: string } {
+  const token = experimentToken({
+    workload: workload.name,
+    anomaly,
+    instances,
+    experiments,
+    input,
+    metadata,
+    conditions,
+    variant,
+  })
+  const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
+  const home = homeOf(workload, configFile)
+  const definedBy = masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)])
+  const command =
+    home === 'test' && words === undefined
+      ? reproduceLines({ home, target: token, anomaly, expect: 'valid' }).command
+      : trialCommand('replay', token, ...(isolate ? ['--isolate'] : []), ...definedBy)
+  return { token, command }
+}
+
+function repetitionOf(
+  candidate: Candidate & Pick<Failure, 'run'>,
+  anomaly: string,
+  howOften: string,
+  workload: Workload,
+  options: SweepReports,
+): NonNullable<ReportRequest['repeated']> {
+  const { experiments, run } = candidate
+  const { conditions, variant, cluster } = run.plan
+  const faults = experiments.flat().length
+  const startPoints = (run.baseline?.points ?? []).filter(isOfStart).map(({ name }) => name)
+  const restart = experiments.flat().some(({ point }) => startPoints.includes(point)) ? ', after a kill' : ''
+  return {
+    ...replayOf({ ...candidate, conditions, variant, metadata: cluster.metadata }, anomaly, workload, options),
+    isolate: options.switches.isolate ?? false,
+    faults:
+      faults === 0
+        ? 'None: it happens without any fault.'
+        : `${faults === 1 ? 'One fault' : `${faults} faults`}: ${textOf(candidate)}${restart}.`,
+    howFound: howOften,
+  }
+}

@@ -1,0 +1,68 @@
+/**
+ * Manages the worker threads of a service's sweep. They run shares (subsets of the experiments) and reference runs. A
+ * thread is started when it gets its first request.
+ */
+import { SHARE_ENV, Worker } from 'node:worker_threads'
+import { IS_COMPILED, programFile } from '../../../../base/package-folder.ts'
+import type { ReferenceRequest, ReferenceThread } from '../parallel-reference.ts'
+import type { ReferenceRun } from '../run-reference.ts'
+import type { Share, ShareResult, ShareRunner } from '../run-share.ts'
+import { MAX_RUNS } from '../sweep-helpers.ts'
+import type { SweepWorkerData } from './sweep-worker.ts'
+
+const SCRIPT = programFile('src/campaign/subjects/process/campaign/sweep-worker.js')
+
+export class SweepThreads {
+  readonly runners: readonly ShareRunner[] = []
+  readonly references: ReferenceThread | undefined
+  private readonly workers: Worker[] = []
+
+  /** @param configFile if it is undefined, no other thread can load the workload, so there are no runners */
+  constructor(workload: string, configFile: string | undefined) {
+    if (configFile === undefined || !IS_COMPILED) return
+    this.references = this.referenceThread({ workload, configFile })
+    this.runners = Array.from({ length: MAX_RUNS - 1 }, () => {
+      const run = this.runner<Share, ShareResult>({ workload, configFile })
+      // If the thread fails, nothing was tried, so its experiments return to the sweep.
+      return async (share, signal) => (await run(share, signal)) ?? { tried: [] }
+    })
+  }
+
+  async close(): Promise<void> {
+    await this.references?.stop()
+    await Promise.all(this.workers.map(worker => worker.terminate()))
+  }
+
+  private referenceThread(workerData: SweepWorkerData): ReferenceThread {
+    const run = this.runner<ReferenceRequest, ReferenceRun>(workerData)
+    const stopped = new AbortController()
+    let last: Promise<ReferenceRun | undefined> = Promise.resolve(undefined)
+    return {
+      run: request => (last = last.then(() => run(request, stopped.signal)).catch(() => undefined)),
+      async stop() {
+        stopped.abort()
+        await last
+      },
+    }
+  }
+
+  /** The returned function gives undefined if the thread has failed or was stopped. */
+  private runner<Request, Result>(workerData: SweepWorkerData) {
+    let thread: { readonly worker: Worker; readonly ended: Promise<undefined> } | undefined
+    return async (request: Request, signal: AbortSignal): Promise<Result | undefined> => {
+      if (signal.aborted) return undefined
+      const { worker, ended } = (thread ??= this.start(workerData))
+      const stop = (): void => worker.postMessage('stop')
+      signal.addEventListener('abort', stop)
+      worker.postMessage(request)
+      const result = new Promise<Result | undefined>(resolve => worker.once('message', resolve))
+      return Promise.race([result, ended]).finally(() => signal.removeEventListener('abort', stop))
+    }
+  }
+
+  private start(workerData: SweepWorkerData) {
+    const worker = new Worker(SCRIPT, { env: SHARE_ENV, workerData }).on('error', () => {})
+    this.workers.push(worker)
+    return { worker, ended: new Promise<undefined>(resolve => worker.once('exit', () => resolve(undefined))) }
+  }
+}

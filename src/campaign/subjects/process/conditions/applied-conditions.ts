@@ -1,0 +1,126 @@
+/**
+ * Applies the conditions (ordinary events in production, such as old or large records) that change the input or the
+ * plan of a run with real processes. Replay tokens store the input without these changes, so no change may depend on
+ * the seed.
+ */
+import type { Conditions, ServiceFacts } from '../../../../config/conditions.ts'
+import { inputGroups, type InputOperation, isInputOperation } from '../../../../config/input.ts'
+import { AddedRecords } from '../../../../plan/conditions/added-records.ts'
+import { conditionNamed } from '../../../../plan/conditions/catalogue.ts'
+import { partitionAdditions } from '../../../../plan/conditions/catalogue/added-partitions.ts'
+import { fromFirst } from '../../../../plan/conditions/catalogue/idle-partitions.ts'
+import { keepingOldInput } from '../../../../plan/conditions/catalogue/record-age.ts'
+import { withServerSettings } from '../../../../plan/conditions/gaps.ts'
+import { repeated, withOperator } from '../../../../plan/conditions/some-steps.ts'
+import type { Plan } from '../../../../plan/plan.ts'
+import { isCall } from '../../../../service/api/service-api.ts'
+import type { ResolvedService } from '../../../../service/definition/resolved-service.ts'
+import { isTarget, sourceOf } from '../../../../service/injection/input-steps.ts'
+import { FIRST_ID } from '../../../../service/side-effects.ts'
+import { BASELINE_BATCHES, type Batch, sendsOf } from '../batches.ts'
+
+type Steps = readonly InputOperation[]
+
+interface PlannedService {
+  readonly definition: ResolvedService
+  readonly facts: ServiceFacts
+  readonly plan: Plan
+}
+
+/**
+ * Whether the condition `lateTopics` delays the creation of the feeds (input topics). This is false if the definition's
+ * own field `lateTopics` delays them, because that field has separate batches.
+ */
+export const hasLateFeeds = (conditions: Conditions | undefined, batches: readonly Batch[]): boolean =>
+  conditions?.lateTopics !== undefined && batches.every(({ arrival }) => arrival === undefined)
+
+export function appliedToBatches(batches: readonly Batch[], service: PlannedService): readonly Batch[] {
+  const { idlePartitions, repeatedRequests, addedPartitions } = service.plan.conditions ?? {}
+  const isRepeated = (step: InputOperation): boolean => step.f === 'request' && !isCall(service.definition, step)
+  return (idlePartitions ? withEmptyPartition(batches, service) : batches).map((batch, index) => {
+    let records = asInSimulation('recordAge', batch.records, service)
+    // Only the first batch after the baseline gets large records, because the run's recording stores every byte.
+    if (index === BASELINE_BATCHES) records = asInSimulation('recordSize', records, service)
+    if (index >= BASELINE_BATCHES) records = asInSimulation('overtakingSteps', records, service)
+    if (repeatedRequests && index >= BASELINE_BATCHES)
+      records = records.map(step => (isRepeated(step) ? repeated(step) : step))
+    // All keys change partition once, while no record is being processed, so that each key keeps its order.
+    return addedPartitions && index > 0 ? changed({ ...batch, records }, inAddedPartition) : { ...batch, records }
+  })
+}
+
+/** Gives the plan the input of `appliedToBatches`, and what the conditions need of the cluster. */
+export function appliedToPlan(given: Plan, batches: readonly Batch[], feeds: readonly string[]): Plan {
+  const { addedPartitions, rewind } = given.conditions ?? {}
+  const sends = sendsOf(batches)
+  const additions = addedPartitions ? partitionAdditions(given, feeds, 0) : []
+  const others = given.operations.filter(one => !isInputOperation(one))
+  let plan: Plan = { ...given, operations: [...sends, ...others, ...additions] }
+  // A reference run (the same input without faults) has old records but no conditions, so the age comes from the input.
+  const ageMs = sends.filter(step => step.f === 'send').find(send => send.ageMs)?.ageMs
+  if (ageMs !== undefined) plan = keepingOldInput(plan, ageMs, feeds)
+  if (hasLateFeeds(given.conditions, batches)) plan = withLateFeeds(plan, feeds)
+  return addedPartitions || rewind ? withOperator(plan) : plan
+}
+
+/** A client may create a topic by naming it, so only feeds with the same number of partitions can be late together. */
+function withLateFeeds(plan: Plan, feeds: readonly string[]): Plan {
+  const numPartitions = plan.topics.find(({ name }) => name === feeds[0])?.partitions
+  if (numPartitions === undefined) return plan
+  const topics = plan.topics.map(one =>
+    feeds.includes(one.name) && one.partitions === numPartitions ? { ...one, createdAt: 0 } : one,
+  )
+  return withServerSettings({ ...plan, topics }, { numPartitions })
+}
+
+/** Changes the steps as the condition changes the input of a simulated trial, and keeps their order. */
+function asInSimulation(name: keyof Conditions, steps: Steps, { plan, facts }: PlannedService): Steps {
+  const value = plan.conditions?.[name]
+  if (value === undefined) return steps
+  const { operations } = conditionNamed(name).apply!({ ...plan, rootKey: 0, operations: steps }, value, facts)
+  const byId = new Map(operations.filter(isInputOperation).map(step => [step.id, step]))
+  return steps.map(({ id }) => byId.get(id)!)
+}
+
+const inAddedPartition = (steps: Steps): Steps =>
+  steps.map(step => (step.f === 'send' ? { ...step, partition: null, isInAddedPartition: true } : step))
+
+const changed = (batch: Batch, change: (steps: Steps) => Steps): Batch => ({
+  ...batch,
+  records: change(batch.records),
+  trailers: change(batch.trailers),
+  ...(batch.probes && { probes: change(batch.probes) }),
+})
+
+/**
+ * Leaves the partition with the fewest records empty, in all feeds of the same size, which may have to stay
+ * co-partitioned. Its records move to the next partition, or are left out if their key decides the partition.
+ */
+function withEmptyPartition(batches: readonly Batch[], { definition, plan, facts }: PlannedService): readonly Batch[] {
+  const records = new AddedRecords(plan, facts)
+  const sends = sendsOf(batches).filter(step => step.f === 'send')
+  const size = sends.map(send => records.partitionsOf(send)).find(partitions => partitions > 1)
+  if (size === undefined) return batches
+  const placed = sends.flatMap(send =>
+    records.partitionsOf(send) === size ? records.placed(send, send.id % size) : [],
+  )
+  const places = placed.map(send => records.partitionOf(send))
+  const counts = Array.from({ length: size }, (_, partition) => places.filter(one => one === partition).length)
+  const empty = counts.lastIndexOf(Math.min(...counts))
+  const next = (empty + 1) % size
+  const byId = new Map(placed.map(send => [send.id, send.partition === empty ? { ...send, partition: next } : send]))
+  const keyed = new Set(
+    placed.flatMap(({ id, partition }, at) => (partition === null && places[at] === empty ? id : [])),
+  )
+  const leftOut = new Set(inputGroups(sendsOf(batches)).flatMap(steps => fromFirst(steps, keyed)))
+  const change = (steps: Steps): Steps => steps.flatMap(step => (leftOut.has(step) ? [] : (byId.get(step.id) ?? step)))
+  return batches.map(batch => {
+    const kept = batch.records.filter(step => !leftOut.has(step) && isTarget(definition, step))
+    // If a record at which a fault is aimed is left out, the next record of the same feed becomes the target.
+    const targets = batch.records
+      .filter(({ id }) => batch.targets.includes(FIRST_ID + id))
+      .flatMap(target => kept.find(step => step.id >= target.id && sourceOf(step) === sourceOf(target)) ?? [])
+      .map(({ id }) => FIRST_ID + id)
+    return { ...changed(batch, change), targets, ...(batch.backlog && { backlog: change(batch.backlog) }) }
+  })
+}

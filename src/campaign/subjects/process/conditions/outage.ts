@@ -1,0 +1,75 @@
+/**
+ * Simulates an outage of Kafka for real processes. It stops all brokers during one experiment, either while the service
+ * starts or while it works on a record.
+ */
+import type { Millis } from '../../../../base/time.ts'
+import type { Hold } from '../../../../service/runtime/process/contract.ts'
+import { EXPERIMENT_STATE } from '../../../../service/workload/experiment-state.ts'
+import { isIdle } from '../../../../trial/cluster-health.ts'
+import type { LiveCluster, PassingMessage } from '../live-cluster.ts'
+import type { ProcessBaseline } from '../process-baseline.ts'
+import { LATE_MS, STALL_MS } from '../wait-limits.ts'
+import { outageOf } from '../../../../plan/conditions/gaps.ts'
+
+const isProduce = (one: { readonly kind: string; readonly protocol: string }): boolean =>
+  one.kind === 'write' && one.protocol === 'kafka'
+
+/** Resolves when the cluster works again. The time that a service has to recover counts from then. */
+export async function stopBrokers(cluster: LiveCluster, ms: Millis, onDown: () => void): Promise<void> {
+  cluster.enter(['fault', outageOf(ms)])
+  onDown()
+  await cluster.sleep(ms)
+  await cluster.until(() => isIdle(cluster.trial), STALL_MS)
+  cluster.tracker.progressAt = cluster.now
+}
+
+/**
+ * Applies the condition `kafkaOutage`. The outage begins when the service produces a record, or at any write if the
+ * service produces none.
+ */
+export class KafkaOutage {
+  isBusy = false
+  private hasBegun = false
+  private readonly cluster: LiveCluster
+  private readonly ms: Millis
+  private readonly ids: readonly number[]
+  private readonly awaitsProduce: boolean
+
+  /** @param ids the records of the experiment */
+  constructor(cluster: LiveCluster, ms: Millis, ids: readonly number[], { points }: ProcessBaseline) {
+    this.cluster = cluster
+    this.ms = ms
+    this.ids = ids
+    this.awaitsProduce = points.some(isProduce)
+  }
+
+  aim({ name, step }: PassingMessage): Hold {
+    const isWanted = name.startsWith('before') && (this.awaitsProduce ? isProduce(step) : step.kind === 'write')
+    return isWanted && step.ids.some(id => this.ids.includes(id)) ? this.begin() : undefined
+  }
+
+  /** @returns a promise that resolves when the brokers are down, or undefined if the outage has already begun */
+  begin(): Hold {
+    if (this.hasBegun) return undefined
+    this.hasBegun = this.isBusy = true
+    return new Promise(release => {
+      // The outage enters the simulation, so it must not begin within the event that has sent a message.
+      setImmediate(() => {
+        this.run(release)
+          .catch((error: unknown) => this.cluster.fail(error))
+          .finally(() => {
+            this.isBusy = false
+            release()
+          })
+      })
+    })
+  }
+
+  private async run(onDown: () => void): Promise<void> {
+    const { cluster, ids, ms } = this
+    const { stored } = EXPERIMENT_STATE.in(cluster.trial.outside)
+    // Feeding must end first: a record that the feeder fails to send would look like one that the service ignores.
+    await cluster.until(() => ids.every(id => stored.has(id) || cluster.tracker.isRequest(id)), LATE_MS)
+    await stopBrokers(cluster, ms, onDown)
+  }
+}

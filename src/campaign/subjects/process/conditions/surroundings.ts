@@ -1,0 +1,123 @@
+/**
+ * Changes the environment of a service's real processes once in a run: the databases are down at the start, topics or
+ * partitions are created late, or the offsets of consumer groups are reset. These changes are conditions, which are
+ * ordinary events in production, so the service must still process its records afterwards.
+ */
+import type { Stall } from '../../../../../checkers/stall.ts'
+import { type Millis, msToUs } from '../../../../base/time.ts'
+import { killOf } from '../../../../plan/sweep/experiment-faults.ts'
+import { TRAFFIC } from '../../../../service/traffic/service-traffic.ts'
+import { EXPERIMENT_STATE, type OperatorTask } from '../../../../service/workload/experiment-state.ts'
+import { isIdle } from '../../../../trial/cluster-health.ts'
+import { injectActions } from '../fault-procedures.ts'
+import type { ProcessBaseline } from '../process-baseline.ts'
+import type { RecordWaits } from '../record-waits.ts'
+import { FIRST_COMMIT_MS, FIRST_WRITE_MS, LATE_MS, scaledTimeout } from '../wait-limits.ts'
+import { isInCrashLoop, watchStall } from '../watch-stall.ts'
+
+export class Surroundings {
+  private readonly waits: RecordWaits
+  /** Whether a violation in this run is only a risk, which is reported but does not change the verdict. */
+  private readonly seeksRisks: boolean
+
+  constructor(waits: RecordWaits, seeksRisks: boolean) {
+    this.waits = waits
+    this.seeksRisks = seeksRisks
+  }
+
+  /** Lets the service start without its databases or without its feeds (input topics), and then provides them. */
+  async startWithout(hasLateFeeds: boolean, { startMs = 0, readers = [] }: ProcessBaseline): Promise<void> {
+    const { cluster } = this.waits
+    const { startWithoutDatabase } = cluster.conditions
+    for (const program of readers) cluster.readers.add(program)
+    cluster.activity.beginExperiment()
+    // The outage includes the startup time, since a slow program would otherwise start too late to notice it.
+    if (startWithoutDatabase !== undefined) await this.stopDatabases(startMs + startWithoutDatabase)
+    if (hasLateFeeds) {
+      await cluster.sleep(scaledTimeout(startMs + LATE_MS))
+      await this.createLateTopics()
+    } else await this.waits.forInstances()
+  }
+
+  /** Tells the workload to create the topics that were missing at the start, and waits until the cluster is idle. */
+  async createLateTopics(): Promise<void> {
+    const { cluster } = this.waits
+    cluster.tell({ createsLateTopics: true })
+    await cluster.until(() => isIdle(cluster.trial), scaledTimeout(FIRST_WRITE_MS))
+  }
+
+  /** Asks the operator, a client that acts as the cluster's administrator, to do a task, and waits until it is done. */
+  async operate(task: OperatorTask): Promise<void> {
+    const { cluster, until } = this.waits
+    cluster.tell({ operator: task })
+    const { finishedTasks } = EXPERIMENT_STATE.in(cluster.trial.outside)
+    await until('the operator', () => finishedTasks.has(task))
+  }
+
+  /** Waits until the service has fetched or skipped the first records after a change. */
+  watchArrival(ids: readonly number[]): Promise<Stall | undefined> {
+    const { cluster, isFetched } = this.waits
+    const { tracker } = cluster
+    return this.watch(() => {
+      this.noteSkipped()
+      if (!this.waits.isReady && ids.every(id => tracker.passed(id).length === 0)) return ids[0]
+      return ids.find(id => !isFetched(id) && !tracker.isCommitted(id))
+    })
+  }
+
+  /** Resets the offsets of the consumer groups, and waits until the service has read these records again. */
+  async rewind(ids: readonly number[], { commitMs = 0 }: ProcessBaseline): Promise<Stall | undefined> {
+    const { waits } = this
+    const { tracker, trial } = waits.cluster
+    const [traffic, { stored }] = [TRAFFIC.in(trial.outside)!, EXPERIMENT_STATE.in(trial.outside)]
+    await waits.until('a commit of offsets', () => tracker.hasCommits, scaledTimeout(FIRST_COMMIT_MS))
+    if (!tracker.hasCommits)
+      return void waits.giveUp('condition-not-met', 'no group has committed an offset that could be reset')
+    await this.operate('rewind')
+    const feeds = new Set(waits.definition.feeds.map(({ name }) => name))
+    let fewest = Infinity
+    const stall = await this.watch(() => {
+      const committed = traffic.committedOffsets
+      const open = ids.filter(id => {
+        const record = stored.get(id)
+        return record !== undefined && (committed.get(record.partition) ?? 0) <= record.offset
+      })
+      // The tracker counts only the first read of a record as progress, so repeated work is counted here.
+      if (open.length < fewest) [fewest, tracker.progressAt] = [open.length, waits.cluster.now]
+      // A service that stores its positions elsewhere never commits the records again, so catching up is enough.
+      return waits.isReady && traffic.hasCaughtUp(feeds) ? undefined : open[0]
+    }, FIRST_COMMIT_MS + commitMs)
+    await waits.forQuiet(waits.lateMs)
+    return stall
+  }
+
+  private async stopDatabases(ms: Millis): Promise<void> {
+    const { cluster } = this.waits
+    for (const host of cluster.trial.workload.facts!.databases)
+      if (!injectActions(cluster, [killOf({ host }, msToUs(ms))]))
+        this.waits.giveUp('condition-not-met', `${host} could not be stopped`)
+    // A service may refuse requests until it reconnects. Its backoff can be as long as the outage, so the wait doubles.
+    await cluster.sleep(cluster.takesRequests ? 2 * ms : ms)
+  }
+
+  /**
+   * A group without a committed offset may start after the first records of a new partition. This method marks those
+   * records as skipped, so that the run does not wait for them. The verdict still reports them.
+   */
+  private noteSkipped(): void {
+    const { tracker, trial } = this.waits.cluster
+    const resets = TRAFFIC.in(trial.outside)?.account.resets
+    for (const [id, { partition, offset }] of EXPERIMENT_STATE.in(trial.outside).stored)
+      if (offset < (resets?.get(partition) ?? 0)) tracker.skips(id, partition, offset)
+  }
+
+  private watch(stuckRecord: () => number | undefined, leastMs: Millis = 0): Promise<Stall | undefined> {
+    const { waits, seeksRisks } = this
+    const { recoveryMs } = waits.definition
+    return watchStall(waits, {
+      stuckRecord: () => (waits.canGoOn ? stuckRecord() : undefined),
+      isCertain: () => seeksRisks && isInCrashLoop(waits),
+      recoveryMs: recoveryMs && Math.max(recoveryMs, leastMs),
+    })
+  }
+}

@@ -1,0 +1,316 @@
+/**
+ * Confirms a failure of real processes: shrinks the failed run to its failing experiment, and repeats that experiment.
+ * Real processes are not deterministic and can only be given the same fault at the same injection point, so the report
+ * says how many repetitions failed.
+ */
+import type { Finding } from '../../../../checkers/contract.ts'
+import { callEvidenceOf, serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
+import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
+import { hasStoredInput, type WorkloadInput } from '../../../config/input.ts'
+import { TrialError } from '../../../base/trial-error.ts'
+import { ADD_RECORDS, sendsOf } from './batches.ts'
+import { type Candidate, candidatesOf, halvesOf, hasFaults, suspectedFault } from './candidates.ts'
+import type { Experiment } from '../../../plan/sweep/experiment.ts'
+import { INTERRUPTED } from '../core/subject.ts'
+import { experimentWith, isOfWholeRun, isSharedRow, kindOf, listsAll, writersOf } from './run-findings.ts'
+import { isUndecided, mayBeRelayed, type Violation } from './incomplete-checks.ts'
+import { commitsRarely } from './record-waits.ts'
+import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
+import { shrinkBatches } from './shrink-batches.ts'
+import { hasStalled } from './stalled-run.ts'
+import { failuresOf, verdictOf } from './sweep-results.ts'
+import type { Conditions } from '../../../config/conditions.ts'
+import { conditionNamed } from '../../../plan/conditions/catalogue.ts'
+import { neededParts, partsOf, smallestValues } from '../../../plan/conditions/needed-conditions.ts'
+
+const RUNS = 5
+/** After this time, no further run looks for smaller values of conditions. */
+const LOWERING_MS = 60_000
+
+/** The part of a run that its report needs. It is plain data if the run comes from another thread. */
+export type ReportedRun = Pick<ProcessRun, 'result' | 'baseline' | 'references'> & Violation['run']
+
+export interface Confirmed<Run extends ReportedRun = ProcessRun> extends Violation {
+  /** The smallest run that has failed. */
+  readonly run: Run
+  /** As in `ShrunkFailure`. */
+  readonly needsConditions?: boolean
+  /** What has ended the confirmation early. */
+  readonly cutShort?: 'interrupt' | 'time'
+  /** The path of the report that was written when the failure was first seen. */
+  readonly firstReport?: string | undefined
+  /** Only of a risk: see `Risk.require`. */
+  readonly require?: string
+}
+
+/** What shortens one run of a confirmation. */
+type Shortcuts = Pick<ProcessRunOptions, 'comparison' | 'relayWait'> & { readonly deadline: number }
+
+export interface Confirming {
+  /** Whether the built-in check is used. Its findings name their records, so one run can hold several repetitions. */
+  readonly isDefaultCheck: boolean
+  readonly shrinks: boolean
+  readonly shrinkBudget?: number | undefined
+  readonly input?: WorkloadInput | undefined
+  /** The confirmation ends at this wall-clock time, also in the middle of a run. */
+  readonly deadline?: number
+  /** An earlier deadline, for all runs that cannot change the verdict. */
+  readonly confirmsUntil?: number
+  /** After this wall-clock time, the values of conditions are not lowered. */
+  readonly lowersUntil?: number
+  /** Whether the violation is only a risk, which needs to recur just once. */
+  readonly isRisk?: boolean
+  /** @throws INTERRUPTED at the deadline */
+  run(candidate: Candidate, shortcuts: Shortcuts): Promise<ProcessRun>
+  /** Receives the failure of each smaller run, at once. */
+  onRecurred?(failure: Confirmed): Promise<void>
+  /** Receives the smallest failure once it has recurred, if further runs follow. Those runs change only its counts. */
+  onConfirmed?(failure: Confirmed): Promise<void>
+}
+
+/** Returns a failure as it stands before any repetition, with the experiments that have led up to it. */
+export function unconfirmed(run: ProcessRun, finding: Finding, shrinks = true): Confirmed {
+  const candidate = candidatesOf(run, finding, shrinks).at(-1)!
+  const doubts = { isOfStalledRun: hasStalled(run), isPartlyCompared: run.comparison?.state?.isPartial === true }
+  return { ...candidate, run, finding, failed: 0, runs: 0, mayNeedOnlyInput: true, ...doubts }
+}
+
+/** Shrinks and repeats a failure. After an interrupt or the deadline, the result is the smallest failure so far. */
+export async function confirm(found: ProcessRun, finding: Finding, how: Confirming): Promise<Confirmed> {
+  const confirmation = new Confirmation(found, finding, how)
+  try {
+    await confirmation.shrink()
+    if (how.isRisk !== true) await confirmation.repeat()
+    return confirmation.result
+  } catch (error) {
+    // A user who has read the failure may already be rebuilding the program.
+    if (error instanceof TrialError && error.code === 'config' && how.isRisk !== true) return confirmation.result
+    if (error !== INTERRUPTED) throw error
+    return { ...confirmation.result, cutShort: Date.now() >= confirmation.deadline ? 'time' : 'interrupt' }
+  }
+}
+
+class Confirmation {
+  private isTold = false
+  private smallest: Confirmed
+  private mayNeedOnlyInput = true
+  private hasNoRelay = false
+  private readonly found: ProcessRun
+  private readonly candidates: readonly Candidate[]
+  private readonly how: Confirming
+  private readonly isShared: boolean
+  /** Each repetition of a stall takes more than a minute, so a stall is repeated only once. */
+  private readonly isStall: boolean
+
+  constructor(run: ProcessRun, finding: Finding, how: Confirming) {
+    this.how = how
+    this.found = run
+    this.candidates = candidatesOf(run, finding, how.shrinks)
+    this.smallest = unconfirmed(run, finding, how.shrinks)
+    this.isShared = isSharedRow(finding)
+    this.isStall = finding.anomaly === 'not-converged' || (finding.anomaly === 'no-progress' && hasStalled(run))
+  }
+
+  get result(): Confirmed {
+    return { ...this.smallest, mayNeedOnlyInput: this.mayNeedOnlyInput }
+  }
+
+  get deadline(): number {
+    const { deadline = Infinity, confirmsUntil = Infinity } = this.how
+    return isUndecided(this.result) ? deadline : Math.min(deadline, confirmsUntil)
+  }
+
+  /** Looks for a smaller run that fails again, beginning with the suspected fault. */
+  private async recur(): Promise<void> {
+    const { found, candidates } = this
+    const suspected = suspectedFault(found, this.smallest.finding, candidates)
+    if (suspected !== undefined && (await this.failsWithOneOf([suspected]))) {
+      // Only generated values, or a race between instances, could cause the failure without the fault.
+      if (suspected.input !== undefined || suspected.instances > 1)
+        await this.failsWithOneOf(candidates.slice(0, candidates.indexOf(suspected)))
+    } else if (!(await this.failsWithOneOf(candidates.filter(one => one !== suspected))))
+      this.smallest = { ...this.smallest, runs: 1 }
+  }
+
+  private async run(candidate: Candidate, comparison?: Shortcuts['comparison']): Promise<ProcessRun> {
+    const { deadline } = this
+    if (Date.now() >= deadline) throw INTERRUPTED
+    this.hasNoRelay ||= this.smallest.run.relay === 'ruled-out' && !mayBeRelayed(this.smallest)
+    return this.how.run(candidate, { deadline, comparison, relayWait: this.hasNoRelay ? 'none' : 'full' })
+  }
+
+  async shrink(): Promise<void> {
+    const { shrinks, input, shrinkBudget = Infinity } = this.how
+    await this.recur()
+    if (this.smallest.failed === 0) return
+    this.mayNeedOnlyInput = !hasFaults(this.smallest)
+    if (shrinks) await this.reduceConditions()
+    this.mayNeedOnlyInput = false
+    if (!shrinks || this.isEnough) return
+    if (this.isShared) while (!this.isEnough && (await this.failsWithOneOf(halvesOf(this.smallest))));
+    if (input !== undefined && this.smallest.input !== undefined && hasStoredInput(sendsOf(this.smallest.input)))
+      await shrinkBatches(this.smallest.input, input, shrinkBudget, smaller => this.failsWithInput(smaller))
+  }
+
+  async repeat(): Promise<void> {
+    const { finding, input, experiments, conditions } = this.smallest
+    // The experiments of a run share the keys of an API, and a key shows only its first violation.
+    const namesRecords = this.how.isDefaultCheck && !isSharedRow(finding) && !callEvidenceOf(finding) && !this.isStall
+    if (
+      namesRecords &&
+      !isOfWholeRun(finding.anomaly) &&
+      experiments.length === 1 &&
+      (input ?? conditions) === undefined
+    )
+      await this.repeatInSharedRuns(experiments[0]!)
+    while (this.smallest.runs < RUNS && !this.isEnough)
+      this.count(Number(this.sameFailureIn(await this.runAgain(experiments)) !== undefined), 1)
+  }
+
+  private async reduceConditions(): Promise<void> {
+    const { lowersUntil } = this.how
+    const failsUntil =
+      (end: number) =>
+      async ({ conditions }: Pick<Candidate, 'conditions'>) =>
+        Date.now() < end && this.failsUnder(conditions)
+    const fails = failsUntil(Infinity)
+    // A run that stalls takes far longer than a run that passes, and most stalls need only one condition.
+    const parts = partsOf(this.smallest)
+    if (this.isStall && parts.length > 2) for (const part of parts) if (await fails(part)) break
+    const needed = await neededParts({ conditions: this.smallest.conditions }, fails)
+    // Smaller batches or less jitter would only make the failure rarer.
+    const isLowered = (name: keyof Conditions): boolean => !this.isStall && conditionNamed(name).kind === 'bounded'
+    const end = lowersUntil ?? Date.now() + LOWERING_MS
+    await smallestValues(needed, failsUntil(end), name => (isLowered(name) ? 0 : Infinity))
+    this.smallest = { ...this.smallest, needsConditions: this.smallest.run.plan.variant === undefined }
+  }
+
+  private failsUnder(conditions: Conditions | undefined): Promise<boolean> {
+    const { smallest } = this
+    // Stored input contains the records that its conditions have added, so other conditions need new input.
+    const fits = [...ADD_RECORDS, 'lateTopics' as const].every(
+      name => conditions?.[name] === smallest.conditions?.[name],
+    )
+    return this.failsWithOneOf([{ ...smallest, conditions, input: fits ? smallest.input : undefined }])
+  }
+
+  /** Puts several repetitions into one run, but no more than fit into the limited list of findings of a result. */
+  private async repeatInSharedRuns(experiment: Experiment): Promise<void> {
+    const { anomaly } = this.smallest.finding
+    const findings = failuresOf(this.smallest.run).filter(one => one.anomaly === anomaly).length
+    const room = Math.floor(KEPT_INSTANCES / findings)
+    while (room > 1 && this.smallest.runs < RUNS && !this.isEnough) {
+      const experiments = Array<Experiment>(Math.min(room, RUNS - this.smallest.runs)).fill(experiment)
+      const run = await this.runAgain(experiments)
+      const failed = countFailedExperiments(run, anomaly)
+      if (failed === undefined) return
+      this.count(failed, run.finished.length)
+      if (run.finished.length < experiments.length) return
+    }
+  }
+
+  private async runAgain(experiments: readonly Experiment[]): Promise<ProcessRun> {
+    const { smallest, how } = this
+    if (smallest.failed > 0 && !this.isTold) {
+      await how.onConfirmed?.(this.result)
+      this.isTold = true
+    }
+    // A run that may still decide the verdict gets its own reference runs.
+    const needsNoReferences =
+      smallest.failed > 0 && [this.found, smallest.run].every(run => failsByIdsAlone(run, smallest.finding))
+    return this.run({ ...smallest, experiments }, needsNoReferences ? baselineOf(smallest.run) : undefined)
+  }
+
+  private get isEnough(): boolean {
+    const isSlow = this.isStall || commitsRarely(this.found.baseline)
+    return this.smallest.failed > 0 && (isSlow || Date.now() >= this.deadline)
+  }
+
+  private count(failed: number, runs: number): void {
+    const { smallest } = this
+    // The first repetitions have not failed with this input, so the input alone does not decide.
+    if (failed > 0) this.mayNeedOnlyInput = false
+    this.smallest = { ...smallest, failed: smallest.failed + failed, runs: smallest.runs + runs }
+  }
+
+  private sameFailureIn(run: ProcessRun): Finding | undefined {
+    const { finding } = this.smallest
+    const failures = failuresOf(run)
+    const same = failures.find(other => other.anomaly === finding.anomaly && kindOf(other) === kindOf(finding))
+    // The timing of the calls decides which guarantee an API breaks, so any violation in its calls counts as the same.
+    return same ?? (callEvidenceOf(finding) && failures.find(callEvidenceOf))
+  }
+
+  /** A run with fewer instances, or with a part of an experiment, may be unable to show the failure. */
+  private isRepetition({ instances, experiments }: Candidate): boolean {
+    const { found } = this
+    return instances === found.instances && found.finished.some(({ experiment }) => experiments.includes(experiment))
+  }
+
+  /** Whether smaller runs need no reference runs: their records have the form that the first check has covered. */
+  private get lacksOnlyId(): boolean {
+    const { found, result } = this
+    const isPlain = (found.input ?? found.plan.conditions ?? found.plan.variant) === undefined
+    const isLoss = result.finding.anomaly === 'never-handled'
+    return isPlain && isLoss && !isUndecided(result) && failsByIdsAlone(found, result.finding)
+  }
+
+  private async failsWithOneOf(candidates: readonly Candidate[]): Promise<boolean> {
+    for (const candidate of candidates) {
+      const run = await this.run(candidate, this.lacksOnlyId ? baselineOf(this.found) : undefined)
+      const finding = this.sameFailureIn(run)
+      // All candidates together count as one repetition, also if the deadline leaves some of them out.
+      if (this.smallest.runs === 0 && this.isRepetition(candidate)) this.count(0, 1)
+      // The last candidate has all records that have led up to the failure.
+      if (candidate === this.candidates.at(-1) && verdictOf(run).verdict === 'valid') this.mayNeedOnlyInput = false
+      if (finding === undefined) continue
+      this.smallest = { ...candidate, input: run.input, run, finding, failed: 1, runs: 1 }
+      await this.how.onRecurred?.(this.result)
+      return true
+    }
+    return false
+  }
+
+  private async failsWithInput(input: NonNullable<Candidate['input']>): Promise<boolean> {
+    if (this.isEnough) return false
+    const { smallest } = this
+    const { experiments } = smallest
+    const run = await this.run({ ...smallest, input })
+    const finding = this.sameFailureIn(run)
+    const injected = run.finished.filter(({ isInjected }) => isInjected).length
+    if (finding === undefined || injected < experiments.length) return false
+    // A smaller value may fail without the fault, such as an amount of zero that needs no call. Such input is rejected,
+    // because no fix of the service would make its token pass.
+    const isNewValue = sendsOf(input).some(send => !sendsOf(smallest.input!).includes(send))
+    const withoutFaults = { ...smallest, input, experiments: experiments.map(() => []) }
+    if (isNewValue && experiments.flat().length > 0 && this.sameFailureIn(await this.run(withoutFaults))) return false
+    this.smallest = { ...smallest, input, run, finding }
+    return true
+  }
+}
+
+const baselineOf = ({ comparison }: ProcessRun) => ({ baseline: comparison!.baseline, exceptions: {} })
+
+/** Whether the ids alone show the failure, and reference runs have excused no record (as they would for a filter). */
+function failsByIdsAlone({ comparison }: ProcessRun, finding: Finding): boolean {
+  if (comparison === undefined || comparison.shortfalls !== undefined) return false
+  // The comparison of the state is partial if the id check has findings.
+  const isOfIds = comparison.state === undefined || comparison.state.isPartial === true
+  const isOfOneId = ['never-handled', 'handled-twice'].includes(finding.anomaly) && writersOf(finding) === undefined
+  if (!isOfIds || !isOfOneId) return false
+  const { notExpected = {}, uncertain = {}, ...others } = comparison.exceptions
+  const excused = [...Object.values(notExpected), ...Object.values(uncertain), ...Object.values(others)]
+  return excused.every(one => Object.keys(one).length === 0)
+}
+
+/**
+ * Counts the experiments of a run that show the anomaly. Returns undefined if the findings do not tell, because they
+ * name no record or because the result lists only the first of them.
+ */
+function countFailedExperiments(run: ProcessRun, anomaly: string): number | undefined {
+  const ids = failuresOf(run)
+    .filter(finding => finding.anomaly === anomaly)
+    .map(finding => (isSharedRow(finding) ? undefined : serviceEvidence(finding).id))
+  const failed = new Set(ids.map(id => experimentWith(run, id ?? -1)).filter(at => at >= 0)).size
+  return failed === run.finished.length || (listsAll(run, anomaly) && !ids.includes(undefined)) ? failed : undefined
+}

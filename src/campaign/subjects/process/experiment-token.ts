@@ -1,0 +1,133 @@
+/**
+ * Encodes and decodes the replay token for a failure of real processes. The token holds the experiments to run again,
+ * and contains no command, path or secret.
+ */
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { TrialError } from '../../../base/trial-error.ts'
+import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
+import { METADATA_MODES, type MetadataMode } from '../../../config/cluster.ts'
+import type { Batch } from './batches.ts'
+import { findWrongValue, isCount, isListOf, isOneOf, isOptional, isShaped } from '../../../base/value-checks.ts'
+import { isOperation } from '../../../trial/input/plan-shape.ts'
+import { isConditions } from '../../../plan/conditions/named-conditions.ts'
+import type { Candidate } from './candidates.ts'
+import { type Conditions, hasConditions } from '../../../config/conditions.ts'
+import { type InjectedResponse, isInjectedResponse } from '../../../base/failure-response.ts'
+
+export interface PinnedFailure extends Candidate {
+  readonly workload: string
+  readonly anomaly: string
+}
+
+/** In format 2, a backlog is a batch of its own. */
+type StoredBatch = Batch | (Omit<Batch, 'arrival'> & { readonly arrival: 'backlog' })
+type StoredFault = [fault: string, point: string, sample?: string, response?: InjectedResponse]
+type TokenFields = [workload: string, anomaly: string, instances: number, experiments: StoredFault[][], ...LaterFields]
+type LaterFields = [input?: StoredBatch[] | null, metadata?: MetadataMode, conditions?: Conditions, variant?: string]
+
+const PREFIX = 'r1-'
+/** Format 2 adds generated input, further faults, and ZooKeeper mode. */
+const PREFIX_2 = 'r2-'
+/** Format 3 adds conditions. */
+const PREFIX_3 = 'r3-'
+/** Format 4 adds the input variant and these conditions, which a reader of format 3 would accept and then leave out. */
+const PREFIX_4 = 'r4-'
+const CONDITIONS_4 = [
+  'idlePartitions',
+  'recordSize',
+  'recordAge',
+  'repeatedRequests',
+  'lateTopics',
+  'addedPartitions',
+  'rewind',
+  'startWithoutDatabase',
+]
+/** Format 5 adds the response of a refusal, in place of which a reader of format 4 would inject 503. */
+const PREFIX_5 = 'r5-'
+const MAX_BYTES = 20_000_000
+
+const isSends = isListOf(isOperation)
+const isBatch = isShaped({
+  records: isSends,
+  targets: isListOf(isCount),
+  trailers: isSends,
+  probes: isOptional(isSends),
+  backlog: isOptional(isSends),
+  arrival: isOneOf(undefined, 'backlog', 'late-topics'),
+})
+const isInput = isOptional(isListOf(isBatch))
+
+const readBatch = (stored: StoredBatch): Batch =>
+  stored.arrival === 'backlog'
+    ? { records: [], targets: [], trailers: stored.trailers, backlog: stored.records }
+    : stored
+
+const packed = (fields: readonly unknown[]): string => deflateRawSync(JSON.stringify(fields)).toString('base64url')
+
+export function experimentToken(pinned: PinnedFailure): string {
+  const { workload, anomaly, instances, experiments, input, metadata, conditions = {}, variant } = pinned
+  const content = [
+    workload,
+    anomaly,
+    instances,
+    experiments.map(experiment =>
+      experiment.map(({ fault, point, sample, response }) =>
+        response ? [fault, point, String(sample ?? ''), response] : [fault, point, ...(sample ? [String(sample)] : [])],
+      ),
+    ),
+  ]
+  const isFormat4 = CONDITIONS_4.some(name => name in conditions)
+  const withConditions = [...content, input ?? null, metadata ?? 'kraft', conditions]
+  if (experiments.flat().some(({ response }) => response !== undefined))
+    return PREFIX_5 + packed(variant === undefined ? withConditions : [...withConditions, variant])
+  if (variant !== undefined) return PREFIX_4 + packed([...withConditions, variant])
+  if (hasConditions(conditions)) return (isFormat4 ? PREFIX_4 : PREFIX_3) + packed(withConditions)
+  const stored = input?.map(({ backlog, ...batch }): StoredBatch =>
+    backlog === undefined ? batch : { ...batch, records: backlog, arrival: 'backlog' },
+  )
+  const isBasic = experiments.flat().every(({ fault }) => BASIC_FAULTS.some(basic => basic === fault))
+  const more = metadata === 'zookeeper' ? [stored ?? null, metadata] : stored === undefined ? [] : [stored]
+  const prefix = more.length === 0 && isBasic ? PREFIX : PREFIX_2
+  return prefix + packed([...content, ...more])
+}
+
+/** @throws TrialError('token') */
+export function readExperimentToken(token: string): PinnedFailure {
+  try {
+    const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
+    const fields = JSON.parse(bytes.toString()) as TokenFields
+    const [workload, anomaly, instances, all, input, metadata, conditions, variant] = fields
+    const experiments = all.map(experiment =>
+      experiment.map(([name, point, sample, response]) => ({
+        fault: EXPERIMENT_FAULTS.find(one => one === name)!,
+        point,
+        ...(sample && { sample: Number(sample) }),
+        ...(response !== undefined && { response }),
+      })),
+    )
+    const texts = [workload, anomaly, ...experiments.flat().flatMap(({ fault, point }) => [fault, point])]
+    if (
+      texts.every(text => typeof text === 'string') &&
+      (variant === undefined || typeof variant === 'string') &&
+      experiments.flat().every(({ response }) => isOptional(isInjectedResponse)(response)) &&
+      Number.isInteger(instances) &&
+      instances > 0 &&
+      findWrongValue(input ?? undefined, isInput) === undefined &&
+      findWrongValue(conditions, isOptional(isConditions)) === undefined &&
+      isOneOf(undefined, ...METADATA_MODES)(metadata)
+    )
+      return {
+        workload,
+        anomaly,
+        instances,
+        experiments,
+        ...(input && { input: input.map(readBatch) }),
+        ...(metadata === 'zookeeper' && { metadata }),
+        ...(hasConditions(conditions) && { conditions }),
+        ...(variant !== undefined && { variant }),
+      }
+  } catch {
+    // The error below says all that a user can act on.
+  }
+  throw new TrialError('token', 'this token of an experiment is damaged or cut off', 'copy it again, as one word')
+}

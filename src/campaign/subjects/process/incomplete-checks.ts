@@ -1,0 +1,71 @@
+/**
+ * A violation of real processes is a failure whether or not it recurs, provided that its check was complete. This file
+ * names the checks that need a further run, because a correct service could show the same violation.
+ */
+import type { Finding } from '../../../../checkers/contract.ts'
+import { builtInEvidence, serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
+import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
+import { count } from '../../../base/words.ts'
+import { hasStoredInput } from '../../../config/input.ts'
+import { isDuplicate } from '../../../trial/duplicates.ts'
+import { sendsOf } from './batches.ts'
+import { type Candidate, hasFaults } from './candidates.ts'
+import { writersOf } from './run-findings.ts'
+import type { ProcessRun } from './run-processes.ts'
+
+export interface Violation extends Candidate {
+  readonly run: Pick<ProcessRun, 'plan' | 'notAwaited' | 'crossesWindow'>
+  readonly finding: Finding
+  /** The experiment has failed again in `failed` of `runs` repetitions. */
+  readonly failed: number
+  readonly runs: number
+  /** It has not been shown yet that the same input passes without the faults and the conditions. */
+  readonly mayNeedOnlyInput?: boolean
+  /** The run was ended while the service still had work. */
+  readonly isOfStalledRun?: boolean
+  /** The state was compared without the further reference runs that could explain a difference. */
+  readonly isPartlyCompared?: boolean
+}
+
+/** A generated record may take a path that the few records of the baseline did not take. */
+const mayTakeOtherPath = ({ input = [], finding }: Violation): boolean =>
+  hasStoredInput(sendsOf(input)) && finding.anomaly === 'never-handled' && 'missed' in serviceEvidence(finding)
+
+const lacksControlRun = (one: Violation): boolean => mayTakeOtherPath(one) && one.mayNeedOnlyInput === true
+
+/** Whether the finding may be about a send for whose relay the run has not waited. */
+export function mayBeRelayed({ run: { notAwaited = [] }, finding }: Violation): boolean {
+  const { id } = builtInEvidence(finding)
+  if (isDuplicate(finding) || finding.anomaly === 'no-progress') return false
+  return id === undefined ? notAwaited.length > 0 : notAwaited.includes(id)
+}
+
+const mayStillWrite = (one: Violation): boolean =>
+  one.failed === 0 && (mayBeRelayed(one) || (one.isOfStalledRun === true && one.finding.anomaly === 'never-handled'))
+
+/** A total for each hour differs from its reference run if the hour has ended in between. */
+const mayDifferHarmlessly = ({ run, finding, failed, isPartlyCompared = false }: Violation): boolean =>
+  failed === 0 && (run.crossesWindow === true || isPartlyCompared) && writersOf(finding) !== undefined
+
+/** Whether the verdict depends on a further run. */
+export const isUndecided = (one: Violation): boolean =>
+  lacksControlRun(one) || mayStillWrite(one) || mayDifferHarmlessly(one)
+
+/** @returns undefined if the violation is a failure */
+export function whyNoFailure(violation: Violation): UnknownReason | undefined {
+  const { run, finding, runs } = violation
+  const { anomaly, title } = finding
+  if (mayTakeOtherPath(violation) && !hasFaults(violation) && run.plan.conditions === undefined)
+    return coded(
+      'unaccounted-record',
+      `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
+        `which needs a \`check\` of your own if it is intended: ${title}`,
+    )
+  if (lacksControlRun(violation))
+    return coded('ended-early', `no run without faults could show whether this is intended: ${title}`)
+  if (!isUndecided(violation)) return undefined
+  const doubt = mayStillWrite(violation) ? 'a late write' : 'a harmless difference'
+  return runs === 0
+    ? coded('ended-early', `the sweep ended before another run could rule out ${doubt}: ${title}`)
+    : coded('not-reproduced', `${anomaly} was seen once, but in none of ${count(runs, 'more run')}: ${title}`)
+}

@@ -1,0 +1,106 @@
+/**
+ * Explains why a sweep of real processes that found no failure still cannot be called valid, for example because its
+ * faults never reached their injection points. Each function returns its reasons, or an empty list.
+ */
+import { groupBy } from '../../../base/group-by.ts'
+import { count } from '../../../base/words.ts'
+import type { Scheduler } from '../core/scheduler.ts'
+import { type InjectionPoint, isOfStart } from '../../../config/injection-point.ts'
+import { aimsAt, type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
+import { PinnedExperiments } from './pinned-experiments.ts'
+import { optionalPoints, type PlannedSweep } from './planned-sweep.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import { type ExperimentResult, whyTooShort } from './sweep-results.ts'
+import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
+
+interface EndedSweep {
+  readonly name: string
+  readonly scheduler: Scheduler<Experiment>
+  readonly planned: PlannedSweep | undefined
+  readonly pinned: PinnedExperiments | undefined
+  readonly points: readonly InjectionPoint[]
+  readonly isTimeOver: boolean
+}
+
+export function whyIncomplete(
+  { faults, rounds, only, scenario, unreplayed }: SweepOptions,
+  ended: EndedSweep,
+): readonly UnknownReason[] {
+  const { planned, pinned, points, isTimeOver } = ended
+  const { waiting, shard } = ended.scheduler
+  const { allTried: tried = [], own = [], plan } = planned ?? {}
+  const ofReplays =
+    unreplayed?.includes(ended.name) === true
+      ? [coded('ended-early', '--time was too short to replay an earlier failure. Run once without --time')]
+      : []
+  if (isTimeOver && tried.length === 0)
+    return [...ofReplays, coded('ended-early', '--time was used up before the first experiment')]
+  const hasWrites = points.some(({ kind }) => kind === 'write')
+  // A shard may have only experiments that are allowed to miss. `trial merge` checks that other shards tried the rest.
+  const mayMiss = (one: Experiment): boolean => one.length > 1 || aimsAt(one, optionalPoints(points))
+  const isLeftToOthers = own.length < (plan?.experiments.length ?? 0) && own.every(mayMiss)
+  const wantsFaults = !isLeftToOthers && ((faults.length > 0 && rounds !== 0) || own.flat().length > 0)
+  const required = pinned ?? (scenario && new PinnedExperiments({ experiments: [scenario] }, points))
+  const unfired = (reason: string) => coded('fault-not-fired', reason)
+  return [
+    ...(required?.unfired(tried) ?? []).map(unfired),
+    ...(isTimeOver ? whyTooShort(tried, waiting) : []),
+    ...ofReplays,
+    ...(hasWrites && wantsFaults && !tried.some(({ experiment, isInjected }) => isInjected && experiment.length > 0)
+      ? [unfired('no fault was injected, since no injection point of the chosen faults was reached in time')]
+      : []),
+    ...(!hasWrites && faults.length + (only?.experiments.length ?? 0) > 0
+      ? [coded('no-side-effects', 'no write for a record was seen on the wire, so no fault could be aimed')]
+      : []),
+    // The few records of a token need not reach every injection point to which its fault is moved.
+    ...(pinned === undefined
+      ? [...whyTooFew(tried, points), ...whyWriteUntested(tried, points, shard.of > 1)]
+      : []
+    ).map(unfired),
+    ...(waiting.length > 0 && !isTimeOver
+      ? [coded('ended-early', `${count(waiting.length, 'experiment')} could not run, since the service did no work`)]
+      : []),
+  ]
+}
+
+/**
+ * A sweep proves little if most faults never reached their injection points. Pairs of faults do not count, because the
+ * first fault often ends the work.
+ */
+export function whyTooFew(
+  tried: readonly ExperimentResult[],
+  points: readonly InjectionPoint[] = [],
+): readonly string[] {
+  const optional = [...points.filter(isOfStart), ...optionalPoints(points)]
+  const singles = tried.filter(({ experiment }) => experiment.length === 1 && !aimsAt(experiment, optional))
+  const all = [...groupBy(singles, ({ experiment }) => experimentText(experiment))]
+  const missed = all.flatMap(([name, tries]) => (tries.some(({ isInjected }) => isInjected) ? [] : name))
+  if (2 * missed.length <= all.length) return []
+  return [
+    `${missed.length} of ${count(all.length, 'fault')} never reached their injection point, such as '${missed[0]}'`,
+  ]
+}
+
+/**
+ * Finds a write that no fault has hit. The baseline may use up something, such as a stock, that later records need to
+ * reach that write. A loss there would then go unnoticed, however many faults have hit other points.
+ */
+export function whyWriteUntested(
+  tried: readonly ExperimentResult[],
+  points: readonly InjectionPoint[],
+  isShard = false,
+): readonly string[] {
+  const writes = points.filter(
+    ({ kind, name, isUncertain, isCommon }) => kind === 'write' && !name.includes(' #') && (isCommon ?? !isUncertain),
+  )
+  const [untested] = [...groupBy(writes, ({ name }) => name.slice(name.indexOf(' ') + 1))].flatMap(([write, own]) => {
+    const aimed = tried.filter(({ experiment }) => experiment.length === 1 && aimsAt(experiment, own))
+    // A single miss may be an accident. In a shard it counts, since a shard does not know the misses of the others.
+    return aimed.length > (isShard ? 0 : 1) && !aimed.some(({ isInjected }) => isInjected) ? write : []
+  })
+  if (untested === undefined) return []
+  return [
+    `no fault has hit ${untested}: the records of the baseline led to this write, but those of the experiments did ` +
+      'not. Give the service input and `seed` rows with which later records get there too',
+  ]
+}

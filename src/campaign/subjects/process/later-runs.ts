@@ -1,0 +1,50 @@
+/**
+ * Orders and estimates the runs that a sweep of real processes makes beside its experiments: those with conditions and
+ * with input variants. All that can fail the campaign comes before the search for risks.
+ */
+import type { Millis } from '../../../base/time.ts'
+import { count, timeSpan } from '../../../base/words.ts'
+import type { Experiment } from '../../../plan/sweep/experiment.ts'
+import type { Scheduler } from '../core/scheduler.ts'
+import type { SweepConditions } from './conditions/sweep-conditions.ts'
+import type { PlannedSweep } from './planned-sweep.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import type { SweepVariants } from './variants/sweep-variants.ts'
+
+interface SweepParts {
+  readonly conditions: SweepConditions | undefined
+  readonly variants: SweepVariants
+  /** When the sweep began, by `performance.now`. */
+  readonly began: number
+}
+
+/** Estimates the rest of a sweep, whose remaining experiments and their checks take `experimentsMs`. */
+export function remainingMs(
+  { conditions, variants, began }: SweepParts,
+  { plan, costs, hasAllSingles }: PlannedSweep,
+  scheduler: Scheduler<Experiment>,
+  experimentsMs: Millis,
+): Millis {
+  const ms = experimentsMs + variants.remainingMs(plan, scheduler, costs)
+  const ofConditions = conditions?.remainingMs(performance.now() - began + ms, hasAllSingles) ?? 0
+  return Math.max(0, Math.min(ms + ofConditions, scheduler.deadline - Date.now()))
+}
+
+/** Prints the result so far if a search for risks follows, and then makes that search. */
+export async function seekRisks(
+  parts: SweepParts,
+  planned: PlannedSweep,
+  scheduler: Scheduler<Experiment>,
+  { onPassed }: SweepOptions,
+): Promise<void> {
+  const { isComplete, tried } = planned.coverage()
+  const hasPassed = isComplete && scheduler.failures === 0 && scheduler.unknownReason === undefined
+  const ms = hasPassed && scheduler.limit === undefined ? remainingMs(parts, planned, scheduler, 0) : 0
+  if (ms > 0)
+    onPassed?.(
+      `no failure in ${count(tried.length, 'experiment')}. Looking for risks takes about ${timeSpan(Math.round(ms))} ` +
+        'more; --no-risks leaves that out',
+    )
+  if (hasPassed) await parts.variants.seekRisks(planned.plan, scheduler)
+  await parts.conditions?.seekRisks(performance.now() - parts.began, isComplete && planned.hasAllSingles)
+}

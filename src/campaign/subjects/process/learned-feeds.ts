@@ -1,0 +1,33 @@
+/**
+ * Chooses the topics to feed when a service's definition has no `feeds`, from the topics that its real processes were
+ * seen to request.
+ */
+import type { ResolvedService } from '../../../service/definition/resolved-service.ts'
+import { suggestsDeadLetters } from '../../../service/definition/released-roles.ts'
+import type { RequestedTopics } from '../../../service/traffic/requested-topics.ts'
+import { isOwnTopic } from '../../../service/definition/sinks.ts'
+
+/** The topics that the service reads and has not written. */
+export const inputTopics = ({ reads, lookedUp, writes, groups }: RequestedTopics): readonly string[] =>
+  [...(reads.size > 0 ? reads : lookedUp)].filter(name => !writes.has(name) && !isOwnTopic(name, groups))
+
+/** Leaves out topics that are named like retry or dead-letter topics, unless the service reads no others. */
+export function guessedFeeds(topics: RequestedTopics): readonly string[] {
+  const all = inputTopics(topics)
+  const regular = all.filter(name => !suggestsDeadLetters(`topic ${name}`) && !/retry/i.test(name))
+  return regular.length > 0 ? regular : all
+}
+
+/**
+ * If the definition declares the roles of its sinks, all input topics but its sinks are fed. Otherwise the feeds are
+ * guessed from the topic names, as in earlier releases.
+ */
+export const learnedFeeds = (
+  topics: RequestedTopics,
+  { sinks, roles }: Pick<ResolvedService, 'sinks' | 'roles'>,
+): readonly string[] =>
+  roles === 'guessed' ? guessedFeeds(topics) : inputTopics(topics).filter(name => !(`topic ${name}` in sinks))
+
+/** Restores feeds from their names, since their functions cannot be sent to a thread. */
+export const feedsNamed = (names: readonly string[], { feeds }: ResolvedService): ResolvedService['feeds'] =>
+  names.map(name => feeds.find(feed => feed.name === name) ?? { name })

@@ -1,0 +1,362 @@
+/**
+ * Holds the state of a running trial with real processes: the simulated cluster, the status of each process, and the
+ * gates. Every request and response of a process passes a gate, where it is tracked and may be held for a fault.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ServiceDriver } from '../../../backend/served/service-backend.ts'
+import { GeneratedIds } from '../../../base/generated-ids.ts'
+import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
+import type { Observation, ObservationKind, Observer } from '../../../simulator/api/observation.ts'
+import type { Json } from '../../../history/operation.ts'
+import type { SessionInput } from '../../../plan/served-session.ts'
+import { killOf } from '../../../plan/sweep/experiment-faults.ts'
+import type { RunningTrial } from '../../../trial/running-trial.ts'
+import { POSTGRES_HOST } from '../../../service/databases/postgres-host.ts'
+import { POSTGRES_RECORDER } from '../../../service/databases/postgres/real/real-postgres.ts'
+import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../../service/runtime/process/contract.ts'
+import type { Masks } from '../../../service/runtime/process/secrets/masks.ts'
+import type { HttpRequest } from '../../../service/runtime/runtime.ts'
+import { isTelemetry } from '../../../service/telemetry.ts'
+import { noRequestedTopics } from '../../../service/traffic/requested-topics.ts'
+import { CLEAN_EXIT } from '../../../base/exit-reason.ts'
+import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST } from '../../../service/workload/experiment-state.ts'
+import { Attribution, type AttributionRules } from './attribution.ts'
+import { type KafkaProcess, KafkaMessages } from '../../../service/injection/kafka-messages.ts'
+import { StatementMessages, messageOfCall } from '../../../service/injection/statement-messages.ts'
+import { type InjectionPoint, inProgram, isOfStart } from '../../../config/injection-point.ts'
+import { DatabaseNames } from './database-names.ts'
+import { ProcessActivity } from './process-activity.ts'
+import { RecordTracker } from './record-tracker.ts'
+import { type FollowIds, mergeMessages, type ServiceMessage } from '../../../service/injection/service-message.ts'
+import { KafkaFrames } from './kafka-frames.ts'
+import { LiveSimulation } from './live-simulation.ts'
+import { MAX_FAILED_STARTS, RESTART_MS, scaledTimeout, SURVEY_CRASHES } from './wait-limits.ts'
+import type { RecordedEvent } from '../../../service/runtime/process/events.ts'
+import { SERVICE_ACTIVITY } from '../../../service/service-activity.ts'
+import { StartOrder } from './start-order.ts'
+import type { Conditions } from '../../../config/conditions.ts'
+import { idsOrEntities } from '../../../service/injection/input-records.ts'
+
+/** A request or response that is about to pass. */
+export interface PassingMessage {
+  /** The name of the injection point, such as `before OffsetCommit`. */
+  readonly name: string
+  readonly step: ServiceMessage
+  readonly host: string
+  /** The simulated machine at the other end, or undefined for an external host. */
+  readonly peer: string | undefined
+  cut(): void
+}
+
+export interface Instance extends KafkaProcess {
+  /** The name of the program, or undefined if the definition has only one program. */
+  readonly program: string | undefined
+  /** When the process started, or last wrote a line or opened a connection. */
+  heardAt: Micros
+  isRunning: boolean
+  /** Whether the program defines a `ready` line that this process has not written yet. */
+  awaitsReadyLine: boolean
+  /** The ports at which the process must take the trial's requests, but does not listen yet. */
+  readonly closedPorts: Set<number>
+  /** How often a process of this machine has exited by itself. A clean exit after reading does not count. */
+  readonly ends: number
+}
+
+/** What the process of a machine must do before it is ready, apart from reading its topics. */
+interface Readiness extends Pick<Instance, 'program'> {
+  readonly ready: string | RegExp | undefined
+  readonly ports: readonly number[]
+  /** The machine of the instance that must have started before this one. */
+  readonly startsAfter?: string | undefined
+}
+
+const KINDS: readonly ObservationKind[] = ['process-started', 'process-stopped', 'became-leader', 'service-requested']
+/** An HTTP request from the trial is tracked like the fetch of a record. */
+const REQUEST = { name: 'Request', kind: 'fetch', protocol: 'http' } as const
+const MAX_FAILED_STATEMENTS = 3
+/** This many slow calls in a row may show no progress, because they name no record or repeat an earlier call. */
+const UNSEEN_CALLS = 4
+
+export class LiveCluster extends LiveSimulation implements LiveSession, Observer {
+  readonly tracker = new RecordTracker(
+    () => this.now,
+    id => EXPERIMENT_STATE.in(this.trial.outside).requestOutcomes.get(id),
+  )
+  readonly attribution: Attribution
+  readonly activity = new ProcessActivity(() => this.now)
+  /** The injection points of requests that belong to no record, in the order in which they first came. */
+  readonly startPoints = new Map<string, InjectionPoint>()
+  /** The programs that are known to read topics. It is only filled for a service with several programs. */
+  readonly readers = new Set<string>()
+  /** The programs that have written after fetching records. It is only filled for a service with several programs. */
+  readonly workers = new Set<string>()
+  readonly topics = noRequestedTopics()
+  readonly databaseNames = new DatabaseNames()
+  readonly instances = new Map<string, Instance>()
+  /** The first few statements that have failed, each with its error. */
+  readonly failedStatements = new Set<string>()
+  /** This hook is called at each injection point, and may hold the message back. */
+  aim: (message: PassingMessage) => Hold = () => undefined
+  /** When a process last sent something to a database. */
+  queriedAt: Micros = -Infinity
+  /** Whether a process has read its topics and then exited cleanly by itself, relying on being restarted. */
+  endsWhenIdle = false
+  /** If true, a process that crashes gets little time to recover, since the user awaits a diagnosis. */
+  isSurvey = false
+  onOutput: ((line: string) => void) | undefined = undefined
+  /** When a process first ended with an error. */
+  private crashedAt: Micros = Infinity
+  /** When processes that had fetched records ended with an error. */
+  private readonly crashesAtRecords: Micros[] = []
+  /** Whether a process has begun to work on a record or a request. */
+  private hasInput = false
+  private readonly topicNames = new Map<string, string>()
+  readonly masks: Masks
+  private readonly hasApi: boolean
+  private readonly readiness: ReadonlyMap<string, Readiness>
+  /** Maps the machine of each program's first instance to the state that holds back its other instances. */
+  private readonly startOrders = new Map<string, StartOrder>()
+  /** Follows generated ids, because one program often passes a record to the next under a UUID that it has made. */
+  private readonly follow: FollowIds
+
+  constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules, hasApi = false) {
+    super()
+    this.hasApi = hasApi
+    this.attribution = new Attribution(this.tracker, () => this.now, rules)
+    this.masks = masks
+    this.readiness = readiness
+    for (const host of readiness.keys()) this.newInstance(host, false, 0)
+    for (const { startsAfter } of readiness.values())
+      if (startsAfter !== undefined) this.startOrders.set(startsAfter, new StartOrder())
+    const generated = new GeneratedIds()
+    this.follow = (text, own) => {
+      const ids = idsOrEntities(text, own, this.tracker.hasEntity)
+      return this.isSystem ? generated.follow(text, ids) : ids
+    }
+  }
+
+  wants(kind: ObservationKind): boolean {
+    return KINDS.includes(kind)
+  }
+
+  observe(event: Observation, host: string): void {
+    if (event.kind === 'became-leader') return void this.topicNames.set(event.topicId, event.topic)
+    const { ends, program, hasRecords, isReading = false } = this.instances.get(host) ?? {}
+    if (event.kind === 'service-requested' && this.tracker.has(event.id))
+      this.attribution.pass('after', { ...REQUEST, program, ids: [event.id] }, host)
+    if (event.kind === 'service-requested') return
+    if (ends === undefined) return
+    const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
+    const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT
+    this.endsWhenIdle ||= wasIdle
+    if (hasEnded && !wasIdle) this.activity.fails(event.reason, true)
+    if (hasEnded && !wasIdle) this.crashedAt = Math.min(this.crashedAt, this.now)
+    if (hasEnded && !wasIdle && hasRecords === true) this.crashesAtRecords.push(this.now)
+    this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends)
+    // The group session of the dead process is expired at once, so that the run need not wait for its timeout.
+    if (event.kind === 'process-stopped') setImmediate(() => this.enter(['expire', host]))
+  }
+
+  override attach(trial: RunningTrial): void {
+    super.attach(trial)
+    POSTGRES_RECORDER.set(trial.outside, {
+      enter: event => this.enter(['service', POSTGRES_HOST, event]),
+      keep: event => this.keep(POSTGRES_HOST, event),
+    })
+  }
+
+  /** Describes a request that a process has sent in a version that the cluster does not serve. */
+  get unsupported(): string | undefined {
+    return SERVICE_ACTIVITY.in(this.trial.outside).unsupported
+  }
+
+  get conditions(): Conditions {
+    return this.trial.plan.conditions ?? {}
+  }
+
+  get takesRequests(): boolean {
+    return [...this.readiness.values()].some(({ ports }) => ports.length > 0)
+  }
+
+  /** Whether the definition has several programs. */
+  get isSystem(): boolean {
+    return [...this.readiness.values()].some(({ program }) => program !== undefined)
+  }
+
+  /** Whether the instance on this machine seems to exit each time that it starts. */
+  failsToStart(host: string): boolean {
+    if (this.instances.get(host)!.ends >= MAX_FAILED_STARTS) return true
+    const isOver = this.isSurvey && !this.isSystem && this.now - this.crashedAt >= msToUs(RESTART_MS)
+    return isOver && [...this.instances].every(([own, one]) => !one.isReading && (one.ends > 0 || this.startsLate(own)))
+  }
+
+  /** Whether a survey has seen enough of processes that fetch records, crash, and get no further the next time. */
+  get keepsCrashing(): boolean {
+    return this.isSurvey && (this.crashesAtRecords.at(-SURVEY_CRASHES) ?? -Infinity) > this.tracker.progressAt
+  }
+
+  /** Whether this instance, in a service with several programs, counts as ready only once it reads a topic. */
+  mustRead({ program, isJoining }: Instance): boolean {
+    return program !== undefined && (isJoining === true || this.readers.has(program))
+  }
+
+  /** Whether the process of this machine starts only after the first instance of its program. */
+  startsLate(host: string): boolean {
+    return this.readiness.get(host)!.startsAfter !== undefined
+  }
+
+  get isStartReadOnly(): boolean {
+    return this.startOrders.size > 0 && [...this.startOrders.values()].every(order => order.isReadOnly)
+  }
+
+  mayStart(host: string): boolean {
+    const { startsAfter, ready, ports } = this.readiness.get(host)!
+    if (startsAfter === undefined) return true
+    const first = this.instances.get(startsAfter)!
+    const hasSignal = first.isReading || this.endsWhenIdle || ready !== undefined || ports.length > 0
+    const isReady = hasSignal && !first.awaitsReadyLine && first.closedPorts.size === 0
+    // A process that is held back must not count as one that has fallen silent.
+    this.instances.get(host)!.heardAt = this.now
+    return this.startOrders.get(startsAfter)!.update({ ...first, isReady }, this.now)
+  }
+
+  input(host: string, event: Json): void {
+    const recorded = event as RecordedEvent
+    const instance = this.instances.get(host)
+    if (instance !== undefined && (recorded.kind === 'line' || recorded.kind === 'open')) instance.heardAt = this.now
+    if (recorded.kind === 'line') this.readLine(host, recorded.text)
+    if (recorded.kind === 'listens') this.instances.get(host)!.closedPorts.delete(recorded.port)
+    this.enter(['service', host, event])
+  }
+
+  /** Adds what is known only after the run to the end of its recording. */
+  append(event: ExperimentEvent): void {
+    const input: SessionInput = [this.inputs.at(-1)![0], 'service', RUNNER_HOST, event]
+    this.inputs.splice(-1, 0, input)
+    ;(this.trial.driver as ServiceDriver).apply(input)
+  }
+
+  gate(wire: Wire, cut: () => void): WireGate {
+    const { tracker, topics, activity, follow } = this
+    const { host, peer } = wire
+    const isKafka = wire.protocol === 'kafka'
+    const instance = this.instances.get(host)!
+    const topicOf = (id: string): string | undefined => this.topicNames.get(id)
+    const reader = isKafka
+      ? new KafkaFrames(
+          new KafkaMessages(instance, { tracker, topics, activity, follow, topicOf, hasApi: this.hasApi }),
+        )
+      : new StatementMessages(
+          { ...wire, follow, isEntity: tracker.hasEntity },
+          this.trial.outside,
+          tracker.has,
+          text => {
+            activity.fails(text)
+            if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
+          },
+        )
+    const place = { host, peer, cut }
+    // Statements are recorded as they are, but a secret in a key of Redis must not get into a token.
+    const named = (steps: readonly ServiceMessage[]): readonly ServiceMessage[] =>
+      isKafka ? steps : steps.map(step => ({ ...step, name: this.masks.hideInName(step.name) }))
+    return {
+      request: bytes => {
+        const { program } = this.instances.get(host)!
+        if (isKafka) instance.hasConnected = true
+        else this.queriedAt = this.now
+        const messages = named(reader.request(bytes))
+        const isWrite = messages.some(({ kind }) => kind === 'write')
+        if (!isKafka) this.startOrders.get(host)?.queries(bytes, this.now, isWrite)
+        if (wire.protocol === 'postgres' && program !== undefined) this.databaseNames.read(program, bytes)
+        return this.pass('before', messages, place)
+      },
+      response: bytes => this.pass('after', named(reader.response(bytes)), place),
+    }
+  }
+
+  callGate(host: string, call: HttpRequest, cut: () => void, callee?: string): CallGate {
+    const isInternal = callee === undefined ? undefined : true
+    const steps = isTelemetry(call)
+      ? []
+      : [{ ...messageOfCall(call, this.tracker.has, this.follow), isInternal } as const]
+    const place = { host, peer: callee, cut }
+    return { request: () => this.pass('before', steps, place), response: () => this.pass('after', steps, place) }
+  }
+
+  restartInstances(hosts: Iterable<string> = this.instances.keys()): void {
+    for (const host of hosts) this.enter(['fault', killOf({ host })])
+    this.tracker.progressAt = this.now
+  }
+
+  /** Whether nothing new has happened to any record for this time, or for longer on a busy machine. */
+  isQuietFor(ms: Millis): boolean {
+    return (
+      this.now - this.tracker.progressAt >= msToUs(scaledTimeout(ms) + UNSEEN_CALLS * (this.conditions.latency ?? 0))
+    )
+  }
+
+  /** Records an event that a replay only looks up. It gets the time of the previous input, so timing is unchanged. */
+  private keep(host: string, event: unknown): void {
+    const last = this.inputs.at(-1)
+    this.inputs.splice(last?.[1] === 'end' ? -1 : this.inputs.length, 0, [last?.[0] ?? 0, 'service', host, event])
+  }
+
+  private pass(
+    phase: 'before' | 'after',
+    steps: readonly ServiceMessage[],
+    place: Omit<PassingMessage, 'name' | 'step'>,
+  ): Hold {
+    const holds: Promise<void>[] = []
+    const { program, hasRecords } = this.instances.get(place.host)!
+    if (program !== undefined && hasRecords && steps.some(({ kind }) => kind === 'write')) this.workers.add(program)
+    for (const message of mergeMessages(steps)) {
+      const own = { ...message, program }
+      const step = isOfStart(own) ? this.passAtStart(phase, own) : this.attribution.pass(phase, own, place.host)
+      const hold = step && this.aim({ ...place, name: `${phase} ${step.name}`, step })
+      if (hold !== undefined) holds.push(hold)
+      this.hasInput ||= step !== undefined && !isOfStart(step)
+    }
+    const delayMs = this.delayOf(phase, steps)
+    if (delayMs > 0) holds.push(sleep(delayMs, undefined, { ref: false }))
+    return holds.length === 0 ? undefined : Promise.all(holds).then(() => undefined)
+  }
+
+  /**
+   * Applies the conditions `jitter` and `latency`. The start is exempt, because migrations may have many statements.
+   */
+  private delayOf(phase: 'before' | 'after', steps: readonly ServiceMessage[]): Millis {
+    if (!this.hasInput || !steps.some(({ protocol, isInternal }) => protocol !== 'kafka' && !isInternal)) return 0
+    const { jitter = 0, latency = 0 } = this.conditions
+    return phase === 'before' ? Math.random() * jitter : latency
+  }
+
+  private passAtStart(phase: 'before' | 'after', message: ServiceMessage): ServiceMessage {
+    const { program } = message
+    const step = { ...message, name: inProgram(message.name, program) }
+    const name = `${phase} ${step.name}`
+    this.startPoints.set(name, { name, kind: 'start', protocol: 'kafka', ...(program !== undefined && { program }) })
+    return step
+  }
+
+  private newInstance(host: string, isRunning: boolean, ends: number): void {
+    const { ready, ports, program } = this.readiness.get(host)!
+    const kafka = { hasConnected: false, isReading: false, inTransaction: new Map() }
+    this.instances.set(host, {
+      ...kafka,
+      program,
+      heardAt: this.now,
+      isRunning,
+      ends,
+      awaitsReadyLine: ready !== undefined,
+      closedPorts: new Set(ports),
+    })
+  }
+
+  private readLine(host: string, line: string): void {
+    const { ready } = this.readiness.get(host)!
+    this.activity.logs(line)
+    this.onOutput?.(line)
+    if (ready !== undefined && (typeof ready === 'string' ? line.includes(ready) : line.search(ready) >= 0))
+      this.instances.get(host)!.awaitsReadyLine = false
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Runs a plan with new real processes, a new cluster and empty databases, from their start to their orderly stop. Both
+ * the runs of a sweep and its reference runs use this class.
+ */
+import { INTERRUPTED } from '../core/subject.ts'
+import { untilDeadline } from '../core/until-deadline.ts'
+import { masked } from '../../../base/secrets/secrets.ts'
+import { brokersOf, type MetadataMode } from '../../../config/cluster.ts'
+import type { Observer } from '../../../simulator/api/observation.ts'
+import type { RunningTrial } from '../../../trial/running-trial.ts'
+import type { FedTopicDefinition } from '../../../service/definition/definition.ts'
+import { programOn } from '../../../service/definition/programs.ts'
+import type { Connections, RealProcesses } from '../../../service/runtime/process/contract.ts'
+import type { NetworkChoice } from '../../../service/runtime/process/network/choose-network.ts'
+import { realProcesses } from '../../../service/runtime/process/real-processes.ts'
+import { projectSecrets } from '../../../service/runtime/process/secrets/project-secrets.ts'
+import type { CommandService } from '../../../service/workload/command-workload.ts'
+import type { Batch } from './batches.ts'
+import { hasLateFeeds } from './conditions/applied-conditions.ts'
+import { DISCOVERY_MS } from './wait-limits.ts'
+import { ExperimentRunner } from './experiment-runner.ts'
+import { servedPorts } from './served-ports.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import type { ProcessPlan } from './process-plan.ts'
+import { LiveCluster } from './live-cluster.ts'
+import type { RelayWait } from './relay-wait.ts'
+import { mayMigrate } from './start-order.ts'
+
+export interface LiveOptions {
+  /** If this is empty and the service takes no requests, the run only learns which topics the service asks for. */
+  readonly feeds: readonly FedTopicDefinition[]
+  readonly network: NetworkChoice
+  readonly metadata?: MetadataMode | undefined
+  /** The baseline of an earlier run. If it is undefined, this run learns the baseline. */
+  readonly baseline: ProcessBaseline | undefined
+  /** Whether the run only has to show that the service works, as for `trial init` and `trial doctor`. */
+  readonly isSurvey?: boolean | undefined
+  /** Whether a violation in this run is only a risk, which does not change the verdict. */
+  readonly seeksRisks?: boolean | undefined
+  readonly relayWait?: RelayWait
+  /** At this wall-clock time, the unpacking of a jar is given up, because no later start would gain from it. */
+  readonly unpacksUntil?: number
+  /** Gets each line that a process writes. */
+  readonly onOutput?: ((line: string) => void) | undefined
+  readonly signal?: AbortSignal | undefined
+  readonly note?: ((sentence: string) => void) | undefined
+}
+
+export class LiveRun {
+  readonly cluster: LiveCluster
+  readonly runner: ExperimentRunner
+  readonly observers: readonly Observer[]
+  /** The last lines of the process that has written most, and the statements that have failed. */
+  output: readonly string[] = []
+  connections: Connections = { used: new Set(), refused: [], refusedUsers: [] }
+  private readonly real: RealProcesses
+  private readonly options: LiveOptions
+  /** The feeds whose topics exist when the service starts. */
+  private readonly firstFeeds: readonly string[]
+  private readonly hasLateFeeds: boolean
+  private readonly backlog: Batch['records']
+
+  constructor(service: CommandService, { plan, hosts, batches }: ProcessPlan, options: LiveOptions) {
+    const { feeds, network, baseline, note } = options
+    const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
+    this.options = options
+    const served = servedPorts(service.definition, plan.operations)
+    const readiness = hosts.map(host => {
+      const { name, definition, hosts: own } = programOn(programs, host)!
+      const program = programs.length > 1 ? name : undefined
+      const startsAfter =
+        mayMigrate(service.definition, baseline?.isStartReadOnly) && host !== own[0] ? own[0] : undefined
+      return [host, { program, ready: definition.ready, ports: served.get(name) ?? [], startsAfter }] as const
+    })
+    this.cluster = new LiveCluster(
+      new Map(readiness),
+      projectSecrets(service.definition, service.folder).masks,
+      baseline?.rules,
+      service.definition.api !== undefined,
+    )
+    this.cluster.isSurvey = options.isSurvey === true
+    this.cluster.tracker.isVaried = plan.variant !== undefined
+    this.cluster.onOutput = options.onOutput
+    const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
+    this.hasLateFeeds = hasLateFeeds(plan.conditions, batches)
+    const { recoveryMs = DISCOVERY_MS } = service.definition
+    // Only for the field `lateTopics` does `recoveryMs` say how soon a client refreshes its metadata.
+    const leastMs = this.hasLateFeeds || plan.conditions?.addedPartitions ? DISCOVERY_MS : 0
+    const patience = (late.length > 0 || leastMs > 0) && { recoveryMs: Math.max(recoveryMs, leastMs) }
+    this.firstFeeds = feeds.map(({ name }) => name).filter(name => !late.includes(name))
+    this.backlog = batches.flatMap(({ backlog = [] }) => backlog)
+    this.runner = new ExperimentRunner(
+      this.cluster,
+      { ...service.definition, feeds, ...patience },
+      note,
+      options.seeksRisks,
+    )
+    this.runner.waits.relayWait = options.relayWait ?? 'full'
+    this.real = realProcesses(
+      { ...service, programs, brokers: brokersOf(plan.cluster), network, servedPorts: served },
+      this.cluster,
+    )
+    this.observers = [this.cluster, this.cluster.tracker, this.real.observer]
+  }
+
+  /** @param work is called when the processes read their feeds */
+  async serve(trial: RunningTrial, work: () => Promise<void>): Promise<void> {
+    const { cluster, runner, real } = this
+    const { feeds, signal, unpacksUntil = Infinity } = this.options
+    const interrupt = (): void => cluster.fail(INTERRUPTED)
+    cluster.attach(trial)
+    signal?.addEventListener('abort', interrupt)
+    try {
+      await untilDeadline(unpacksUntil, signal, limited => real.open(trial.outside, limited))
+      cluster.begin(() => real.turned())
+      if (signal?.aborted === true) interrupt()
+      if (this.backlog.length > 0) runner.feedBacklog(this.backlog)
+      await this.start()
+      if ((feeds.length > 0 || cluster.takesRequests) && runner.canGoOn) await work()
+      await runner.stop()
+    } finally {
+      signal?.removeEventListener('abort', interrupt)
+      cluster.end()
+      const refusals = cluster.unsupported === undefined ? [] : [`Error: ${cluster.unsupported}`]
+      this.output = [...this.lastOutput(), ...masked([...cluster.failedStatements, ...refusals])]
+      this.connections = await real.close()
+    }
+  }
+
+  private async start(): Promise<void> {
+    const { cluster, runner } = this
+    const { baseline, note } = this.options
+    if (this.hasLateFeeds || cluster.conditions.startWithoutDatabase)
+      return runner.startWithout(this.hasLateFeeds, baseline!)
+    await runner.start(this.firstFeeds, () =>
+      note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
+    )
+    if (cluster.isSystem) await runner.startPrograms(baseline)
+  }
+
+  private lastOutput(): readonly string[] {
+    const outputs = [...this.cluster.instances.keys()].map(host => [...this.real.output(host)])
+    return masked(outputs.sort((a, b) => b.length - a.length)[0] ?? [])
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * Adapts the experiments of a replay token to a service whose code may have changed. A fault that no longer reaches its
+ * injection point would test nothing, so it is moved to each applicable point that the service has now.
+ */
+import type { ExperimentResult } from './sweep-results.ts'
+import type { Candidate } from './candidates.ts'
+import { type InjectionPoint, isOfStart } from '../../../config/injection-point.ts'
+import { recordPointsFor } from '../../../plan/sweep/plan-sweep.ts'
+import { type AimedFault, type Experiment, experimentText, isSameExperiment } from '../../../plan/sweep/experiment.ts'
+
+export class PinnedExperiments {
+  private readonly experiments: readonly Experiment[]
+  private readonly hasInput: boolean
+  private readonly points: readonly InjectionPoint[]
+  private readonly warn: ((sentence: string) => void) | undefined
+  /** For each pinned experiment that was moved, the experiments that replace it. */
+  private readonly moved = new Map<Experiment, readonly Experiment[]>()
+
+  /** @param points the injection points of the baseline */
+  constructor(
+    { experiments, input }: Pick<Candidate, 'experiments' | 'input'>,
+    points: readonly InjectionPoint[],
+    warn?: (sentence: string) => void,
+  ) {
+    this.experiments = experiments
+    this.hasInput = input !== undefined
+    this.points = points
+    this.warn = warn
+  }
+
+  get isMoved(): boolean {
+    return this.moved.size > 0
+  }
+
+  /** Returns the experiments with which the replay begins. */
+  first(): readonly Experiment[] {
+    // A stored record may reach a point that no record of the baseline does.
+    if (this.hasInput) return this.experiments
+    return this.experiments.flatMap(experiment => {
+      const gone = this.goneIn(experiment)
+      return gone.length === 0 ? [experiment] : this.move(experiment, gone)
+    })
+  }
+
+  /** Returns further experiments, which replace the pinned experiments that did not reach their injection points. */
+  after(finished: readonly { readonly experiment: Experiment; readonly isInjected: boolean }[]): readonly Experiment[] {
+    const missed = finished.flatMap(({ experiment, isInjected }) =>
+      !isInjected && experiment.length > 0 && this.experiments.includes(experiment) && !this.moved.has(experiment)
+        ? [experiment]
+        : [],
+    )
+    return missed.flatMap(experiment => {
+      const gone = this.goneIn(experiment)
+      // In a pair, the first fault often ends the work that the second waits for.
+      const others = this.move(experiment, gone.length > 0 ? gone : experiment.slice(-1))
+      // Stored records belong to experiments by position, so each replacement repeats the whole sequence.
+      return this.hasInput
+        ? others.flatMap(other => this.experiments.map(one => (one === experiment ? other : one)))
+        : others
+    })
+  }
+
+  /** Returns a message for each pinned experiment that was injected nowhere. */
+  unfired(tried: readonly Pick<ExperimentResult, 'experiment' | 'isInjected'>[]): readonly string[] {
+    const wasInjected = (one: Experiment): boolean =>
+      tried.some(({ experiment, isInjected }) => isInjected && isSameExperiment(experiment, one))
+    const names = this.points.flatMap(point => (isOfStart(point) ? [] : point.name)).join(', ') || 'none'
+    return this.experiments
+      .filter(experiment => experiment.length > 0 && !(this.moved.get(experiment) ?? [experiment]).some(wasInjected))
+      .map(experiment => `'${experimentText(experiment)}' was never reached; the injection points are now: ${names}`)
+  }
+
+  private goneIn(experiment: Experiment): readonly AimedFault[] {
+    return experiment.filter(({ point }) => !this.points.some(({ name }) => name === point))
+  }
+
+  private move(experiment: Experiment, missed: readonly AimedFault[]): readonly Experiment[] {
+    let others: readonly Experiment[] = [[]]
+    for (const aimed of experiment) {
+      const { fault, response } = aimed
+      const moved = recordPointsFor(fault, this.points)
+        .filter(({ protocol }) => response === undefined || protocol === 'http')
+        .map(({ name }) => ({ fault, point: name, ...(response && { response }) }))
+      const choices = missed.includes(aimed) ? moved : [aimed]
+      others = others.flatMap(before => choices.map(choice => [...before, choice]))
+    }
+    this.moved.set(experiment, others)
+    if (others.length > 0)
+      this.warn?.(
+        `'${experimentText(experiment)}' is not reached, so these run instead: ` +
+          others.map(experimentText).join('; '),
+      )
+    return others
+  }
+}

@@ -1,0 +1,220 @@
+/**
+ * Derives the baseline of a service from the messages that its real processes exchanged without faults: the injection
+ * points of a record, and how long the work on a record takes. Experiments are planned and timed from it.
+ */
+import { groupBy } from '../../../base/group-by.ts'
+import { type Millis, US_PER_MS } from '../../../base/time.ts'
+import type { AttributionRules } from './attribution.ts'
+import { Expectations, type UsualWrites } from './expectations.ts'
+import { type InjectionPoint, MAX_OCCURRENCES, PERIODIC_MS, pointName } from '../../../config/injection-point.ts'
+import type { Passed, RecordTracker } from './record-tracker.ts'
+import { withStreamsRanks } from './streams-points.ts'
+import { recordMsOf } from './throughput.ts'
+import { LATE_MS, RARE_COMMITS_MS } from './wait-limits.ts'
+import { type BaselineStep, StepTargets } from '../../../service/injection/step-targets.ts'
+import type { ResolvedService } from '../../../service/definition/resolved-service.ts'
+import { Sinks } from '../../../service/definition/sinks.ts'
+
+export interface ProcessBaseline {
+  readonly points: readonly InjectionPoint[]
+  /** What each record has done. It is absent under an input variant, whose faults hit the middle of entities. */
+  readonly steps?: readonly BaselineStep[] | undefined
+  /** Whether the service has several feeds, so that the name of each point ends with its feed. */
+  readonly namesFeeds: boolean
+  /** The longest time from a record's last write to its commit, or undefined if the service commits no offsets. */
+  readonly commitMs: Millis | undefined
+  /** Whether a program uses Kafka Streams. `commitMs` then estimates its commit interval. */
+  readonly hasStreams?: true
+  /** Whether Kafka Streams has committed some records without the writes that the others got. */
+  readonly combinesWrites?: true
+  /** Whether a commit was sent while a write for its record had no response yet. */
+  readonly commitsEarly: boolean
+  /** Whether records were left without their writes and a commit, as by a service that waits for a full batch. */
+  readonly holdsRecords: boolean
+  /** The longest delay between a write for a record and the record's previous message. */
+  readonly lateMs: Millis
+  /** The time that an instance needs for each record while others are waiting. */
+  readonly recordMs?: Millis
+  readonly usualWrites: UsualWrites
+  readonly rules: AttributionRules | undefined
+  /** The time from the start of the processes until they were ready. */
+  readonly startMs?: Millis
+  /** Whether the programs were seen to start without creating tables or rows. */
+  readonly isStartReadOnly?: boolean
+  /** The session timeouts and rebalance timeouts of the consumers. */
+  readonly groupTimeoutsMs?: readonly Millis[]
+  /** The programs that read topics. It is only set for a service with several programs. */
+  readonly readers?: readonly string[]
+  /** The programs that have written after fetching records. It is only set for a service with several programs. */
+  readonly workers?: readonly string[]
+  /** A warning that names the programs that share one database although they ask for different databases. */
+  readonly sharing?: string | undefined
+}
+
+/** Whether each checked feed has led to a write that is no dead letter. With a user's `check`, one feed is enough. */
+export function isAtWork(tracker: RecordTracker, definition: ResolvedService, ids: readonly number[]): boolean {
+  const sinks = new Sinks(definition)
+  const isResult = ({ kind, sink }: Passed): boolean =>
+    kind === 'write' && (sink === undefined || sinks.of(sink).role === 'result')
+  const busy = new Set(ids.filter(id => tracker.passed(id).some(isResult)).map(id => tracker.feedOf(id)))
+  return (
+    busy.size > 0 &&
+    (definition.check !== undefined || ids.every(id => tracker.isCall(id) || busy.has(tracker.feedOf(id))))
+  )
+}
+
+/** The injection points of one record, in their order. */
+function pointsOf(
+  tracker: RecordTracker,
+  id: number,
+  namesFeeds: boolean,
+  rules?: AttributionRules,
+): readonly InjectionPoint[] {
+  const counts = new Map<string, number>()
+  return tracker.passed(id).flatMap(passed => {
+    const { point, kind, protocol, acks, scope, program, isInternal, inTransaction, isByTime = false } = passed
+    const before = counts.get(point) ?? 0
+    // A consumer that has dropped a response fetches the same records again.
+    const count = Math.min(rules?.occurrences.get(point) ?? before + 1, kind === 'fetch' ? 1 : MAX_OCCURRENCES)
+    counts.set(point, count)
+    return Array.from({ length: count - before }, (_, at) => ({
+      kind,
+      protocol,
+      acks,
+      ...(program !== undefined && { program }),
+      ...(protocol === 'http' && { scope }),
+      ...(isInternal && { isInternal }),
+      ...(inTransaction && { inTransaction }),
+      name: pointName(point, before + at + 1, namesFeeds ? tracker.feedOf(id) : undefined),
+      isUncertain: isByTime,
+    }))
+  })
+}
+
+function baselineStep(tracker: RecordTracker, id: number, namesFeeds: boolean): BaselineStep {
+  const feed = namesFeeds ? tracker.feedOf(id) : undefined
+  const points = [...groupBy(tracker.passed(id), ({ point }) => point)].flatMap(([point, all]) =>
+    all.map((passed, at) => ({ ...passed, name: pointName(point, at + 1, feed) })),
+  )
+  return { ...tracker.labelOf(id), points }
+}
+
+/** Collects the injection points of the target records, and the writes that only other records of their feeds cause. */
+function injectionPoints(
+  tracker: RecordTracker,
+  targets: readonly number[],
+  ofRecord: (id: number) => readonly InjectionPoint[],
+) {
+  const found = new Map<string, InjectionPoint>()
+  const records = tracker.ids.map(id => ({ id, feed: tracker.feedOf(id), points: ofRecord(id) }))
+  const ofTargets = records.filter(({ id }) => targets.includes(id))
+  for (const { id, feed, points } of [...ofTargets, ...records]) {
+    if (!ofTargets.some(target => target.feed === feed)) continue
+    const peers = records.filter(other => other.feed === feed)
+    for (const point of points.filter(({ name }) => !found.has(name))) {
+      const reached = peers.filter(peer => peer.points.some(({ name }) => name === point.name)).length
+      const isBranch = reached < peers.length && (point.kind === 'write' || point.kind === 'read')
+      if (targets.includes(id)) found.set(point.name, { ...point, isBranch })
+      // A second occurrence in other records is mostly a retry while the service warms up.
+      else if (point.kind === 'write' && reached > 1 && !point.name.includes(' #')) {
+        const isCommon = point.isUncertain !== true && 2 * reached > peers.length
+        found.set(point.name, { ...point, isBranch, isUncertain: true, ...(isCommon && { isCommon }) })
+      }
+    }
+  }
+  // The arrival of an HTTP request is no injection point: a request that never arrives leaves nothing to check.
+  return [...found.values()].filter(({ kind, protocol }) => kind !== 'fetch' || protocol === 'kafka')
+}
+
+/** A write that is still on its way when the commit is sent is the likeliest loss, so a short sweep must reach it. */
+export function withUnawaitedFirst(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
+  return points.map((point, at) => {
+    const responseAt = points.findIndex(({ name }) => name === point.name.replace(/^before/, 'after'))
+    const meanwhile = point.kind === 'write' && responseAt > at ? points.slice(at, responseAt) : []
+    const isUnawaited = meanwhile.some(({ kind, program }) => kind === 'commit' && program === point.program)
+    return isUnawaited ? { ...point, rank: 'first' } : point
+  })
+}
+
+export function processBaselineOf(
+  tracker: RecordTracker,
+  targets: readonly number[],
+  lateMs: Millis,
+  namesFeeds = false,
+  rules?: AttributionRules,
+): ProcessBaseline {
+  const records = tracker.ids.filter(id => !tracker.isCall(id))
+  const steps = tracker.isVaried ? undefined : records.map(id => baselineStep(tracker, id, namesFeeds))
+  const found = injectionPoints(tracker, targets, id => pointsOf(tracker, id, namesFeeds, rules))
+  const points = new StepTargets(steps).withSamples(tracker.hasStreams ? found : withUnawaitedFirst(found))
+  const commitsEarly = turnsOf(tracker).some(passed => {
+    const commit = passed.findIndex(({ point }) => point.startsWith('before OffsetCommit'))
+    return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
+  })
+  const groups = [...tracker.readers.values()].flatMap(readers => [...readers])
+  const expected = new Expectations(tracker, tracker.ids)
+  const commitMs = tracker.hasCommits ? commitMsOf(tracker, targets) : undefined
+  return {
+    points,
+    steps,
+    ...(tracker.hasStreams && { points: withStreamsRanks(points, groups), hasStreams: true }),
+    namesFeeds,
+    // A write that has waited in the cache of Kafka Streams may wait for a whole commit interval the next time.
+    lateMs: tracker.hasStreams && lateMs > LATE_MS ? Math.max(lateMs, commitMs ?? 0) : lateMs,
+    rules,
+    recordMs: recordMsOf(records.map(id => tracker.passed(id))),
+    commitsEarly,
+    commitMs,
+    holdsRecords: tracker.ids.some(id => expected.isLacking(id) && !tracker.isCommitted(id)),
+    usualWrites: expected.usualWrites,
+    ...(tracker.hasStreams &&
+      tracker.ids.some(id => expected.isLacking(id) && tracker.isCommitted(id)) && { combinesWrites: true }),
+  }
+}
+
+/** Lists the messages of each record. With several programs, each program gets a separate list for each fetch. */
+function turnsOf(tracker: RecordTracker): readonly (readonly Passed[])[] {
+  return tracker.ids.flatMap(id =>
+    [...groupBy(tracker.passed(id), ({ program }) => program)].flatMap(([program, passed]) => {
+      if (program === undefined) return [passed]
+      const turns: Passed[][] = [[]]
+      for (const one of passed)
+        if (one.kind === 'fetch') turns.push([one])
+        else turns.at(-1)!.push(one)
+      return turns
+    }),
+  )
+}
+
+/** Measures the commit delay of each program, since a record's first commit says nothing about later programs. */
+function commitDelaysOfPrograms(tracker: RecordTracker): readonly Millis[] {
+  return turnsOf(tracker).flatMap(passed => {
+    const at = passed.findIndex(({ kind, program }) => kind === 'commit' && program !== undefined)
+    return at > 0 ? (passed[at]!.time - passed[at - 1]!.time) / US_PER_MS : []
+  })
+}
+
+/**
+ * Estimates how long the service takes to commit a record. A commit timer may have been just about to fire, so after a
+ * long delay the time since the previous commit counts too.
+ */
+export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): Millis {
+  const times = tracker.ids.flatMap(id => tracker.committedAt(id) ?? [])
+  // The cache of Kafka Streams holds writes back until the commit, so they say nothing about its interval.
+  const isWork = ({ kind }: Passed): boolean => (tracker.hasStreams ? kind === 'fetch' : kind !== 'commit')
+  const delays = tracker.ids.map(id => {
+    const at = tracker.committedAt(id) ?? 0
+    const worked = tracker.passed(id).findLast(one => isWork(one) && one.time <= at)
+    return (at - (worked?.time ?? at)) / US_PER_MS
+  })
+  const longest = Math.max(0, ...delays, ...commitDelaysOfPrograms(tracker))
+  if (longest <= PERIODIC_MS) return longest
+  const periods = targets.map(id => {
+    const [at = 0, fetchedAt = 0] = [tracker.committedAt(id), tracker.passed(id)[0]?.time]
+    const earlier = times.filter(time => time < fetchedAt)
+    return earlier.length === 0 ? 0 : (at - Math.max(...earlier)) / US_PER_MS
+  })
+  // No second batch measures a long interval. The timer of Kafka Streams starts at about the time of the join.
+  const since = longest >= RARE_COMMITS_MS && periods.every(ms => ms === 0) ? tracker.streamsJoinedAt : undefined
+  return Math.max(longest, ...periods, since === undefined ? 0 : (Math.min(...times) - since) / US_PER_MS)
+}

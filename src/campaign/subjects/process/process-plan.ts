@@ -1,0 +1,137 @@
+/**
+ * Builds the plan for one run of real processes: the simulated cluster, the instances of the service, and all records
+ * that the run's experiments may ask for.
+ */
+import { consumerSpec } from '../../../../workloads/draft-parts.ts'
+import { feederHosts, feederSpec, userTopicSpec } from '../../../../workloads/user/fed-topics.ts'
+import { servedPlan } from '../../../backend/served/served-plan.ts'
+import { brokersOf, type MetadataMode } from '../../../config/cluster.ts'
+import type { OperationDraft, WorkloadShape } from '../../../config/workload.ts'
+import { brokersNeeded } from '../../../config/given-settings.ts'
+import { checkGivenMode, onGivenCluster } from '../../../plan/on-given-cluster.ts'
+import type { Plan } from '../../../plan/plan.ts'
+import { lateTopicsOf } from '../../../service/feeds/options.ts'
+import { COMMAND_SERVER, COMMAND_SERVER_WITH_ZOOKEEPER } from '../../../service/runtime/process/server-settings.ts'
+import type { FedTopicDefinition } from '../../../service/definition/definition.ts'
+import type { CommandService } from '../../../service/workload/command-workload.ts'
+import { BASELINE_BATCHES, type Batch, generateBatches, sendsOf } from './batches.ts'
+import type { Conditions } from '../../../config/conditions.ts'
+import { appliedToBatches, appliedToPlan } from './conditions/applied-conditions.ts'
+
+const BROKERS = 3
+
+export interface RunShape {
+  readonly seed: string
+  readonly feeds: readonly FedTopicDefinition[]
+  /** The largest number of instances of each program. */
+  readonly instances: number
+  /** The number of batches, including those of the baseline. */
+  readonly experiments: number
+  readonly metadata?: MetadataMode | undefined
+  readonly inputSeed?: number
+  /** The time of the migrations in the thread that has asked for this run. */
+  readonly migratedAtMs?: number | undefined
+  readonly conditions?: Conditions | undefined
+  /** Stored input, which replaces newly generated batches. */
+  readonly input?: readonly Batch[] | undefined
+}
+
+export interface ProcessPlan {
+  readonly plan: Plan
+  readonly batches: readonly Batch[]
+  /** The batches before conditions have changed their records, as a token stores them. */
+  readonly input: readonly Batch[]
+  /** The machines of the real processes. */
+  readonly hosts: readonly string[]
+}
+
+/** When the first run of each service began. Its runs and variants use this as the time of their migrations. */
+const migrationTimes = new WeakMap<CommandService['programs'], number>()
+
+export function processPlan(service: CommandService, wanted: RunShape): ProcessPlan {
+  const { definition, programs, cluster } = service
+  const { seed, feeds, instances, conditions = {}, metadata = cluster?.metadata } = wanted
+  if (cluster !== undefined) checkGivenMode(definition.name, cluster, metadata)
+  const written = (definition.writes ?? []).filter(({ name }) => !feeds.some(feed => feed.name === name))
+  const topics = [...feeds, ...written]
+  const brokers =
+    cluster?.servers.filter(({ roles }) => roles.includes('broker')).length ??
+    Math.max(BROKERS, brokersNeeded({ topics }))
+  const server = metadata === 'zookeeper' ? COMMAND_SERVER_WITH_ZOOKEEPER : COMMAND_SERVER
+  const served = servedPlan({ brokers, metadata, topics: [], server, seed, beyondBudget: false }, Date.now())
+  const base = { ...served, cluster: onGivenCluster(served.cluster, cluster) }
+  if (!migrationTimes.has(programs)) migrationTimes.set(programs, service.setup?.ranAtMs ?? base.served!.epochMs)
+  const shape = { ...shapeOf({ ...base, conditions }), cluster }
+  // The experiment runner creates a late topic. A client may auto-create it first, with the broker's default size.
+  const asLate = { createdAt: 0, partitions: shape.server.numPartitions }
+  const [feeder = ''] = feederHosts(1)
+  const starts = programs.flatMap(({ name, hosts }) =>
+    hosts
+      .slice(0, instances)
+      .map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name, deployment: 'running' })),
+  )
+  const databases = service.databases(shape)
+  const batches =
+    wanted.input ??
+    generateBatches(
+      { ...service, definition: { ...definition, feeds } },
+      `${seed}/${wanted.inputSeed ?? 0}`,
+      wanted.experiments - BASELINE_BATCHES,
+      conditions,
+    )
+  const sends = sendsOf(batches)
+  const nextId = Math.max(0, ...sends.map(({ id }) => id)) + 1
+  const late = batches.some(({ arrival }) => arrival === 'late-topics') ? lateTopicsOf(definition) : []
+  const plan: Plan = {
+    ...base,
+    served: { ...base.served!, migratedAtMs: wanted.migratedAtMs ?? migrationTimes.get(programs)! },
+    workload: definition.name,
+    ...(service.varied && { variant: service.varied.name }),
+    ...(Object.keys(conditions).length > 0 && { conditions }),
+    topics: topics.map(topic => ({ ...userTopicSpec(shape, topic), ...(late.includes(topic.name) && asLate) })),
+    clients: [
+      ...[...new Set([feeder, ...sends.map(({ client }) => client)])].map(host => feederSpec(shape, host)),
+      ...databases.map(({ client }) => client),
+      ...starts.map(({ client }) => consumerSpec(shape, client)),
+    ],
+    operations: [
+      ...sends,
+      ...[...databases.map(({ start }) => start), ...starts].map((one, at) => ({ ...one, id: nextId + at })),
+    ],
+    timing: { ...base.timing, warmsUp: true },
+  }
+  const learned = { ...definition, feeds }
+  const applied = plan.conditions
+    ? appliedToBatches(batches, { plan, definition: learned, facts: service.factsOf(learned) })
+    : batches
+  const names = feeds.map(({ name }) => name)
+  return {
+    plan: appliedToPlan(plan, applied, names),
+    batches: applied,
+    input: batches,
+    hosts: starts.map(({ client }) => client),
+  }
+}
+
+export function shapeOf({ cluster, conditions }: Plan): WorkloadShape {
+  const brokers = brokersOf(cluster)
+  const { server } = cluster
+  return {
+    brokers,
+    server,
+    replicationFactor: server.defaultReplicationFactor,
+    minInsyncReplicas: server.minInsyncReplicas,
+    uncleanLeaderElection: server.uncleanLeaderElectionEnable,
+    chaosUs: 0,
+    closeUp: false,
+    operations: 0,
+    pinned: {},
+    clientTimeouts: {
+      requestTimeoutMs: 5_000,
+      deliveryTimeoutMs: 60_000 + (conditions?.kafkaOutage ?? 0),
+      // The feeder lingers, so that the records of an experiment arrive as one batch.
+      lingerMs: 5,
+      bootstrapServers: brokers.map(({ host }) => host),
+    },
+  }
+}

@@ -1,0 +1,310 @@
+/**
+ * Follows the records of a run through the real processes: which requests and responses have concerned each record, and
+ * whether its offsets are committed. This only decides when to inject a fault and how long to wait, and gives no
+ * verdict. HTTP requests of the input are tracked like records.
+ */
+import { type ReadRecord, sendIdOf } from '../../../../workloads/clients/records.ts'
+import { FIRST_ID } from '../../../service/side-effects.ts'
+import { partitionName } from '../../../base/partition-name.ts'
+import type { Micros } from '../../../base/time.ts'
+import type { Observation, ObservationKind, Observer } from '../../../simulator/api/observation.ts'
+import type { PortProtocol } from '../../../service/definition/definition.ts'
+import type { ServiceMessage } from '../../../service/injection/service-message.ts'
+import type { RequestOutcome } from '../../../service/workload/experiment-state.ts'
+import type { StepLabel } from '../../../service/injection/step-labels.ts'
+
+/** A request or response that concerned a record, and has passed between a process and a server. */
+export interface Passed extends Pick<
+  ServiceMessage,
+  'program' | 'isInternal' | 'inTransaction' | 'endsTransaction' | 'isUnchanged' | 'scope'
+> {
+  /** The name of the injection point, such as `before OffsetCommit`. */
+  readonly point: string
+  readonly kind: ServiceMessage['kind']
+  readonly protocol: PortProtocol
+  readonly acks: number | undefined
+  readonly sink?: string | undefined
+  readonly host: string
+  readonly time: Micros
+  /** Set if the message has no id, and was attributed to the record because it came during the record's processing. */
+  readonly isByTime?: true
+}
+
+/** Describes input that is not a plain record: an HTTP request, or a step in the life of an entity. */
+export interface StepOrigin extends Partial<StepLabel> {
+  readonly isRequest?: boolean
+  /** Whether the request is a call of the definition's `api`, which need not cause a write. */
+  readonly isCall?: boolean
+  /** The id of the earlier step of the same entity that must succeed first. */
+  readonly follows?: number | undefined
+}
+
+interface TrackedRecord extends StepOrigin {
+  readonly feed: string
+  passed: Passed[]
+  /** The last offset that contains the record's id, for each `topic-partition`. */
+  readonly offsets: Map<string, number>
+  committedAt?: Micros
+  respondedAt?: Micros
+}
+
+const KINDS: readonly ObservationKind[] = ['offset-committed', 'transaction-state', 'group-state', 'service-responded']
+const SETTLED_GROUP = /^(?:stable|empty|dead)$/i
+const COMMITTED = /^after (?:OffsetCommit|EndTxn)/
+const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
+
+export class RecordTracker implements Observer {
+  /** When something last happened to a record for the first time. */
+  progressAt: Micros = 0
+  /** Whether the run has an input variant, whose records and messages may name only their entity. */
+  isVaried = false
+  /** When a Kafka Streams application first joined its group. */
+  streamsJoinedAt: Micros | undefined = undefined
+  /** By topic, the groups that have subscribed to it or have committed offsets of it. */
+  readonly readers = new Map<string, Set<string>>()
+  private readonly records = new Map<number, TrackedRecord>()
+  /** The ids of the steps of each entity that is made from samples, by its number. */
+  private readonly entities = new Map<number, readonly number[]>()
+  /** The committed offsets, keyed by group and `topic-partition`. */
+  private readonly committed = new Map<string, number>()
+  /** The offsets in each producer's open transaction, keyed by the producer id. */
+  private readonly pending = new Map<number, Map<string, number>>()
+  private readonly rebalancing = new Set<string>()
+  private readonly now: () => Micros
+  /** Returns the outcome of an HTTP request, or undefined until the request has ended. */
+  readonly outcomeOf: (id: number) => RequestOutcome | undefined
+
+  constructor(now: () => Micros, outcomeOf: RecordTracker['outcomeOf'] = () => undefined) {
+    this.now = now
+    this.outcomeOf = outcomeOf
+  }
+
+  wants(kind: ObservationKind): boolean {
+    return KINDS.includes(kind)
+  }
+
+  observe(event: Observation): void {
+    if (event.kind === 'service-responded') {
+      this.progressAt = this.now()
+      // The final reads of an API are not tracked, so their ids are unknown here.
+      if (this.has(event.id)) this.records.get(event.id)!.respondedAt ??= this.now()
+    } else if (event.kind === 'group-state') {
+      if (SETTLED_GROUP.test(event.to)) this.rebalancing.delete(event.groupId)
+      else this.rebalancing.add(event.groupId)
+    } else if (event.kind === 'offset-committed') {
+      const { groupId, producerId } = event
+      const offsets = this.pending.get(producerId) ?? new Map<string, number>()
+      for (const { topic, partition, offset } of event.offsets) {
+        this.reads(groupId, topic)
+        offsets.set(`${groupId} ${partitionName(topic, partition)}`, offset)
+      }
+      if (producerId >= 0) this.pending.set(producerId, offsets)
+      else this.commit(offsets)
+    } else if (event.kind === 'transaction-state' && event.state.startsWith('Complete')) {
+      if (event.state === 'CompleteCommit') this.commit(this.pending.get(event.producerId) ?? [])
+      this.pending.delete(event.producerId)
+    }
+  }
+
+  get isRebalancing(): boolean {
+    return this.rebalancing.size > 0
+  }
+
+  get hasStreams(): boolean {
+    return this.streamsJoinedAt !== undefined
+  }
+
+  joinsAsStreams(): void {
+    this.streamsJoinedAt ??= this.now()
+  }
+
+  get hasCommits(): boolean {
+    return this.committed.size > 0
+  }
+
+  readonly has = (id: number): boolean => this.records.has(id)
+
+  readonly hasEntity = (number: number): boolean => this.entities.has(number)
+
+  get hasEntityNumbers(): boolean {
+    return this.isVaried || this.entities.size > 0
+  }
+
+  entityOf(id: number): number | undefined {
+    return this.records.get(id)?.entity
+  }
+
+  /** The number of earlier steps in its entity. It is 0 for all input but entities that are made from samples. */
+  positionOf(id: number): number {
+    return this.entities.get(this.entityOf(id) ?? NaN)?.indexOf(id) ?? 0
+  }
+
+  fetchedStepsOf(entity: number | undefined): readonly number[] {
+    return this.entities.get(entity ?? NaN)?.filter(id => this.passed(id).length > 0) ?? []
+  }
+
+  labelOf(id: number): StepLabel {
+    const { content, sample, entity } = this.records.get(id)!
+    return { id, kind: this.kindOf(id), content, sample, entity, mayBeFiltered: this.mayBeFiltered(id) }
+  }
+
+  kindOf(id: number): string {
+    return this.records.get(id)!.kind ?? this.feedOf(id)
+  }
+
+  mayBeFiltered(id: number): boolean {
+    return this.records.get(id)!.mayBeFiltered === true
+  }
+
+  hiddenIdsOf(record: Pick<ReadRecord, 'headers'>): readonly number[] {
+    const id = this.hasEntityNumbers ? sendIdOf(record) : undefined
+    return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
+  }
+
+  get ids(): readonly number[] {
+    return [...this.records.keys()]
+  }
+
+  add(id: number, feed: string, origin: StepOrigin = {}): void {
+    this.records.set(id, { ...origin, feed, passed: [], offsets: new Map() })
+    const { entity } = origin
+    if (entity !== undefined) this.entities.set(entity, [...(this.entities.get(entity) ?? []), id])
+    this.progressAt = this.now()
+  }
+
+  reads(group: string, topic: string): void {
+    this.readers.set(topic, (this.readers.get(topic) ?? new Set<string>()).add(group))
+  }
+
+  /** @param id may be the number of an entity, whose latest step then waits for the commit of this offset */
+  liesAt(id: number, partition: string, offset: number): void {
+    const offsets = this.records.get(this.fetchedStepsOf(id).at(-1) ?? id)?.offsets
+    offsets?.set(partition, Math.max(offset, offsets.get(partition) ?? 0))
+  }
+
+  /** The groups have begun to read after this record, which for all waits is the same as a commit. */
+  skips(id: number, partition: string, offset: number): void {
+    this.liesAt(id, partition, offset)
+    const keys = [...(this.readers.get(topicOf(partition)) ?? [])].map(group => `${group} ${partition}`)
+    this.commit(keys.map(key => [key, Math.max(offset + 1, this.committed.get(key) ?? 0)] as const))
+  }
+
+  /** The first `topic-partition` in which the id was seen. */
+  partitionOf(id: number): string | undefined {
+    return this.records.get(id)?.offsets.keys().next().value
+  }
+
+  pass(id: number, passed: Omit<Passed, 'time'>): void {
+    const record = this.records.get(id)!
+    if (!record.passed.some(({ point }) => point === passed.point)) this.progressAt = this.now()
+    record.passed.push({ ...passed, time: this.now() })
+  }
+
+  /** Replaces or drops messages that have passed. */
+  revise(replace: (passed: Passed, id: number) => readonly Passed[]): void {
+    for (const [id, record] of this.records) record.passed = record.passed.flatMap(passed => replace(passed, id))
+  }
+
+  passed(id: number): readonly Passed[] {
+    return this.records.get(id)?.passed ?? []
+  }
+
+  feedOf(id: number): string {
+    return this.records.get(id)!.feed
+  }
+
+  /** When a commit first covered the record. */
+  committedAt(id: number): Micros | undefined {
+    return this.records.get(id)?.committedAt
+  }
+
+  respondedAt(id: number): Micros | undefined {
+    return this.records.get(id)?.respondedAt
+  }
+
+  /**
+   * When the service acknowledged its work: by the response to a request, or by the commit of a record.
+   * @param program limits this to one of several programs, since the commits of the others say nothing of its work
+   */
+  acknowledgedAt(id: number, program?: string): Micros | undefined {
+    if (program === undefined)
+      return this.consumersOf(id).size > 0 ? this.committedAt(id) : (this.respondedAt(id) ?? this.committedAt(id))
+    const own = this.passed(id).filter(one => one.program === program)
+    const fetch = own.findLastIndex(({ kind }) => kind === 'fetch')
+    if (own[fetch]?.protocol === 'http') return this.respondedAt(id)
+    return own.slice(fetch + 1).find(({ point }) => COMMITTED.test(point))?.time
+  }
+
+  /** The hosts that have fetched the record from Kafka. */
+  consumersOf(id: number): ReadonlySet<string> {
+    const fetches = this.passed(id).filter(({ kind, protocol }) => kind === 'fetch' && protocol === 'kafka')
+    return new Set(fetches.map(({ host }) => host))
+  }
+
+  /** Whether this is a request that has arrived at an instance, and whose caller still waits. */
+  awaitsResponse(id: number): boolean {
+    return this.isRequest(id) && this.passed(id).length > 0 && this.outcomeOf(id) === undefined
+  }
+
+  /** Whether the service is finished with this input. It may still work on an accepted request in the background. */
+  isFinal(id: number): boolean {
+    return this.isCommitted(id) && (!this.isRequest(id) || this.hasFailed(id) || this.committedAt(id) !== undefined)
+  }
+
+  /** The records that a commit of this offset would cover for the first time. */
+  passedBy(group: string, partition: string, offset: number): readonly number[] {
+    const from = this.committed.get(`${group} ${partition}`) ?? 0
+    return this.ids.filter(id => {
+      const own = this.records.get(id)!.offsets.get(partition)
+      return own !== undefined && own >= from && own < offset
+    })
+  }
+
+  isRequest(id: number): boolean {
+    return this.records.get(id)!.isRequest === true
+  }
+
+  isCall(id: number): boolean {
+    return this.records.get(id)!.isCall === true
+  }
+
+  /** Whether this is a request that was not accepted, or a later step of the same entity, which is then not sent. */
+  hasFailed(id: number): boolean {
+    const { follows, passed } = this.records.get(id)!
+    const isRefused = (this.outcomeOf(id) ?? 'accepted') !== 'accepted'
+    return isRefused || (follows !== undefined && passed.length === 0 && this.hasFailed(follows))
+  }
+
+  /**
+   * Whether the record is committed in every topic in which its id was seen. Internal topics count too, because Kafka
+   * Streams commits its input before it has a result.
+   */
+  isCommitted(id: number): boolean {
+    const read = [...this.records.get(id)!.offsets].flatMap(([partition, offset]) =>
+      [...(this.readers.get(topicOf(partition)) ?? [])].map(group => [`${group} ${partition}`, offset] as const),
+    )
+    const hasEnded = this.isRequest(id) ? this.outcomeOf(id) !== undefined : read.length > 0
+    return (hasEnded || this.hasFailed(id)) && read.every(([key, offset]) => (this.committed.get(key) ?? 0) > offset)
+  }
+
+  /** The groups that have yet to commit the record, in its feed or in a topic that the service writes for itself. */
+  groupsAwaitedBy(id: number): readonly string[] {
+    const { feed, offsets } = this.records.get(id)!
+    if (offsets.size === 0) return [...(this.readers.get(feed) ?? [])]
+    return [...offsets].flatMap(([partition, offset]) =>
+      [...(this.readers.get(topicOf(partition)) ?? [])].filter(
+        group => (this.committed.get(`${group} ${partition}`) ?? 0) <= offset,
+      ),
+    )
+  }
+
+  private commit(offsets: Iterable<readonly [string, number]>): void {
+    for (const [key, offset] of offsets) {
+      if (offset > (this.committed.get(key) ?? 0)) this.progressAt = this.now()
+      const blank = key.lastIndexOf(' ')
+      for (const id of this.passedBy(key.slice(0, blank), key.slice(blank + 1), offset))
+        this.records.get(id)!.committedAt ??= this.now()
+      this.committed.set(key, offset)
+    }
+  }
+}

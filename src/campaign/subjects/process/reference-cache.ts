@@ -1,0 +1,63 @@
+/**
+ * Keeps the reference runs of real processes, so that a later trial with the same input can reuse them. A reference run
+ * has a trial's input and no faults, and shows which state the trial must reach.
+ */
+import type { ReferenceStep } from '../../../service/baseline/reference-runs.ts'
+import { FIRST_ID } from '../../../service/side-effects.ts'
+import { type Batch, sendsOf } from './batches.ts'
+import type { ReferenceInput, ReferenceRun } from './run-reference.ts'
+
+/** The cache is limited, because shrinking tries many inputs, and each run keeps all its rows. */
+const MAX_KEPT_RUNS = 20
+/** No two trials last equally long. Durations within this factor count as the same timing. */
+const DURATION_FACTOR = 1.5
+
+interface Entry {
+  readonly key: string
+  readonly input: ReferenceInput
+  readonly run: ReferenceRun
+}
+
+const orderOf = ({ steps }: ReferenceInput): string => steps.map(({ id }) => id).join()
+
+export class ReferenceCache {
+  private entries: readonly Entry[] = []
+  private readonly hasSeeds: boolean
+
+  /** @param hasSeeds whether records that are never sent can have rows in the database */
+  constructor(hasSeeds: boolean) {
+    this.hasSeeds = hasSeeds
+  }
+
+  add(batches: readonly Batch[], input: ReferenceInput, run: ReferenceRun): void {
+    this.entries = [...this.entries, { key: this.keyOf(batches, input), input, run }].slice(-MAX_KEPT_RUNS)
+  }
+
+  get(batches: readonly Batch[], input: ReferenceInput): ReferenceRun | undefined {
+    return this.inAnyOrder(batches, input).find(one => orderOf(one.input) === orderOf(input))?.run
+  }
+
+  /** Returns the order of a run that differs from the wanted one at most in the order of its steps. */
+  knownOrder(batches: readonly Batch[], input: ReferenceInput): readonly ReferenceStep[] | undefined {
+    return this.inAnyOrder(batches, input)[0]?.input.steps
+  }
+
+  private inAnyOrder(batches: readonly Batch[], wanted: ReferenceInput): readonly Entry[] {
+    const key = this.keyOf(batches, wanted)
+    // A run without records is made to see a timer fire, so any run that has lasted long enough will do.
+    const fits = ({ input: { endsAt }, run }: Entry): boolean =>
+      wanted.steps.length === 0
+        ? run.observation.endedAt >= wanted.endsAt
+        : Math.max(endsAt, wanted.endsAt) <= DURATION_FACTOR * Math.min(endsAt, wanted.endsAt)
+    return this.entries.filter(one => one.key === key && fits(one))
+  }
+
+  private keyOf(batches: readonly Batch[], input: ReferenceInput): string {
+    const { steps, move, stepUs, skipsGeneratedKeys } = input
+    const places = new Map(steps.map(({ id, partition, gap }) => [id - FIRST_ID, [partition ?? 'any', gap]]))
+    const records = sendsOf(batches)
+      .filter(({ id }) => this.hasSeeds || places.has(id))
+      .map(send => [send, places.get(send.id)])
+    return JSON.stringify([records, move, stepUs === undefined, skipsGeneratedKeys])
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * Decides whether a run waits for the relay of an outbox, when a record is stored in a database and its send is
+ * missing. A service may send at once, and leave only failed sends to a job that runs every minute. No baseline shows
+ * such a job, so only a whole minute of waiting can rule it out.
+ */
+import { msToUs } from '../../../base/time.ts'
+import { Sinks } from '../../../service/definition/sinks.ts'
+import type { RecordWaits } from './record-waits.ts'
+import { DETACHED_MS, LATE_MS } from './wait-limits.ts'
+
+/**
+ * - `full`: the run waits for every such record.
+ * - `if-suspected`: it waits only if the traffic suggests a relay, since an earlier wait has shown none.
+ * - `none`: it repeats a failure whose run has ruled out a relay.
+ */
+export type RelayWait = 'full' | 'if-suspected' | 'none'
+
+/**
+ * The result of a whole wait that has brought neither the send nor any polling. A relay is `ruled-out` if, in addition,
+ * the baseline shows the send before the record's commit or response.
+ */
+export type MissingRelay = 'not-seen' | 'ruled-out'
+
+export function awaitsRelay(waits: RecordWaits, id: number, relayWait = waits.relayWait): boolean {
+  const { cluster, expected } = waits
+  const { pollsResults } = cluster.attribution
+  if (relayWait === 'none' && !pollsResults) return false
+  if (expected.isHandedOver(id, pollsResults) && seemsToPoll(waits, id)) return true
+  return (relayWait === 'full' || pollsResults) && expected.isHandedOver(id, true) && wouldBeLost(waits, id)
+}
+
+/** Whether the check would report the record, after an experiment, if nothing more were written for it. */
+function wouldBeLost({ cluster: { tracker }, expected, definition }: RecordWaits, id: number): boolean {
+  if (!tracker.isCommitted(id) || definition.allowed.includes('never-handled')) return false
+  if (expected.baselineOf(tracker.feedOf(id)).includes(id)) return false
+  const sinks = new Sinks(definition)
+  return !tracker.passed(id).some(({ sink }) => sink !== undefined && sinks.of(sink).role === 'dead-letter')
+}
+
+/**
+ * Whether the traffic suggests that polling may still produce a write for the record. If one of several programs has
+ * fetched the record and must make its next write, the polling of the other programs does not count.
+ */
+function seemsToPoll({ cluster, expected, lateMs }: RecordWaits, id: number): boolean {
+  const program = expected.owingConsumer(id)
+  if (program !== undefined && !cluster.attribution.pollers.includes(program)) return false
+  return cluster.queriedAt > cluster.tracker.progressAt + msToUs(LATE_MS / 3) || lateMs > LATE_MS + 2 * DETACHED_MS
+}

@@ -1,0 +1,74 @@
+/**
+ * Estimates how long runs of real processes take with their reference runs, from the baseline and the experiments so
+ * far. The progress line shows these estimates, and they decide whether a run still fits into `--time`.
+ */
+import type { Millis } from '../../../base/time.ts'
+import type { Conditions } from '../../../config/conditions.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import type { FinishedExperiment } from './running-experiment.ts'
+import { LATE_MS, scaledTimeout } from './wait-limits.ts'
+
+/** Estimates assume at least this duration, since a few quick experiments say little about those with a restart. */
+const MIN_EXPERIMENT_MS = 500
+/** A reference run waits about this long after each record, to see that the service has come to rest. */
+const REFERENCE_STEP_MS = 60
+
+export class RunCosts {
+  /** The number of experiments that were measured. */
+  measured = 0
+  private totalMs: Millis = 0
+  private totalRecords = 0
+  private startMs: Millis
+  private readonly recordTimes: Millis[]
+
+  constructor({ startMs = 0, recordMs = 0 }: Pick<ProcessBaseline, 'startMs' | 'recordMs'> = {}) {
+    this.startMs = startMs
+    this.recordTimes = [recordMs]
+  }
+
+  /** The first start is often the slowest by far, because caches are cold. */
+  addStart(ms: Millis): void {
+    this.startMs = Math.min(this.startMs, ms)
+  }
+
+  add({ seconds, ids, recordMs }: FinishedExperiment, lastingMs: Millis): void {
+    this.measured++
+    if (recordMs) this.recordTimes.push(recordMs)
+    this.totalMs += Math.max(MIN_EXPERIMENT_MS, 1_000 * seconds - lastingMs)
+    this.totalRecords += ids.length
+  }
+
+  /** The median time for a record. Experiments count too, because the baseline alone makes a fast service seem slow. */
+  get recordMs(): Millis {
+    return this.recordTimes.toSorted((a, b) => a - b)[(this.recordTimes.length - 1) >> 1]!
+  }
+
+  /** The usual duration of an experiment, apart from its lasting faults and its check. */
+  get briefMs(): Millis {
+    return Math.round(this.totalMs / this.measured) || MIN_EXPERIMENT_MS
+  }
+
+  /** A reference run gets the records of these experiments, and about one such batch for the baseline. */
+  referenceMs(experiments: number): Millis {
+    return this.startMs + LATE_MS + (1 + experiments) * this.batchSize * this.serialMs
+  }
+
+  /** The duration of a whole run with brief experiments, including its check. */
+  runMs(experiments: number, conditions: Conditions = {}): Millis {
+    const { backlog = 0, fullBatches = 0, keyBursts = 0, latency = 0 } = conditions
+    const { kafkaOutage = 0, startWithoutKafka = 0, startWithoutDatabase = 0 } = conditions
+    const added = backlog + experiments * (fullBatches + keyBursts)
+    const startMs = this.startMs + LATE_MS + startWithoutDatabase + this.batchSize * this.recordMs
+    const experimentMs = this.briefMs + this.batchSize * latency + kafkaOutage + startWithoutKafka
+    const addedMs = added * (this.recordMs + latency + this.serialMs)
+    return startMs + experiments * experimentMs + addedMs + this.referenceMs(experiments)
+  }
+
+  private get batchSize(): number {
+    return this.totalRecords / Math.max(1, this.measured)
+  }
+
+  private get serialMs(): Millis {
+    return this.recordMs + scaledTimeout(REFERENCE_STEP_MS)
+  }
+}

@@ -1,0 +1,226 @@
+/**
+ * Performs one run of a sweep of real processes. It starts a new cluster and new processes, feeds the baseline, runs
+ * some experiments, and checks the result.
+ */
+import { MechanismRecorder } from '../../../../checkers/known-issues/mechanism-recorder.ts'
+import type { FinishedRun, PlanFacts, Workload } from '../../../../workloads/contract.ts'
+import type { Plan } from '../../../plan/plan.ts'
+import { attributeRun } from '../../../trial/attribution/attribute-findings.ts'
+import { runServed } from '../../../trial/run-plan.ts'
+import type { TrialResult } from '../../../trial/trial-result.ts'
+import { runMasked } from '../../../trial/users/masked-run.ts'
+import type { Connections } from '../../../service/runtime/process/contract.ts'
+import type { RequestedTopics } from '../../../service/traffic/requested-topics.ts'
+import type { ServiceComparison } from '../../../service/verdict/comparison.ts'
+import { commandOf, LEARNED } from '../../../service/workload/command-workload.ts'
+import type { ExperimentRunner } from './experiment-runner.ts'
+import type { FinishedExperiment } from './running-experiment.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import type { RunningTrial, TracedReference } from '../../../trial/running-trial.ts'
+import { observeRun } from '../../../service/observation/observe-run.ts'
+import { type LiveOptions, LiveRun } from './live-run.ts'
+import { lastTopics } from './survey-last-topics.ts'
+import { isAtInternalTopic } from './streams-points.ts'
+import type { MissingRelay } from './relay-wait.ts'
+import type { RunPhase } from './time-reserve.ts'
+import type { ParallelRunner, ProcessReferences } from './process-references.ts'
+import { limitsMet } from './recording-warnings.ts'
+import type { Experiment } from '../../../plan/sweep/experiment.ts'
+import { type ProcessPlan, processPlan } from './process-plan.ts'
+import type { Outside } from '../../../../workloads/outside.ts'
+import { BASELINE_BATCHES, type Batch, sendsOf } from './batches.ts'
+import { hasStoredInput } from '../../../config/input.ts'
+import type { Conditions } from '../../../config/conditions.ts'
+import { newWatch, SERVICE_WATCH } from '../../../service/watch.ts'
+
+export interface ProcessRunOptions extends LiveOptions {
+  readonly seed: string
+  readonly instances: number
+  readonly references: ProcessReferences
+  /** Returns a thread for reference runs beside this run, if the machine has room for one. */
+  readonly parallel?: () => ParallelRunner | undefined
+  readonly maxExperiments: number
+  /** Conditions hold for the whole run, so `baseline` must come from an earlier run without them. */
+  readonly conditions?: Conditions | undefined
+  /** Runs with different numbers generate different values. */
+  readonly inputSeed?: number
+  /** Stored input, which also limits the number of experiments. */
+  readonly input?: readonly Batch[] | undefined
+  /** Chooses the next experiment. @returns undefined to end the run */
+  next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[]): Experiment | undefined
+  /** Whether `next` ignores suspicions, so that an experiment need not wait for missing writes. */
+  readonly isBlind?: boolean
+  /** The comparison of an earlier run, which takes the place of reference runs. */
+  readonly comparison?: ServiceComparison | undefined
+  readonly onPhase?: ((phase: RunPhase) => void) | undefined
+  readonly onFinished?: (experiment: FinishedExperiment) => void
+}
+
+export interface ProcessRun {
+  /** The plan, including the recording of the run. */
+  readonly plan: Plan
+  readonly result: TrialResult
+  /** The largest number of instances of each program. */
+  readonly instances: number
+  readonly baseline: ProcessBaseline | undefined
+  readonly finished: readonly FinishedExperiment[]
+  readonly comparison?: ServiceComparison | undefined
+  /** The reference runs of the comparison that a report can show. */
+  readonly references?: readonly TracedReference[]
+  /** The input for a token. It is undefined if all experiments get records of the same form, so no token needs them. */
+  readonly input: readonly Batch[] | undefined
+  readonly topics: RequestedTopics
+  readonly relay?: MissingRelay | undefined
+  /** As in `RecordWaits`. */
+  readonly notAwaited?: readonly number[] | undefined
+  /** Whether a window of the wall clock has ended during the run or its reference runs. */
+  readonly crossesWindow?: boolean | undefined
+  readonly whyAlone: string | undefined
+  /** The last lines of the process that has written most, and the statements that have failed. */
+  readonly output: readonly string[]
+  readonly facts: PlanFacts
+  readonly outside: Outside
+  readonly connections: Connections
+  /** The feeds of which a record has led to a write. */
+  readonly busyFeeds: ReadonlySet<string>
+  /** Only of a survey: the topics whose readers have written nothing for their records. */
+  readonly lastTopics?: readonly string[]
+  /** The records that were fed and must have side effects. */
+  readonly checkedRecords: readonly { readonly id: number; readonly topic: string }[]
+}
+
+/** Hours and days end at a multiple of five minutes in every time zone. A reference run reveals windows of a minute. */
+const currentWindow = (): number => Math.floor(Date.now() / (5 * 60_000))
+
+export async function runProcesses(workload: Workload, options: ProcessRunOptions): Promise<ProcessRun> {
+  options.onPhase?.('starting')
+  const firstWindow = currentWindow()
+  const service = commandOf(workload)!
+  const planned = processPlan(service, { ...options, experiments: BASELINE_BATCHES + options.maxExperiments })
+  const { plan: empty, batches } = planned
+  const live = new LiveRun(service, planned, options)
+  const { cluster, runner } = live
+  const plan = { ...empty, served: { ...empty.served!, inputs: cluster.inputs } }
+  const mechanisms = new MechanismRecorder()
+  const state: Progress = { baseline: options.baseline, finished: [] }
+  const references: TracedReference[] = []
+  const serve = (trial: RunningTrial) => {
+    // The watch collects what is needed to diagnose a failing baseline.
+    if (options.baseline === undefined) SERVICE_WATCH.set(trial.outside, newWatch())
+    return live.serve(trial, async () => {
+      options.onPhase?.('baseline')
+      await runAll(runner, planned, options, state)
+      options.onPhase?.('checking')
+    })
+  }
+  const beforeVerdict = async (run: FinishedRun): Promise<void> => {
+    if (!run.isDrained || !needsReferences(live, options, state)) return
+    const definition = LEARNED.in(run.outside)!
+    const source = { ...options, baseline: state.baseline, batches }
+    if (plan.conditions?.recordSize && (await options.references.rejectsLarge(observeRun(definition, run), source)))
+      cluster.append({ rejectsLarge: true })
+    // The stall is the risk, and a reference run with the same records would only stall as well.
+    const isDecided = options.seeksRisks === true && state.finished.at(-1)?.stall !== undefined
+    const given = isDecided ? options.references.plain : options.comparison
+    const comparison = given ?? (await options.references.compare(definition, observeRun(definition, run), source))
+    state.comparison = comparison
+    if (given === undefined) references.push(...options.references.traced)
+    if (comparison !== undefined) cluster.append({ comparison })
+  }
+  const result = await runMasked(plan, workload, {}, async () => {
+    await workload.prepare?.(plan.served.migratedAtMs)
+    const observers = [...live.observers, mechanisms]
+    const checked = await runServed(empty, workload, serve, { observers, beforeVerdict }).finally(() =>
+      workload.ended?.(),
+    )
+    return attributeRun({ plan, result: checked, seen: mechanisms.seen }, workload)
+  })
+  const { output, connections } = live
+  const { facts, outside } = cluster.trial
+  // The definition chooses broken records and late topics. They are stored, so that a token survives its changes.
+  const isChosen = (plan.conditions?.brokenRecords && service.definition.brokenRecords) || plan.conditions?.lateTopics
+  return {
+    ...state,
+    plan,
+    result,
+    references,
+    instances: options.instances,
+    input: options.input ?? (isChosen || hasStoredInput(sendsOf(planned.input)) ? planned.input : undefined),
+    topics: cluster.topics,
+    whyAlone: runner.whyAlone,
+    relay: runner.waits.relay,
+    notAwaited: [...runner.waits.notAwaited],
+    crossesWindow: currentWindow() !== firstWindow,
+    output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
+    facts,
+    outside,
+    connections,
+    ...trafficOf(live, options),
+  }
+}
+
+function trafficOf({ cluster, runner }: LiveRun, options: ProcessRunOptions) {
+  const { tracker } = cluster
+  return {
+    busyFeeds: new Set(
+      tracker.ids.filter(id => tracker.passed(id).some(({ kind }) => kind === 'write')).map(id => tracker.feedOf(id)),
+    ),
+    ...(options.isSurvey && {
+      lastTopics: lastTopics(
+        tracker.ids.map(id => tracker.passed(id)),
+        cluster.workers,
+      ),
+    }),
+    checkedRecords: runner.checkedIds.map(id => ({ id, topic: tracker.feedOf(id) })),
+  }
+}
+
+function needsReferences(
+  { cluster, runner }: LiveRun,
+  { isSurvey }: ProcessRunOptions,
+  { baseline }: Progress,
+): boolean {
+  const messages = runner.checkedIds.map(id => cluster.tracker.passed(id))
+  if (runner.whyAlone !== undefined || messages.every(passed => passed.length === 0)) return false
+  const checksState = LEARNED.in(cluster.trial.outside)!.severities.wrongState === 'failure'
+  // The traffic has shown no write, but a database function may have written something.
+  if (baseline === undefined) return checksState && isSurvey !== true && runner.unknownReason === undefined
+  if (isSurvey !== true) return true
+  // Only a reference run shows which records the service ignores, and which steps leave no id of their own.
+  const { feeds, entities = [] } = LEARNED.in(cluster.trial.outside)!
+  if (checksState && (entities.length > 0 || feeds.some(({ filtered }) => filtered))) return true
+  // An id in an internal topic is no result, so only the comparison can check an aggregate that is made from it.
+  const writes = messages.map(passed =>
+    passed.filter(({ kind, point }) => kind === 'write' && !isAtInternalTopic(point, cluster.topics.groups)),
+  )
+  return checksState && writes.some(own => own.length > 0 && own.every(({ isByTime }) => isByTime))
+}
+
+interface Progress {
+  baseline: ProcessBaseline | undefined
+  comparison?: ServiceComparison | undefined
+  readonly finished: FinishedExperiment[]
+}
+
+async function runAll(
+  runner: ExperimentRunner,
+  { plan, batches }: ProcessPlan,
+  options: ProcessRunOptions,
+  state: Progress,
+) {
+  const baseline = await runner.runBaseline(batches, options.baseline)
+  if (baseline === undefined) return
+  state.baseline = baseline
+  const parallel = plan.conditions === undefined && options.maxExperiments > 0 ? options.parallel?.() : undefined
+  if (parallel !== undefined)
+    options.references.begin({ ...options, baseline, batches, migratedAtMs: plan.served!.migratedAtMs }, parallel)
+  for (const batch of batches.slice(BASELINE_BATCHES)) {
+    const experiment = runner.canGoOn ? options.next(baseline, state.finished) : undefined
+    if (experiment === undefined) return
+    const { isBlind, seeksRisks } = options
+    const finished = await runner.runExperiment({ experiment, batch, baseline, seeksRisks, waitsLate: !isBlind })
+    const earlier = state.finished.at(-1)?.uncommitted ?? []
+    state.finished.push({ ...finished, ids: [...earlier, ...finished.ids] })
+    options.onFinished?.(finished)
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * Runs a share (a subset of the experiments) of a sweep in a worker thread, with a separate cluster and separate
+ * processes. Only a valid result counts: the main thread repeats the experiments of any other run.
+ */
+import type { Workload } from '../../../../workloads/contract.ts'
+import type { MetadataMode } from '../../../config/cluster.ts'
+import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
+import type { TrialResult } from '../../../trial/trial-result.ts'
+import type { Connections } from '../../../service/runtime/process/contract.ts'
+import { chooseNetwork } from '../../../service/runtime/process/network/choose-network.ts'
+import { commandOf } from '../../../service/workload/command-workload.ts'
+import { unconfirmed } from './confirm.ts'
+import type { Failure } from './sweep-failures.ts'
+import { feedsNamed } from './learned-feeds.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { ProcessReferences } from './process-references.ts'
+import { experimentOf, triedIn } from './run-findings.ts'
+import type { RelayWait } from './relay-wait.ts'
+import { runProcesses } from './run-processes.ts'
+import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
+import type { Conditions } from '../../../config/conditions.ts'
+import type { Switches } from '../../../config/switches.ts'
+import { type Candidate, wholeRun } from './candidates.ts'
+import { coded, reworded, type UnknownReason } from '../../../../checkers/verdict.ts'
+
+/** A share is plain data, so that it can be sent to a thread. */
+export interface Share {
+  readonly switches: Switches
+  readonly seed: string
+  readonly inputSeed: number
+  readonly experiments: readonly Experiment[]
+  readonly instances: number
+  readonly conditions?: Conditions | undefined
+  readonly seeksRisks?: boolean
+  readonly feeds: readonly string[]
+  readonly baseline: ProcessBaseline
+  readonly metadata: MetadataMode | undefined
+  readonly relayWait: RelayWait
+  /** No experiment begins after this time of the wall clock. */
+  readonly deadline: number
+}
+
+export interface ShareResult {
+  /** The results of the experiments that ran, in the order of the share. It is empty unless the run was valid. */
+  readonly tried: readonly ExperimentResult[]
+  readonly result?: TrialResult
+  /** The experiments and input that repeat the run of `result`. */
+  readonly candidate?: Candidate
+  readonly connections?: Connections
+  /** What was wrong with the run. This keeps the sweep from being valid, even if the problem does not recur. */
+  readonly unknownReason?: UnknownReason
+  /** The position of the experiment that seems to have failed. */
+  readonly suspect?: number
+  /** The violation that the check has found, unless it is only a risk. */
+  readonly failure?: Failure | undefined
+}
+
+export type ShareRunner = (share: Share, signal: AbortSignal) => Promise<ShareResult>
+
+export function shareRunner(workload: Workload): ShareRunner {
+  const service = commandOf(workload)!
+  const references = new ProcessReferences(workload)
+  return async (share, signal) => {
+    const { experiments, deadline } = share
+    const run = await runProcesses(workload, {
+      ...share,
+      signal,
+      unpacksUntil: deadline,
+      // The first run of a thread supplies the baseline for its state comparisons, which must have no broken records.
+      references: share.conditions?.brokenRecords === undefined ? references : new ProcessReferences(workload),
+      network: await chooseNetwork(service, share.switches, () => {}),
+      feeds: feedsNamed(share.feeds, service.definition),
+      maxExperiments: experiments.length,
+      next: (_, finished) =>
+        Date.now() >= deadline || finished.at(-1)?.suspicion === 'lacking' ? undefined : experiments[finished.length],
+    })
+    const { result, connections, finished } = run
+    const [failure] = failuresOf(run)
+    if (result.verdict === 'valid')
+      return { tried: triedIn(run, 'valid'), result, candidate: wholeRun(run), connections }
+    // Processes that cannot start beside those of the main thread say nothing about the service.
+    if (finished.length === 0 || verdictOf(run).verdict === 'valid') return { tried: [], connections }
+    const { reason, reasonCode } = failure
+      ? coded('not-reproduced', `showed ${failure.anomaly}, unconfirmed: ${failure.title}`)
+      : reworded(verdictOf(run), why => `had no verdict: ${why}`)!
+    const last = experimentText(finished.at(-1)!.experiment)
+    const unknownReason = { reason: `a run in another thread, which ended with '${last}', ${reason}`, reasonCode }
+    const suspect = (failure && experimentOf(run, failure)) ?? finished.length - 1
+    const { plan, baseline, notAwaited, crossesWindow } = run
+    const plain = { plan, result, baseline, notAwaited, crossesWindow }
+    const seen = failure && !share.seeksRisks ? { ...unconfirmed(run, failure), run: plain } : undefined
+    return { tried: [], connections, unknownReason, suspect, failure: seen }
+  }
+}

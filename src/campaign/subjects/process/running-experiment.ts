@@ -1,0 +1,282 @@
+/**
+ * Runs one experiment on real processes that have already started. It feeds the experiment's records, injects its
+ * faults, and checks that the service recovers.
+ */
+import { timeSpan } from '../../../base/words.ts'
+import type { Stall } from '../../../../checkers/stall.ts'
+import { RESPONSE_TIMEOUT_MS } from '../../../service/requests/exchange.ts'
+import type { Batch } from './batches.ts'
+import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
+import { Injection } from './inject.ts'
+import type { InjectionPoint } from '../../../config/injection-point.ts'
+import type { LiveCluster } from './live-cluster.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { commitsRarely, commitWaitMs, type RecordWaits } from './record-waits.ts'
+import {
+  FIRST_COMMIT_MS,
+  HEARTBEAT_MS,
+  OUTAGE_MS,
+  PROBED_OUTAGE_MS,
+  scaledTimeout,
+  SETTLE_MS,
+  STALL_MS,
+} from './wait-limits.ts'
+import { recordMsOf } from './throughput.ts'
+import { isInCrashLoop, watchStall } from './watch-stall.ts'
+import { KafkaOutage, stopBrokers } from './conditions/outage.ts'
+import { awaitCommits, probeRecovery } from './probe-recovery.ts'
+
+export interface ExperimentInput {
+  readonly experiment: Experiment
+  readonly batch: Batch
+  readonly baseline: ProcessBaseline
+  /** Whether to wait for missing writes after the experiment. Otherwise only the end of the run waits for them. */
+  readonly waitsLate: boolean
+  /** Whether a violation in this run is only a risk, which does not change the verdict. */
+  readonly seeksRisks?: boolean | undefined
+  /** Sends records. @returns the ids of those that must have side effects */
+  feed(records: Batch['records']): readonly number[]
+}
+
+export interface FinishedExperiment {
+  readonly experiment: Experiment
+  readonly ids: readonly number[]
+  /** The trailing records whose commit was not waited for. The fault of the next experiment may hit them too. */
+  readonly uncommitted: readonly number[]
+  readonly isInjected: boolean
+  readonly isWeak?: boolean
+  /** Whether the traffic suggests missing or repeated writes. Only the check at the end of the run decides. */
+  readonly suspicion: 'lacking' | 'repeated' | undefined
+  readonly stall?: Stall | undefined
+  readonly seconds: number
+  /** As in the baseline, but for the records of this experiment. It is 0 if none had to wait for another. */
+  readonly recordMs?: number
+}
+
+export class RunningExperiment {
+  private readonly waits: RecordWaits
+  private readonly cluster: LiveCluster
+  private readonly input: ExperimentInput
+  private readonly injection: Injection
+  private readonly outage: KafkaOutage | undefined
+  private readonly ids: number[] = []
+  /** The ids of the records that are fed after the faults to test the recovery, or undefined until they are fed. */
+  private trailers: readonly number[] | undefined = undefined
+  private faultsBeforeTrailers = 0
+
+  constructor(waits: RecordWaits, input: ExperimentInput) {
+    this.waits = waits
+    this.cluster = waits.cluster
+    this.input = input
+    const isProbe = input.seeksRisks === true && input.experiment.some(({ response }) => response !== undefined)
+    const outageMs = Math.min(waits.definition.outageMs ?? OUTAGE_MS, isProbe ? PROBED_OUTAGE_MS : Infinity)
+    this.injection = new Injection(waits.cluster, { ...input, outageMs })
+    const { kafkaOutage } = waits.cluster.conditions
+    this.outage = kafkaOutage ? new KafkaOutage(waits.cluster, kafkaOutage, this.ids, input.baseline) : undefined
+  }
+
+  async run(): Promise<FinishedExperiment> {
+    const { waits, cluster, ids, injection } = this
+    const { experiment, waitsLate } = this.input
+    const began = performance.now()
+    await waits.forInstances()
+    const { startWithoutKafka } = cluster.conditions
+    if (startWithoutKafka !== undefined) {
+      await stopBrokers(cluster, startWithoutKafka, () => cluster.restartInstances())
+      await waits.forInstances()
+    }
+    await this.injectFaults()
+    const stall = await this.checkRecovery()
+    if (stall === undefined && this.mustCommitTrailers) await awaitCommits(waits, ids, this.trailers ?? [])
+    // The process that was paused may still write.
+    await waits.forQuiet(experiment.some(({ fault }) => fault === 'pause') ? 5 * SETTLE_MS : SETTLE_MS)
+    if (waitsLate) await waits.forWrites(ids)
+    const { expected, definition } = waits
+    const isRepeated = !definition.allowed?.includes('handled-twice') && ids.some(id => expected.isRepeated(id))
+    return {
+      experiment,
+      ids,
+      uncommitted: (this.trailers ?? []).filter(id => !cluster.tracker.isCommitted(id)),
+      isInjected: injection.count === experiment.length && injection.hasHit,
+      ...(injection.isWeak && { isWeak: true }),
+      suspicion: ids.some(id => expected.isLacking(id)) ? 'lacking' : isRepeated ? 'repeated' : undefined,
+      stall,
+      recordMs: recordMsOf(ids.map(id => cluster.tracker.passed(id))),
+      seconds: Math.round(performance.now() - began) / 1_000,
+    }
+  }
+
+  private get firstPoint(): InjectionPoint | undefined {
+    const { experiment, baseline } = this.input
+    return baseline.points.find(({ name }) => name === experiment[0]?.point)
+  }
+
+  private get isDone(): boolean {
+    return this.waits.isDone(this.ids, this.input.baseline)
+  }
+
+  private get isInCrashLoop(): boolean {
+    return this.input.seeksRisks === true && isInCrashLoop(this.waits)
+  }
+
+  /** A Kafka outage begins only after the faults, because the faults need running brokers. */
+  private get areFaultsOver(): boolean {
+    const { length } = this.input.experiment
+    return length === 0 || (this.injection.count === length && !this.injection.isBusy && this.waits.isReady)
+  }
+
+  private async injectFaults(): Promise<void> {
+    const { cluster, injection, outage, ids } = this
+    const { batch, baseline, feed } = this.input
+    if (this.firstPoint?.kind === 'start') cluster.restartInstances(cluster.hostsOf(this.firstPoint.program))
+    cluster.aim = message => (outage && this.areFaultsOver ? outage.aim(message) : injection.aim(message))
+    cluster.attribution.beginBatch()
+    ids.push(...feed(batch.records))
+    injection.chooseTargets(ids)
+    await this.settle()
+    if (outage?.begin() !== undefined) await this.settle()
+    const isCommitted = ids.every(id => cluster.tracker.isCommitted(id))
+    // Clients do not retry a failed commit, so more records are fed, whose commit covers the earlier records.
+    if (!isCommitted && commitWaitMs(baseline) > 0 && !cluster.isQuietFor(STALL_MS) && !this.isInCrashLoop) {
+      this.feedTrailers()
+      await this.settle()
+    }
+    if (injection.count === 0 && this.isDone) {
+      await this.awaitLatePoint()
+      await this.settle()
+    }
+    cluster.aim = () => undefined
+  }
+
+  private settle(isEnough = (): boolean => false): Promise<void> {
+    const { waits, cluster, injection } = this
+    const limitMs = Math.min(STALL_MS, waits.definition.recoveryMs ?? Infinity)
+    const isStuck = (): boolean => waits.isInLoop || this.isInCrashLoop || cluster.isQuietFor(limitMs)
+    return waits.until(
+      'the records of the experiment to be written and committed',
+      () => !injection.isBusy && this.outage?.isBusy !== true && (isEnough() || this.isDone || isStuck()),
+    )
+  }
+
+  private feedTrailers(): readonly number[] {
+    this.trailers = this.input.feed(this.input.batch.trailers)
+    this.faultsBeforeTrailers = this.injection.count
+    this.ids.push(...this.trailers)
+    return this.trailers
+  }
+
+  /**
+   * Waits for an injection point that comes after the records are done: a rare commit, a heartbeat or a relay's turn.
+   */
+  private async awaitLatePoint(): Promise<void> {
+    const { waits, cluster, injection, ids } = this
+    const kind = this.firstPoint?.kind
+    const hasCome = (): boolean => injection.isBusy || injection.count > 0
+    if (kind === 'start') await cluster.until(hasCome, scaledTimeout(HEARTBEAT_MS))
+    if (kind === 'write' || kind === 'read') await waits.forWrites(ids, hasCome)
+    if (kind !== 'commit' || !commitsRarely(this.input.baseline)) return
+    const isOver = (): boolean =>
+      ids.every(id => cluster.tracker.isCommitted(id)) || cluster.isQuietFor(FIRST_COMMIT_MS)
+    await waits.until('a commit of offsets', () => hasCome() || waits.isInLoop || isOver())
+  }
+
+  /**
+   * Checks that the service still works. A consumer may have stopped, and a later experiment's kill would hide that.
+   */
+  private async checkRecovery(): Promise<Stall | undefined> {
+    const { waits } = this
+    const { experiment } = this.input
+    const isReplaced = ['kill', 'deploy'].includes(experiment.at(-1)?.fault ?? '')
+    const needsProof = (this.injection.count > 0 && !isReplaced) || this.outage !== undefined || this.waiting.length > 0
+    const mayRecover = waits.canGoOn && !this.isInCrashLoop
+    if (this.trailers === undefined && mayRecover && (!waits.isReady || (needsProof && this.isDone))) {
+      this.feedTrailers()
+      await this.settle(() => this.waiting.length === 0)
+    }
+    const { recoveryMs } = waits.definition
+    // A record that went to a dead-letter sink, or needs no write, waits until the next commit.
+    const commitMs = (this.input.baseline.commitMs ?? 0) + waits.lateMs
+    const watch = {
+      stuckRecord: () => this.stuckRecord,
+      isCertain: () => this.isInCrashLoop,
+      recoveryMs: recoveryMs && Math.max(recoveryMs, commitMs),
+    }
+    let stall = await watchStall(waits, watch)
+    const startMs = scaledTimeout(Math.max(STALL_MS, recoveryMs ?? 0))
+    if (stall === undefined)
+      await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canGoOn, startMs)
+    if (stall === undefined && waits.isReady) await this.settle(() => this.waiting.length === 0)
+    const after = `after '${experimentText(experiment)}'`
+    const timedOut = stall === undefined ? this.timedOutTrailer : undefined
+    if (timedOut !== undefined) {
+      // The request is not sent again, so the trial cannot see whether the service recovers later.
+      waits.giveUp(
+        'not-recovered',
+        `${after} the service did not respond to request ${timedOut} before its caller gave up`,
+      )
+      return { id: timedOut, waitedMs: RESPONSE_TIMEOUT_MS, isRequest: true }
+    }
+    if (stall === undefined && waits.canGoOn) stall = await this.probe()
+    if (stall !== undefined) waits.giveUp('not-recovered', `${after} ${stallText(stall)}`)
+    else if (!this.isDone && !waits.isReady && !waits.isInLoop)
+      waits.giveUp('not-recovered', `${after} an instance did not read again within ${timeSpan(startMs)}`)
+    return stall
+  }
+
+  /**
+   * Sends more input to a service that refuses its input, perhaps because a circuit breaker is open. Refused input
+   * requires no side effects, so without this test a service that refuses everything would pass.
+   */
+  private async probe(): Promise<Stall | undefined> {
+    const { waits, ids } = this
+    const { batch, feed } = this.input
+    if (this.trailers === undefined) return undefined
+    const stall = await probeRecovery(waits, ids, batch.probes ?? [], async steps => {
+      const sent = feed(steps)
+      ids.push(...sent)
+      await this.settle()
+      return sent
+    })
+    if (stall !== undefined && waits.definition.allowed.includes('no-progress'))
+      return void this.cluster.restartInstances()
+    return stall
+  }
+
+  /** Whether the trailers came after all faults, to a service that commits promptly in the baseline. */
+  private get mustCommitTrailers(): boolean {
+    const [{ baseline }, { count }] = [this.input, this.injection]
+    const hadFaults = count > 0 || this.outage !== undefined
+    return hadFaults && count === this.faultsBeforeTrailers && commitWaitMs(baseline) > 0 && !baseline.holdsRecords
+  }
+
+  /** A request that was sent after all faults had ended, and never got a response. */
+  private get timedOutTrailer(): number | undefined {
+    if (this.injection.count > this.faultsBeforeTrailers) return undefined
+    return this.trailers?.find(id => this.cluster.tracker.outcomeOf(id) === 'timed-out')
+  }
+
+  /** The records that have neither all their writes nor a committed offset. */
+  private get waiting(): readonly number[] {
+    return this.ids.filter(id => !this.cluster.tracker.isCommitted(id) && this.waits.expected.isLacking(id))
+  }
+
+  /**
+   * Returns a record or request that shows a stall. A fetched record may just have been skipped, or wait for a full
+   * batch. So fetched records count only if several wait, and the service otherwise commits all its records.
+   */
+  private get stuckRecord(): number | undefined {
+    const { waits, waiting } = this
+    const { commitMs, holdsRecords } = this.input.baseline
+    const isConclusive = commitMs !== undefined && !holdsRecords && waiting.length > 1
+    const isStuck = isConclusive || this.isInCrashLoop || !waiting.every(waits.isFetched) || !waits.isReady
+    if (!waits.canGoOn) return undefined
+    return (isStuck ? waiting[0] : undefined) ?? this.ids.find(id => this.cluster.tracker.awaitsResponse(id))
+  }
+}
+
+export function stallText({ id, waitedMs, evidence, isRequest, refusal }: Stall): string {
+  const fate = refusal === undefined ? 'still waits' : `ended with ${refusal}`
+  const what = isRequest === true ? `did not accept request ${id}` : `record ${id} ${fate}`
+  const text = `the service made no progress for ${timeSpan(waitedMs)}, and ${what}`
+  return evidence === undefined ? `${text}. Set \`recoveryMs\` to say how long it may take` : text
+}

@@ -1,0 +1,88 @@
+/**
+ * Holds back the further instances of a program until its first instance has started. Otherwise all of them would
+ * migrate an empty database at once, which only happens in a first deployment. Only the start of the real process is
+ * delayed, so the recording is not affected.
+ */
+import { type Micros, msToUs } from '../../../base/time.ts'
+import type { ServiceDefinition } from '../../../service/definition/definition.ts'
+import { withOwnDatabase } from '../../../service/definition/own-databases.ts'
+import type { Instance } from './live-cluster.ts'
+import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTING_MS } from './wait-limits.ts'
+
+/** A program that is ready may still be migrating. The next statement of a migration comes within this time. */
+const MIGRATING_MS = 500
+const MAX_WORDS = 10_000
+/**
+ * Changes of the schema count as no writes, so their keywords are looked for. A byte of the message's length may stand
+ * before the word. A needless match only costs the time of a start.
+ */
+const CHANGES_SCHEMA = /(?:create(?:Indexes)?|alter|drop|truncate|grant)$/i
+
+export interface FirstInstance extends Pick<Instance, 'heardAt' | 'ends'> {
+  /** Whether the instance reads its topics, listens for requests, or has written its `ready` line. */
+  readonly isReady: boolean
+}
+
+/**
+ * Whether the programs may migrate a database when they start. They may do so in addition to the trial's migrations, as
+ * Hibernate does, so the first run must have shown that they do not.
+ */
+export function mayMigrate(definition: ServiceDefinition, isStartReadOnly = false): boolean {
+  const { postgres, mysql, mongodb, services = {} } = definition
+  if ((postgres ?? mysql ?? mongodb) === undefined) return false
+  const databases = [postgres, mysql, mongodb, ...withOwnDatabase(definition)]
+  const isMigrated =
+    databases.some(one => typeof one === 'object' && [one.migrations ?? []].flat().length > 0) ||
+    [definition, ...Object.values(services)].some(({ setup }) => setup !== undefined)
+  return !(isMigrated && isStartReadOnly)
+}
+
+/** Decides when the further instances of one program may start. */
+export class StartOrder {
+  /** Whether the further instances may start. It never changes back. */
+  isReleased = false
+  /** Whether the first instance has changed rows before that. */
+  private hasWritten = false
+  /** The words of all statements so far. A migration brings new words, while a poll or a health check repeats them. */
+  private readonly words = new Set<string>()
+  private newStatementAt: Micros | undefined = undefined
+  private beganAt: Micros | undefined = undefined
+
+  private readonly scaled: typeof scaledTimeout
+
+  constructor(scaled = scaledTimeout) {
+    this.scaled = scaled
+  }
+
+  /** Whether the first instance has started without creating tables or rows. */
+  get isReadOnly(): boolean {
+    const { isReleased, words } = this
+    return (
+      isReleased && !this.hasWritten && words.size <= MAX_WORDS && ![...words].some(word => CHANGES_SCHEMA.test(word))
+    )
+  }
+
+  /** Notes the bytes that the first instance sends to a database. */
+  queries(bytes: Uint8Array, now: Micros, isWrite = false): void {
+    this.hasWritten ||= isWrite && !this.isReleased
+    const { words } = this
+    const known = words.size
+    if (this.isReleased || known > MAX_WORDS) return
+    for (const word of Buffer.from(bytes)
+      .toString('latin1')
+      .match(/[a-z_]{4,}/gi) ?? [])
+      words.add(word)
+    if (words.size > known) this.newStatementAt = now
+  }
+
+  /** @returns whether the further instances may start now */
+  update({ isReady, heardAt, ends }: FirstInstance, now: Micros): boolean {
+    const beganAt = (this.beganAt ??= now)
+    const hasPassed = (ms: number, since: Micros): boolean => now - since >= msToUs(this.scaled(ms))
+    // A program may never read or listen, so it also counts as started once it has been silent for a while.
+    const hasStarted = isReady
+      ? hasPassed(MIGRATING_MS, this.newStatementAt ?? -Infinity)
+      : hasPassed(STARTING_MS, this.newStatementAt ?? Math.max(heardAt, beganAt))
+    return (this.isReleased ||= hasStarted || ends >= MAX_FAILED_STARTS || hasPassed(START_MS / 2, beganAt))
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Translates the names of injection points in a replay token into the names in the current baseline. Tokens of earlier
+ * releases have names without programs, or with secrets that are now masked.
+ */
+import { isSecretName } from '../../../base/secrets/env-file.ts'
+import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../../config/injection-point.ts'
+import type { ProjectSecrets } from '../../../service/runtime/process/secrets/project-secrets.ts'
+import { withEndpoint } from '../../../service/injection/call-names.ts'
+import type { Experiment } from '../../../plan/sweep/experiment.ts'
+
+/** Strips suffixes such as ` #2` (the occurrence) and ` for orders` (the feed) from the name of an injection point. */
+const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)?$/, '')
+
+/** Maps old names to current names. Old tokens name no program, and count the messages of all programs together. */
+function namesWithoutPrograms(points: readonly InjectionPoint[]): ReadonlyMap<string, string> {
+  const counts = new Map<string, number>()
+  const current = new Map<string, string>()
+  for (const point of points) {
+    const { name, program } = point
+    const message = messageOf(name).slice(0, -inProgram('', program).length || undefined)
+    const feed = isOfStart(point) ? undefined : / for (\S+)$/.exec(name)?.[1]
+    const occurrence = (counts.get(`${message} ${feed}`) ?? 0) + 1
+    counts.set(`${message} ${feed}`, occurrence)
+    if (program !== undefined) current.set(pointName(message, occurrence, feed), name)
+  }
+  return current
+}
+
+/** The experiments of a token, with the names that their injection points have in this baseline. */
+export function inBaseline(
+  stored: readonly Experiment[],
+  points: readonly InjectionPoint[],
+  secrets: Pick<ProjectSecrets, 'masks' | 'settings'>,
+  endpoints?: readonly string[],
+): readonly Experiment[] {
+  const current = namesWithoutPrograms(points)
+  const known = [...points.map(({ name }) => name), ...current.keys()]
+  return withCurrentNames(stored, known, secrets, endpoints).map(experiment =>
+    experiment.map(one => ({ ...one, point: current.get(one.point) ?? one.point })),
+  )
+}
+
+/**
+ * Masks the secrets in stored names as this release does.
+ * @param known the injection points of the baseline
+ */
+export function withCurrentNames(
+  experiments: readonly Experiment[],
+  known: readonly string[],
+  { masks, settings }: Pick<ProjectSecrets, 'masks' | 'settings'>,
+  endpoints: readonly string[] = [],
+): readonly Experiment[] {
+  const messages = new Set(known.map(messageOf))
+  // In the path of a call, an earlier release wrote the name of a secret variable in place of its value.
+  const named = settings
+    .filter(({ name, isPrivate }) => isPrivate && isSecretName(name))
+    .sort((a, b) => b.name.length - a.name.length)
+  const current = (stored: string): string => {
+    const message = messageOf(stored)
+    const expanded = [String, encodeURIComponent].map(encode =>
+      named.reduce((rest, { name, value }) => rest.replaceAll(name, () => encode(value)), message),
+    )
+    const spellings = [message, ...[message, ...expanded].map(one => masks.hideInName(one))]
+    const found = [...spellings, ...spellings.map(one => withEndpoint(one, endpoints))].find(one => messages.has(one))
+    // An unknown path is hidden: it may be a secret that was replaced since, or that only the token's author has.
+    return (found ?? masks.hideInName(message).replace(/ \/.+/, ' /…')) + stored.slice(message.length)
+  }
+  return experiments.map(experiment => experiment.map(aimed => ({ ...aimed, point: current(aimed.point) })))
+}

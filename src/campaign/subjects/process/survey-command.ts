@@ -1,0 +1,91 @@
+/**
+ * Runs a service with a `command` once without faults, and summarises what it read, wrote and rejected. `trial init`
+ * and `trial doctor` use this survey to propose or diagnose a definition.
+ */
+import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
+import type { Workload } from '../../../../workloads/contract.ts'
+import { runSubjects } from '../core/run-subjects.ts'
+import { placeCountsOf } from '../../../trial/users/place-counts.ts'
+import { canIsolate } from '../../../service/runtime/process/network/choose-network.ts'
+import { knowsCallers } from '../../../service/runtime/process/network/fixed-ports.ts'
+import { isOwnTopic } from '../../../service/definition/sinks.ts'
+import { commandOf } from '../../../service/workload/command-workload.ts'
+import type { SubjectResult } from '../core/subject.ts'
+import { EXPERIMENT_STATE } from '../../../service/workload/experiment-state.ts'
+import { guessedFeeds } from './learned-feeds.ts'
+import { failuresOf } from './sweep-results.ts'
+import type { CommandSurvey, NetworkAbilities } from './command-survey.ts'
+import { ProcessSubject } from './process-subject.ts'
+import { commitsRarely } from './record-waits.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import { rejectedFeeds, rejectedRecords } from './survey-rejections.ts'
+import { SIDE_EFFECTS } from '../../../service/side-effects.ts'
+
+export const networkAbilities = async (): Promise<NetworkAbilities> => ({
+  canIsolate: await canIsolate(),
+  canSharePorts: knowsCallers(),
+})
+
+export type SurveyOptions = Pick<SweepOptions, 'switches' | 'metadata' | 'warn' | 'note' | 'onOutput' | 'signal'>
+
+/** @throws TrialError('config') for a program that does not exist, or a database that cannot be prepared */
+export async function surveyCommand(workload: Workload, options: SurveyOptions): Promise<CommandSurvey> {
+  const instances = Math.max(...commandOf(workload)!.programs.map(({ hosts }) => hosts.length))
+  const only = { experiments: [], instances }
+  const subject = new ProcessSubject(workload, { ...options, isSurvey: true, seed: 'init', faults: [], only })
+  return surveyOf(subject, (await runSubjects([subject], { signal: options.signal }))[0]!)
+}
+
+/** Summarises the last run of the service. */
+export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectResult): CommandSurvey {
+  const { sweep, runs, runner, warnings } = subject
+  const feeds = runner.feeds.map(({ name }) => name)
+  const run = runs.at(-1)
+  const baseline = run?.baseline
+  const failure = run && failuresOf(run)[0]
+  const { places = [], state = [], filtered } = (run && placeCountsOf(run.result.results)) ?? {}
+  const { reads = new Set<string>(), writes = [], groups = [] } = run?.topics ?? {}
+  const rejections = run ? [...rejectedFeeds(run.checkedRecords, SIDE_EFFECTS.in(run.outside))] : []
+  const rejected = rejections.map(([feed]) => feed)
+  const [rejection] = rejections.map(
+    ([feed, sink]) => `records of ${feed} reach ${sink}, so the service seems to reject them`,
+  )
+  const idle = feeds.filter(name => run?.busyFeeds.has(name) !== true || rejected.includes(name))
+  const isRejected = rejected.length > 0 && idle.length === feeds.length
+  const withIds = places.flatMap(({ place, reached }) => (reached > 0 ? place : []))
+  const compared = state.flatMap(({ sink, method }) => (method === undefined ? [] : sink))
+  return {
+    verdict: verdict === 'valid' && rejection !== undefined ? 'unknown' : verdict,
+    reason: reason ?? failure?.title ?? rejection,
+    anomaly: failure?.anomaly,
+    failedSink: serviceEvidence(failure ?? {}).place,
+    idle,
+    reads: run === undefined ? [] : guessedFeeds(run.topics),
+    writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name, groups)),
+    lastTopics: [...writes].filter(
+      name => run?.lastTopics?.includes(name) && !feeds.includes(name) && !isOwnTopic(name, groups),
+    ),
+    places: isRejected ? [] : [...new Set([...withIds, ...compared])],
+    instances: runner.instances,
+    output: run?.output ?? [],
+    refused: sweep.network!.refused,
+    unusedDatabases: sweep.network!.unusedDatabases,
+    warnings,
+    filtered,
+    rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, SIDE_EFFECTS.in(run.outside))),
+    isBlocked: verdict !== 'valid' && run !== undefined && EXPERIMENT_STATE.in(run.outside).uncommitted.size > 0,
+    // The commit of a record that fails waits for the backoff of its retries, which is no commit interval.
+    ...(commitsRarely(baseline) &&
+      verdict === 'valid' &&
+      rejection === undefined && {
+        rareCommits: { waitMs: baseline!.commitMs!, hasStreams: baseline!.hasStreams === true },
+      }),
+    run: run && {
+      history: run.result.history,
+      facts: run.facts,
+      outside: run.outside,
+      isDrained: true,
+      topics: run.topics,
+    },
+  }
+}

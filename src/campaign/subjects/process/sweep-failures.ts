@@ -1,0 +1,202 @@
+/**
+ * Collects the failures of a sweep of real processes. It decides which findings of a run are new, has them described
+ * at once, and confirms them by running their experiments again.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { Finding } from '../../../../checkers/contract.ts'
+import type { Workload } from '../../../../workloads/contract.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import type { Scheduler } from '../core/scheduler.ts'
+import { TrialError } from '../../../base/trial-error.ts'
+import { count } from '../../../base/words.ts'
+import { type Experiment, experimentText, isSameExperiment } from '../../../plan/sweep/experiment.ts'
+import { isDuplicate } from '../../../trial/duplicates.ts'
+import { commandOf } from '../../../service/workload/command-workload.ts'
+import { confirm, type Confirmed, type ReportedRun, unconfirmed } from './confirm.ts'
+import { experimentOf, kindOf, withConfirmation } from './run-findings.ts'
+import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
+import type { ShareResult } from './run-share.ts'
+import { hasStalled } from './stalled-run.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import { type ExperimentResult, failuresOf } from './sweep-results.ts'
+import type { Candidate } from './candidates.ts'
+import { isUndecided, mayBeRelayed, whyNoFailure } from './incomplete-checks.ts'
+
+/** A finding that is not confirmed yet. */
+export interface Suspect {
+  readonly run: ProcessRun
+  readonly finding: Finding
+  /** The index of the run's first experiment among all experiments that the sweep has tried. */
+  readonly firstTried: number
+}
+
+/** The options that differ between the runs of one sweep. */
+export type RunRequest = Pick<ProcessRunOptions, 'maxExperiments' | 'next'> &
+  Partial<ProcessRunOptions> & {
+    /** At this wall-clock time the run is interrupted, and has no result. */
+    readonly deadline?: number
+  }
+
+export type Failure = Confirmed<ReportedRun>
+
+type Start = (request: RunRequest) => Promise<ProcessRun>
+
+/**
+ * Builds the request for a run with exactly these experiments.
+ * @param until after this wall-clock time, no experiment but the first begins
+ */
+export const requestFor = ({ experiments, instances, conditions, input }: Candidate, until = Infinity): RunRequest => ({
+  instances,
+  conditions,
+  input,
+  maxExperiments: experiments.length,
+  isBlind: true,
+  onPhase: undefined,
+  next: (_, { length }) => (length > 0 && Date.now() >= until ? undefined : experiments[length]),
+})
+
+export class SweepFailures {
+  /** Holds one failure for each anomaly and cause. A duplicate comes last. */
+  readonly confirmed: Failure[] = []
+  /** The runs that were described before their confirmation. */
+  readonly described: ReportedRun[] = []
+  private readonly workload: Workload
+  private readonly options: SweepOptions
+  /** The reports of the failures that await their confirmation, by their kind. */
+  private readonly pending = new Map<string, string | undefined>()
+  private spentMs = 0
+
+  constructor(workload: Workload, options: SweepOptions) {
+    this.workload = workload
+    this.options = options
+  }
+
+  /** Returns the new findings of a run. An anomaly that is already confirmed is new only if it has another cause. */
+  async newIn(run: ProcessRun, scheduler: Scheduler<unknown>): Promise<readonly Finding[]> {
+    const found: Finding[] = []
+    for (const [kind, [finding]] of groupBy(failuresOf(run), kindOf)) {
+      const isKnown = !scheduler.isNew(kind)
+      const cause = isKnown && !isDuplicate(finding!) ? await this.options.causeOf?.(run, finding!) : undefined
+      if (!isKnown || (cause !== undefined && scheduler.isNew(`${kind} by ${cause}`))) found.push(finding!)
+    }
+    return found
+  }
+
+  /** Describes a failure before its confirmation, unless an equal one waits for that or a relay may repair it. */
+  async describe(failure: Failure): Promise<void> {
+    const kind = kindOf(failure.finding)
+    if (this.options.onSeen === undefined || this.pending.has(kind) || mayBeRelayed(failure)) return
+    this.described.push(failure.run)
+    this.pending.set(kind, await this.options.onSeen(failure))
+  }
+
+  /** @param tried the results of the sweep's experiments, which are updated with the outcome of the confirmation */
+  async confirm(
+    { run, finding, firstTried }: Suspect,
+    tried: ExperimentResult[],
+    start: Start,
+    scheduler: Scheduler<unknown>,
+  ): Promise<void> {
+    const { onConfirmed, causeOf, shrinks = true, shrinkBudget, note, onExperiment } = this.options
+    await this.describe(unconfirmed(run, finding, shrinks))
+    const kind = kindOf(finding)
+    const began = Date.now()
+    let phase = `confirming ${finding.anomaly}`
+    let cause: Promise<string | undefined> | undefined
+    const causeIn = (one: Confirmed) =>
+      (cause ??= scheduler.maxFailures > 1 ? causeOf?.(one.run, one.finding) : undefined)
+    const confirmed = await confirm(run, finding, {
+      isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
+      shrinks,
+      input: this.workload.input,
+      shrinkBudget,
+      deadline: scheduler.deadline,
+      confirmsUntil: began + (this.options.confirmMs ?? Infinity) - this.spentMs,
+      run: (candidate, shortcuts) => {
+        const { experiments } = candidate
+        onExperiment?.(`${phase}: ${experimentsText(experiments)}`)
+        return start({ ...requestFor(candidate), ...shortcuts, note: sentence => note?.(`${phase}: ${sentence}`) })
+      },
+      onRecurred: async failure => (kindOf(failure.finding) === kind ? this.describe(failure) : undefined),
+      onConfirmed: async smallest => {
+        phase = `repeating ${finding.anomaly}`
+        if (!whyNoFailure(smallest) && scheduler.isNew(reasonFor(smallest, await causeIn(smallest))))
+          await onConfirmed?.({ ...smallest, firstReport: this.pending.get(kind) })
+      },
+    })
+    this.spentMs += Date.now() - began
+    const firstReport = this.pending.get(kind)
+    this.pending.delete(kind)
+    const unknown = whyNoFailure(confirmed)
+    const { length } = run.finished
+    const failing = unknown === undefined ? confirmed.experiments : []
+    const own = tried.slice(firstTried, firstTried + length)
+    const suspect = experimentOf(run, finding) ?? length - 1
+    const earlier = this.confirmed.map(one => one.finding.anomaly)
+    tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
+    const where = firstReport === undefined ? '' : `\n  report  ${firstReport}`
+    if (unknown === undefined) return this.add({ ...confirmed, firstReport }, scheduler, await causeIn(confirmed))
+    scheduler.unknown({ ...unknown, reason: unknown.reason + where })
+    const other = certainBeside(run, finding).find(one => scheduler.isNew(kindOf(one)))
+    if (other !== undefined) await this.confirm({ run, finding: other, firstTried }, tried, start, scheduler)
+  }
+
+  /** Describes the failures of other threads. A report replays its run, so this thread must be between two runs. */
+  async describeOthers(results: readonly ShareResult[], scheduler: Scheduler<unknown>): Promise<void> {
+    for (const { failure } of results)
+      if (failure && scheduler.isNew(kindOf(failure.finding)) && !this.described.includes(failure.run))
+        await this.describe(failure)
+  }
+
+  /** Counts the failures of other threads that have not recurred in this thread, or were not repeated. */
+  addUnrepeated(results: readonly ShareResult[], tried: ExperimentResult[], scheduler: Scheduler<unknown>): void {
+    for (const seen of results.flatMap(one => one.failure ?? [])) {
+      const kind = kindOf(seen.finding)
+      const at = tried.findIndex(
+        ({ experiment, conditions }) =>
+          isSameExperiment(experiment, seen.experiments.at(-1)!) && isDeepStrictEqual(conditions, seen.conditions),
+      )
+      const failure = { ...seen, runs: Number(at >= 0), firstReport: this.pending.get(kind) }
+      if (scheduler.failures >= scheduler.maxFailures || !scheduler.isNew(kind) || whyNoFailure(failure)) continue
+      if (at >= 0) tried[at] = { ...tried[at]!, verdict: 'invalid', anomaly: seen.finding.anomaly }
+      this.options.warn?.(`${kind} was seen only in a parallel cluster. If instances share files, run with --jobs 1`)
+      this.add({ ...failure, ...(scheduler.isTimeUp && { cutShort: 'time' }) }, scheduler)
+    }
+  }
+
+  /** A user who has read a failure may rebuild the program while the sweep goes on. @throws any other error */
+  keepDespite(error: unknown, scheduler: Scheduler<unknown>): void {
+    if (scheduler.failures === 0 || !(error instanceof TrialError) || error.code !== 'config') throw error
+    this.options.warn?.(`the sweep ends early: ${error.message}`)
+    scheduler.giveUp()
+  }
+
+  add(confirmed: Failure, scheduler: Scheduler<unknown>, cause?: string): void {
+    const reason = reasonFor(confirmed, cause)
+    // The smaller run may show a cause that is known already.
+    if (!scheduler.isNew(reason)) return
+    this.confirmed.push(confirmed)
+    scheduler.fail({ reason })
+  }
+}
+
+function experimentsText([first = [], ...others]: readonly Experiment[]): string {
+  const text = experimentText(first)
+  if (others.length === 0) return text
+  return others.every(other => isSameExperiment(other, first))
+    ? `${text}, ${others.length + 1} times, to see how often it fails`
+    : `${text}, followed by ${count(others.length, 'other experiment')}`
+}
+
+const reasonFor = ({ finding }: Failure, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
+
+/** Lists what the check of an undecided finding has shown for certain. Duplicates are confirmed after the sweep. */
+function certainBeside(run: ProcessRun, finding: Finding): readonly Finding[] {
+  const isCertain = (one: Finding): boolean => !isUndecided(unconfirmed(run, one))
+  if (isCertain(finding)) return []
+  // Other anomalies may only follow from a write that was still to come.
+  const mayLackWrites = hasStalled(run) || (run.notAwaited ?? []).length > 0
+  const standsAlone = ({ anomaly }: Finding) =>
+    !mayLackWrites || anomaly === 'no-progress' || anomaly === 'never-handled'
+  return failuresOf(run).filter(one => !isDuplicate(one) && standsAlone(one) && isCertain(one))
+}

@@ -1,0 +1,146 @@
+/**
+ * Lends experiments of a sweep to worker threads, which saves time because an experiment with real processes mostly
+ * waits. Only a valid result of a thread counts. After any other outcome the experiments return to the queue, so the
+ * main thread finds and confirms each failure.
+ */
+import { availableParallelism } from 'node:os'
+import type { Millis } from '../../../base/time.ts'
+import type { Experiment } from '../../../plan/sweep/experiment.ts'
+import type { NetworkChoice } from '../../../service/runtime/process/network/choose-network.ts'
+import { MachineUse, type MeasuredUse, runsThatFit } from './machine-use.ts'
+import type { Share, ShareResult, ShareRunner } from './run-share.ts'
+import { requestReference, startsAlikeInThreads } from './parallel-reference.ts'
+import type { ParallelRunner } from './process-references.ts'
+import type { PlannedSweep } from './planned-sweep.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import { passThroughOf } from '../../../service/definition/isolation.ts'
+import type { CommandService } from '../../../service/workload/command-workload.ts'
+
+/** The most runs at a time. A sweep has too few experiments to use more. */
+export const MAX_RUNS = 8
+/** This also caps `--jobs`, which is often chosen for simulated trials that need far less than real processes. */
+const MAX_UNMEASURED_RUNS = 4
+
+/**
+ * Returns how many runs may go on at a time.
+ * @param jobs undefined if the user has not chosen a number
+ */
+export function concurrentRuns(
+  jobs: number | undefined,
+  { kind, reachesServers }: Pick<NetworkChoice, 'kind' | 'reachesServers'>,
+  use: MeasuredUse | undefined,
+): number {
+  const unmeasured = Math.min(jobs ?? availableParallelism(), MAX_UNMEASURED_RUNS)
+  if (jobs !== undefined) return unmeasured
+  // All runs feed the same ids, so they would disturb each other in a server of the user.
+  if (reachesServers === true) return 1
+  return use === undefined ? unmeasured : Math.min(runsThatFit(use), kind === 'isolated' ? MAX_RUNS : unmeasured)
+}
+
+/** Two clusters can run side by side if two instances can, and if they share no port and no server. */
+export function canRunTwice({ definition, programs }: CommandService, { kind }: NetworkChoice): boolean {
+  const hasOwnPorts = kind === 'isolated' || (kind === 'open' && Object.keys(definition.ports ?? {}).length === 0)
+  return hasOwnPorts && programs.every(({ hosts }) => hosts.length > 1) && passThroughOf(definition).length === 0
+}
+
+export class SweepHelpers {
+  readonly results: ShareResult[] = []
+  private readonly idle: ShareRunner[]
+  /** The time at which each running share began. */
+  private readonly running = new Map<Promise<unknown>, Millis>()
+  private finishedMs: Millis = 0
+  private readonly stopped = new AbortController()
+  private readonly signal: AbortSignal
+  private readonly options: SweepOptions
+  private use: MachineUse | undefined = undefined
+
+  constructor(options: SweepOptions) {
+    const { helpers = [], signal } = options
+    this.signal = AbortSignal.any([this.stopped.signal, signal ?? []].flat())
+    this.idle = [...helpers]
+    this.options = options
+  }
+
+  get isBusy(): boolean {
+    return this.running.size > 0
+  }
+
+  beginMeasuring(): void {
+    if (this.options.jobs === undefined && this.idle.length > 0) this.use = new MachineUse()
+  }
+
+  /** @param leastMs the shortest expected duration of a share (the experiments of one thread) */
+  lend(
+    planned: PlannedSweep,
+    network: NetworkChoice,
+    leastMs: Millis,
+    shareOf: (experiments: readonly Experiment[], number: number) => Share,
+  ): void {
+    for (const experiments of planned.lend(this.room(network), leastMs)) {
+      const share = shareOf(experiments, this.results.length + this.running.size)
+      void this.start(share, result => {
+        this.results.push(result)
+        planned.takeBack(experiments, result)
+      })
+    }
+  }
+
+  /**
+   * Runs a share in addition to the planned experiments.
+   * @returns whether it passes, or undefined if no further run fits on the machine
+   */
+  passes(planned: PlannedSweep, share: Share, network: NetworkChoice): Promise<boolean> | undefined {
+    if (this.room(network) <= 0) return undefined
+    return this.start(share, result => {
+      const hasPassed = result.tried.length === share.experiments.length
+      if (share.seeksRisks === true) return hasPassed
+      this.results.push(result)
+      if (hasPassed) planned.addTriedElsewhere(result.tried)
+      return hasPassed
+    })
+  }
+
+  /** Returns the thread for reference runs, if the service needs them and a further run fits on the machine. */
+  forReferences(service: CommandService, network: NetworkChoice): ParallelRunner | undefined {
+    const { referenceThread: thread, switches, isSurvey, signal } = this.options
+    const { defaultCheck, api } = service.definition
+    const isUseful = defaultCheck && api === undefined && isSurvey !== true && startsAlikeInThreads(service)
+    if (thread === undefined || !isUseful || !canRunTwice(service, network) || this.room(network) <= 0) return undefined
+    signal?.addEventListener('abort', () => void thread.stop())
+    return { run: (source, input) => requestReference(thread, switches, source, input), stop: thread.stop }
+  }
+
+  private room(network: NetworkChoice): number {
+    // If one thread has passed no experiment, further threads would only add load or fail in the same way.
+    if (this.signal.aborted || this.results.some(({ tried }) => tried.length === 0)) return 0
+    const furtherMs = [...this.running.values()].reduce((sum, at) => sum + performance.now() - at, this.finishedMs)
+    const fitting = concurrentRuns(this.options.jobs, network, this.use?.measure(furtherMs))
+    return Math.min(fitting - 1 - this.running.size, this.idle.length)
+  }
+
+  private start<T>(share: Share, onResult: (result: ShareResult) => T): Promise<T> {
+    const runner = this.idle.pop()!
+    // An error is dropped: the main thread will meet it too, unless it only came from running side by side.
+    const done: Promise<T> = runner(share, this.signal)
+      .catch((): ShareResult => ({ tried: [] }))
+      .then(result => {
+        this.finishedMs += performance.now() - this.running.get(done)!
+        this.running.delete(done)
+        this.idle.push(runner)
+        return onResult(result)
+      })
+    this.running.set(done, performance.now())
+    return done
+  }
+
+  /** Waits for the end of one of the running shares. */
+  async nextResult(): Promise<void> {
+    await Promise.race(this.running.keys())
+  }
+
+  /** Stops all threads' runs, for example so that a failure is confirmed without their load. */
+  async stop(): Promise<void> {
+    this.stopped.abort()
+    await Promise.all(this.running.keys())
+  }
+}

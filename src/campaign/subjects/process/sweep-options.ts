@@ -1,0 +1,62 @@
+/** Declares the options for a sweep of real processes. Limits of time and failures are options of the campaign. */
+import type { Finding } from '../../../../checkers/contract.ts'
+import type { MetadataMode } from '../../../config/cluster.ts'
+import type { Experiment } from '../../../plan/sweep/experiment.ts'
+import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
+import type { Candidate } from './candidates.ts'
+import type { Failure } from './sweep-failures.ts'
+import type { ReferenceThread } from './parallel-reference.ts'
+import type { ProcessRun } from './run-processes.ts'
+import type { ShareRunner } from './run-share.ts'
+import type { Conditions } from '../../../config/conditions.ts'
+import type { Switches } from '../../../config/switches.ts'
+
+export interface SweepOptions {
+  readonly switches: Switches
+  readonly seed: string
+  readonly faults: readonly ExperimentFault[]
+  /** The number of experiments. The default is each single fault at each of its injection points, and a few pairs. */
+  readonly rounds?: number | undefined
+  /** An experiment that the user has written. If it is set, no other experiment runs. */
+  readonly scenario?: Experiment | undefined
+  /** Conditions for every run, whatever the definition's bounds are. By default the sweep chooses them. */
+  readonly conditions?: Conditions | undefined
+  /** The input variant of every experiment. By default a few variants get runs of their own. */
+  readonly variant?: string | undefined
+  /** Whether other workloads get the part of `--time` that this sweep leaves. */
+  readonly sharesTime?: boolean | undefined
+  /** The time for all confirmations together. After it, only an incomplete check gets a further run. */
+  readonly confirmMs?: number | undefined
+  /** The workloads with an earlier failure for whose replay `--time` was too short. */
+  readonly unreplayed?: readonly string[] | undefined
+  readonly metadata?: MetadataMode | undefined
+  /** Other threads that can run experiments. */
+  readonly helpers?: readonly ShareRunner[]
+  readonly referenceThread?: ReferenceThread | undefined
+  /** The most runs at a time. The default is as many as fit on the machine. */
+  readonly jobs?: number | undefined
+  /** Returns the code of a finding's cause. Without this function, failures differ only by their anomaly. */
+  readonly causeOf?: ((run: ProcessRun, finding: Finding) => Promise<string | undefined>) | undefined
+  /** This is set by `trial init` and `trial doctor`, which only ask what the service does without faults. */
+  readonly isSurvey?: boolean
+  /** Leaves out the runs that can only give risks. */
+  readonly skipsRisks?: boolean
+  readonly shrinks?: boolean
+  /** The most candidates to try when shrinking generated input. */
+  readonly shrinkBudget?: number
+  /** Runs only these experiments, as for a token. A fault that misses its injection point is moved to other points. */
+  readonly only?: Candidate | undefined
+  readonly signal?: AbortSignal | undefined
+  /** Receives each line that a process writes. Secrets are not masked. */
+  readonly onOutput?: (line: string) => void
+  readonly note?: (sentence: string) => void
+  /** Receives the warnings that the user must see even in a quiet run. */
+  readonly warn?: (sentence: string) => void
+  /** Receives a new failure before its confirmation. @returns the path of its report, if it has written one */
+  readonly onSeen?: ((failure: Failure) => Promise<string | undefined>) | undefined
+  /** Receives a new failure once it has recurred and is shrunk. Further repetitions change only its counts. */
+  readonly onConfirmed?: ((failure: Failure) => Promise<void>) | undefined
+  /** Receives the result of all required runs, if the sweep goes on to look for risks. */
+  readonly onPassed?: (sentence: string) => void
+  readonly onExperiment?: (text: string) => void
+}

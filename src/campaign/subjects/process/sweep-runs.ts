@@ -1,0 +1,155 @@
+/**
+ * Starts the runs of a sweep, which tests real processes with each fault at each injection point. `SweepRuns` keeps
+ * what the runs share: the feeds (input topics), the number of instances, the network, and the runs without faults that
+ * serve for comparison (the baseline and the reference runs). Each input variant has its own `SweepRuns`.
+ */
+import type { Workload } from '../../../../workloads/contract.ts'
+import { inVariant } from '../../../../workloads/in-variant.ts'
+import { masked } from '../../../base/secrets/secrets.ts'
+import type { Millis } from '../../../base/time.ts'
+import type { Conditions } from '../../../config/conditions.ts'
+import type { Experiment } from '../../../plan/sweep/experiment.ts'
+import type { FedTopicDefinition } from '../../../service/definition/definition.ts'
+import type { Connections } from '../../../service/runtime/process/contract.ts'
+import type { NetworkChoice } from '../../../service/runtime/process/network/choose-network.ts'
+import { projectSecrets } from '../../../service/runtime/process/secrets/project-secrets.ts'
+import { type CommandService, commandOf } from '../../../service/workload/command-workload.ts'
+import { withMaskedErrors } from '../../../trial/users/masked-run.ts'
+import { INTERRUPTED } from '../core/subject.ts'
+import { untilDeadline } from '../core/until-deadline.ts'
+import type { RelayWait } from './relay-wait.ts'
+import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { processPlan } from './process-plan.ts'
+import { ProcessReferences } from './process-references.ts'
+import { type ProcessRun, runProcesses } from './run-processes.ts'
+import { inBaseline } from './stored-names.ts'
+import type { RunRequest } from './sweep-failures.ts'
+import { canRunTwice } from './sweep-helpers.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import { verdictOf } from './sweep-results.ts'
+import { variedBatches } from './variants/varied-batches.ts'
+
+export class SweepRuns {
+  /** The conditions (such as a backlog) of each valid run, including runs that were made to confirm a failure. */
+  readonly passed: Conditions[] = []
+  connections: Connections[] = []
+  /** How long the first run has taken, with its reference runs. */
+  firstRunMs: Millis = 0
+  readonly workload: Workload
+  feeds: readonly FedTopicDefinition[]
+  instances: number
+  network!: NetworkChoice
+  baseline: ProcessBaseline | undefined = undefined
+  unpacksUntil = Infinity
+  private relayWait: RelayWait = 'full'
+  private references: ProcessReferences
+  private readonly ofVariants = new Map<string | undefined, SweepRuns>()
+  private readonly service: CommandService
+  private readonly options: SweepOptions
+
+  constructor(workload: Workload, options: SweepOptions) {
+    this.workload = workload
+    this.service = commandOf(workload)!
+    this.options = options
+    this.references = new ProcessReferences(workload)
+    this.feeds = this.service.definition.feeds
+    this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
+  }
+
+  readonly start = async (own: RunRequest): Promise<ProcessRun> => {
+    const { seed, signal, note, onOutput } = this.options
+    if (signal?.aborted === true) throw INTERRUPTED
+    const { service, common } = this
+    const { inputSeed = 0, maxExperiments, conditions, deadline = Infinity } = own
+    const input =
+      own.input ?? (service.varied && variedBatches(service, `${seed}/${inputSeed}`, maxExperiments, conditions))
+    const began = Date.now()
+    const run = await untilDeadline(deadline, signal, limited =>
+      runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own, input, signal: limited }),
+    )
+    if (run.relay !== undefined) this.relayWait = 'if-suspected'
+    this.firstRunMs ||= Date.now() - began
+    this.connections.push(run.connections)
+    const isWhole = run.finished.length >= (own.isBlind ? Math.max(1, maxExperiments) : 1)
+    if (own.conditions && isWhole && verdictOf(run).verdict === 'valid') this.passed.push(own.conditions)
+    return run
+  }
+
+  /** @throws TrialError('config') if the definition has no such variant */
+  forVariant(name: string | undefined): SweepRuns {
+    const { workload, options, ofVariants, instances, network, connections, relayWait, unpacksUntil } = this
+    if (name === workload.variant) return this
+    const runner = ofVariants.get(name) ?? new SweepRuns(inVariant(workload, name), options)
+    ofVariants.set(name, runner)
+    return Object.assign(runner, { instances, network, connections, relayWait, unpacksUntil })
+  }
+
+  /** The first reference run, which has got its records one at a time. */
+  get serialBaseline() {
+    return this.references.knownBaseline
+  }
+
+  /** Makes a reference run with the variant. @returns how the service rejects that input, if it does */
+  async whyRejects(name: string): Promise<string | undefined> {
+    const { workload, service, references, common } = this.forVariant(name)
+    if (common.signal?.aborted === true) throw INTERRUPTED
+    const batches = variedBatches(service, common.seed, 1).map(batch => ({ ...batch, trailers: [] }))
+    const run = () => references.ofAll({ ...common, baseline: this.baseline, batches })
+    const { plan } = processPlan(service, { ...common, experiments: batches.length, input: batches })
+    return withMaskedErrors(plan, workload, async () =>
+      masked(await service.varied!.whyDropped(service.schemas, this.serialBaseline!, run)),
+    )
+  }
+
+  private get common() {
+    const { seed, signal, note, isSurvey, only, metadata = only?.metadata } = this.options
+    const { feeds, instances, baseline, network, references, relayWait, unpacksUntil } = this
+    const learned = { feeds, instances, baseline, network, references, relayWait }
+    return { ...learned, seed, signal, note, isSurvey, metadata, unpacksUntil }
+  }
+
+  /** The settings for runs in other threads, or undefined if the service cannot run there. */
+  get forThreads() {
+    const { seed, only, conditions, metadata, switches } = this.options
+    const { service, instances, network, relayWait } = this
+    if ((only ?? service.varied) !== undefined || instances < 2 || !canRunTwice(service, network)) return undefined
+    const feeds = this.feeds.map(({ name }) => name)
+    return { seed, conditions, metadata, switches, feeds, relayWait, baseline: this.baseline! }
+  }
+
+  /** Makes a run without input, and uses the topics that the service reads in that run as the feeds. */
+  async learnFeeds(): Promise<ProcessRun> {
+    const run = await this.start({ instances: 1, maxExperiments: 0, next: () => undefined })
+    const { topics } = run
+    const { isSurvey, note, warn } = this.options
+    const names = isSurvey === true ? guessedFeeds(topics) : learnedFeeds(topics, this.service.definition)
+    const unfed = inputTopics(topics).filter(name => !names.includes(name))
+    if (unfed.length > 0 && !isSurvey)
+      warn?.(`no records are fed to ${unfed.join(', ')}; \`feeds\` or --feed changes that`)
+    this.feeds = names.map(name => ({ name }))
+    if (names.length > 0) note?.(`the service reads ${names.join(', ')}`)
+    return run
+  }
+
+  /** Drops learned feeds that the service turns out to write itself. @returns whether any feed was dropped */
+  dropsFeeds({ topics }: ProcessRun): boolean {
+    const feeds = this.feeds.filter(({ name }) => !topics.writes.has(name))
+    const isLearned = this.service.definition.feeds.length === 0
+    if (!isLearned || feeds.length === 0 || feeds.length === this.feeds.length) return false
+    this.feeds = feeds
+    return true
+  }
+
+  /** Gives the experiments of a token the names that their injection points have in the baseline. */
+  resolved(stored: readonly Experiment[]): readonly Experiment[] {
+    const { definition, folder } = this.service
+    const { points = [], rules } = this.baseline ?? {}
+    return inBaseline(stored, points, projectSecrets(definition, folder), rules?.endpoints)
+  }
+
+  forgetBaseline(): void {
+    this.baseline = undefined
+    this.references = new ProcessReferences(this.workload)
+  }
+}

@@ -1,0 +1,32 @@
+/** Measures how fast real processes handle records, so that a slow service gets less input. */
+import { groupBy } from '../../../base/group-by.ts'
+import { type Millis, US_PER_MS } from '../../../base/time.ts'
+import type { Passed } from './record-tracker.ts'
+
+/** A service that needs at most this long for a record gets the full input. */
+const FAST_RECORD_MS = 300
+
+/**
+ * Returns the time that the slowest program needs for a record: the median time between an instance's first writes for
+ * two records, of which the second was already waiting. A service that writes late, but in batches, is therefore fast.
+ * @param records the messages of each record
+ */
+export function recordMsOf(records: readonly (readonly Pick<Passed, 'kind' | 'host' | 'program' | 'time'>[])[]) {
+  const writes = records.flatMap(passed =>
+    [...groupBy(passed, ({ host }) => host).values()].flatMap(own => {
+      const write = own.find(({ kind }) => kind === 'write')
+      return write === undefined ? [] : { ...write, arrivedAt: passed[0]!.time }
+    }),
+  )
+  writes.sort((a, b) => a.time - b.time)
+  const medians = [...groupBy(writes, ({ program }) => program).values()].map(ofProgram => {
+    const gaps = [...groupBy(ofProgram, ({ host }) => host).values()].flatMap(own =>
+      own.slice(1).flatMap(({ time, arrivedAt }, at) => (arrivedAt <= own[at]!.time ? time - own[at]!.time : [])),
+    )
+    return gaps.sort((a, b) => a - b)[(gaps.length - 1) >> 1] ?? 0
+  })
+  return Math.round(Math.max(0, ...medians) / US_PER_MS)
+}
+
+/** The share of the usual number of records that a service gets in bursts and backlogs. It is 1 for a fast service. */
+export const inputShareOf = (recordMs: Millis = 0): number => Math.min(1, FAST_RECORD_MS / recordMs)

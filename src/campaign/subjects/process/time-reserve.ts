@@ -1,0 +1,78 @@
+/**
+ * Estimates how long real processes need for one more experiment (a test of one or two faults) and the check of its
+ * run. The check repeats the input without faults in reference runs, which must also fit into `--time`.
+ */
+import type { Millis } from '../../../base/time.ts'
+import { timeSpan } from '../../../base/words.ts'
+import type { RunCosts } from './run-costs.ts'
+import type { FinishedExperiment } from './running-experiment.ts'
+import type { SweepOptions } from './sweep-options.ts'
+
+export type RunPhase = 'starting' | 'baseline' | 'checking'
+
+/** Before any check was measured, a reference run is assumed to need this time for the records of an experiment. */
+const FIRST_CHECK_MS = 1_000
+
+export class TimeReserve {
+  private readonly now: () => Millis
+  private phaseBegan: Millis = 0
+  startMs: Millis = 0
+  /** The shortest check per experiment so far. The first check is slower, as it makes runs that later ones reuse. */
+  private checkMs: Millis | undefined = undefined
+  private readonly durations: Millis[] = []
+  private isRunning = false
+  /** The experiments of the current run. */
+  unchecked: FinishedExperiment[] = []
+  /** The time that the service needs for each record, which a reference run cannot undercut. */
+  recordMs: Millis = 0
+
+  constructor(now: () => Millis = Date.now) {
+    this.now = now
+  }
+
+  enter(phase: RunPhase): void {
+    this.isRunning = true
+    if (phase === 'baseline') this.startMs = this.now() - this.phaseBegan
+    this.phaseBegan = this.now()
+  }
+
+  addExperiment(finished: FinishedExperiment): void {
+    this.durations.push(1_000 * finished.seconds)
+    this.unchecked.push(finished)
+  }
+
+  endRun(): void {
+    const ms = Math.max(0, this.now() - this.phaseBegan - this.startMs)
+    if (this.unchecked.length > 0) this.checkMs = Math.min(this.checkMs ?? Infinity, ms / this.unchecked.length)
+    this.unchecked = []
+    this.isRunning = false
+  }
+
+  get ms(): Millis {
+    const { startMs, durations, unchecked, isRunning, checkMs = FIRST_CHECK_MS } = this
+    // A run that has started gets at least one experiment, because it must be checked anyway.
+    if (durations.length === 0 || (isRunning && unchecked.length === 0)) return 0
+    const experimentMs = durations.reduce((sum, ms) => sum + ms, 0) / durations.length
+    const starts = isRunning ? 1 : 2
+    const workMs = this.recordMs * unchecked.flatMap(({ ids }) => ids).length
+    return starts * startMs + experimentMs + Math.max(workMs, checkMs * (1 + unchecked.length))
+  }
+}
+
+/**
+ * A sweep makes its first run however short its time is, unless the replay of an earlier failure has run until the
+ * deadline. Such a sweep is given a single millisecond.
+ */
+export const isUsedUpByReplays = ({ unreplayed = [] }: SweepOptions, name: string, deadline: number): boolean =>
+  unreplayed.includes(name) && deadline - Date.now() <= 1
+
+/** Warns if the time that the baseline has left is too short for a kill, the restart and their check. */
+export function warnIfTooShort(costs: RunCosts, leftMs: Millis, warn?: (sentence: string) => void): void {
+  const neededMs = Math.round(costs.runMs(1))
+  if (leftMs >= neededMs) return
+  const left = leftMs > 0 ? `only ${timeSpan(Math.round(leftMs))}` : 'nothing'
+  warn?.(
+    `--time is too short: ${left} is left after the start and the baseline, and a single experiment with its check ` +
+      `takes about ${timeSpan(neededMs)}. Raise --time, or leave it out`,
+  )
+}

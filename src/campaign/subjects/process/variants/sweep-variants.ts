@@ -1,0 +1,273 @@
+/**
+ * Adds runs with input variants (changed forms of the input) to a sweep of real processes. The sweep's planned faults
+ * are still tested with the definition's input, in which no later record or request can hide the loss of an earlier
+ * one. Each variant costs at least four starts of the service, so only a few variants are tried.
+ */
+import type { Millis } from '../../../../base/time.ts'
+import {
+  canBeMixed,
+  describeVariant,
+  isRejection,
+  NOT_APPLICABLE,
+  partsOfVariant,
+} from '../../../../config/variants.ts'
+import { countsAs, RunList } from '../../../../plan/conditions/run-list.ts'
+import { unstatedOf } from '../../../../plan/conditions/unstated.ts'
+import { type Experiment, experimentText } from '../../../../plan/sweep/experiment.ts'
+import type { SweepPlan } from '../../../../plan/sweep/plan-sweep.ts'
+import { chooseVariants, updatesCandidates } from '../../../../service/variants/choose-variants.ts'
+import { variableInput } from '../../../../service/variants/varied-service.ts'
+import { commandOf } from '../../../../service/workload/command-workload.ts'
+import { acceptedMix, chooseUpdates, reasonOfError, unusableVariant } from '../../../../trial/users/input-variants.ts'
+import type { Scheduler } from '../../core/scheduler.ts'
+import { INTERRUPTED } from '../../core/subject.ts'
+import { confirm, type Confirmed } from '../confirm.ts'
+import { commitsRarely } from '../record-waits.ts'
+import type { RunCosts } from '../run-costs.ts'
+import type { ProcessRun } from '../run-processes.ts'
+import { requestFor } from '../sweep-failures.ts'
+import type { SweepOptions } from '../sweep-options.ts'
+import { failuresOf, verdictOf } from '../sweep-results.ts'
+import type { SweepRuns } from '../sweep-runs.ts'
+import { MAX_EXPERIMENTS, variantExperiments } from './variant-experiments.ts'
+
+const MAX_VARIANTS = 2
+/** No variant is tried after the service has rejected this many inputs. */
+const MAX_REJECTED = 5
+/** The batches of a variant have about this many times the records of other batches. */
+const LARGER_BATCHES = 2
+
+/** Counts a run for the verdict, and confirms its failure. */
+type Check = (run: ProcessRun) => Promise<void>
+
+export class SweepVariants {
+  /** The confirmed violations that are reported without changing the verdict. */
+  readonly risks: Confirmed[] = []
+  private readonly plain: SweepRuns
+  private readonly options: SweepOptions
+  /** The sweep's runs under conditions are added to this list too. */
+  readonly list: RunList
+  /** Maps each variant to the reason why the service rejects it, or to undefined if the service accepts the variant. */
+  private readonly reasons = new Map<string, string | undefined>()
+  private hasBegun = false
+
+  /** @param plain makes the runs with the input of the definition */
+  constructor(plain: SweepRuns, options: SweepOptions) {
+    this.list = new RunList(plain.workload.facts!.conditions)
+    this.plain = plain
+    this.options = options
+  }
+
+  /** The variant that the user has named, unless only another service of the campaign has it. */
+  get named(): string | undefined {
+    const { variant } = this.options
+    return variant && this.plain.workload.variants?.workload(variant)?.variant
+  }
+
+  /** @throws TrialError('config') if the service rejects the named variant without faults */
+  async runnerOfNamed(): Promise<SweepRuns> {
+    const { plain, named } = this
+    const why = await plain.whyRejects(named!)
+    if (why !== undefined) throw unusableVariant(plain.workload, named!, why, this.names())
+    return plain.forVariant(named)
+  }
+
+  /** Tries the variants that can fail the campaign, once they are due. Later calls do nothing. */
+  async tryIfDue(plan: SweepPlan, scheduler: Scheduler<Experiment>, check: Check): Promise<void> {
+    if (this.hasBegun || !this.isDue(plan, scheduler)) return
+    this.hasBegun = true
+    if (!this.seeksRisks) await this.tryVariants(scheduler, check)
+    await this.tryUpdates(scheduler, check)
+  }
+
+  /** Tries the variants that give only risks, after a sweep that has passed. */
+  async seekRisks(plan: SweepPlan, scheduler: Scheduler<Experiment>): Promise<void> {
+    if (!this.applies(plan, scheduler) || !this.wantsRisks) return
+    try {
+      if (this.seeksRisks) await this.tryVariants(scheduler)
+      await this.tryUpdates(scheduler)
+    } catch (error) {
+      if (error !== INTERRUPTED) throw error
+    }
+  }
+
+  /** Estimates the runs that are still to come. A reference run first shows whether the service accepts a variant. */
+  remainingMs(plan: SweepPlan, scheduler: Scheduler<Experiment>, costs: RunCosts): Millis {
+    if (!this.applies(plan, scheduler)) return 0
+    const { plain, hasBegun, wantsRisks } = this
+    const names = (this.seeksRisks ? wantsRisks : !hasBegun) ? this.names() : []
+    const inputs = Math.min(MAX_VARIANTS, new Set(names.map(name => canBeMixed(name) || name)).size)
+    const updates = (hasBegun ? 0 : this.statedUpdates.length) + (wantsRisks ? this.inferredUpdates.length : 0)
+    const { length } = variantExperiments(plain.baseline!.points, plain.baseline!.points, this.options.faults)
+    return (inputs + updates) * (costs.runMs(LARGER_BATCHES * (1 + length)) + costs.referenceMs(2 * LARGER_BATCHES))
+  }
+
+  private async tryVariants(scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
+    const names = this.names()
+    const tried: string[] = []
+    const mayGoOn = (): boolean =>
+      tried.length < MAX_VARIANTS &&
+      [...this.reasons.values()].filter(Boolean).length < MAX_REJECTED &&
+      this.hasTime(scheduler)
+    try {
+      for await (const name of this.accepted(names, mayGoOn)) {
+        tried.push(name)
+        await this.run(name, scheduler, check).catch((error: unknown) =>
+          this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
+        )
+      }
+    } catch (error) {
+      // The sweep only looks for risks after it has passed, so an interruption here does not change its verdict.
+      if (error !== INTERRUPTED || !this.seeksRisks) throw error
+    }
+    const isOpen = (name: string): boolean =>
+      !this.list.entries.some(({ choice }) => choice.variant === name) && this.reasons.get(name) === undefined
+    for (const name of names.filter(isOpen))
+      if (!tried.flatMap(partsOfVariant).includes(name)) this.list.addVariant(name, 'not-run')
+  }
+
+  private get statedUpdates(): readonly string[] {
+    return this.plain.workload.facts!.conditions.statedUpdates ?? []
+  }
+
+  private get inferredUpdates(): readonly string[] {
+    return this.candidates.flatMap(({ name, isKeyed }) => (isKeyed && !this.statedUpdates.includes(name) ? name : []))
+  }
+
+  private get candidates() {
+    const { workload, serialBaseline: baseline } = this.plain
+    if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return []
+    const passed = this.list.entries.flatMap(({ choice, result }) => (result === 'valid' && choice.variant) || [])
+    // Each candidate costs a start of the service, so a field is only tried if a run has shown an update by it.
+    return updatesCandidates(variableInput(commandOf(workload)!.definition), baseline)
+      .filter(({ isUpsert, shared }) => isUpsert || this.reasons.get(shared) === NOT_APPLICABLE.replaced)
+      .filter(({ isKeyed, shared }) => isKeyed || !passed.flatMap(partsOfVariant).includes(shared))
+  }
+
+  /** @param check if it is given, the stated updates are tried, and otherwise the inferred ones */
+  private async tryUpdates(scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
+    const { workload, serialBaseline: baseline } = this.plain
+    if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return
+    if (!this.hasTime(scheduler)) {
+      for (const name of check ? this.statedUpdates : this.inferredUpdates) this.list.addVariant(name, 'not-run')
+      return
+    }
+    const candidates = check ? [] : this.candidates
+    const { updates, unstatedUpdates, dropped } = await chooseUpdates(workload, candidates, name => this.whyNot(name))
+    for (const name of unstatedUpdates) this.list.addVariant(name, 'not-sent')
+    this.drop(dropped)
+    for (const name of updates.filter(one => check !== undefined || !this.statedUpdates.includes(one)))
+      if (scheduler.isTimeUp) this.list.addVariant(name, 'not-run')
+      else
+        await this.run(name, scheduler, check).catch((error: unknown) =>
+          this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
+        )
+  }
+
+  /** A variant takes about as long as the first run did with its reference runs. */
+  private hasTime({ limit, deadline }: Scheduler<Experiment>): boolean {
+    return limit === undefined && Date.now() + this.plain.firstRunMs < deadline
+  }
+
+  private async whyNot(name: string): Promise<string | undefined> {
+    const { plain, reasons } = this
+    if (!reasons.has(name))
+      reasons.set(name, await plain.whyRejects(name).catch((error: unknown) => this.reasonOf(name, error)))
+    return reasons.get(name)
+  }
+
+  private drop(reasons: Readonly<Record<string, string>>): void {
+    for (const [name, why] of Object.entries(reasons)) this.list.addVariant(name, 'dropped', why)
+  }
+
+  private get seeksRisks(): boolean {
+    return this.list.stated.unstatedForVariants.length > 0
+  }
+
+  private get wantsRisks(): boolean {
+    return !this.options.skipsRisks && !(this.seeksRisks && this.options.sharesTime)
+  }
+
+  private applies({ singles, experiments }: SweepPlan, { unknownReason, shard }: Scheduler<Experiment>): boolean {
+    const { conditions, variant } = this.options
+    // Variants need a sweep with all single-fault experiments. A replay token or a scenario has none of them, and
+    // `--rounds` may leave some out.
+    const isWhole = singles.length > 0 && singles.every(one => experiments.includes(one))
+    return isWhole && shard.index === 0 && (conditions ?? variant ?? unknownReason) === undefined
+  }
+
+  private isDue(plan: SweepPlan, scheduler: Scheduler<Experiment>): boolean {
+    const comesFirst = (one: Experiment): boolean => commitsRarely(this.plain.baseline) || plan.firstTier.includes(one)
+    return this.applies(plan, scheduler) && (scheduler.isTimeUp || !scheduler.waiting.some(comesFirst))
+  }
+
+  private names(): readonly string[] {
+    const { workload, serialBaseline: baseline } = this.plain
+    if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return []
+    return chooseVariants(variableInput(commandOf(workload)!.definition), baseline, [])
+  }
+
+  /** Yields the variants that the service accepts. A mix of several variants is yielded in place of the first one. */
+  private async *accepted(names: readonly string[], mayGoOn: () => boolean): AsyncIterable<string> {
+    const { plain, reasons } = this
+    const why = async (name: string) =>
+      reasons.has(name) || mayGoOn() ? this.whyNot(name) : 'the sweep had no time for it'
+    let mix: Awaited<ReturnType<typeof acceptedMix>> | undefined
+    for (const name of names) {
+      if (mix === undefined && canBeMixed(name) && mayGoOn()) {
+        mix = await acceptedMix(names.filter(canBeMixed), why)
+        this.drop(mix.dropped)
+        for (const [part, reason] of Object.entries(mix.inapplicable)) reasons.set(part, reason)
+        if (mix.mixed !== undefined) yield mix.mixed
+      }
+      if (!mayGoOn()) return
+      if (partsOfVariant(mix?.mixed ?? '').includes(name) || !plain.workload.variants!.workload(name)) continue
+      const reason = await why(name)
+      if (reason === undefined) yield name
+      else if (isRejection(reason)) this.drop({ [name]: reason })
+    }
+  }
+
+  private async run(name: string, scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
+    const { plain, list } = this
+    const { faults, onExperiment, shrinks = true } = this.options
+    const runner = plain.forVariant(name)
+    const run = await runner.start({
+      maxExperiments: MAX_EXPERIMENTS,
+      isBlind: true,
+      next: ({ points }, finished) => {
+        const { length } = finished
+        // Two reference runs may repeat these records.
+        const checkMs = 2 * (plain.baseline!.recordMs ?? 0) * finished.flatMap(({ ids }) => ids).length
+        const isLate = scheduler.isTimeUp || Date.now() + checkMs >= scheduler.deadline
+        const next = isLate ? undefined : variantExperiments(points, plain.baseline!.points, faults)[length]
+        if (next !== undefined) onExperiment?.(`when ${describeVariant(name)}: ${experimentText(next)}`)
+        return next
+      },
+    })
+    runner.baseline = run.baseline
+    const [{ verdict, reason }, [finding]] = [verdictOf(run), failuresOf(run)]
+    const unstated = unstatedOf(list.stated, { variant: name })
+    const counted = countsAs({ result: verdict, unstated })
+    if (counted === 'passed' && run.finished.some(({ isInjected }) => isInjected)) list.addVariant(name, 'valid')
+    else if (counted === 'passed') list.addVariant(name, 'missed', 'no fault has hit it')
+    else if (counted === 'gap') list.addVariant(name, 'unknown', reason)
+    else if (counted !== 'risk') await check!(run)
+    else {
+      const how = { isDefaultCheck: false, isRisk: true, shrinks, deadline: scheduler.deadline }
+      const risk = await confirm(run, finding!, {
+        ...how,
+        run: (candidate, shortcuts) => runner.start({ ...requestFor(candidate), ...shortcuts }),
+      })
+      if (risk.failed === 0)
+        return void list.addVariant(name, 'unknown', `${finding!.anomaly} was seen once, and was not confirmed`)
+      list.addVariant(name, 'invalid')
+      this.risks.push({ ...risk, require: unstated.join(' and ') })
+    }
+  }
+
+  private reasonOf(name: string, error: unknown): string {
+    if (error === INTERRUPTED) throw error
+    return reasonOfError(this.plain.workload, name, error)
+  }
+}

@@ -1,0 +1,36 @@
+/** Lists the parts of a simulated service's default campaign that the options of a run switch off. */
+import type { Workload } from '../../../../workloads/contract.ts'
+import { hasConditions } from '../../../config/conditions.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../plan/generate-options.ts'
+import { sweptFaults } from '../../../plan/sweep/sweep-turns.ts'
+import { hasConditionSchedule, hasRequirements, hasUsualFaults, onlyStated } from './condition-schedule.ts'
+import { errorPathFaults } from './error-paths.ts'
+import { mixesInput } from './experiment-inputs.ts'
+import type { ScheduleOptions } from './options.ts'
+import { hasSweep } from './sweep-trials.ts'
+
+/** A part that the definition lacks even with the default options is not listed. */
+export function disabledParts(options: ScheduleOptions, workload: Workload): readonly string[] {
+  if (workload.facts === undefined) return []
+  const byDefault = enabledParts({ generate: DEFAULT_GENERATE_OPTIONS, sweepsEvery: 1 }, workload)
+  const enabled = enabledParts(options, workload)
+  return Object.keys(byDefault).filter(part => byDefault[part] && !enabled[part])
+}
+
+function enabledParts(options: ScheduleOptions, workload: Workload): Readonly<Record<string, boolean>> {
+  const { generate, sweepsEvery } = options
+  const { bounds } = workload.facts!.conditions
+  const isSwept = sweepsEvery !== undefined && hasSweep(options, workload)
+  const isScheduled = hasConditionSchedule(options, workload)
+  const isUsual = hasUsualFaults(generate)
+  const skipsVariants = options.skipsRisks && workload.facts!.conditions.unstatedForVariants.length > 0
+  return {
+    sweep: isSwept,
+    'mixed input in experiments':
+      mixesInput(options, workload) && !skipsVariants && (isSwept || generate.scenario !== undefined),
+    'error paths': isScheduled && errorPathFaults(sweptFaults(generate), workload.facts!).length > 0,
+    'trials at the bounds': isScheduled && hasConditions(isUsual ? bounds : onlyStated(bounds, workload)),
+    'random conditions and variants': isScheduled && isUsual && hasRequirements(workload),
+    'probes for risks': isScheduled && isUsual && isSwept && !options.skipsRisks,
+  }
+}

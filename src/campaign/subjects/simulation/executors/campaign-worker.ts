@@ -1,0 +1,77 @@
+/** The worker thread of campaigns: receives the options of the campaign first, then its jobs, one at a time. */
+import { getEnvironmentData, parentPort } from 'node:worker_threads'
+import { reload } from '../../../../base/reload.ts'
+import { SERVER_WAITS } from '../../../../base/server-waits.ts'
+import type { Plan } from '../../../../plan/plan.ts'
+import type { WorkerOptions } from '../options.ts'
+import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
+import { createTrialRunner } from '../campaign-trial.ts'
+import type { TrialHost } from '../trial-context.ts'
+import { reportFileUses, WATCHED_THREADS } from './file-uses.ts'
+import type { SeedOrigin } from '../../../../replay/seed-origin.ts'
+
+export type ToWorker =
+  /** Shared, since a busy thread reads no messages: `interrupted` becomes 1, `progress` rises with virtual time. */
+  | { readonly options: WorkerOptions; readonly interrupted: Int32Array; readonly progress: Int32Array }
+  | { readonly job: CampaignJob }
+  /** See `WorkerPool.probe`. It needs no options. */
+  | { readonly probe: Plan }
+  /** Reply to `failed`. */
+  | { readonly mayShrink: boolean }
+  /** Between campaigns: the source files of services may change. */
+  | 'reload'
+export type FromWorker =
+  | 'ready'
+  /** A failure before it is shrunk. The worker waits for `mayShrink`. */
+  | { readonly failed: TrialSummary }
+  /** Number of executions of smaller plans so far, while the failure is being shrunk. */
+  | { readonly executions: number }
+  /** The failure after shrinking, and again once its report is written. */
+  | { readonly shrunk: TrialSummary }
+  /** The result of the trial if its probe hangs. */
+  | { readonly beforeProbe: TrialSummary }
+  /** The origin of the plan that runs next. */
+  | { readonly origin: SeedOrigin }
+  | { readonly result: TrialSummary }
+
+let run: ((job: CampaignJob) => Promise<TrialSummary>) | undefined
+/** A thread that is kept has one for each campaign. */
+let onProgress = (): void => {}
+let decide: ((mayShrink: boolean) => void) | undefined
+
+const send = (message: FromWorker): void => parentPort?.postMessage(message)
+
+const host: TrialHost = {
+  onFailure: failed =>
+    new Promise(resolve => {
+      decide = resolve
+      send({ failed })
+    }),
+  onExecution: executions => send({ executions }),
+  onShrunk: shrunk => send({ shrunk }),
+  onOrigin: origin => send({ origin }),
+  onProbe: beforeProbe => send({ beforeProbe }),
+}
+
+async function handle(message: ToWorker): Promise<void> {
+  if (message === 'reload') return reload()
+  if ('mayShrink' in message) return decide?.(message.mayShrink)
+  if ('probe' in message) {
+    const { runProbe } = await import('../../cluster-config/run-probe.ts')
+    const result = Promise.resolve(message.probe).then(runProbe)
+    return parentPort?.postMessage(await result.catch(() => null))
+  }
+  if ('job' in message) return send({ result: await run!(message.job) })
+  onProgress = () => void Atomics.add(message.progress, 0, 1)
+  // `[]`: workloads that a caller passes as objects have functions, which cannot be sent to a worker.
+  run = await createTrialRunner(message.options, [], {
+    ...host,
+    isInterrupted: () => Atomics.load(message.interrupted, 0) === 1,
+    onProgress,
+  })
+  send('ready')
+}
+
+if (getEnvironmentData(WATCHED_THREADS) === true) reportFileUses()
+SERVER_WAITS.subscribe(() => onProgress())
+parentPort?.on('message', (message: ToWorker) => void handle(message))

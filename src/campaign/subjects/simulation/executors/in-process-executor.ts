@@ -1,0 +1,21 @@
+/** Runs the trials of a campaign in this thread, one at a time. */
+import type { Workload } from '../../../../../workloads/contract.ts'
+import type { Executor } from './executor.ts'
+
+export function inProcessExecutor(ownWorkloads?: readonly Workload[]): Executor {
+  return async (options, host, signal) => {
+    const { createTrialRunner } = await import('../campaign-trial.ts')
+    let job = await host.nextJob()
+    const run = await createTrialRunner(options, ownWorkloads, {
+      onFailure: host.onFailure,
+      onExecution: executions => host.onShrinking(job!, executions),
+      onShrunk: summary => host.onShrunk?.(summary),
+      isInterrupted: () => signal?.aborted === true,
+    })
+    for (; job !== undefined; job = await host.nextJob()) {
+      host.onResult(await run(job))
+      // Let Node handle signals and output, which wait while a trial runs in this thread.
+      await new Promise(resolve => setImmediate(resolve))
+    }
+  }
+}

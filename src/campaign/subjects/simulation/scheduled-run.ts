@@ -1,0 +1,109 @@
+/** Finds the work of a workload in its baseline, and turns the entry of its schedule into the run of one trial. */
+import type { Workload } from '../../../../workloads/contract.ts'
+import { experimentText } from '../../../plan/sweep/experiment.ts'
+import { planSweep } from '../../../plan/sweep/plan-sweep.ts'
+import { hasRandomTrials, sweptFaults, turnsFor } from '../../../plan/sweep/sweep-turns.ts'
+import { checkVariant, experimentInputs, listSwitchedOff } from '../../../trial/users/input-variants.ts'
+import { recordPointNames, surveyPoints } from '../../../trial/users/scenario-trial.ts'
+import { turnsByDefault } from './campaign-length.ts'
+import { ConditionSchedule, hasConditionSchedule, hasUsualFaults, NOT_SCHEDULED } from './condition-schedule.ts'
+import { mixesInput, sweptPoints } from './experiment-inputs.ts'
+import type { ScheduleOptions } from './options.ts'
+import { rareFaultsOf } from './rare-faults.ts'
+import { plainSchedule, type ScheduledTrial, serviceSchedule, trialAt, type ScheduledWork } from './schedule.ts'
+import { hasSweep } from './sweep-trials.ts'
+import { progressOf, type TrialRun, type TrialContext } from './trial-context.ts'
+
+export interface Scheduled {
+  readonly entry: ScheduledTrial
+  readonly run: TrialRun
+  /** The number of the workload's earlier trials. */
+  readonly turn: number
+  /** As in `TrialSummary`. */
+  readonly scheduleLength: number | undefined
+  /** The index of the first trial after the first tier. It is undefined if the workload has no sweep. */
+  readonly firstTierEnd: number | undefined
+  /** The faults that the user has chosen fit no injection point. */
+  readonly lacksFaults: boolean
+  readonly isFirstExperiment: boolean
+  readonly notTried: Readonly<Record<string, string>>
+}
+
+const isSwept = (options: ScheduleOptions, workload: Workload): boolean =>
+  options.sweepsEvery !== undefined && hasSweep(options, workload)
+
+/** A default campaign of such a service ends with its schedule. */
+export const hasServiceSchedule = (options: ScheduleOptions, workload: Workload): boolean =>
+  isSwept(options, workload) && hasConditionSchedule(options, workload) && hasUsualFaults(options.generate)
+
+export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
+  const { job, options, workload, list } = context
+  const { sweepsEvery: workloads = 1, generate } = options
+  const turn = Math.floor(job.index / workloads)
+  await checkVariant(workload, generate.variant, progressOf(context))
+  const conditions = hasConditionSchedule(options, workload) ? new ConditionSchedule(context) : undefined
+  // The first trial is random, and should not wait for the baselines of the input variants.
+  const isFirst = turn === 0 && hasRandomTrials(generate)
+  const work = await workOf(context, isFirst ? undefined : conditions, isFirst)
+  const hasSweptWork = work.sweep.length > 0
+  const schedule =
+    hasServiceSchedule(options, workload) && hasSweptWork
+      ? serviceSchedule(work)
+      : plainSchedule(work, hasRandomTrials(generate))
+  const entry = trialAt(schedule, turn)
+  const faults = entry.kind === 'experiment' ? entry.faults : undefined
+  const choice = (await conditions?.choiceOf(entry)) ?? {}
+  const experiment = faults && {
+    faults,
+    points: recordPointNames({ points: work.points, commitsByTimer: false }),
+    sweep: work.sweep.map(experimentText),
+    ...(work.covered.length > 0 && { pruned: work.covered.length }),
+  }
+  if (list !== undefined && turn === 0) listSwitchedOff(list, workload, options.skipsRisks)
+  const usual = options.endsWithSchedule ? turnsByDefault(job.index, workloads) : undefined
+  // The operations of a `generator` differ in each trial, so such a service needs as many trials as a property suite.
+  const least = workload.hasGenerator === true ? (usual ?? 0) : 0
+  const own = hasSweptWork ? Math.max(least, schedule.trials.length) : usual
+  return {
+    entry,
+    run: { seed: job.seed, choice, experiment },
+    turn,
+    scheduleLength: !hasServiceSchedule(options, workload) ? usual : isFirst ? undefined : own,
+    firstTierEnd: isSwept(options, workload) ? turnsFor(work.firstTier.length, generate) * workloads : undefined,
+    lacksFaults: isSwept(options, workload) && !hasSweptWork && !hasRandomTrials(generate),
+    isFirstExperiment: faults !== undefined && faults === work.sweep[0],
+    notTried: conditions?.notTried ?? NOT_SCHEDULED,
+  }
+}
+
+/** @param isBrief use only the baseline of the definition's own input */
+async function workOf(
+  context: TrialContext,
+  conditions: ConditionSchedule | undefined,
+  isBrief: boolean,
+): Promise<ScheduledWork> {
+  const { job, options, workload } = context
+  const { generate } = options
+  const progress = progressOf(context)
+  const survey = () => (isBrief ? surveyPoints(workload, progress) : sweptPoints(workload, options, progress))
+  const { points = [] } = isSwept(options, workload) ? await survey() : {}
+  // An experiment that names a sample runs with the input of the definition.
+  const prunes = hasServiceSchedule(options, workload) ? await surveyPoints(workload, progress) : undefined
+  const request = { faults: sweptFaults(generate, workload), seed: job.seed, prunes }
+  const { singles: sweep, firstTier, pruned: covered } = planSweep(points, request)
+  const isUsual = prunes !== undefined && sweep.length > 0
+  // If the chosen faults fit no injection point, a valid trial at a bound would hide that.
+  const lacksFaults = isSwept(options, workload) && sweep.length === 0 && !hasRandomTrials(generate)
+  const inputs =
+    isUsual && !isBrief && mixesInput(options, workload) ? await experimentInputs(workload, progress) : undefined
+  return {
+    points,
+    sweep,
+    firstTier,
+    covered,
+    bounds: conditions === undefined || lacksFaults ? [] : await conditions.bounds(isUsual),
+    ...(conditions !== undefined && isUsual ? await conditions.variants() : { mixed: undefined, variants: [] }),
+    rareFaults: isUsual ? rareFaultsOf(context) : [],
+    hasSeveralInputs: inputs !== undefined && inputs.all.length + inputs.updates.length > 1,
+  }
+}

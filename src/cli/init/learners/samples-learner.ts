@@ -1,0 +1,110 @@
+/**
+ * Decides what becomes of the user's samples that have no result, although others of their topic have one. If the
+ * service ignores them, the feed gets `filtered: true`. Only the samples that it rejects are left out.
+ */
+import type { PlaceCounts } from '../../../../checkers/contract.ts'
+import type { Draft, DraftFeed, Learner, Observed, ObservedRecord, Proposal } from '../draft.ts'
+import { hasSideEffects, named, workingTopics } from '../progress.ts'
+import { entitiesOf } from '../records/draft-entities.ts'
+import { type RecordPlan, withPlans } from '../records/record-plan.ts'
+import { missingNames } from './tables-learner.ts'
+
+const hasSeveralSamples = ({ records }: DraftFeed): boolean =>
+  records?.samples !== undefined && records.kinds.length > 1
+
+/** Returns the draft with `filtered: true` on those of these topics that can have it, or undefined if there is none. */
+export function withFiltered(draft: Draft, topics: readonly string[]): Draft | undefined {
+  const feeds = draft.feeds.map(feed =>
+    topics.includes(feed.topic) && hasSeveralSamples(feed) && !feed.records!.isFiltered
+      ? { ...feed, records: { ...feed.records!, isFiltered: true } }
+      : feed,
+  )
+  return feeds.every(feed => draft.feeds.includes(feed)) ? undefined : { ...draft, feeds }
+}
+
+/** Names the samples that the verdict of a run has accepted as filtered. If it counts none, the try tells them. */
+export function filteredFacts(filtered: PlaceCounts['filtered'], observed?: Observed): readonly string[] {
+  const ofTry = observed?.records.flatMap(one => (one.isFiltered ? `sample ${one.sample} of ${one.topic}` : []))
+  const names = filtered === undefined ? [...new Set(ofTry)] : Object.keys(filtered)
+  const samples = named(names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })))
+  return samples === '' ? [] : [`filtered  the service ignores ${samples}. If it should not, remove \`filtered\``]
+}
+
+export class SamplesLearner implements Learner {
+  private readonly rejected: string[] = []
+  private readonly triedFilters = new Set<string>()
+
+  propose(draft: Draft, observed: Observed): Proposal | undefined {
+    const { verdict, anomaly } = observed.process ?? {}
+    if (missingNames(observed).length > 0 || anomaly === 'handled-twice') return undefined
+    return this.filtering(draft, observed) ?? (verdict === 'valid' ? undefined : this.withoutRejected(draft, observed))
+  }
+
+  private filtering(draft: Draft, { records, process, isStuck }: Observed): Proposal | undefined {
+    const isValid = process?.verdict === 'valid'
+    const topics = draft.feeds.flatMap(({ topic }) => {
+      const own = records.filter(record => record.topic === topic)
+      // If only later steps have results, the comparison of values passes, but experiments would wait for the first.
+      if (isValid) {
+        const first = own.filter(({ follows }) => follows === undefined)
+        return first.length > 0 && first.every(one => one.isIgnored) && own.some(hasSideEffects) ? topic : []
+      }
+      // A real process gets its records together, so only its verdict can tell which of them it has ignored.
+      const ignored = own.filter(one => (process === undefined ? one.isIgnored : one.sideEffects.length === 0))
+      return ignored.length > 0 && ignored.length < own.length ? topic : []
+    })
+    const next = isStuck ? undefined : withFiltered(draft, topics)
+    const samples = JSON.stringify([topics, draft.feeds.map(({ fields }) => fields)])
+    if (next === undefined || this.triedFilters.has(samples)) return undefined
+    this.triedFilters.add(samples)
+    const isKept = (now: Observed): boolean =>
+      isValid ? now.process?.verdict === 'valid' : now.process === undefined || now.process.filtered !== undefined
+    return { draft: next, because: `with samples that it ignores in ${named(topics)}`, isKept }
+  }
+
+  private withoutRejected(draft: Draft, observed: Observed): Proposal | undefined {
+    const working = workingTopics(observed)
+    const plans = new Map<string, RecordPlan>()
+    for (const { topic, records } of draft.feeds.filter(
+      one => hasSeveralSamples(one) && !working.includes(one.topic),
+    )) {
+      const samples = rejectedSamples(topic, observed)
+      const kinds = records!.kinds.filter(({ sample }) => !samples.includes(sample!))
+      if (samples.length === 0 || kinds.length === 0) continue
+      this.rejected.push(`unchecked sample ${named(samples.map(String))} of ${records!.from}: the service fails on it`)
+      plans.set(topic, { ...records!, kinds })
+    }
+    return plans.size === 0 ? undefined : { draft: withPlans(draft, plans), because: 'without the samples that fail' }
+  }
+
+  tell(draft: Draft, observed?: Observed) {
+    const entities = entitiesOf(draft).map(({ name, steps }) => {
+      const texts = steps.map(
+        ({ topic, sample }, at) => `${sample}${steps[at + 1]?.topic === topic ? '' : ` of ${topic}`}`,
+      )
+      return `entities  ${name}: samples ${texts.join(', ')}`
+    })
+    const filtered = observed?.process ? filteredFacts(observed.process.filtered, observed) : []
+    return { assumes: [...entities, ...filtered, ...this.rejected] }
+  }
+}
+
+function rejectedSamples(topic: string, { records, isStuck, process }: Observed): readonly number[] {
+  const own = records.filter(one => one.topic === topic && !one.isFiltered).sort((a, b) => a.id - b.id)
+  // In the try of a real process, a step may overtake another, or its write may be counted for another record.
+  const isInDoubt = ({ entity, sample, isIgnored }: ObservedRecord): boolean =>
+    entity !== undefined && (isIgnored || own.some(one => one.sample === sample && hasSideEffects(one)))
+  const failed = own.filter(one => !hasSideEffects(one) && !(process !== undefined && isInDoubt(one)))
+  const samples = [...new Set(failed.flatMap(({ sample }) => sample ?? []))]
+  if (!own.some(({ sideEffects }) => sideEffects.length > 0) && own.some(({ entity }) => entity === undefined))
+    return []
+  if (failed.length === own.length) return []
+  // The records after the one at which the service got stuck were never tried.
+  if (isStuck && process === undefined) return samples.slice(0, 1)
+  // A sample that has worked until the last records is good input for a service that buffers.
+  const last = own.findLast(one => one.entity === undefined && hasSideEffects(one))?.id ?? 0
+  const isBuffered = (sample: number): boolean =>
+    own.some(one => one.sample === sample && hasSideEffects(one)) &&
+    failed.every(one => one.sample !== sample || one.id > last)
+  return samples.filter(sample => !isBuffered(sample))
+}

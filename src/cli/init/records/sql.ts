@@ -1,0 +1,116 @@
+/**
+ * Extracts tables, columns and values from the SQL statements of a service, so that `trial init` can tell which rows a
+ * record needs. Only comparisons and lists of values are understood.
+ */
+import { classifySql, dialectOf } from '../../../base/sql/classify.ts'
+import { isName } from '../../../base/sql/tokens.ts'
+import type { EndedStatement } from '../../../service/probe.ts'
+import { itemsIn, plainName, statementsOf, type ValuedToken } from '../parsers/sql.ts'
+
+export interface Assignment {
+  /** The name of the table, as the statement spells it. */
+  readonly table: string
+  readonly column: string
+  readonly value: string
+}
+
+type Tokens = readonly ValuedToken[]
+
+const statementsIn = (sql: string) => classifySql(sql, dialectOf(sql))
+
+/** Returns the list of tokens, and the list within each pair of parentheses. */
+const levelsOf = (tokens: Tokens): readonly Tokens[] => [
+  tokens,
+  ...tokens.flatMap(({ inner }) => (inner ? levelsOf(inner) : [])),
+]
+
+/** Returns the tables of a statement, each with its name and alias and the tokens that follow it. */
+const tablesIn = (statement: Tokens) =>
+  levelsOf(statement).flatMap(tokens =>
+    tokens.flatMap(({ word }, at) => {
+      const start = at + (tokens[at + 1]?.word === 'ONLY' ? 2 : 1)
+      if (!['FROM', 'JOIN', 'UPDATE', 'INTO'].includes(word) || !isName(tokens[start]) || tokens[start]!.word === 'SET')
+        return []
+      const end = start + (tokens[start + 1]?.word === '.' && start + 2 < tokens.length ? 3 : 1)
+      const alias = tokens[end + (tokens[end]?.word === 'AS' ? 1 : 0)]
+      const table = tokens
+        .slice(start, end)
+        .map(({ text }) => text)
+        .join('')
+      return {
+        table,
+        word,
+        names: [tokens[end - 1]!, ...(alias ? [alias] : [])].map(plainName),
+        rest: tokens.slice(end),
+      }
+    }),
+  )
+
+/** Returns the first literal value in an expression. */
+const valueIn = (tokens: Tokens = []): string | undefined =>
+  tokens.map(({ value, inner }) => value ?? valueIn(inner)).find(value => value !== undefined)
+
+/** Splits an array literal such as `{"a","b"}` into its items. Any other value is a single item. */
+const itemsOf = (value: string): readonly string[] =>
+  /^\{[^:{}]*\}$/.test(value) ? value.slice(1, -1).replaceAll('"', '').split(',') : [value]
+
+/** Reads the values after an operator: a literal, a list, or the arguments of a function such as `ANY` or `lower`. */
+function comparedIn([first, second]: Tokens): readonly string[] {
+  if (first?.value !== undefined) return [first.value]
+  const list = first?.inner ?? (isName(first) ? second?.inner : undefined)
+  return list === undefined || list[0]?.word === 'SELECT' ? [] : itemsIn(list).flatMap(([item]) => item?.value ?? [])
+}
+
+/** @param isCondition whether all tokens are part of a condition. If not, only the tokens after a WHERE count. */
+function equalities(statement: Tokens, tokens: Tokens, isCondition: boolean): readonly Assignment[] {
+  const where = isCondition ? 0 : tokens.findIndex(({ word }) => word === 'WHERE')
+  return tokens.flatMap(({ word, inner }, at) => {
+    const counts = where >= 0 && at >= where
+    if (inner !== undefined) return equalities(statement, inner, counts)
+    if (!counts || !['=', 'IN', 'LIKE', 'ILIKE'].includes(word) || tokens[at - 1]?.word === 'NOT') return []
+    const before = tokens.slice(0, tokens[at - 2]?.word === ':' ? at - 3 : at)
+    // In `lower(name) = ...`, the column is the argument.
+    const [column, dot, owner] = (before.at(-1)?.inner ?? before).toReversed()
+    const tables = tablesIn(statement)
+    const found = dot?.word === '.' && owner ? tables.find(({ names }) => names.includes(plainName(owner))) : tables[0]
+    if (found === undefined || !isName(column)) return []
+    return comparedIn(tokens.slice(at + 1))
+      .flatMap(itemsOf)
+      .map(value => ({ table: found.table, column: plainName(column!), value }))
+  })
+}
+
+/** Returns the values that a row must hold for a SELECT, UPDATE or DELETE to find it. */
+export const conditionsOf = (sql: string): readonly Assignment[] =>
+  statementsIn(sql)[0]?.verb === 'INSERT' ? [] : statementsOf(sql).flatMap(tokens => equalities(tokens, tokens, false))
+
+/** Returns each value that a statement assigns to a column or compares with one. Only an INSERT's first row counts. */
+export const assignmentsOf = (sql: string): readonly Assignment[] =>
+  statementsOf(sql).flatMap(statement => {
+    const inserted = tablesIn(statement).flatMap(({ table, word, rest }) => {
+      const at = word === 'INTO' ? rest.findIndex(token => token.word === 'VALUES') : -1
+      const values = itemsIn(rest[at + 1]?.inner)
+      return itemsIn(at > 0 ? rest[at - 1]!.inner : []).flatMap(([column], index) => {
+        const value = valueIn(values[index])
+        if (column === undefined || value === undefined) return []
+        return { table, column: plainName(column), value: itemsOf(value).length === 1 ? itemsOf(value)[0]! : value }
+      })
+    })
+    return inserted.length > 0 ? inserted : equalities(statement, statement, true)
+  })
+
+/** The first table that a SELECT reads. */
+export const readTable = (sql: string): string | undefined =>
+  statementsIn(sql).find(({ verb, writes }) => verb === 'SELECT' && writes.length === 0)?.reads[0]?.text
+
+/** The first table that a statement writes to. */
+export const writtenTable = (sql: string): string | undefined =>
+  statementsIn(sql)
+    .flatMap(({ writes }) => writes)
+    .find(({ name }) => name !== '')?.text
+
+/** Returns the sink that a statement writes to, in any database. A claim, such as taking a lock, is no side effect. */
+export function placeOf({ sql, place, isClaim }: EndedStatement): string | undefined {
+  if (place !== undefined) return isClaim === true ? undefined : (place ?? undefined)
+  return writtenTable(sql) && `table ${writtenTable(sql)}`
+}

@@ -1,0 +1,43 @@
+/**
+ * Finds the topics to which a relay sends stored rows, as an outbox relay does. A relay cannot avoid duplicates, so
+ * `trial init` marks these topics as at-least-once.
+ */
+import { groupBy } from '../../base/group-by.ts'
+import { parseSink } from '../../base/sink-name.ts'
+import type { Micros } from '../../base/time.ts'
+import { OPERATIONS } from '../../service/operation-log.ts'
+import { ROW_WRITES, type RowWrite } from '../../service/row-writes.ts'
+import type { Observed } from './draft.ts'
+
+interface Send {
+  readonly id: number
+  readonly time: Micros
+}
+
+/** @returns the sink names of the topics */
+export function relayedTopics({ outside, records }: Pick<Observed, 'outside' | 'records'>): readonly string[] {
+  const { committed, searches } = ROW_WRITES.in(outside)
+  const inputIds = new Set(records.map(({ id }) => id))
+  const sends = OPERATIONS.in(outside)
+    .writes.filter(({ sink }) => parseSink(sink).kind === 'topic')
+    .flatMap(({ sink, ids, time }) => [...ids].flatMap(id => (inputIds.has(id) ? { sink, id, time } : [])))
+  const changesOf = (table: string) => committed.filter(write => write.table === table && write.hasChanged)
+  return [...groupBy(sends, ({ sink }) => sink)].flatMap(([topic, topicSends]) =>
+    [...searches].some(([table, times]) => isRelayed(topicSends, changesOf(table), times)) ? topic : [],
+  )
+}
+
+/**
+ * Tells whether the sends follow the pattern of a relay: store a row, find it, send it and mark it. A handler may do
+ * the same, but only a relay also polls the table while no row waits there.
+ */
+function isRelayed(sends: readonly Send[], changes: readonly RowWrite[], searches: readonly Micros[]): boolean {
+  const storedAt = sends.map(({ id }) => changes.find(({ transactionIds }) => transactionIds.has(id))?.time ?? Infinity)
+  const areFound = sends.every((send, at) => searches.some(time => storedAt[at]! <= time && time <= send.time))
+  const first = Math.min(...storedAt)
+  // A real process may be stopped before it has marked its last row, or has searched again.
+  const marksRows = changes.some(
+    ({ time, overwrites, isDelete }) => (overwrites || isDelete) && time > first && !storedAt.includes(time),
+  )
+  return areFound && marksRows && searches.some(time => time < first || time > changes.at(-1)!.time)
+}

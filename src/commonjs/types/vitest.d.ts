@@ -1,3 +1,0 @@
-/** `kafka-trial/vitest` for `moduleResolution: node10`, which does not read the `exports` of package.json. */
-import './pure-rand.js'
-export * from '../../../dist/src/vitest/index.js'

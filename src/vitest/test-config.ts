@@ -1,8 +1,0 @@
-/** The config file whose settings apply to real processes that a test starts. */
-import { findConfigFile, loadConfig, type TrialConfig } from '../trial/input/load-config.ts'
-
-/** The project's own file may ask for isolation, so it counts even if the test does not name it. */
-export async function configForProcesses(named: string | undefined): Promise<TrialConfig> {
-  const file = named || findConfigFile(process.cwd())
-  return file === undefined ? {} : loadConfig(file)
-}

@@ -1,0 +1,187 @@
+/** What becomes of a violation of real processes, depending on its repetitions and on the time that is left. */
+import { expect, it, vi } from 'vitest'
+import { TrialError } from '../../../../src/base/trial-error.ts'
+import { defineService } from '../../../../src/service/workload/define-service.ts'
+import { Scheduler } from '../../../../src/campaign/subjects/core/scheduler.ts'
+import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects.ts'
+import { INTERRUPTED } from '../../../../src/campaign/subjects/core/subject.ts'
+import { ProcessSubject } from '../../../../src/campaign/subjects/process/process-subject.ts'
+import { untilDeadline } from '../../../../src/campaign/subjects/core/until-deadline.ts'
+import { unconfirmed } from '../../../../src/campaign/subjects/process/confirm.ts'
+import { whyIncomplete } from '../../../../src/campaign/subjects/process/incomplete-sweep.ts'
+import { planSweep } from '../../../../src/plan/sweep/plan-sweep.ts'
+import { withUnawaitedFirst } from '../../../../src/campaign/subjects/process/process-baseline.ts'
+import type { ProcessRun } from '../../../../src/campaign/subjects/process/run-processes.ts'
+import { SweepFailures } from '../../../../src/campaign/subjects/process/sweep-failures.ts'
+import { failuresOf } from '../../../../src/campaign/subjects/process/sweep-results.ts'
+
+const KILL = [{ fault: 'kill', point: 'before Produce copies' }] as const
+const LOSS = { anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['topic copies'] } }
+const WRONG_TOTAL = { anomaly: 'wrong-state', evidence: { writers: [] } }
+const GENERATED = [0, 1, 2].map(id => ({ records: [{ f: 'send', id, input: { value: 1 } }], trailers: [] }))
+
+function runWith(finding: object | undefined, input?: unknown): ProcessRun {
+  const findings = finding ? [{ ...finding, status: 'bad', isBuiltIn: true }] : []
+  const finished = [{ experiment: KILL, ids: [1_000_001], isInjected: true }]
+  const result = { verdict: finding ? 'invalid' : 'valid', findings, results: [] }
+  return { finished, input, instances: 2, result, plan: {}, outside: new Map() } as never
+}
+
+const workload = defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }] })
+const REBUILDING = new TrialError('config', 'the program does not exist')
+
+function sweep(isLate: boolean, confirmMs = Infinity) {
+  const events: string[] = []
+  const onSeen = async () => events.push('described') && 'report.html'
+  const scheduler = new Scheduler({ name: 'a', capabilities: [], async run() {} }, { timeMs: isLate ? -1 : 0 })
+  return { events, scheduler, failures: new SweepFailures(workload, { onSeen, confirmMs } as never) }
+}
+
+const NOT_AWAITED = { notAwaited: [1_000_001] }
+const STALLED = { finished: [{ experiment: KILL, ids: [1_000_001], isInjected: true, stall: {} }] }
+
+it.each<[string, object, object, 'at the deadline' | 'after half the time' | 'in time', string?]>([
+  ['a loss', LOSS, {}, 'at the deadline'],
+  ['a loss', LOSS, {}, 'after half the time'],
+  ['a loss', LOSS, {}, 'in time'],
+  ['a stall', { anomaly: 'no-progress' }, STALLED, 'in time'],
+  ['a stale copy', { anomaly: 'not-converged' }, {}, 'in time'],
+  ['a loss of a stalled run', LOSS, STALLED, 'in time', 'not-reproduced'],
+  ['a loss of a stalled run', LOSS, STALLED, 'at the deadline', 'ended-early'],
+  ['a loss beside a send that was not awaited', LOSS, { notAwaited: [1_000_002] }, 'at the deadline'],
+  ['a wrong total', WRONG_TOTAL, {}, 'in time'],
+  ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'after half the time', 'not-reproduced'],
+  ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'at the deadline', 'ended-early'],
+  ['a partly compared total', WRONG_TOTAL, { comparison: { state: { isPartial: true } } }, 'in time', 'not-reproduced'],
+  ['a generated record', LOSS, { input: GENERATED }, 'in time'],
+  ['a generated record', LOSS, { input: GENERATED }, 'at the deadline', 'ended-early'],
+])('describes %s that does not recur, and then decides (%#)', async (_, finding, fields, when, unknown) => {
+  const { events, scheduler, failures } = sweep(when === 'at the deadline', when === 'in time' ? Infinity : 0)
+  const run = { ...runWith(finding), ...fields }
+  const isRepeated = when === 'in time' || unknown === 'not-reproduced'
+  const start = async () => {
+    events.push('run')
+    return runWith(undefined)
+  }
+  await failures.confirm({ run, finding: failuresOf(run)[0]!, firstTried: 0 }, [], start, scheduler)
+  expect(events.slice(0, 2)).toEqual(isRepeated ? ['described', 'run'] : ['described'])
+  expect(scheduler.unknownReason?.reasonCode).toBe(unknown)
+  expect(failures.confirmed).toMatchObject(unknown ? [] : [{ failed: 0, firstReport: 'report.html' }])
+})
+
+it.each<[string, object, object, string, string?]>([
+  ['a send that was not awaited', LOSS, NOT_AWAITED, 'fails described stops'],
+  ['a send that a relay makes', LOSS, NOT_AWAITED, 'passes passes stops', 'not-reproduced'],
+  ['a send that an own check misses', { anomaly: 'unbilled' }, NOT_AWAITED, 'stops', 'ended-early'],
+  ['a loss in a program that is being rebuilt', LOSS, {}, 'described throws'],
+  ['a rare loss of a generated record', LOSS, { input: GENERATED }, 'described passes passes passes fails stops'],
+  ['a race of two instances', WRONG_TOTAL, { crossesWindow: true }, 'described passes stops', 'ended-early'],
+])('follows %s through its repetitions', async (_, finding, fields, steps, unknown) => {
+  const { events, scheduler, failures } = sweep(false)
+  const run = { ...runWith(finding), ...fields }
+  const outcomes = steps.split(' ').filter(step => step !== 'described')
+  const start = async () => {
+    const outcome = outcomes.shift()!
+    events.push(outcome)
+    if (outcomes.length === 0) throw outcome === 'stops' ? INTERRUPTED : REBUILDING
+    return runWith(outcome === 'fails' ? finding : undefined, run.input)
+  }
+  await failures.confirm({ run, finding: failuresOf(run)[0]!, firstTried: 0 }, [], start, scheduler)
+  expect([events.join(' '), scheduler.unknownReason?.reasonCode]).toEqual([steps, unknown])
+  expect(failures.confirmed).toMatchObject(unknown ? [] : [{ firstReport: 'report.html' }])
+})
+
+it.each<[string, boolean, object, object]>([
+  ['a stall', true, STALLED, { anomaly: 'no-progress' }],
+  ['another loss', true, NOT_AWAITED, { ...LOSS, evidence: { id: 1_000_002 } }],
+  ['a stale copy', false, STALLED, { anomaly: 'not-converged' }],
+])('counts %s that follows an undecided loss in the same check: %s', async (_, counts, fields, other) => {
+  const { scheduler, failures } = sweep(true)
+  const findings = [LOSS, other].flatMap(one => failuresOf(runWith(one)))
+  const run = { ...runWith(LOSS), ...fields, result: { ...runWith(LOSS).result, findings } }
+  await failures.confirm({ run, finding: findings[0]!, firstTried: 0 }, [], () => Promise.reject(), scheduler)
+  expect(failures.confirmed).toMatchObject(counts ? [{ finding: other }] : [])
+})
+
+/** Runs a whole sweep whose first run is given. Its program is missing in all later runs. */
+async function verdictAfter(first: ProcessRun, options: object, timeMs = 0) {
+  const subject = new ProcessSubject(workload, { seed: 'a', faults: [], jobs: 1, switches: {}, ...options })
+  const points = [{ name: KILL[0].point, protocol: 'kafka', kind: 'write' }]
+  const baseline = { points, startMs: 1, lateMs: 0, commitMs: 0, usualWrites: new Map(), groupTimeoutsMs: [] }
+  const start = vi.spyOn(subject.runner, 'start').mockRejectedValue(REBUILDING)
+  start.mockImplementationOnce(async () => {
+    await new Promise(done => setTimeout(done, (subject.runner.firstRunMs = 5)))
+    return { ...first, baseline, topics: { writes: new Set() } } as never
+  })
+  return (await runSubjects([subject], { timeMs }))[0]!.verdict
+}
+
+it.each([
+  [undefined, 'unknown'],
+  [LOSS, 'invalid'],
+])('with time only for learning a baseline that shows %j, is %s', async (finding, verdict) => {
+  expect(await verdictAfter({ ...runWith(finding), finished: [] }, { conditions: { latency: 1 } }, 1)).toBe(verdict)
+})
+
+it.each(['never-handled', 'handled-twice'])('counts %s in the run that only learns the baseline', async anomaly => {
+  const first = { ...runWith({ ...LOSS, anomaly }), finished: [] }
+  expect(await verdictAfter(first, { conditions: { latency: 1 }, scenario: KILL })).toBe('invalid')
+})
+
+it('keeps a duplicate if the user rebuilds the program while the sweep goes on', async () => {
+  expect(await verdictAfter(runWith({ ...LOSS, anomaly: 'handled-twice' }), { faults: ['kill'] })).toBe('invalid')
+})
+
+it('tries the suspected fault first, but does not blame it for what the input does alone', async () => {
+  const { scheduler, failures } = sweep(false)
+  const run = runWith(LOSS, GENERATED)
+  const faults: unknown[] = []
+  await failures.confirm(
+    { run, finding: failuresOf(run)[0]!, firstTried: 0 },
+    [],
+    async ({ next }) => (faults.push(next({} as never, [])) <= 2 ? run : runWith(undefined)),
+    scheduler,
+  )
+  expect(faults.slice(0, 2)).toEqual([KILL, []])
+  expect([scheduler.failures, scheduler.unknownReason?.reasonCode]).toEqual([0, 'unaccounted-record'])
+})
+
+it.each([0, 1])("counts another thread's violation after %i valid repetitions", runs => {
+  const [{ scheduler, failures }, run] = [sweep(runs === 0), runWith(LOSS)]
+  const tried = Array(runs).fill({ experiment: KILL, verdict: 'valid' })
+  failures.addUnrepeated([{ tried: [], failure: unconfirmed(run, failuresOf(run)[0]!) }], tried, scheduler)
+  expect(failures.confirmed).toMatchObject([{ failed: 0, runs }])
+  expect(tried).toMatchObject(Array(runs).fill({ verdict: 'invalid' }))
+})
+
+it('lets no sweep pass while an earlier failure has not been replayed', () => {
+  const planned = { allTried: [{ experiment: KILL, isInjected: true }] }
+  const ended = { name: 'a', scheduler: sweep(true).scheduler, planned, points: [], isTimeOver: false }
+  const reasons = (...unreplayed: string[]) => whyIncomplete({ faults: [], unreplayed } as never, ended as never)
+  expect([reasons('a'), reasons('b')]).toMatchObject([[{ reasonCode: 'ended-early' }], []])
+})
+
+it('starts no process after the replay of an earlier failure has used up the time', async () => {
+  const options = { seed: 'a', faults: [], jobs: 1, switches: {}, unreplayed: ['a'] }
+  const subject = new ProcessSubject(workload, options)
+  vi.spyOn(subject.runner, 'start').mockRejectedValue(new Error('started'))
+  expect(await runSubjects([subject], { timeMs: 1 })).toMatchObject([{ verdict: 'unknown', reasonCode: 'ended-early' }])
+})
+
+it('aborts work at its deadline', async () => {
+  const deadline = Date.now() + 20
+  await untilDeadline(
+    deadline,
+    undefined,
+    signal => new Promise(done => (signal!.aborted ? done(0) : signal!.addEventListener('abort', done))),
+  )
+  expect(Date.now()).toBeGreaterThanOrEqual(deadline)
+})
+
+it('begins a sweep with a kill before the send that a commit has overtaken', () => {
+  const names = ['before Produce copies', 'before OffsetCommit', 'after Produce copies', 'after OffsetCommit']
+  const points = names.map(
+    name => ({ name, protocol: 'kafka', kind: name.includes('Produce') ? 'write' : 'commit' }) as const,
+  )
+  expect(planSweep(withUnawaitedFirst(points), { faults: ['kill'], seed: 'a' }).experiments[0]).toEqual(KILL)
+})

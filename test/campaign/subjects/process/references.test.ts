@@ -1,0 +1,93 @@
+/** Tests what saves the time of reference runs with real processes, and where each saving ends. */
+import { fileURLToPath } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import { defineService } from '../../../../src/index.ts'
+import { chooseNetwork } from '../../../../src/service/runtime/process/network/choose-network.ts'
+import { FIRST_ID } from '../../../../src/service/side-effects.ts'
+import { commandOf } from '../../../../src/service/workload/command-workload.ts'
+import { type Batch, generateBatches } from '../../../../src/campaign/subjects/process/batches.ts'
+import type { ProcessBaseline } from '../../../../src/campaign/subjects/process/process-baseline.ts'
+import { ReferenceCache } from '../../../../src/campaign/subjects/process/reference-cache.ts'
+import {
+  type ReferenceInput,
+  type ReferenceRun,
+  runReference,
+} from '../../../../src/campaign/subjects/process/run-reference.ts'
+import type { FinishedExperiment } from '../../../../src/campaign/subjects/process/running-experiment.ts'
+import { TimeReserve } from '../../../../src/campaign/subjects/process/time-reserve.ts'
+import { LONG } from '../../../long.ts'
+
+const TOTALS = fileURLToPath(new URL('../../../service/programs/real-totals.cjs', import.meta.url))
+
+const inputOf = (ids: readonly number[], endsAt = 0): ReferenceInput => ({
+  steps: ids.map(id => ({ id: FIRST_ID + id, partition: 0, at: 0 })),
+  stepUs: 0,
+  commitUs: 0,
+  quietUs: 0,
+  followsRows: true,
+  skipsGeneratedKeys: false,
+  stopsAtOnce: false,
+  endsAt,
+})
+
+describe('a kept reference run', () => {
+  const run = { observation: { endedAt: 12 } } as ReferenceRun
+  const withKeys = (keys: string) =>
+    [{ records: [...keys].map((key, at) => ({ id: at + 1, key })), trailers: [] }] as unknown as Batch[]
+
+  it.each<[string, boolean, string, ReferenceInput, boolean]>([
+    ['other records that are not sent', false, 'abx', inputOf([1, 2], 11), true],
+    ['other seeded rows', true, 'abx', inputOf([1, 2], 10), false],
+    ['another record', false, 'axc', inputOf([1, 2], 10), false],
+    ['another order', false, 'abc', inputOf([2, 1], 10), false],
+    ['a much longer trial', false, 'abc', inputOf([1, 2], 20), false],
+    ['records that come at once', false, 'abc', { ...inputOf([1, 2], 10), stepUs: undefined }, false],
+    ['a shorter idle time', false, 'xyz', inputOf([], 5), true],
+    ['a longer idle time', false, 'abc', inputOf([], 13), false],
+  ])('is reused only if it fits %s', (_, hasSeeds, keys, wanted, isReused) => {
+    const cache = new ReferenceCache(hasSeeds)
+    for (const ids of [[1, 2], []]) cache.add(withKeys('abc'), inputOf(ids, 10), run)
+    expect(cache.get(withKeys(keys), wanted) === run).toBe(isReused)
+  })
+})
+
+it('reserves time for the next experiment, and for the check of all experiments of its run', () => {
+  let now = 0
+  const reserve = new TimeReserve(() => now)
+  const start = (): void => {
+    reserve.enter('starting')
+    now += 5_000
+    reserve.enter('baseline')
+  }
+  const experiment = { seconds: 2 } as FinishedExperiment
+  start()
+  reserve.addExperiment(experiment)
+  reserve.enter('checking')
+  now += 8_000
+  reserve.endRun()
+  expect(reserve.ms).toBe(2 * 5_000 + 2_000 + 3_000)
+  start()
+  expect(reserve.ms).toBe(0)
+  reserve.addExperiment(experiment)
+  reserve.addExperiment(experiment)
+  expect(reserve.ms).toBe(5_000 + 2_000 + 3 * 3_000)
+})
+
+describe.skipIf(process.platform === 'win32')('a reference run of a service that commits rarely', LONG, () => {
+  it.each([
+    ['flushes', true],
+    ['commits', false],
+  ])('has the whole result if the service %s at SIGTERM', async (atStop, isSentAtStop) => {
+    const feeds = [{ name: 'orders' }]
+    const command = [process.execPath, TOTALS]
+    const workload = defineService({ name: 'totals', command, feeds, strict: true, env: { AT_STOP: atStop } })
+    const service = commandOf(workload)!
+    const usualWrites = new Map([['orders', ['after Produce totals (no id)']]])
+    const baseline = { commitMs: 10_000, lateMs: 10_000, usualWrites } as unknown as ProcessBaseline
+    const network = await chooseNetwork(service, {}, () => {})
+    const source = { seed: 'a', feeds, network, baseline, batches: generateBatches(service, 'a', 0) }
+    const { state, writes, endedAt } = (await runReference(workload, source, inputOf([1, 2, 3]))).observation
+    expect(state).toMatchObject([{ fields: { key: 'all', value: '3' } }])
+    expect(writes[0]!.time > endedAt).toBe(isSentAtStop)
+  })
+})

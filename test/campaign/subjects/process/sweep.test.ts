@@ -1,0 +1,166 @@
+/** A service with a `command`: its experiments, its verdict, and the limits and shards of its campaign. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, describe, expect, it } from 'vitest'
+import type { Sweep, Repetition } from '../../../../src/plan/sweep/sweep.ts'
+import { sweepTable } from '../../../../src/plan/sweep/sweep-table.ts'
+import { isExperimentToken } from '../../../../src/base/token-form.ts'
+import { readExperimentToken, experimentToken } from '../../../../src/campaign/subjects/process/experiment-token.ts'
+import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
+import { wrappedLine } from '../../../../src/cli/wrap.ts'
+import { emptyFolder, ENTRY, removeFolders, trial } from '../../../cli/run-cli.ts'
+import { LONG, NIGHTLY } from '../../../long.ts'
+
+const COPIER = [process.execPath, fileURLToPath(new URL('../../../service/programs/real-copier.cjs', import.meta.url))]
+interface Outcome {
+  readonly passes: readonly Sweep[]
+  readonly failures: readonly { token: string; anomaly: string; report: string; repetition: Repetition }[]
+  readonly sideEffects: readonly { places: readonly { place: string; isRequired: boolean }[] }[]
+}
+
+afterAll(removeFolders)
+
+describe('the tracker', () => {
+  it('takes a record for committed only when its transaction is, and in every topic that the service reads', () => {
+    const ways = new RecordTracker(() => 0)
+    const commit = (topic: string, state: string): void => {
+      const offsets = [{ topic, partition: 0, offset: 4 }]
+      ways.observe({ kind: 'offset-committed', groupId: 'g', memberId: '', producerId: 7, offsets })
+      expect(ways.isCommitted(1)).toBe(false)
+      ways.observe({ kind: 'transaction-state', producerId: 7, state } as Parameters<RecordTracker['observe']>[0])
+    }
+    ways.add(1, 'orders')
+    for (const topic of ['orders', 'inner', 'results']) ways.liesAt(1, `${topic}-0`, 3)
+    ways.reads('g', 'inner')
+    commit('orders', 'CompleteCommit')
+    commit('inner', 'CompleteAbort')
+    expect(ways.isCommitted(1)).toBe(false)
+    commit('inner', 'CompleteCommit')
+    expect(ways.isCommitted(1)).toBe(true)
+  })
+})
+
+it.each([
+  ['cut', 'r1-'],
+  ['refuse', 'r2-'],
+] as const)('a token with the fault %s has format %s, and is refused when it is cut off', (fault, prefix) => {
+  const experiments = [[{ fault, point: 'before Produce copies' }]]
+  const pinned = { workload: 'a', anomaly: 'never-handled', instances: 1, experiments }
+  const token = experimentToken(pinned)
+  expect(token.slice(0, 3)).toBe(prefix)
+  expect(isExperimentToken(token)).toBe(true)
+  expect(readExperimentToken(token)).toEqual(pinned)
+  expect(() => readExperimentToken(token.slice(0, -8))).toThrow(expect.objectContaining({ code: 'token' }))
+})
+
+describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
+  const service = (mistake: string): string[] =>
+    `--feed orders --allow handled-twice --instances 1 --env MISTAKE=${mistake} --`.split(' ').concat(COPIER)
+  const run = async (folder: string, ...args: readonly string[]) => {
+    const { code, stdout, stderr } = await trial(
+      folder,
+      'run',
+      '--seed',
+      'a',
+      '--jobs',
+      '1',
+      '--reporter',
+      'json',
+      ...args,
+    )
+    return { code, stderr, ...(JSON.parse(stdout) as Outcome) }
+  }
+
+  const feeds = [{ name: 'orders' }]
+
+  /** A project with one service for each mistake, named a and b. */
+  function projectWith(mistakes: readonly string[], ...others: readonly object[]): string {
+    const folder = emptyFolder()
+    const common = { command: COPIER, feeds, instances: 1, allowed: ['handled-twice'] }
+    const services = mistakes.map((MISTAKE, at) => ({ ...common, name: 'ab'[at], env: { MISTAKE } }))
+    writeFileSync(
+      join(folder, 'trial.config.mjs'),
+      `import { defineService } from ${JSON.stringify(ENTRY)}\n` +
+        `export default { workloads: ${JSON.stringify([...services, ...others])}.map(one => defineService(one)) }`,
+    )
+    return folder
+  }
+
+  it('that commit first end a campaign with -x 1 and only kills; the token and the folder replay that', async () => {
+    const folder = projectWith(['commits-first', 'commits-first'], { name: 'simulated', entry: COPIER[1], feeds })
+    const flags = '-x 1 --faults kill --add-reporter line --progress counter'.split(' ')
+    const { code, stderr, failures, sideEffects, passes } = await run(folder, ...flags)
+    expect(stderr.match(/^FAIL/gm)).toHaveLength(1)
+    expect(stderr).toMatch(
+      /^UNCONFIRMED never-handled[^]*seed-a.report.html[^]*^a: confirming[^]*^FAIL[^]*^a: repeating/m,
+    )
+    expect({ passes, failures }).toMatchObject({ passes: [{ workload: 'a' }], failures: [{ workload: 'a' }] })
+    expect(sweepTable('a', passes[0]!, []).faults).toEqual(['kill'])
+    const { token, report, anomaly, repetition } = failures[0]!
+    expect({ code, anomaly }).toEqual({ code: 1, anomaly: 'never-handled' })
+    expect(repetition).toEqual({ round: 'kill before Produce copies', faults: 1, failed: 5, runs: 5 })
+    expect(sideEffects[0]!.places).toMatchObject([{ place: 'topic copies', isRequired: true }])
+    expect(readFileSync(join(folder, report), 'utf8')).toContain(token)
+    expect(readFileSync(join(folder, report), 'utf8')).toContain('5 of 5 runs')
+    expect(report).toContain(join('seed-a', 'report.html'))
+    // With the mistake fixed, the recording still fails, and the experiment passes.
+    const fixed = projectWith(['none'])
+    const replayed = await trial(fixed, 'replay', join(folder, dirname(report)), '--no-report')
+    expect(replayed.code, replayed.stderr).toBe(1)
+    expect(await trial(fixed, 'replay', token)).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^next: .* run /m),
+    })
+  })
+
+  it('that commit by a timer while their write is held get that cause', NIGHTLY, async () => {
+    const experiments = [[{ fault: 'kill', point: 'before Produce copies' } as const]]
+    const token = experimentToken({ workload: 'node', anomaly: 'never-handled', instances: 1, experiments })
+    const { code, stdout, stderr } = await trial(emptyFolder(), 'replay', token, ...service('commits-by-timer'))
+    expect(code, stderr).toBe(1)
+    expect(stdout).toContain('write-not-awaited')
+    // The hold only aims the kill.
+    expect(stdout.match(/(?<=Fault: |One fault: ).*/g)).toEqual(['kill before Produce copies.'])
+  })
+
+  it('that reject every record get no verdict', async () => {
+    const outcome = await run(emptyFolder(), '--rounds', '0', ...service('rejects-all'))
+    expect(outcome).toMatchObject({ code: 2, unknown: 1, failures: [] })
+    expect(JSON.stringify(outcome)).toMatch(/"reason":"[^"]*orders\.DLT/)
+  })
+
+  it('that never start get no verdict, with their output', async () => {
+    const { code, stderr } = await run(emptyFolder(), '--', 'sh', '-c', 'echo no such $((6 * 7)); exit 3')
+    expect(code).toBe(2)
+    expect(stderr).toContain('no such 42')
+  })
+
+  it('share --time, so the second service does not start once the first has used it up', async () => {
+    const outcome = await run(projectWith(['commits-first', 'commits-first']), '--time', '100ms')
+    expect(outcome).toMatchObject({ code: 2, ended: 'time', passes: [{ workload: 'a', tried: [], cutShort: 'time' }] })
+    expect(outcome.stderr).toContain('--time is too short')
+  })
+
+  it('that pass print at most 12 lines, which count the experiments', NIGHTLY, async () => {
+    const flags = 'run --seed a --jobs 1 --rounds 1 --progress none'.split(' ')
+    const { code, stdout, stderr } = await trial(projectWith(['none']), ...flags)
+    const lines = `${stderr}${stdout}`.trimEnd().split('\n')
+    expect([code, lines.at(-1)]).toEqual([0, expect.stringMatching(/^\d experiments?: 1 valid.*incomplete.*--rounds/)])
+    expect(lines.flatMap(line => wrappedLine(line)).length, stdout).toBeLessThanOrEqual(12)
+  })
+
+  it('run in shards, which are valid only together', async () => {
+    const folder = projectWith(['none'])
+    for (const shard of [1, 2]) {
+      const flags = `--faults kill --rounds 3 --shard ${shard}/2 --add-reporter jsonl=${shard}.jsonl`
+      expect(await run(folder, ...flags.split(' '))).toMatchObject({ code: 0, passes: [{ cutShort: 'shard' }] })
+    }
+    const { code, stdout } = await trial(folder, 'merge', '1.jsonl', '2.jsonl', '--reporter', 'json')
+    expect({ code, ...JSON.parse(stdout) }).toMatchObject({
+      code: 0,
+      passes: [{ planned: 3, isComplete: true, untried: [] }],
+    })
+    expect((await trial(folder, 'merge', '1.jsonl')).code).toBe(4)
+  })
+})

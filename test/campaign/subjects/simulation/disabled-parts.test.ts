@@ -1,0 +1,29 @@
+/** Tests which parts of a service's campaign are reported as switched off by its flags. */
+import { fileURLToPath } from 'node:url'
+import { expect, it } from 'vitest'
+import { generateOptionsOf } from '../../../../src/campaign/request/generate-settings.ts'
+import { defineService } from '../../../../src/service/workload/define-service.ts'
+import { disabledParts } from '../../../../src/campaign/subjects/simulation/disabled-parts.ts'
+
+const FIELDS = {
+  name: 'counter',
+  entry: fileURLToPath(new URL('../../../service/programs/counts-offsets.cjs', import.meta.url)),
+  feeds: [{ name: 'orders', vary: true, value: (id: number) => JSON.stringify({ id, amount: 5 }) }],
+}
+const STATED = { strict: true, conditions: { backlog: 50 } }
+const [MIXED, PATHS] = ['mixed input in experiments', 'error paths']
+const [BOUNDS, RANDOM, PROBES] = ['trials at the bounds', 'random conditions and variants', 'probes for risks']
+
+it.each([
+  [{}, STATED, []],
+  [{ faults: 'kill' }, STATED, [RANDOM, PROBES]],
+  [{ faults: 'kill' }, { strict: true }, [BOUNDS, RANDOM, PROBES]],
+  [{ faults: 'cut' }, {}, [PATHS, PROBES]],
+  [{ faultRate: 'high' }, STATED, ['sweep', MIXED, PATHS, PROBES]],
+  [{ conditions: 'none' }, STATED, [MIXED, PATHS, BOUNDS, RANDOM, PROBES]],
+  [{ scenario: 'kill before OffsetCommit' }, STATED, ['sweep', PATHS, BOUNDS, RANDOM, PROBES]],
+  [{ beyondBudget: true }, STATED, ['sweep', MIXED, PATHS, BOUNDS, RANDOM, PROBES]],
+])('the flags %j for a service with %j switch off %j', (flags, fields, parts) => {
+  const options = { generate: generateOptionsOf(flags, 'counter', true), sweepsEvery: 1 }
+  expect(disabledParts(options, defineService({ ...FIELDS, ...fields }))).toEqual(parts)
+})

@@ -1,0 +1,115 @@
+/** After the faults, the clients of a generator must get a definite outcome again. */
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { defineWorkload, type GeneratorDefinition, OperationFailed, type ScriptContext } from '../../../src/index.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import { generatePlan } from '../../../src/plan/generate-plan.ts'
+import type { Plan } from '../../../src/plan/plan.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import { whyUnknown } from '../../../src/trial/trial-result.ts'
+import { notesOf } from '../../../src/trial/users/notes.ts'
+import { LONG } from '../../long.ts'
+import { checkPlan } from '../../../src/trial/check-plan.ts'
+
+type Behaviour = (context: ScriptContext) => Promise<void>
+
+/** Every client is restarted once, and behaves as `afterCrash` from then on. */
+async function run(afterCrash: Behaviour, more: Partial<GeneratorDefinition> = {}, change = (plan: Plan) => plan) {
+  const workload = defineWorkload({
+    name: 'recovering',
+    generator: id => fc.constant({ f: 'add', value: id }),
+    operations: [6, 6],
+    recoveryMs: 1000,
+    client: context => async () => (context.incarnation > 0 ? afterCrash(context) : undefined),
+    async nemesis(nemesis) {
+      while (nemesis.history.length < 2) await nemesis.sleep(10)
+      for (const name of ['n1', 'n2', 'n3']) nemesis.crash(name)
+    },
+    check: () => true,
+    ...more,
+  })
+  const options = { ...DEFAULT_GENERATE_OPTIONS, families: ['crash'] as const, chaosMs: 500, brokers: 1 }
+  const plan = change(generatePlan('a', options, workload))
+  const result = await runTrial(plan, workload)
+  return {
+    ...result,
+    plan,
+    workload,
+    warnings: notesOf(result.results).map(({ kind }) => kind),
+    code: whyUnknown(result)?.reasonCode,
+  }
+}
+
+const closed = () => Promise.reject(new Error('closed'))
+const endless = () => new Promise<void>(() => {})
+const finalOperations = [{ f: 'read' }]
+const only =
+  (names: readonly string[], behaviour: Behaviour): Behaviour =>
+  async context =>
+    names.includes(context.name) ? behaviour(context) : undefined
+const openFor =
+  (ms: number, error = new Error('the breaker is open')): Behaviour =>
+  async () => {
+    if (performance.now() < ms) throw error
+  }
+
+it('reports clients that get only errors, and writes no value twice meanwhile', async () => {
+  const { findings, history } = await run(closed)
+  expect(findings).toMatchObject([{ anomaly: 'no-progress', status: 'bad', evidence: { f: 'add', error: 'closed' } }])
+  const values = history.filter(({ f, type }) => f === 'add' && type === 'invoke').map(({ value }) => value)
+  expect(values.length).toBeGreaterThan(6)
+  expect(new Set(values).size).toBe(values.length)
+})
+
+it('shrinks the operations of clients that do not recover', LONG, async () => {
+  const { plan, workload } = await run(closed)
+  const { failure } = await checkPlan(plan, workload, { shrinkBudget: 15 })
+  expect(failure?.finding.anomaly).toBe('no-progress')
+  expect(failure!.plan.operations.length).toBeLessThan(plan.operations.length)
+})
+
+it('reports one client that waits for ever', LONG, async () => {
+  const { findings } = await run(only(['n2'], endless))
+  expect(findings).toMatchObject([{ anomaly: 'no-progress', evidence: { client: 'client-2', f: 'add', error: null } }])
+})
+
+it('warns of one client that gets only errors, but does not excuse two', LONG, async () => {
+  expect(await run(only(['n2'], closed), { finalOperations })).toMatchObject({
+    verdict: 'valid',
+    warnings: ['recovery'],
+  })
+  expect(await run(only(['n1', 'n2'], closed))).toMatchObject({ verdict: 'unknown', code: 'not-recovered' })
+})
+
+it('waits for a circuit breaker as long as `recoveryMs` says', LONG, async () => {
+  const patient = { recoveryMs: 20_000, finalOperations }
+  expect(await run(openFor(20_000), patient)).toMatchObject({ verdict: 'valid', warnings: [] })
+  expect(await run(openFor(20_000, new OperationFailed('open')), patient)).toMatchObject({ verdict: 'valid' })
+  expect((await run(openFor(20_000))).findings).toMatchObject([{ anomaly: 'no-progress' }])
+})
+
+it('does not blame the faults for errors that also occur without them', async () => {
+  expect(await run(closed, { client: () => closed })).toMatchObject({ findings: [], code: 'nothing-checked' })
+})
+
+it('adds no operations to a plan of an earlier release', async () => {
+  const released = (plan: Plan): Plan =>
+    JSON.parse(JSON.stringify(plan, (name, value) => (name === 'recovers' ? undefined : value)))
+  const { verdict, stats } = await run(closed, {}, released)
+  expect([verdict, stats!['add']!.ok + stats!['add']!.info]).toEqual(['valid', 6])
+})
+
+it('does not pass a function that stays broken while another works', async () => {
+  const client: GeneratorDefinition['client'] =
+    ({ incarnation }) =>
+    async ({ f }) =>
+      incarnation > 0 && f === 'add' ? closed() : undefined
+  expect(await run(closed, { client, finalOperations })).toMatchObject({
+    code: 'not-recovered',
+    warnings: ['recovery'],
+  })
+})
+
+it('checks no recovery with `recoveryMs: false`', async () => {
+  expect(await run(closed, { recoveryMs: false })).toMatchObject({ verdict: 'valid', warnings: [] })
+})
