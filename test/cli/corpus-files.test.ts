@@ -30,6 +30,10 @@ describe('trial corpus add', () => {
       note: 'why',
       plan: { rootKey: 1 },
     })
+    const lines = readFileSync(join(cwd, 'corpus/p.trial.json'), 'utf8').split('\n')
+    expect(lines.filter(line => line.includes('"nodeId"') && line.includes('"host"'))).toHaveLength(
+      SMALL.cluster.servers.length,
+    )
   })
 })
 

@@ -15,7 +15,8 @@ import { findTarget } from '../../campaign/replay/find-target.ts'
 import { replay } from '../../campaign/replay/replay.ts'
 import { readSwitches } from '../../campaign/request/switches.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
-import { DEFAULT_OUT, planFileOf, prepareOut, seedInName, toJson } from '../../replay/run-store/write-artifacts.ts'
+import { compactJson } from '../../replay/run-store/compact-json.ts'
+import { DEFAULT_OUT, planFileOf, prepareOut, seedInName } from '../../replay/run-store/write-artifacts.ts'
 import { reasonOf, writeWhole } from '../../replay/run-store/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { findWrongValue, isListOf, isOneOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
@@ -72,7 +73,7 @@ async function add(input: string, flags: CorpusFlags, output: CliOutput): Promis
   const note = flags.note ?? old?.note
   writeWhole(
     path,
-    toJson({
+    compactJson({
       ...(note === undefined ? {} : { note }),
       expect: expectationOf(result),
       ...planFileOf({ plan, result, ...(isPin(reproduction) && { pinned: pinnedBy(reproduction, result) }) }),
