@@ -26,7 +26,6 @@ export default {
     // These files are loaded by name, or are programs of users that the checks copy and run.
     '!src/api/commonjs/types/**',
     '!test/released/*/project/*.mjs',
-    '!src/trial/released/engine.mjs',
     '!scripts/{clients,services,user-project,runner-project}/**',
   ],
   include: ['files', 'exports', 'types'],

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { refusesNode } from '../bin/node-version.js'
 
-const SOURCE_FOLDERS = ['src', 'checkers', 'workloads', 'reports', 'bench']
+const SOURCE_FOLDERS = ['src', 'checkers', 'workloads', 'reports', 'bench', 'compat']
 const PROGRAM_BUNDLER = 'scripts/bundle-program.mjs'
 const PRUNER = 'scripts/prune-declarations.mjs'
 const ENTRIES = 'scripts/program-entries.json'

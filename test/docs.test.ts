@@ -68,7 +68,19 @@ describe('Markdown files', () => {
   it('are there, with their anchors, when a message or a comment names them', () => {
     const sample = "`docs/a.md#b-1`, 'kafka-trial/docs/c/d.md'. See https://example.com/docs/e.md"
     expect(pagesNamedIn(sample)).toEqual(['docs/a.md#b-1', 'docs/c/d.md'])
-    const named = ['src', 'checkers', 'workloads', 'reports', 'bench', 'scripts', 'bin', 'examples', '.ci', '.github']
+    const named = [
+      'src',
+      'checkers',
+      'workloads',
+      'reports',
+      'bench',
+      'compat',
+      'scripts',
+      'bin',
+      'examples',
+      '.ci',
+      '.github',
+    ]
       .flatMap(sourcesIn)
       .flatMap(path => pagesNamedIn(readPage(path)).map(target => ({ path, target })))
     expect(named).not.toEqual([])

@@ -14,7 +14,9 @@ import { Source } from './syntax.ts'
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const FOLDERS = ['observation', 'baseline', 'verdict', 'variants'].map(name => `src/service/${name}`)
 const TESTS = ['test/service/verdict', 'test/service/variants']
-const COPIED = 'src checkers workloads reports scripts test package.json tsconfig.json vitest.config.ts'.split(' ')
+const COPIED = 'src checkers workloads reports compat scripts test package.json tsconfig.json vitest.config.ts'.split(
+  ' ',
+)
 /** A mutant that never ends counts as killed. */
 const MAX_TESTS_MS = 900_000
 const switchOn = (

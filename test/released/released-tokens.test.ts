@@ -2,11 +2,13 @@
  * Tests that tokens of the released commit 8fd9719 still show their anomalies. `scripts/released-tokens.mjs` has let
  * that build find them, over all workloads, profiles and families of faults.
  */
+import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
+import manifest from '../../package.json' with { type: 'json' }
 import tokens from './tokens.json' with { type: 'json' }
 import { oneIn } from '../long.ts'
 
@@ -23,6 +25,13 @@ oneIn(128).each(tokens.map(({ token, anomaly }, index) => [index, anomaly, token
     ).toContain(anomaly)
   },
 )
+
+it('the old engine imports the packages that generate its plans, and their versions are pinned', () => {
+  const engine = readFileSync('compat/8fd9719/engine.mjs', 'utf8')
+  const imported = [...engine.matchAll(/from"([a-z-]+)"/g)].map(([, name]) => name)
+  expect(imported.toSorted()).toEqual(['fast-check', 'seedrandom'])
+  expect(manifest.dependencies).toMatchObject({ 'fast-check': '4.10.2', 'pure-rand': '8.4.2', seedrandom: '3.0.5' })
+})
 
 it('only plan files of the released version keep its timing of heartbeats', () => {
   const backsOff = (path: string) => readPlanFile(path).plan.cluster.server.backsOffHeartbeats

@@ -35,7 +35,7 @@ beforeEach(() => {
   write('package.json', '{ "type": "module" }')
   write('src/trial/write-build-id.ts', 'export {}\n')
   write('src/index.ts', `import { two } from './two.ts'\nexport const one = two\n`)
-  write('src/api/vitest/index.ts', `export { two } from '../two.ts'\n`)
+  write('src/api/vitest/index.ts', `export { two } from '../../two.ts'\n`)
   write('src/two.ts', 'export const two = new Uint8Array(2)\n')
   expect(build(root)).toBe(0)
 })
@@ -75,7 +75,7 @@ it('declares NoInfer where a declaration uses it, once', LONG, () => {
 
 it('bundles what entries share into one file, with a source map that embeds no source', LONG, () => {
   expect(read('dist/src/index.js')).toContain('from "./parts/two.js"')
-  expect(read('dist/src/api/vitest/index.js')).toContain('from "../parts/two.js"')
+  expect(read('dist/src/api/vitest/index.js')).toContain('from "../../parts/two.js"')
   const { sources, sourcesContent } = JSON.parse(read('dist/src/parts/two.js.map')) as Record<string, string[]>
   expect([sources, sourcesContent]).toEqual([['../../../src/two.ts'], undefined])
 })

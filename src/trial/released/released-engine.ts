@@ -46,7 +46,7 @@ export const isReleasedToken = (text: string): boolean => /^\s*t\s*3/i.test(text
 
 let loading: Promise<ReleasedEngine> | undefined
 const engine = (): Promise<ReleasedEngine> =>
-  (loading ??= import(programFile('src/trial/released/engine.mjs').href) as Promise<ReleasedEngine>)
+  (loading ??= import(programFile('compat/8fd9719/engine.mjs').href) as Promise<ReleasedEngine>)
 
 /** @param workloads of this engine; users' own workloads are defined again in the old engine @throws TrialError */
 export async function resolveReleasedToken(token: string, workloads: readonly Workload[]): Promise<ReleasedToken> {
