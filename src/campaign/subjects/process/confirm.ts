@@ -44,7 +44,7 @@ export interface Confirmed<Run extends ReportedRun = ProcessRun> extends Violati
 }
 
 /** What shortens one run of a confirmation. */
-type Shortcuts = Pick<ProcessRunOptions, 'comparison' | 'relayWait'> & { readonly deadline: number }
+type Shortcuts = Pick<ProcessRunOptions, 'comparison' | 'relayWait' | 'speedsUpUntil'> & { readonly deadline: number }
 
 export interface Confirming {
   /** Whether the built-in check is used. Its findings name their records, so one run can hold several repetitions. */
@@ -136,7 +136,9 @@ class Confirmation {
     const { deadline } = this
     if (Date.now() >= deadline) throw INTERRUPTED
     this.hasNoRelay ||= this.smallest.run.relay === 'ruled-out' && !mayBeRelayed(this.smallest)
-    return this.how.run(candidate, { deadline, comparison, relayWait: this.hasNoRelay ? 'none' : 'full' })
+    const relayWait = this.hasNoRelay ? 'none' : 'full'
+    // The failure is repeated with the unchanged command, as its token will be.
+    return this.how.run(candidate, { deadline, comparison, relayWait, speedsUpUntil: 0 })
   }
 
   async shrink(): Promise<void> {

@@ -38,8 +38,8 @@ export interface LiveOptions {
   /** Whether a violation in this run is only a risk, which does not change the verdict. */
   readonly seeksRisks?: boolean | undefined
   readonly relayWait?: RelayWait
-  /** At this wall-clock time, the unpacking of a jar is given up, because no later start would gain from it. */
-  readonly unpacksUntil?: number
+  /** Until this wall-clock time, a JVM's command may be changed to start faster. By default it runs unchanged. */
+  readonly speedsUpUntil?: number
   /** Gets each line that a process writes. */
   readonly onOutput?: ((line: string) => void) | undefined
   readonly signal?: AbortSignal | undefined
@@ -61,7 +61,7 @@ export class LiveRun {
   private readonly backlog: Batch['records']
 
   constructor(service: CommandService, { plan, hosts, batches }: ProcessPlan, options: LiveOptions) {
-    const { feeds, network, baseline, note } = options
+    const { feeds, network, baseline, note, speedsUpUntil = 0 } = options
     const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
     this.options = options
     const served = servedPorts(service.definition, plan.operations)
@@ -96,8 +96,9 @@ export class LiveRun {
       options.seeksRisks,
     )
     this.runner.waits.relayWait = options.relayWait ?? 'full'
+    const speedsUpStarts = Date.now() < speedsUpUntil
     this.real = realProcesses(
-      { ...service, programs, brokers: brokersOf(plan.cluster), network, servedPorts: served },
+      { ...service, programs, brokers: brokersOf(plan.cluster), network, servedPorts: served, speedsUpStarts },
       this.cluster,
     )
     this.observers = [this.cluster, this.cluster.tracker, this.real.observer]
@@ -106,12 +107,12 @@ export class LiveRun {
   /** @param work is called when the processes read their feeds */
   async serve(trial: RunningTrial, work: () => Promise<void>): Promise<void> {
     const { cluster, runner, real } = this
-    const { feeds, signal, unpacksUntil = Infinity } = this.options
+    const { feeds, signal, speedsUpUntil = 0 } = this.options
     const interrupt = (): void => cluster.fail(INTERRUPTED)
     cluster.attach(trial)
     signal?.addEventListener('abort', interrupt)
     try {
-      await untilDeadline(unpacksUntil, signal, limited => real.open(trial.outside, limited))
+      await untilDeadline(speedsUpUntil, signal, limited => real.open(trial.outside, limited))
       cluster.begin(() => real.turned())
       if (signal?.aborted === true) interrupt()
       if (this.backlog.length > 0) runner.feedBacklog(this.backlog)

@@ -163,7 +163,6 @@ export class ProcessSubject implements Subject<Experiment> {
     const { service, options } = this
     this.began = performance.now()
     this.helpers.beginMeasuring()
-    this.runner.unpacksUntil = this.scheduler.deadline
     this.runner.network = await chooseNetwork(service, options.switches, sentence => options.warn?.(sentence))
     if (isUsedUpByReplays(options, this.name, this.scheduler.deadline)) return false
     const { requests = [], entities = [], api } = service.definition
@@ -343,6 +342,7 @@ export class ProcessSubject implements Subject<Experiment> {
     if (suspicion !== undefined) this.vain[suspicion]++
     this.planned?.add(this.pinned?.after(finished) ?? [])
     const { only, rounds, scenario } = this.options
+    if (verdict === 'valid' && finished.length > 0 && !only) this.runner.speedsUpUntil = scheduler.deadline
     if (only === undefined && (rounds === undefined || scenario !== undefined)) this.planned?.retryMissed(finished)
   }
 

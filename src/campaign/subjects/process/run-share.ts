@@ -36,6 +36,7 @@ export interface Share {
   readonly baseline: ProcessBaseline
   readonly metadata: MetadataMode | undefined
   readonly relayWait: RelayWait
+  readonly speedsUpUntil: number
   /** No experiment begins after this time of the wall clock. */
   readonly deadline: number
 }
@@ -65,7 +66,6 @@ export function shareRunner(workload: Workload): ShareRunner {
     const run = await runProcesses(workload, {
       ...share,
       signal,
-      unpacksUntil: deadline,
       // The first run of a thread supplies the baseline for its state comparisons, which must have no broken records.
       references: share.conditions?.brokenRecords === undefined ? references : new ProcessReferences(workload),
       network: await chooseNetwork(service, share.switches, () => {}),

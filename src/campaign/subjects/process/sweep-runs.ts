@@ -41,7 +41,8 @@ export class SweepRuns {
   instances: number
   network!: NetworkChoice
   baseline: ProcessBaseline | undefined = undefined
-  unpacksUntil = Infinity
+  /** A faster start can hide a failure, so this is set when the unchanged command has passed, and never for a token. */
+  speedsUpUntil = 0
   private relayWait: RelayWait = 'full'
   private references: ProcessReferences
   private readonly ofVariants = new Map<string | undefined, SweepRuns>()
@@ -78,11 +79,11 @@ export class SweepRuns {
 
   /** @throws TrialError('config') if the definition has no such variant */
   forVariant(name: string | undefined): SweepRuns {
-    const { workload, options, ofVariants, instances, network, connections, relayWait, unpacksUntil } = this
+    const { workload, options, ofVariants, instances, network, connections, relayWait, speedsUpUntil } = this
     if (name === workload.variant) return this
     const runner = ofVariants.get(name) ?? new SweepRuns(inVariant(workload, name), options)
     ofVariants.set(name, runner)
-    return Object.assign(runner, { instances, network, connections, relayWait, unpacksUntil })
+    return Object.assign(runner, { instances, network, connections, relayWait, speedsUpUntil })
   }
 
   /** The first reference run, which has got its records one at a time. */
@@ -104,18 +105,18 @@ export class SweepRuns {
 
   private get common() {
     const { seed, signal, note, isSurvey, only, metadata = only?.metadata } = this.options
-    const { feeds, instances, baseline, network, references, relayWait, unpacksUntil } = this
+    const { feeds, instances, baseline, network, references, relayWait, speedsUpUntil } = this
     const learned = { feeds, instances, baseline, network, references, relayWait }
-    return { ...learned, seed, signal, note, isSurvey, metadata, unpacksUntil }
+    return { ...learned, seed, signal, note, isSurvey, metadata, speedsUpUntil }
   }
 
   /** The settings for runs in other threads, or undefined if the service cannot run there. */
   get forThreads() {
     const { seed, only, conditions, metadata, switches } = this.options
-    const { service, instances, network, relayWait } = this
+    const { service, instances, network, relayWait, speedsUpUntil } = this
     if ((only ?? service.varied) !== undefined || instances < 2 || !canRunTwice(service, network)) return undefined
     const feeds = this.feeds.map(({ name }) => name)
-    return { seed, conditions, metadata, switches, feeds, relayWait, baseline: this.baseline! }
+    return { seed, conditions, metadata, switches, feeds, relayWait, speedsUpUntil, baseline: this.baseline! }
   }
 
   /** Makes a run without input, and uses the topics that the service reads in that run as the feeds. */

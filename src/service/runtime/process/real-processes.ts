@@ -44,6 +44,8 @@ export interface RealProcessesOptions {
   readonly argumentsOf?: (program: string) => readonly string[]
   /** True for the lines of output that a checker reads. */
   readonly isChecked?: (line: string) => boolean
+  /** Whether a JVM may get a class archive and an unpacked jar. By default each command runs unchanged. */
+  readonly speedsUpStarts?: boolean
 }
 
 const MAX_KEPT_LINES = 200
@@ -164,7 +166,7 @@ class Instances implements RealProcesses {
   }
 
   private async addInstance(program: Program, launch: Launch, host: string, signal?: AbortSignal): Promise<void> {
-    const { brokers, definition } = this.options
+    const { brokers, definition, speedsUpStarts } = this.options
     const { network, addresses } = await addInstance(
       this.network!,
       { program, host, origins: launch.origins },
@@ -183,8 +185,8 @@ class Instances implements RealProcesses {
       options,
       nextArguments: () => this.options.argumentsOf?.(program.name) ?? [],
       isChecked: this.options.isChecked ?? (() => false),
-      archive: await ClassArchive.for(program.definition.command!, options),
-      jar: await UnpackedJar.for(options, signal),
+      archive: speedsUpStarts ? await ClassArchive.for(program.definition.command!, options) : undefined,
+      jar: speedsUpStarts ? await UnpackedJar.for(options, signal) : undefined,
       secrets: projectSecrets(definition, this.options.folder),
       responses: new Responses(definition.responses),
       addressOf(nodeId) {

@@ -1,6 +1,7 @@
 /**
  * Speeds up the starts of a Spring Boot service. The JVM loads and archives classes faster from plain jars than from
- * nested ones, so Spring's own tool unpacks the jar once, into a temporary folder of the harness.
+ * nested ones, so Spring's own tool unpacks the jar once, into a temporary folder of the harness. That
+ * can hide a failure, because the system class loader then sees the libraries, which it does not under `java -jar`.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'

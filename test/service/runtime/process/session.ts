@@ -33,6 +33,7 @@ export interface Session {
 
 interface Options extends Partial<Pick<LiveSession, 'gate' | 'callGate'>> {
   readonly folder?: string
+  readonly speedsUpStarts?: boolean
   readonly isChecked?: (line: string) => boolean
   readonly closed?: (connections: Connections) => void
   readonly followBytes?: (env: Surroundings['env'], address: Address) => ByteTap | undefined
@@ -43,7 +44,7 @@ const OPEN = () => ({ request: () => undefined, response: () => undefined })
 export async function withSession(
   given: Omit<ServiceDefinition, 'name' | 'feeds'>,
   use: (session: Session) => Promise<void>,
-  { folder = import.meta.dirname, isChecked = () => false, ...hooks }: Options = {},
+  { folder = import.meta.dirname, isChecked = () => false, speedsUpStarts = false, ...hooks }: Options = {},
 ): Promise<void> {
   const { gate = OPEN, callGate = OPEN, followBytes, closed = () => {} } = hooks
   // The status tells the trial's responses from a real server's.
@@ -59,7 +60,7 @@ export async function withSession(
   let [clock, running]: [LiveClock?, RunningTrial?] = []
   const network = await chooseNetwork({ definition, programs, folder }, {}, () => {})
   const real = realProcesses(
-    { definition, programs, folder, network, isChecked, brokers: brokersOf(plan.cluster) },
+    { definition, programs, folder, network, isChecked, speedsUpStarts, brokers: brokersOf(plan.cluster) },
     {
       input: (host, event) => clock!.enter(() => runtime.receive(outside, host, event)),
       accepts: (host, port) => running!.simulation.machines.get(host)?.process?.network.acceptor(port) !== undefined,
