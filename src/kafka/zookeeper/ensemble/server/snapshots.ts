@@ -1,4 +1,7 @@
-/** Snapshots on the disk (FileSnap). */
+/**
+ * Snapshots on the disk (FileSnap). Unlike the fuzzy snapshots of ZooKeeper 3.8.4, each holds the tree at one zxid and
+ * is never ahead of the log, and older files are removed after a SNAP.
+ */
 import type { Task } from '../../../../base/task.ts'
 import { type Disk, DiskError } from '../../../../simulator/api/disk.ts'
 import type { Snapshot } from '../../../protocol/zookeeper/transactions.ts'

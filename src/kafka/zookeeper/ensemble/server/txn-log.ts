@@ -1,4 +1,7 @@
-/** The transaction log: files named by their first zxid (FileTxnLog). */
+/**
+ * The transaction log: files named by their first zxid (FileTxnLog). Unlike ZooKeeper 3.8.4, it fsyncs a truncation,
+ * and the log that a restart finds in the page cache, so that a power failure undoes neither.
+ */
 import type { Task } from '../../../../base/task.ts'
 import type { File } from '../../../../simulator/api/disk.ts'
 import type { Env } from '../../../../simulator/api/env.ts'
