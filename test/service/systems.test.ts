@@ -8,7 +8,7 @@ import type { InjectionPoint } from '../../src/config/injection-point.ts'
 import { defineService, type ServiceOptions } from '../../src/index.ts'
 import { DatabaseNames } from '../../src/campaign/subjects/process/database-names.ts'
 import { experimentToken } from '../../src/campaign/subjects/process/experiment-token.ts'
-import { inBaseline } from '../../src/campaign/subjects/process/stored-names.ts'
+import { withBaselineNames } from '../../src/campaign/subjects/process/token-point-names.ts'
 import { Masks } from '../../src/service/runtime/process/secrets/masks.ts'
 import { withGeneratedIds } from '../../src/service/requests/generated-ids.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../cli/run-cli.ts'
@@ -55,7 +55,7 @@ describe('several programs', () => {
       program,
     }))
     const secrets = { masks: new Masks([['HOOK', 'DUMMY2']]), settings: [] }
-    expect(inBaseline([[{ fault: 'kill', point: `before ${released} #2` }]], points, secrets)).toEqual([
+    expect(withBaselineNames([[{ fault: 'kill', point: `before ${released} #2` }]], points, secrets)).toEqual([
       [{ fault: 'kill', point: `before ${current} in shipping` }],
     ])
   })

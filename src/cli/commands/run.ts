@@ -34,7 +34,7 @@ import { supports } from '../../config/service-runtimes.ts'
 import { EarlierFailures, type EarlierOptions } from '../../campaign/earlier/earlier-failures.ts'
 import { checkRequest } from '../../campaign/run-request.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import type { CommandSurvey } from '../../campaign/subjects/process/command-survey.ts'
+import type { CommandSurvey } from '../../campaign/subjects/process/survey-result.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { provesNothing } from '../../campaign/subjects/totals.ts'
 

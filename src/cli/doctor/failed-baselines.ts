@@ -5,10 +5,10 @@ import { diagnoseInThread } from '../init/doctor/diagnose-in-thread.ts'
 import { diagnosed } from '../init/doctor/diagnose.ts'
 import { asExamination, examine } from '../init/doctor/examine.ts'
 import { observedProcess } from '../init/observe.ts'
-import type { CommandSurvey } from '../../campaign/subjects/process/command-survey.ts'
+import type { CommandSurvey } from '../../campaign/subjects/process/survey-result.ts'
 import type { CliOutput } from '../output.ts'
 import { printError, printRemarks, printStages, writeLog } from './print-diagnosis.ts'
-import type { SurveyOptions } from '../../campaign/subjects/process/survey-command.ts'
+import type { SurveyOptions } from '../../campaign/subjects/process/run-survey.ts'
 
 /**
  * @param surveys of the real processes, which need not run again

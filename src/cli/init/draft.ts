@@ -5,7 +5,7 @@
 import type { SinkRole } from '../../../checkers/sinks.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { MigrationCommand, PortProtocol } from '../../service/definition/definition.ts'
-import type { CommandSurvey } from '../../campaign/subjects/process/command-survey.ts'
+import type { CommandSurvey } from '../../campaign/subjects/process/survey-result.ts'
 import type { StoreName } from '../../service/definition/stores.ts'
 import type { SideEffect } from '../../service/side-effects.ts'
 import type { ServiceWatch } from '../../service/watch.ts'

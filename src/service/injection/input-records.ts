@@ -60,7 +60,7 @@ export class InputRecords implements RecordOffsets {
   /**
    * Reads the id from a record's headers. The data of an entity's step may name only that entity.
    */
-  hiddenIdsOf(record: Pick<ReadRecord, 'headers'>): readonly number[] {
+  idsInHeaders(record: Pick<ReadRecord, 'headers'>): readonly number[] {
     const id = this.hasEntityNumbers ? sendIdOf(record) : undefined
     return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
   }
@@ -76,11 +76,11 @@ export class InputRecords implements RecordOffsets {
     return isModuleOperation(step) ? 'operations' : sourceOf(step)
   }
 
-  liesAt(id: number, partition: string, offset: number): void {
+  noteOffset(id: number, partition: string, offset: number): void {
     this.uncommitted.set(partition, (this.uncommitted.get(partition) ?? new Map<number, number>()).set(id, offset))
   }
 
-  passedBy(_group: string, partition: string, offset: number): readonly number[] {
+  coveredBy(_group: string, partition: string, offset: number): readonly number[] {
     return [...(this.uncommitted.get(partition) ?? [])].flatMap(([id, own]) => (own < offset ? id : []))
   }
 

@@ -36,19 +36,19 @@ export interface KafkaProcess {
 export interface RecordOffsets {
   readonly has: (id: number) => boolean
   /** Returns the id of an input record whose data does not contain it. */
-  hiddenIdsOf?(record: Pick<ReadRecord, 'headers'>): readonly number[]
+  idsInHeaders?(record: Pick<ReadRecord, 'headers'>): readonly number[]
   /** It is called when a consumer joins its group with the assignor of Kafka Streams. */
-  joinsAsStreams?(): void
-  reads?(group: string, topic: string): void
-  liesAt(id: number, partition: string, offset: number): void
+  noteStreamsJoin?(): void
+  noteSubscription?(group: string, topic: string): void
+  noteOffset(id: number, partition: string, offset: number): void
   /** The records that a commit of this offset would pass for the first time. */
-  passedBy(group: string, partition: string, offset: number): readonly number[]
+  coveredBy(group: string, partition: string, offset: number): readonly number[]
 }
 
 export interface KafkaSurroundings {
   readonly tracker: RecordOffsets
   readonly topics: RequestedTopics
-  readonly activity?: { staysMember(group: string): void; fetches(): void }
+  readonly activity?: { noteHeartbeat(group: string): void; noteFetch(): void }
   readonly follow?: FollowIds | undefined
   /** With an API, any fetch that returns records is a step, because the records of its calls need not have ids. */
   readonly hasApi?: boolean
@@ -104,24 +104,24 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
   }
 
   heartbeat({ request: { groupId } }: TappedExchange<'heartbeat'>): void {
-    this.around.activity?.staysMember(groupId)
+    this.around.activity?.noteHeartbeat(groupId)
   }
 
   joinGroup({ request: { groupId, protocols } }: TappedExchange<'joinGroup'>): void {
     this.process.isJoining = true
-    this.around.activity?.staysMember(groupId)
-    if (protocols.some(({ name }) => name === STREAMS_ASSIGNOR)) this.around.tracker.joinsAsStreams?.()
+    this.around.activity?.noteHeartbeat(groupId)
+    if (protocols.some(({ name }) => name === STREAMS_ASSIGNOR)) this.around.tracker.noteStreamsJoin?.()
     for (const { metadata } of protocols)
       for (const topic of unlessMalformed(() => decodeSubscription(metadata))?.topics ?? [])
-        this.around.tracker.reads?.(groupId, topic)
+        this.around.tracker.noteSubscription?.(groupId, topic)
   }
 
   consumerGroupHeartbeat({
     request: { groupId, subscribedTopicNames },
   }: TappedExchange<'consumerGroupHeartbeat'>): void {
     this.process.isJoining = true
-    this.around.activity?.staysMember(groupId)
-    for (const topic of subscribedTopicNames ?? []) this.around.tracker.reads?.(groupId, topic)
+    this.around.activity?.noteHeartbeat(groupId)
+    for (const topic of subscribedTopicNames ?? []) this.around.tracker.noteSubscription?.(groupId, topic)
   }
 
   membership({ onResponse }: TappedExchange<'membership'>): void {
@@ -130,7 +130,7 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
 
   read({ onResponse }: TappedExchange<'read'>): void {
     this.process.isReading = true
-    this.around.activity?.fetches()
+    this.around.activity?.noteFetch()
     onResponse(({ fetched }) => {
       for (const { data, ...named } of fetched) {
         const ids = this.place(named, data.records, 0)
@@ -174,7 +174,7 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
 
   commit({ request: { groupId, offsets, producer }, onResponse }: TappedExchange<'commit'>): void {
     const ids = offsets.flatMap(one =>
-      this.around.tracker.passedBy(groupId, partitionName(this.topic(one), one.partition), one.offset),
+      this.around.tracker.coveredBy(groupId, partitionName(this.topic(one), one.partition), one.offset),
     )
     const name = producer === undefined ? 'OffsetCommit' : 'TxnOffsetCommit'
     this.joinTransaction(producer?.transactionalId ?? null, ids)
@@ -217,7 +217,7 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
   private place(named: NamedPartition, records: Uint8Array | null, shift: number): readonly number[] {
     const partition = partitionName(this.topic(named), named.partition)
     return this.recordsIn(records).flatMap(({ ids, offset }) => {
-      for (const id of ids) this.around.tracker.liesAt(id, partition, offset + shift)
+      for (const id of ids) this.around.tracker.noteOffset(id, partition, offset + shift)
       return ids
     })
   }
@@ -226,7 +226,7 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
     const { tracker, follow } = this.around
     return (records === null ? [] : dataIn(records)).map(record => {
       const named = [...possibleIdsOf(record)].filter(tracker.has)
-      const own = named.length > 0 ? named : (tracker.hiddenIdsOf?.(record) ?? [])
+      const own = named.length > 0 ? named : (tracker.idsInHeaders?.(record) ?? [])
       const text = (): string => [record.key, record.value].map(bytes => (bytes ? textOfBytes(bytes) : '')).join(' ')
       return { offset: record.offset, ids: follow?.(text(), own) ?? own }
     })

@@ -28,28 +28,30 @@ describe('a pinned fault', () => {
   it('is moved only if it does not reach its point', () => {
     const round = kill('before Produce a')
     const pinned = new PinnedExperiments({ experiments: [round] }, points)
-    expect(pinned.first()).toEqual([round])
-    expect(pinned.after([{ experiment: round, isInjected: true }])).toEqual([])
-    const moved = pinned.after([{ experiment: round, isInjected: false }])
+    expect(pinned.initialExperiments()).toEqual([round])
+    expect(pinned.replacementsAfter([{ experiment: round, isInjected: true }])).toEqual([])
+    const moved = pinned.replacementsAfter([{ experiment: round, isInjected: false }])
     expect(moved.map(experimentText)).toEqual(everywhere)
-    expect(pinned.after(moved.map(one => ({ experiment: one, isInjected: false })))).toEqual([])
+    expect(pinned.replacementsAfter(moved.map(one => ({ experiment: one, isInjected: false })))).toEqual([])
   })
 
   it('with stored input runs first, and then keeps its position in the sequence', () => {
     const [before, rare] = [[], kill('before Produce rare')]
     const pinned = new PinnedExperiments({ experiments: [before, rare], input: [] }, points)
-    expect(pinned.first()).toEqual([before, rare])
-    const played = pinned.first().map(experiment => ({ experiment, isInjected: false }))
-    expect(pinned.after(played).map(experimentText)).toEqual(everywhere.flatMap(text => [experimentText(before), text]))
-    expect(pinned.after(played)).toEqual([])
+    expect(pinned.initialExperiments()).toEqual([before, rare])
+    const played = pinned.initialExperiments().map(experiment => ({ experiment, isInjected: false }))
+    expect(pinned.replacementsAfter(played).map(experimentText)).toEqual(
+      everywhere.flatMap(text => [experimentText(before), text]),
+    )
+    expect(pinned.replacementsAfter(played)).toEqual([])
   })
 
   it('is named if it is injected nowhere', () => {
     const pinned = new PinnedExperiments({ experiments: [kill('before Produce gone')] }, points)
-    expect(pinned.first().map(experimentText)).toEqual(everywhere)
+    expect(pinned.initialExperiments().map(experimentText)).toEqual(everywhere)
     const tried = (isInjected: boolean) => points.map(({ name }) => ({ experiment: kill(name), isInjected }))
-    expect(pinned.unfired(tried(false))).toEqual([expect.stringContaining('kill before Produce gone')])
-    expect(pinned.unfired(tried(true))).toEqual([])
+    expect(pinned.whyNotInjected(tried(false))).toEqual([expect.stringContaining('kill before Produce gone')])
+    expect(pinned.whyNotInjected(tried(true))).toEqual([])
   })
 })
 

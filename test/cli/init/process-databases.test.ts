@@ -11,7 +11,7 @@ import { type GivenInput, NO_INPUT } from '../../../src/cli/init/given/given-inp
 import { projectOf } from '../../../src/cli/init/project.ts'
 import { findSystem } from '../../../src/cli/init/system/find-system.ts'
 import { SystemStart } from '../../../src/cli/init/system/system-start.ts'
-import type { CommandSurvey } from '../../../src/campaign/subjects/process/command-survey.ts'
+import type { CommandSurvey } from '../../../src/campaign/subjects/process/survey-result.ts'
 import { ROW_WRITES } from '../../../src/service/row-writes.ts'
 import { SERVICE_ACTIVITY } from '../../../src/service/service-activity.ts'
 import { noRequestedTopics } from '../../../src/service/traffic/requested-topics.ts'

@@ -9,7 +9,7 @@ import { noRequestedTopics } from '../../../src/service/traffic/requested-topics
 import { newWatch } from '../../../src/service/watch.ts'
 import { emptyFolder } from '../run-cli.ts'
 import { observedProcess } from '../../../src/cli/init/observe.ts'
-import type { CommandSurvey } from '../../../src/campaign/subjects/process/command-survey.ts'
+import type { CommandSurvey } from '../../../src/campaign/subjects/process/survey-result.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 
 export type Files = Readonly<Record<string, string>>

@@ -11,7 +11,7 @@ import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
 import { refusalOf } from '../../../src/plan/sweep/refusals.ts'
 import { withConfirmation } from '../../../src/campaign/subjects/process/run-findings.ts'
 import { PlannedSweep } from '../../../src/campaign/subjects/process/planned-sweep.ts'
-import { type ExperimentResult, whyTooShort } from '../../../src/campaign/subjects/process/sweep-results.ts'
+import { type ExperimentResult, whyBasicFaultsUntried } from '../../../src/campaign/subjects/process/sweep-results.ts'
 
 const around = (name: string, point: Omit<InjectionPoint, 'name'>): InjectionPoint[] =>
   ['before', 'after'].map(phase => ({ ...point, name: `${phase} ${name}` }))
@@ -164,7 +164,7 @@ describe('a sweep that is cut short', () => {
         seconds: 1,
         ...(at === 0 && changes),
       })
-    return { coverage: sweep.coverage(), reasons: whyTooShort(sweep.tried, scheduler.waiting) }
+    return { coverage: sweep.coverage(), reasons: whyBasicFaultsUntried(sweep.tried, scheduler.waiting) }
   }
 
   it('has a verdict only when each basic fault was injected', () => {
@@ -194,9 +194,9 @@ describe('a sweep that is cut short', () => {
 it('runs the experiments that other threads have not passed in their order, after the suspect', () => {
   const scheduler = new Scheduler<Experiment>({ name: 'copier', capabilities: [], async run() {} }, {})
   const sweep = new PlannedSweep(scheduler, POINTS, plan())
-  const [failed, ...stopped] = sweep.lend(3, 0)
-  sweep.takeBack(failed!, { tried: [], suspect: 1 })
-  for (const share of stopped) sweep.takeBack(share, { tried: [] })
+  const [failed, ...stopped] = sweep.delegate(3, 0)
+  sweep.acceptShareResult(failed!, { tried: [], suspect: 1 })
+  for (const share of stopped) sweep.acceptShareResult(share, { tried: [] })
   expect(stopped).toHaveLength(2)
   expect(scheduler.waiting).toEqual([failed![1], ...sweep.own.filter(one => one !== failed![1])])
 })

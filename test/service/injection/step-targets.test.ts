@@ -8,7 +8,7 @@ import { scenarioOf } from '../../../src/plan/sweep/scenario.ts'
 import { sweepTable } from '../../../src/plan/sweep/sweep-table.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { Attribution } from '../../../src/campaign/subjects/process/attribution.ts'
-import { Expectations } from '../../../src/campaign/subjects/process/expectations.ts'
+import { ExpectedWrites } from '../../../src/campaign/subjects/process/expected-writes.ts'
 import { experimentToken, readExperimentToken } from '../../../src/campaign/subjects/process/experiment-token.ts'
 import { RecordTracker } from '../../../src/campaign/subjects/process/record-tracker.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
@@ -86,7 +86,7 @@ describe('real processes', () => {
     const tracker = new RecordTracker(() => 0)
     const attribution = new Attribution(tracker, () => 0)
     const pass = (kind: 'fetch' | 'write', name: string, ...ids: number[]) =>
-      attribution.pass('after', { kind, name, ids, protocol: 'kafka' }, 'a')?.ids
+      attribution.attribute('after', { kind, name, ids, protocol: 'kafka' }, 'a')?.ids
     const writes = ['INSERT', 'UPDATE', undefined, 'UPDATE']
     const add = (entity: number, at: number) =>
       tracker.add(entity + 1 + at, 'bookings', { entity, kind: String(at), mayBeFiltered: true })
@@ -96,11 +96,11 @@ describe('real processes', () => {
       if (name !== undefined) pass('write', name, 10)
     }
     attribution.endBaseline()
-    const expected = new Expectations(tracker, tracker.ids)
+    const expected = new ExpectedWrites(tracker, tracker.ids)
     for (const at of writes.keys()) add(20, at)
     pass('fetch', 'Fetch', 21, 22, 23, 24)
-    expect(tracker.ids.filter(id => expected.isLacking(id))).toEqual([21, 22, 24])
+    expect(tracker.ids.filter(id => expected.hasMissingWrite(id))).toEqual([21, 22, 24])
     expect(writes.flatMap(name => (name === undefined ? [] : pass('write', name, 20)))).toEqual([21, 22, 24])
-    expect(tracker.ids.filter(id => expected.isLacking(id))).toEqual([])
+    expect(tracker.ids.filter(id => expected.hasMissingWrite(id))).toEqual([])
   })
 })

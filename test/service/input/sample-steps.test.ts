@@ -13,8 +13,8 @@ import { entityStepsIn } from '../../../src/service/observation/entity-effects.t
 import type { ObservedStep } from '../../../src/service/observation/observation.ts'
 import { rowsOf } from '../../../src/service/variants/seed-rows.ts'
 import { commandOf } from '../../../src/service/workload/command-workload.ts'
-import { generateBatches } from '../../../src/campaign/subjects/process/batches.ts'
-import { appliedToBatches } from '../../../src/campaign/subjects/process/conditions/applied-conditions.ts'
+import { generateBatches } from '../../../src/campaign/subjects/process/input-batches.ts'
+import { applyConditionsToBatches } from '../../../src/campaign/subjects/process/conditions/applied-conditions.ts'
 import { FIRST_ID } from '../../../src/service/side-effects.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
@@ -130,7 +130,7 @@ function stepsOfProcesses(conditions: Conditions) {
   })
   const command = commandOf(workload)!
   const plan = { ...generatePlan('a', DEFAULT_GENERATE_OPTIONS, service()), conditions }
-  const batches = appliedToBatches(generateBatches(command, 'a', 1, conditions), {
+  const batches = applyConditionsToBatches(generateBatches(command, 'a', 1, conditions), {
     ...command,
     facts: workload.facts!,
     plan,

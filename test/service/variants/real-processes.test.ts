@@ -11,12 +11,12 @@ import { commandOf } from '../../../src/service/workload/command-workload.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { ExperimentState } from '../../../src/service/workload/experiment-state.ts'
 import { runSubjects } from '../../../src/campaign/subjects/core/run-subjects.ts'
-import { sendsOf } from '../../../src/campaign/subjects/process/batches.ts'
-import { wholeRun } from '../../../src/campaign/subjects/process/candidates.ts'
+import { allInputOf } from '../../../src/campaign/subjects/process/input-batches.ts'
+import { wholeRunCandidate } from '../../../src/campaign/subjects/process/shrink-candidates.ts'
 import { experimentToken, readExperimentToken } from '../../../src/campaign/subjects/process/experiment-token.ts'
 import { ProcessSubject } from '../../../src/campaign/subjects/process/process-subject.ts'
 import type { SweepOptions } from '../../../src/campaign/subjects/process/sweep-options.ts'
-import { SweepRuns } from '../../../src/campaign/subjects/process/sweep-runs.ts'
+import { SweepRunner } from '../../../src/campaign/subjects/process/sweep-runner.ts'
 import { SweepVariants } from '../../../src/campaign/subjects/process/variants/sweep-variants.ts'
 import { variedBatches } from '../../../src/campaign/subjects/process/variants/varied-batches.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
@@ -66,7 +66,7 @@ describe('the batches of a variant', () => {
     const { batches } = inputOf(MIXED)
     const state = new ExperimentState()
     const ids = batches.map(({ records }) => records.map(({ id }) => FIRST_ID + id))
-    state.feedsInOrderOf(sendsOf(batches).map(({ id }) => FIRST_ID + id))
+    state.feedsInOrderOf(allInputOf(batches).map(({ id }) => FIRST_ID + id))
     state.feed(ids[2]!, false)
     expect(ids[1]!.map(id => state.isAsked(id).next().value)).not.toContain(true)
     expect(ids[3]!.map(id => state.isAsked(id).next().done)).not.toContain(true)
@@ -77,7 +77,7 @@ describe('the batches of a variant', () => {
     const seed = { stock: [0, 1, 2].map(n => ({ sku: `LAMP-900000${n}`, available: 3000 })) }
     const { service, batches, skus } = inputOf('small-seeds', { feeds: [{ name: 'orders', samples }], seed })
     expect(new Set(skus.flat()).size).toBe(2 * batches.length)
-    const rows = seedsOf(service.definition, sendsOf(batches))!.steps.flatMap(step =>
+    const rows = seedsOf(service.definition, allInputOf(batches))!.steps.flatMap(step =>
       'table' in step ? [step.row] : [],
     )
     for (const sku of skus.flat()) expect(rows.find(row => row['sku'] === sku)!['available']).toBeLessThanOrEqual(3)
@@ -113,7 +113,7 @@ describe('a sweep', () => {
     { when: 'if one is rejected', rejects: 'small-seeds', tried: [MIXED, 'shared:value.orderId'] },
   ])('tries the variants $tried $when', async one => {
     const { waiting = [later], experiments = singles, deadline = Infinity, commitMs = 0, rejects } = one
-    const plain = Object.assign(new SweepRuns(stock(), OPTIONS), { baseline: { commitMs } })
+    const plain = Object.assign(new SweepRunner(stock(), OPTIONS), { baseline: { commitMs } })
     const [id, sink] = [FIRST_ID + 1, 'table stock']
     const row = { place: sink, text: `LAMP-${id}`, key: ['sku'], row: { sku: `LAMP-${id}` } }
     const observed = {
@@ -124,8 +124,8 @@ describe('a sweep', () => {
     const { verdict = 'valid', finished = { isInjected: true }, checks = 0, dropped = rejects } = one
     const run = { result: { verdict, findings: [], results: [] }, finished: [finished] }
     const check = vi.fn(async () => {})
-    vi.spyOn(plain, 'serialBaseline', 'get').mockReturnValue(observed as never)
-    vi.spyOn(plain, 'whyRejects').mockImplementation(async name => (name === rejects ? 'a reason' : undefined))
+    vi.spyOn(plain, 'baselineReference', 'get').mockReturnValue(observed as never)
+    vi.spyOn(plain, 'whyVariantRejected').mockImplementation(async name => (name === rejects ? 'a reason' : undefined))
     vi.spyOn(plain, 'forVariant').mockReturnValue({ start: async () => run } as never)
     const variants = new SweepVariants(plain, OPTIONS)
     const scheduler = { waiting, deadline, failures: 0, shard: { index: 0 } }
@@ -152,7 +152,7 @@ describe.skipIf(process.platform === 'win32')('a real process', NIGHTLY, () => {
     expect(subject.failures.confirmed[0]?.finding.anomaly).toBe('wrong-state')
     const replayed = await runTrial(run.plan, subject.workload)
     expect([replayed.verdict, replayed.digests]).toEqual(['invalid', run.result.digests])
-    const token = experimentToken({ ...wholeRun(run), workload: 'stock', anomaly: 'wrong-state' })
+    const token = experimentToken({ ...wholeRunCandidate(run), workload: 'stock', anomaly: 'wrong-state' })
     const twin = await sweep({}, { only: readExperimentToken(token) })
     expect([twin.verdict, twin.run.plan.variant], twin.reason).toEqual(['valid', 'small-seeds'])
   })

@@ -10,7 +10,7 @@ import { inProgram } from '../../../config/injection-point.ts'
 import { endpointsOf, withEndpoint } from '../../../service/injection/call-names.ts'
 import type { ServiceMessage } from '../../../service/injection/service-message.ts'
 import type { RecordTracker } from './record-tracker.ts'
-import { type StepPasses, stepPasses, withSteps } from './entity-steps.ts'
+import { type StepPointCounts, countStepPoints, resolveEntityNumbers } from './entity-steps.ts'
 
 /** This suffix names messages without an id, so that `#2` in a token keeps counting only the messages with an id. */
 const NO_ID = ' (no id)'
@@ -24,7 +24,7 @@ export interface AttributionRules {
   readonly endpoints: readonly string[]
   /** How often each injection point without an id occurs per record. */
   readonly occurrences: ReadonlyMap<string, number>
-  readonly passes?: StepPasses
+  readonly passes?: StepPointCounts
 }
 
 interface TableUse {
@@ -78,20 +78,20 @@ export class Attribution {
    * Adds a request or response to the history of the records that it concerns.
    * @returns the message with its final name, or undefined if it concerns no record
    */
-  pass(phase: 'before' | 'after', message: ServiceMessage, host: string): ServiceMessage | undefined {
+  attribute(phase: 'before' | 'after', message: ServiceMessage, host: string): ServiceMessage | undefined {
     const { tracker, fetchedBy } = this
     const { kind, protocol, acks, sink, scope, program, isInternal, inTransaction, tables = [] } = message
     const general = tracker.hasEntityNumbers ? withoutEntityNumbers(message.name) : message.name
     if (protocol === 'http' && phase === 'before' && this.rules === undefined) this.calls.push(general)
     const name = withEndpoint(general, this.endpoints)
     const done = `${acks === 0 ? 'before' : 'after'} ${inProgram(name, program)}`
-    const ids = withSteps(tracker, message.ids, done, this.rules?.passes)
-    if (ids.length === 0) return this.passWithoutId(phase, { ...message, name }, host)
+    const ids = resolveEntityNumbers(tracker, message.ids, done, this.rules?.passes)
+    if (ids.length === 0) return this.attributeWithoutId(phase, { ...message, name }, host)
     const step = { ...message, ids, name: inProgram(name, program) }
     const point = `${phase} ${step.name}`
     const effect = { endsTransaction: message.endsTransaction, isUnchanged: message.isUnchanged }
     for (const id of ids) {
-      tracker.pass(id, {
+      tracker.addMessage(id, {
         point,
         kind,
         protocol,
@@ -111,12 +111,12 @@ export class Attribution {
   }
 
   /** Whether the service searches a table in which it has stored records, as the relay of an outbox does. */
-  get pollsResults(): boolean {
-    return this.pollers.length > 0
+  get pollsOwnWrites(): boolean {
+    return this.pollingPrograms.length > 0
   }
 
   /** The programs that poll such a table. */
-  get pollers(): readonly (string | undefined)[] {
+  get pollingPrograms(): readonly (string | undefined)[] {
     return [...this.polled.values()].filter(({ table }) => this.written.has(table)).map(({ program }) => program)
   }
 
@@ -138,8 +138,8 @@ export class Attribution {
     this.isIdle = false
     this.baseline = this.baseline.filter(({ shape }) => !this.periodic.has(shape))
     const kept = groupBy(this.baseline, ({ point }) => point)
-    this.tracker.revise((passed, id) =>
-      passed.isByTime !== true || kept.get(passed.point)?.some(({ ids }) => ids.includes(id)) ? [passed] : [],
+    this.tracker.reviseMessages((passed, id) =>
+      passed.isAttributedByTime !== true || kept.get(passed.point)?.some(({ ids }) => ids.includes(id)) ? [passed] : [],
     )
   }
 
@@ -149,7 +149,7 @@ export class Attribution {
     const renamed = (name: string): string => withEndpoint(name, this.endpoints)
     this.periodic = new Set([...this.periodic].map(renamed))
     this.baseline = this.baseline.map(one => ({ ...one, point: renamed(one.point), shape: renamed(one.shape) }))
-    this.tracker.revise(passed => [{ ...passed, point: renamed(passed.point) }])
+    this.tracker.reviseMessages(passed => [{ ...passed, point: renamed(passed.point) }])
   }
 
   /**
@@ -163,12 +163,18 @@ export class Attribution {
       if (new Set(same.map(({ batch }) => batch)).size === this.batches)
         occurrences.set(point, Math.max(1, Math.round(same.length / records)))
     }
-    this.tracker.revise(passed => (passed.isByTime !== true || occurrences.has(passed.point) ? [passed] : []))
-    const passes = stepPasses(this.tracker)
+    this.tracker.reviseMessages(passed =>
+      passed.isAttributedByTime !== true || occurrences.has(passed.point) ? [passed] : [],
+    )
+    const passes = countStepPoints(this.tracker)
     return (this.rules = { periodic: this.periodic, endpoints: this.endpoints, occurrences, passes })
   }
 
-  private passWithoutId(phase: 'before' | 'after', step: ServiceMessage, host: string): ServiceMessage | undefined {
+  private attributeWithoutId(
+    phase: 'before' | 'after',
+    step: ServiceMessage,
+    host: string,
+  ): ServiceMessage | undefined {
     const { tracker, rules } = this
     const { kind, protocol, acks, sink, scope, program, isInternal, tables = [] } = step
     const shape = inProgram(step.shape ?? step.name, program)
@@ -182,11 +188,22 @@ export class Attribution {
     if (rules?.occurrences.has(point) !== false) {
       const count = (this.counts.get(point) ?? 0) + 1
       this.counts.set(point, count)
-      if (count <= MAX_PER_RECORD * this.fetchedBy.size) tracker.progressAt = this.now()
+      if (count <= MAX_PER_RECORD * this.fetchedBy.size) tracker.lastProgressAt = this.now()
       // The records of one fetch share these messages, so a second message does not mean a record was handled twice.
       for (const id of ids)
-        if (!tracker.passed(id).some(passed => passed.point === point))
-          tracker.pass(id, { point, kind, protocol, acks, sink, scope, program, isInternal, host, isByTime: true })
+        if (!tracker.messagesOf(id).some(passed => passed.point === point))
+          tracker.addMessage(id, {
+            point,
+            kind,
+            protocol,
+            acks,
+            sink,
+            scope,
+            program,
+            isInternal,
+            host,
+            isAttributedByTime: true,
+          })
     }
     return { ...step, name, ids }
   }

@@ -8,12 +8,19 @@ import { callEvidenceOf, serviceEvidence } from '../../../../checkers/evidence/e
 import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
 import { hasStoredInput, type WorkloadInput } from '../../../config/input.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import { ADD_RECORDS, sendsOf } from './batches.ts'
-import { type Candidate, candidatesOf, halvesOf, hasFaults, suspectedFault } from './candidates.ts'
+import { RECORD_ADDING_CONDITIONS, allInputOf } from './input-batches.ts'
+import { type Candidate, candidatesOf, halvesOf, hasFaults, suspectedFault } from './shrink-candidates.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { INTERRUPTED } from '../core/subject.ts'
-import { experimentWith, isOfWholeRun, isSharedRow, kindOf, listsAll, writersOf } from './run-findings.ts'
-import { isUndecided, mayBeRelayed, type Violation } from './incomplete-checks.ts'
+import {
+  experimentIndexOfRecord,
+  isOfWholeRun,
+  isSharedRow,
+  failureKindOf,
+  listsEveryFinding,
+  writersOf,
+} from './run-findings.ts'
+import { needsAnotherRun, mayBeRelayed, type Violation } from './inconclusive-violations.ts'
 import { commitsRarely } from './record-waits.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import { shrinkBatches } from './shrink-batches.ts'
@@ -30,7 +37,7 @@ const LOWERING_MS = 60_000
 /** The part of a run that its report needs. It is plain data if the run comes from another thread. */
 export type ReportedRun = Pick<ProcessRun, 'result' | 'baseline' | 'references'> & Violation['run']
 
-export interface Confirmed<Run extends ReportedRun = ProcessRun> extends Violation {
+export interface ReportableViolation<Run extends ReportedRun = ProcessRun> extends Violation {
   /** The smallest run that has failed. */
   readonly run: Run
   /** As in `ShrunkFailure`. */
@@ -46,7 +53,7 @@ export interface Confirmed<Run extends ReportedRun = ProcessRun> extends Violati
 /** What shortens one run of a confirmation. */
 type Shortcuts = Pick<ProcessRunOptions, 'comparison' | 'relayWait' | 'speedsUpUntil'> & { readonly deadline: number }
 
-export interface Confirming {
+export interface ConfirmOptions {
   /** Whether the built-in check is used. Its findings name their records, so one run can hold several repetitions. */
   readonly isDefaultCheck: boolean
   readonly shrinks: boolean
@@ -63,20 +70,20 @@ export interface Confirming {
   /** @throws INTERRUPTED at the deadline */
   run(candidate: Candidate, shortcuts: Shortcuts): Promise<ProcessRun>
   /** Receives the failure of each smaller run, at once. */
-  onRecurred?(failure: Confirmed): Promise<void>
+  onRecurred?(failure: ReportableViolation): Promise<void>
   /** Receives the smallest failure once it has recurred, if further runs follow. Those runs change only its counts. */
-  onConfirmed?(failure: Confirmed): Promise<void>
+  onConfirmed?(failure: ReportableViolation): Promise<void>
 }
 
 /** Returns a failure as it stands before any repetition, with the experiments that have led up to it. */
-export function unconfirmed(run: ProcessRun, finding: Finding, shrinks = true): Confirmed {
+export function unconfirmedViolation(run: ProcessRun, finding: Finding, shrinks = true): ReportableViolation {
   const candidate = candidatesOf(run, finding, shrinks).at(-1)!
   const doubts = { isOfStalledRun: hasStalled(run), isPartlyCompared: run.comparison?.state?.isPartial === true }
   return { ...candidate, run, finding, failed: 0, runs: 0, mayNeedOnlyInput: true, ...doubts }
 }
 
 /** Shrinks and repeats a failure. After an interrupt or the deadline, the result is the smallest failure so far. */
-export async function confirm(found: ProcessRun, finding: Finding, how: Confirming): Promise<Confirmed> {
+export async function confirm(found: ProcessRun, finding: Finding, how: ConfirmOptions): Promise<ReportableViolation> {
   const confirmation = new Confirmation(found, finding, how)
   try {
     await confirmation.shrink()
@@ -92,32 +99,32 @@ export async function confirm(found: ProcessRun, finding: Finding, how: Confirmi
 
 class Confirmation {
   private isTold = false
-  private smallest: Confirmed
+  private smallest: ReportableViolation
   private mayNeedOnlyInput = true
   private hasNoRelay = false
   private readonly found: ProcessRun
   private readonly candidates: readonly Candidate[]
-  private readonly how: Confirming
+  private readonly how: ConfirmOptions
   private readonly isShared: boolean
   /** Each repetition of a stall takes more than a minute, so a stall is repeated only once. */
   private readonly isStall: boolean
 
-  constructor(run: ProcessRun, finding: Finding, how: Confirming) {
+  constructor(run: ProcessRun, finding: Finding, how: ConfirmOptions) {
     this.how = how
     this.found = run
     this.candidates = candidatesOf(run, finding, how.shrinks)
-    this.smallest = unconfirmed(run, finding, how.shrinks)
+    this.smallest = unconfirmedViolation(run, finding, how.shrinks)
     this.isShared = isSharedRow(finding)
     this.isStall = finding.anomaly === 'not-converged' || (finding.anomaly === 'no-progress' && hasStalled(run))
   }
 
-  get result(): Confirmed {
+  get result(): ReportableViolation {
     return { ...this.smallest, mayNeedOnlyInput: this.mayNeedOnlyInput }
   }
 
   get deadline(): number {
     const { deadline = Infinity, confirmsUntil = Infinity } = this.how
-    return isUndecided(this.result) ? deadline : Math.min(deadline, confirmsUntil)
+    return needsAnotherRun(this.result) ? deadline : Math.min(deadline, confirmsUntil)
   }
 
   /** Looks for a smaller run that fails again, beginning with the suspected fault. */
@@ -135,7 +142,7 @@ class Confirmation {
   private async run(candidate: Candidate, comparison?: Shortcuts['comparison']): Promise<ProcessRun> {
     const { deadline } = this
     if (Date.now() >= deadline) throw INTERRUPTED
-    this.hasNoRelay ||= this.smallest.run.relay === 'ruled-out' && !mayBeRelayed(this.smallest)
+    this.hasNoRelay ||= this.smallest.run.missingRelay === 'ruled-out' && !mayBeRelayed(this.smallest)
     const relayWait = this.hasNoRelay ? 'none' : 'full'
     // The failure is repeated with the unchanged command, as its token will be.
     return this.how.run(candidate, { deadline, comparison, relayWait, speedsUpUntil: 0 })
@@ -150,7 +157,7 @@ class Confirmation {
     this.mayNeedOnlyInput = false
     if (!shrinks || this.isEnough) return
     if (this.isShared) while (!this.isEnough && (await this.failsWithOneOf(halvesOf(this.smallest))));
-    if (input !== undefined && this.smallest.input !== undefined && hasStoredInput(sendsOf(this.smallest.input)))
+    if (input !== undefined && this.smallest.input !== undefined && hasStoredInput(allInputOf(this.smallest.input)))
       await shrinkBatches(this.smallest.input, input, shrinkBudget, smaller => this.failsWithInput(smaller))
   }
 
@@ -190,7 +197,7 @@ class Confirmation {
   private failsUnder(conditions: Conditions | undefined): Promise<boolean> {
     const { smallest } = this
     // Stored input contains the records that its conditions have added, so other conditions need new input.
-    const fits = [...ADD_RECORDS, 'lateTopics' as const].every(
+    const fits = [...RECORD_ADDING_CONDITIONS, 'lateTopics' as const].every(
       name => conditions?.[name] === smallest.conditions?.[name],
     )
     return this.failsWithOneOf([{ ...smallest, conditions, input: fits ? smallest.input : undefined }])
@@ -238,7 +245,9 @@ class Confirmation {
   private sameFailureIn(run: ProcessRun): Finding | undefined {
     const { finding } = this.smallest
     const failures = failuresOf(run)
-    const same = failures.find(other => other.anomaly === finding.anomaly && kindOf(other) === kindOf(finding))
+    const same = failures.find(
+      other => other.anomaly === finding.anomaly && failureKindOf(other) === failureKindOf(finding),
+    )
     // The timing of the calls decides which guarantee an API breaks, so any violation in its calls counts as the same.
     return same ?? (callEvidenceOf(finding) && failures.find(callEvidenceOf))
   }
@@ -254,7 +263,7 @@ class Confirmation {
     const { found, result } = this
     const isPlain = (found.input ?? found.plan.conditions ?? found.plan.variant) === undefined
     const isLoss = result.finding.anomaly === 'never-handled'
-    return isPlain && isLoss && !isUndecided(result) && failsByIdsAlone(found, result.finding)
+    return isPlain && isLoss && !needsAnotherRun(result) && failsByIdsAlone(found, result.finding)
   }
 
   private async failsWithOneOf(candidates: readonly Candidate[]): Promise<boolean> {
@@ -283,7 +292,7 @@ class Confirmation {
     if (finding === undefined || injected < experiments.length) return false
     // A smaller value may fail without the fault, such as an amount of zero that needs no call. Such input is rejected,
     // because no fix of the service would make its token pass.
-    const isNewValue = sendsOf(input).some(send => !sendsOf(smallest.input!).includes(send))
+    const isNewValue = allInputOf(input).some(send => !allInputOf(smallest.input!).includes(send))
     const withoutFaults = { ...smallest, input, experiments: experiments.map(() => []) }
     if (isNewValue && experiments.flat().length > 0 && this.sameFailureIn(await this.run(withoutFaults))) return false
     this.smallest = { ...smallest, input, run, finding }
@@ -313,6 +322,8 @@ function countFailedExperiments(run: ProcessRun, anomaly: string): number | unde
   const ids = failuresOf(run)
     .filter(finding => finding.anomaly === anomaly)
     .map(finding => (isSharedRow(finding) ? undefined : serviceEvidence(finding).id))
-  const failed = new Set(ids.map(id => experimentWith(run, id ?? -1)).filter(at => at >= 0)).size
-  return failed === run.finished.length || (listsAll(run, anomaly) && !ids.includes(undefined)) ? failed : undefined
+  const failed = new Set(ids.map(id => experimentIndexOfRecord(run, id ?? -1)).filter(at => at >= 0)).size
+  return failed === run.finished.length || (listsEveryFinding(run, anomaly) && !ids.includes(undefined))
+    ? failed
+    : undefined
 }

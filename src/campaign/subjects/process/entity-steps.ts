@@ -6,16 +6,16 @@
 import { groupBy } from '../../../base/group-by.ts'
 import type { RecordTracker } from './record-tracker.ts'
 import type { RecordWaits } from './record-waits.ts'
-import { FIRST_WRITE_MS, LATE_MS, SETTLE_MS } from './wait-limits.ts'
+import { FIRST_WRITE_MS, LATE_WORK_MS, SETTLE_MS } from './wait-limits.ts'
 
 /** How often a step passes an injection point, by the kind of the step and the name of the point. */
-export type StepPasses = ReadonlyMap<string, number>
+export type StepPointCounts = ReadonlyMap<string, number>
 
-export function stepPasses(tracker: RecordTracker): StepPasses {
+export function countStepPoints(tracker: RecordTracker): StepPointCounts {
   // The last step of each kind counts, because earlier ones may have had retries while the service warmed up.
   return new Map(
     tracker.ids.flatMap(id =>
-      [...groupBy(tracker.passed(id), ({ point }) => `${tracker.kindOf(id)} ${point}`)].map(
+      [...groupBy(tracker.messagesOf(id), ({ point }) => `${tracker.kindOf(id)} ${point}`)].map(
         ([key, { length }]) => [key, length] as const,
       ),
     ),
@@ -26,10 +26,15 @@ export function stepPasses(tracker: RecordTracker): StepPasses {
  * Replaces each number of an entity among `ids` with the id of one of its steps.
  * @param point the injection point after which the request is done. A retry thus belongs to the same step.
  */
-export function withSteps(tracker: RecordTracker, ids: readonly number[], point: string, passes?: StepPasses) {
+export function resolveEntityNumbers(
+  tracker: RecordTracker,
+  ids: readonly number[],
+  point: string,
+  passes?: StepPointCounts,
+) {
   const usual = (id: number): number => passes?.get(`${tracker.kindOf(id)} ${point}`) ?? 0
   const sinceDelivery = (id: number): number => {
-    const points = tracker.passed(id).map(one => one.point)
+    const points = tracker.messagesOf(id).map(one => one.point)
     return points.slice(points.lastIndexOf(points[0]!)).filter(one => one === point).length
   }
   return ids.flatMap(number => {
@@ -41,19 +46,19 @@ export function withSteps(tracker: RecordTracker, ids: readonly number[], point:
 }
 
 /** Sends the steps that were held back: the second step of each entity when the first ones are done, and so on. */
-export async function releaseSteps(waits: RecordWaits, ids: readonly number[]): Promise<void> {
+export async function sendHeldSteps(waits: RecordWaits, ids: readonly number[]): Promise<void> {
   const { cluster, expected } = waits
   const { tracker } = cluster
-  const turns = groupBy(ids, id => tracker.positionOf(id))
+  const turns = groupBy(ids, id => tracker.stepIndexOf(id))
   for (let position = 1; position <= Math.max(...turns.keys()); position++) {
     const sent = turns.get(position - 1)?.filter(id => tracker.entityOf(id) !== undefined) ?? []
     const quietMs = (): number => {
       if (!sent.every(id => expected.hasWrites(id) || tracker.mayBeFiltered(id))) return FIRST_WRITE_MS
-      return sent.every(id => tracker.isCommitted(id)) ? 2 * SETTLE_MS : LATE_MS
+      return sent.every(id => tracker.isCommitted(id)) ? 2 * SETTLE_MS : LATE_WORK_MS
     }
     await waits.forFetches(sent)
-    await waits.until('the earlier steps of the entities', () => !waits.canGoOn || cluster.isQuietFor(quietMs()))
-    tracker.progressAt = cluster.now
-    cluster.tell({ feed: turns.get(position) ?? [], isCalm: true })
+    await waits.until('the earlier steps of the entities', () => !waits.canContinue || cluster.isQuietFor(quietMs()))
+    tracker.lastProgressAt = cluster.now
+    cluster.recordEvent({ feed: turns.get(position) ?? [], isCalm: true })
   }
 }

@@ -9,7 +9,7 @@ import { UNTIL_HEALED } from '../../../nemesis/faults/define-fault.ts'
 import { DEPENDENCIES } from '../../../service/dependencies/dependencies.ts'
 import { killOf } from '../../../plan/sweep/experiment-faults.ts'
 import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
-import type { PassingMessage } from './live-cluster.ts'
+import type { InterceptedMessage } from './live-cluster.ts'
 import type { LiveSimulation } from './live-simulation.ts'
 import { refusalOf } from '../../../plan/sweep/refusals.ts'
 import { scaledTimeout } from './wait-limits.ts'
@@ -37,7 +37,7 @@ export interface Reactions {
   awaitTakeOver(others: readonly string[]): Promise<void>
 }
 
-export interface AimedMessage extends PassingMessage {
+export interface FaultContext extends InterceptedMessage {
   readonly cluster: LiveSimulation
   readonly reactions: Reactions
   /** The longest duration of a lasting fault. */
@@ -55,7 +55,7 @@ const otherBrokers = ({ trial }: LiveSimulation, peer: string | undefined): read
   brokersOf(trial.plan.cluster).flatMap(({ host }) => (host === peer ? [] : host))
 
 /** A campaign refuses the faults that are missing here, which only the simulation can inject. */
-export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: AimedMessage) => Promise<void>>> = {
+export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: FaultContext) => Promise<void>>> = {
   async kill({ cluster, step, host, reactions, inject, release }) {
     // The fetch response is delivered first, so that the process has the records when it is killed.
     if (step.kind === 'fetch') await letPass(release)
@@ -66,7 +66,7 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: AimedMess
 
   async cut({ cluster, host, peer = 'a host outside', name, cut, inject }) {
     const message = name.startsWith('before') ? 'its request does not arrive' : 'the response does not arrive'
-    cluster.tell({ cut: host, text: `the connection of ${host} to ${peer} is reset ${name}, so ${message}` })
+    cluster.recordEvent({ cut: host, text: `the connection of ${host} to ${peer} is reset ${name}, so ${message}` })
     cut()
     inject()
   },
@@ -74,9 +74,9 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: AimedMess
   async pause({ cluster, host, step, reactions, inject }) {
     const others = cluster.hostsOf(step.program).filter(one => one !== host)
     inject({ kind: 'pause', target: { host }, durationUs: UNTIL_HEALED })
-    cluster.enter(['expire', host])
+    cluster.applyInput(['expire', host])
     await reactions.awaitTakeOver(others)
-    cluster.enter(['heal', host])
+    cluster.applyInput(['heal', host])
   },
 
   async deploy({ cluster, host, inject }) {
@@ -101,13 +101,13 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: AimedMess
     inject(...hosts.map(one => refusalOf(step, { host: one }, UNTIL_HEALED, response)))
     release()
     await cluster.until(hasGivenUp, outageMs)
-    for (const one of hosts) cluster.enter(['heal', one])
+    for (const one of hosts) cluster.applyInput(['heal', one])
     // Some kinds of statement get no injected error.
     if (errors() === errorsBefore) missed()
   },
 
   async delay({ cluster, host, peer = 'a host outside', step, outageMs, reactions, inject }) {
-    cluster.tell({
+    cluster.recordEvent({
       cut: host,
       fault: 'hold-message',
       text: `the response of ${peer} to ${step.name} of ${host} is late`,
@@ -123,7 +123,7 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: AimedMess
     // Followers that lag for so long leave the ISR, and the request gets its response then.
     const limitMs = Math.min(step.timeoutMs ?? Infinity, cluster.trial.plan.cluster.server.replicaLagTimeMaxMs)
     await cluster.until(() => hasRetried() || hasGivenUp(), limitMs + BEYOND_TIMEOUT_MS)
-    cluster.enter(['heal', peer!])
+    cluster.applyInput(['heal', peer!])
   },
 
   async 'move-leader'({ cluster, peer, inject }) {
@@ -137,9 +137,9 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: AimedMess
 export function injectActions(cluster: LiveSimulation, [first, ...others]: readonly FaultAction[]): boolean {
   const { nemesis } = cluster.trial
   const id = nemesis!.nextId
-  if (first !== undefined) cluster.enter(['fault', first])
+  if (first !== undefined) cluster.applyInput(['fault', first])
   if (first !== undefined && !nemesis!.fired.some(fired => fired.id === id)) return false
-  for (const action of others) cluster.enter(['fault', action])
+  for (const action of others) cluster.applyInput(['fault', action])
   return true
 }
 

@@ -14,10 +14,10 @@ export async function finalReads(waits: RecordWaits): Promise<{ ids: readonly nu
   const { cluster, definition } = waits
   const { outside, recorder, guarantees } = cluster.trial
   const api = apiOf(definition)
-  if (api === undefined || !waits.canGoOn) return { ids: [], isSuspect: false }
+  if (api === undefined || !waits.canContinue) return { ids: [], isSuspect: false }
   const { finalReads: results, requestOutcomes } = EXPERIMENT_STATE.of(outside)
   const [{ length }, known] = [results, new Set(requestOutcomes.keys())]
-  cluster.tell({ finalReads: true, readsItems: true })
+  cluster.recordEvent({ finalReads: true, readsItems: true })
   await waits.until(
     'the final reads',
     () => results.length > length,

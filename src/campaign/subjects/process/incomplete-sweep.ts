@@ -10,7 +10,7 @@ import { aimsAt, type Experiment, experimentText } from '../../../plan/sweep/exp
 import { PinnedExperiments } from './pinned-experiments.ts'
 import { optionalPoints, type PlannedSweep } from './planned-sweep.ts'
 import type { SweepOptions } from './sweep-options.ts'
-import { type ExperimentResult, whyTooShort } from './sweep-results.ts'
+import { type ExperimentResult, whyBasicFaultsUntried } from './sweep-results.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 
 interface EndedSweep {
@@ -43,8 +43,8 @@ export function whyIncomplete(
   const required = pinned ?? (scenario && new PinnedExperiments({ experiments: [scenario] }, points))
   const unfired = (reason: string) => coded('fault-not-fired', reason)
   return [
-    ...(required?.unfired(tried) ?? []).map(unfired),
-    ...(isTimeOver ? whyTooShort(tried, waiting) : []),
+    ...(required?.whyNotInjected(tried) ?? []).map(unfired),
+    ...(isTimeOver ? whyBasicFaultsUntried(tried, waiting) : []),
     ...ofReplays,
     ...(hasWrites && wantsFaults && !tried.some(({ experiment, isInjected }) => isInjected && experiment.length > 0)
       ? [unfired('no fault was injected, since no injection point of the chosen faults was reached in time')]
@@ -54,7 +54,7 @@ export function whyIncomplete(
       : []),
     // The few records of a token need not reach every injection point to which its fault is moved.
     ...(pinned === undefined
-      ? [...whyTooFew(tried, points), ...whyWriteUntested(tried, points, shard.of > 1)]
+      ? [...whyMostFaultsMissed(tried, points), ...whyWriteUntested(tried, points, shard.of > 1)]
       : []
     ).map(unfired),
     ...(waiting.length > 0 && !isTimeOver
@@ -67,7 +67,7 @@ export function whyIncomplete(
  * A sweep proves little if most faults never reached their injection points. Pairs of faults do not count, because the
  * first fault often ends the work.
  */
-export function whyTooFew(
+export function whyMostFaultsMissed(
   tried: readonly ExperimentResult[],
   points: readonly InjectionPoint[] = [],
 ): readonly string[] {

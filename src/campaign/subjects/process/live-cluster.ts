@@ -30,7 +30,7 @@ import { RecordTracker } from './record-tracker.ts'
 import { type FollowIds, mergeMessages, type ServiceMessage } from '../../../service/injection/service-message.ts'
 import { KafkaFrames } from './kafka-frames.ts'
 import { LiveSimulation } from './live-simulation.ts'
-import { MAX_FAILED_STARTS, RESTART_MS, scaledTimeout, SURVEY_CRASHES } from './wait-limits.ts'
+import { MAX_FAILED_STARTS, SURVEY_RESTART_MS, scaledTimeout, SURVEY_CRASHES } from './wait-limits.ts'
 import type { RecordedEvent } from '../../../service/runtime/process/events.ts'
 import { SERVICE_ACTIVITY } from '../../../service/service-activity.ts'
 import { StartOrder } from './start-order.ts'
@@ -38,7 +38,7 @@ import type { Conditions } from '../../../config/conditions.ts'
 import { idsOrEntities } from '../../../service/injection/input-records.ts'
 
 /** A request or response that is about to pass. */
-export interface PassingMessage {
+export interface InterceptedMessage {
   /** The name of the injection point, such as `before OffsetCommit`. */
   readonly name: string
   readonly step: ServiceMessage
@@ -52,14 +52,14 @@ export interface Instance extends KafkaProcess {
   /** The name of the program, or undefined if the definition has only one program. */
   readonly program: string | undefined
   /** When the process started, or last wrote a line or opened a connection. */
-  heardAt: Micros
+  lastActivityAt: Micros
   isRunning: boolean
   /** Whether the program defines a `ready` line that this process has not written yet. */
   awaitsReadyLine: boolean
   /** The ports at which the process must take the trial's requests, but does not listen yet. */
   readonly closedPorts: Set<number>
   /** How often a process of this machine has exited by itself. A clean exit after reading does not count. */
-  readonly ends: number
+  readonly exitCount: number
 }
 
 /** What the process of a machine must do before it is ready, apart from reading its topics. */
@@ -87,20 +87,20 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   /** The injection points of requests that belong to no record, in the order in which they first came. */
   readonly startPoints = new Map<string, InjectionPoint>()
   /** The programs that are known to read topics. It is only filled for a service with several programs. */
-  readonly readers = new Set<string>()
+  readonly readingPrograms = new Set<string>()
   /** The programs that have written after fetching records. It is only filled for a service with several programs. */
-  readonly workers = new Set<string>()
+  readonly writingPrograms = new Set<string>()
   readonly topics = noRequestedTopics()
   readonly databaseNames = new DatabaseNames()
   readonly instances = new Map<string, Instance>()
   /** The first few statements that have failed, each with its error. */
   readonly failedStatements = new Set<string>()
   /** This hook is called at each injection point, and may hold the message back. */
-  aim: (message: PassingMessage) => Hold = () => undefined
+  intercept: (message: InterceptedMessage) => Hold = () => undefined
   /** When a process last sent something to a database. */
-  queriedAt: Micros = -Infinity
+  lastQueryAt: Micros = -Infinity
   /** Whether a process has read its topics and then exited cleanly by itself, relying on being restarted. */
-  endsWhenIdle = false
+  exitsWhenIdle = false
   /** If true, a process that crashes gets little time to recover, since the user awaits a diagnosis. */
   isSurvey = false
   onOutput: ((line: string) => void) | undefined = undefined
@@ -131,7 +131,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     const generated = new GeneratedIds()
     this.follow = (text, own) => {
       const ids = idsOrEntities(text, own, this.tracker.hasEntity)
-      return this.isSystem ? generated.follow(text, ids) : ids
+      return this.hasSeveralPrograms ? generated.follow(text, ids) : ids
     }
   }
 
@@ -141,26 +141,26 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
 
   observe(event: Observation, host: string): void {
     if (event.kind === 'became-leader') return void this.topicNames.set(event.topicId, event.topic)
-    const { ends, program, hasRecords, isReading = false } = this.instances.get(host) ?? {}
+    const { exitCount, program, hasRecords, isReading = false } = this.instances.get(host) ?? {}
     if (event.kind === 'service-requested' && this.tracker.has(event.id))
-      this.attribution.pass('after', { ...REQUEST, program, ids: [event.id] }, host)
+      this.attribution.attribute('after', { ...REQUEST, program, ids: [event.id] }, host)
     if (event.kind === 'service-requested') return
-    if (ends === undefined) return
+    if (exitCount === undefined) return
     const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
     const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT
-    this.endsWhenIdle ||= wasIdle
-    if (hasEnded && !wasIdle) this.activity.fails(event.reason, true)
+    this.exitsWhenIdle ||= wasIdle
+    if (hasEnded && !wasIdle) this.activity.noteError(event.reason, true)
     if (hasEnded && !wasIdle) this.crashedAt = Math.min(this.crashedAt, this.now)
     if (hasEnded && !wasIdle && hasRecords === true) this.crashesAtRecords.push(this.now)
-    this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends)
+    this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? exitCount + 1 : exitCount)
     // The group session of the dead process is expired at once, so that the run need not wait for its timeout.
-    if (event.kind === 'process-stopped') setImmediate(() => this.enter(['expire', host]))
+    if (event.kind === 'process-stopped') setImmediate(() => this.applyInput(['expire', host]))
   }
 
   override attach(trial: RunningTrial): void {
     super.attach(trial)
     POSTGRES_RECORDER.set(trial.outside, {
-      enter: event => this.enter(['service', POSTGRES_HOST, event]),
+      enter: event => this.applyInput(['service', POSTGRES_HOST, event]),
       keep: event => this.keep(POSTGRES_HOST, event),
     })
   }
@@ -179,25 +179,27 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   }
 
   /** Whether the definition has several programs. */
-  get isSystem(): boolean {
+  get hasSeveralPrograms(): boolean {
     return [...this.readiness.values()].some(({ program }) => program !== undefined)
   }
 
   /** Whether the instance on this machine seems to exit each time that it starts. */
   failsToStart(host: string): boolean {
-    if (this.instances.get(host)!.ends >= MAX_FAILED_STARTS) return true
-    const isOver = this.isSurvey && !this.isSystem && this.now - this.crashedAt >= msToUs(RESTART_MS)
-    return isOver && [...this.instances].every(([own, one]) => !one.isReading && (one.ends > 0 || this.startsLate(own)))
+    if (this.instances.get(host)!.exitCount >= MAX_FAILED_STARTS) return true
+    const isOver = this.isSurvey && !this.hasSeveralPrograms && this.now - this.crashedAt >= msToUs(SURVEY_RESTART_MS)
+    return (
+      isOver && [...this.instances].every(([own, one]) => !one.isReading && (one.exitCount > 0 || this.startsLate(own)))
+    )
   }
 
   /** Whether a survey has seen enough of processes that fetch records, crash, and get no further the next time. */
   get keepsCrashing(): boolean {
-    return this.isSurvey && (this.crashesAtRecords.at(-SURVEY_CRASHES) ?? -Infinity) > this.tracker.progressAt
+    return this.isSurvey && (this.crashesAtRecords.at(-SURVEY_CRASHES) ?? -Infinity) > this.tracker.lastProgressAt
   }
 
   /** Whether this instance, in a service with several programs, counts as ready only once it reads a topic. */
   mustRead({ program, isJoining }: Instance): boolean {
-    return program !== undefined && (isJoining === true || this.readers.has(program))
+    return program !== undefined && (isJoining === true || this.readingPrograms.has(program))
   }
 
   /** Whether the process of this machine starts only after the first instance of its program. */
@@ -213,20 +215,21 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     const { startsAfter, ready, ports } = this.readiness.get(host)!
     if (startsAfter === undefined) return true
     const first = this.instances.get(startsAfter)!
-    const hasSignal = first.isReading || this.endsWhenIdle || ready !== undefined || ports.length > 0
+    const hasSignal = first.isReading || this.exitsWhenIdle || ready !== undefined || ports.length > 0
     const isReady = hasSignal && !first.awaitsReadyLine && first.closedPorts.size === 0
     // A process that is held back must not count as one that has fallen silent.
-    this.instances.get(host)!.heardAt = this.now
+    this.instances.get(host)!.lastActivityAt = this.now
     return this.startOrders.get(startsAfter)!.update({ ...first, isReady }, this.now)
   }
 
   input(host: string, event: Json): void {
     const recorded = event as RecordedEvent
     const instance = this.instances.get(host)
-    if (instance !== undefined && (recorded.kind === 'line' || recorded.kind === 'open')) instance.heardAt = this.now
+    if (instance !== undefined && (recorded.kind === 'line' || recorded.kind === 'open'))
+      instance.lastActivityAt = this.now
     if (recorded.kind === 'line') this.readLine(host, recorded.text)
     if (recorded.kind === 'listens') this.instances.get(host)!.closedPorts.delete(recorded.port)
-    this.enter(['service', host, event])
+    this.applyInput(['service', host, event])
   }
 
   /** Adds what is known only after the run to the end of its recording. */
@@ -251,7 +254,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
           this.trial.outside,
           tracker.has,
           text => {
-            activity.fails(text)
+            activity.noteError(text)
             if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
           },
         )
@@ -263,7 +266,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
       request: bytes => {
         const { program } = this.instances.get(host)!
         if (isKafka) instance.hasConnected = true
-        else this.queriedAt = this.now
+        else this.lastQueryAt = this.now
         const messages = named(reader.request(bytes))
         const isWrite = messages.some(({ kind }) => kind === 'write')
         if (!isKafka) this.startOrders.get(host)?.queries(bytes, this.now, isWrite)
@@ -284,14 +287,15 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   }
 
   restartInstances(hosts: Iterable<string> = this.instances.keys()): void {
-    for (const host of hosts) this.enter(['fault', killOf({ host })])
-    this.tracker.progressAt = this.now
+    for (const host of hosts) this.applyInput(['fault', killOf({ host })])
+    this.tracker.lastProgressAt = this.now
   }
 
   /** Whether nothing new has happened to any record for this time, or for longer on a busy machine. */
   isQuietFor(ms: Millis): boolean {
     return (
-      this.now - this.tracker.progressAt >= msToUs(scaledTimeout(ms) + UNSEEN_CALLS * (this.conditions.latency ?? 0))
+      this.now - this.tracker.lastProgressAt >=
+      msToUs(scaledTimeout(ms) + UNSEEN_CALLS * (this.conditions.latency ?? 0))
     )
   }
 
@@ -304,15 +308,16 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   private pass(
     phase: 'before' | 'after',
     steps: readonly ServiceMessage[],
-    place: Omit<PassingMessage, 'name' | 'step'>,
+    place: Omit<InterceptedMessage, 'name' | 'step'>,
   ): Hold {
     const holds: Promise<void>[] = []
     const { program, hasRecords } = this.instances.get(place.host)!
-    if (program !== undefined && hasRecords && steps.some(({ kind }) => kind === 'write')) this.workers.add(program)
+    if (program !== undefined && hasRecords && steps.some(({ kind }) => kind === 'write'))
+      this.writingPrograms.add(program)
     for (const message of mergeMessages(steps)) {
       const own = { ...message, program }
-      const step = isOfStart(own) ? this.passAtStart(phase, own) : this.attribution.pass(phase, own, place.host)
-      const hold = step && this.aim({ ...place, name: `${phase} ${step.name}`, step })
+      const step = isOfStart(own) ? this.passAtStart(phase, own) : this.attribution.attribute(phase, own, place.host)
+      const hold = step && this.intercept({ ...place, name: `${phase} ${step.name}`, step })
       if (hold !== undefined) holds.push(hold)
       this.hasInput ||= step !== undefined && !isOfStart(step)
     }
@@ -338,15 +343,15 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     return step
   }
 
-  private newInstance(host: string, isRunning: boolean, ends: number): void {
+  private newInstance(host: string, isRunning: boolean, exitCount: number): void {
     const { ready, ports, program } = this.readiness.get(host)!
     const kafka = { hasConnected: false, isReading: false, inTransaction: new Map() }
     this.instances.set(host, {
       ...kafka,
       program,
-      heardAt: this.now,
+      lastActivityAt: this.now,
       isRunning,
-      ends,
+      exitCount,
       awaitsReadyLine: ready !== undefined,
       closedPorts: new Set(ports),
     })
@@ -354,7 +359,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
 
   private readLine(host: string, line: string): void {
     const { ready } = this.readiness.get(host)!
-    this.activity.logs(line)
+    this.activity.noteLogLine(line)
     this.onOutput?.(line)
     if (ready !== undefined && (typeof ready === 'string' ? line.includes(ready) : line.search(ready) >= 0))
       this.instances.get(host)!.awaitsReadyLine = false

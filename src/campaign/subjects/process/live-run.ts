@@ -15,9 +15,9 @@ import type { NetworkChoice } from '../../../service/runtime/process/network/cho
 import { realProcesses } from '../../../service/runtime/process/real-processes.ts'
 import { projectSecrets } from '../../../service/runtime/process/secrets/project-secrets.ts'
 import type { CommandService } from '../../../service/workload/command-workload.ts'
-import type { Batch } from './batches.ts'
+import type { Batch } from './input-batches.ts'
 import { hasLateFeeds } from './conditions/applied-conditions.ts'
-import { DISCOVERY_MS } from './wait-limits.ts'
+import { TOPIC_DISCOVERY_MS } from './wait-limits.ts'
 import { ExperimentRunner } from './experiment-runner.ts'
 import { servedPorts } from './served-ports.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
@@ -36,7 +36,7 @@ export interface LiveOptions {
   /** Whether the run only has to show that the service works, as for `trial init` and `trial doctor`. */
   readonly isSurvey?: boolean | undefined
   /** Whether a violation in this run is only a risk, which does not change the verdict. */
-  readonly seeksRisks?: boolean | undefined
+  readonly isRiskSearch?: boolean | undefined
   readonly relayWait?: RelayWait
   /** Until this wall-clock time, a JVM's command may be changed to start faster. By default it runs unchanged. */
   readonly speedsUpUntil?: number
@@ -79,13 +79,13 @@ export class LiveRun {
       service.definition.api !== undefined,
     )
     this.cluster.isSurvey = options.isSurvey === true
-    this.cluster.tracker.isVaried = plan.variant !== undefined
+    this.cluster.tracker.hasVariant = plan.variant !== undefined
     this.cluster.onOutput = options.onOutput
     const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
     this.hasLateFeeds = hasLateFeeds(plan.conditions, batches)
-    const { recoveryMs = DISCOVERY_MS } = service.definition
+    const { recoveryMs = TOPIC_DISCOVERY_MS } = service.definition
     // Only for the field `lateTopics` does `recoveryMs` say how soon a client refreshes its metadata.
-    const leastMs = this.hasLateFeeds || plan.conditions?.addedPartitions ? DISCOVERY_MS : 0
+    const leastMs = this.hasLateFeeds || plan.conditions?.addedPartitions ? TOPIC_DISCOVERY_MS : 0
     const patience = (late.length > 0 || leastMs > 0) && { recoveryMs: Math.max(recoveryMs, leastMs) }
     this.firstFeeds = feeds.map(({ name }) => name).filter(name => !late.includes(name))
     this.backlog = batches.flatMap(({ backlog = [] }) => backlog)
@@ -93,7 +93,7 @@ export class LiveRun {
       this.cluster,
       { ...service.definition, feeds, ...patience },
       note,
-      options.seeksRisks,
+      options.isRiskSearch,
     )
     this.runner.waits.relayWait = options.relayWait ?? 'full'
     const speedsUpStarts = Date.now() < speedsUpUntil
@@ -117,7 +117,7 @@ export class LiveRun {
       if (signal?.aborted === true) interrupt()
       if (this.backlog.length > 0) runner.feedBacklog(this.backlog)
       await this.start()
-      if ((feeds.length > 0 || cluster.takesRequests) && runner.canGoOn) await work()
+      if ((feeds.length > 0 || cluster.takesRequests) && runner.canContinue) await work()
       await runner.stop()
     } finally {
       signal?.removeEventListener('abort', interrupt)
@@ -136,7 +136,7 @@ export class LiveRun {
     await runner.start(this.firstFeeds, () =>
       note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
     )
-    if (cluster.isSystem) await runner.startPrograms(baseline)
+    if (cluster.hasSeveralPrograms) await runner.startPrograms(baseline)
   }
 
   private lastOutput(): readonly string[] {

@@ -48,7 +48,7 @@ export abstract class LiveSimulation {
   }
 
   end(): void {
-    this.enter(['end'])
+    this.applyInput(['end'])
     this.clock?.stop()
   }
 
@@ -65,7 +65,7 @@ export abstract class LiveSimulation {
   }
 
   /** Records an input with the current time, and applies it to the simulation. */
-  enter(input: Rest<SessionInput>): void {
+  applyInput(input: Rest<SessionInput>): void {
     this.clock?.enter(() => {
       const dated = [this.now - this.start, ...input] as unknown as SessionInput
       this.inputs.push(dated)
@@ -73,8 +73,8 @@ export abstract class LiveSimulation {
     })
   }
 
-  tell(event: ExperimentEvent): void {
-    this.enter(['service', RUNNER_HOST, event])
+  recordEvent(event: ExperimentEvent): void {
+    this.applyInput(['service', RUNNER_HOST, event])
   }
 
   accepts(host: string, port: number): boolean {
@@ -108,6 +108,6 @@ export abstract class LiveSimulation {
 
   private setClocks(): void {
     const behindMs = Date.now() - this.trial.simulation.wallClock
-    if (behindMs > CLOCK_ERROR_MS) this.enter(['clock', behindMs])
+    if (behindMs > CLOCK_ERROR_MS) this.applyInput(['clock', behindMs])
   }
 }

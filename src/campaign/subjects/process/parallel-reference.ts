@@ -31,7 +31,7 @@ export interface ReferenceThread {
  * Whether the databases start with the same contents in every thread. Each thread prepares its own databases, and only
  * simulated migrations produce the same times and random values in all of them.
  */
-export const startsAlikeInThreads = ({ definition, setup }: CommandService): boolean =>
+export const databasesStartEqual = ({ definition, setup }: CommandService): boolean =>
   setup === undefined && storesOf(definition).length === 0 && (!definition.postgres || hasPglite(definition))
 
 /** Sends a reference run to the thread. @returns undefined unless the run has finished its input */
@@ -49,7 +49,7 @@ export async function requestReference(
 }
 
 /** Makes a requested run in the worker thread. */
-export async function runRequested(
+export async function runRequestedReference(
   workload: Workload,
   request: ReferenceRequest,
   signal: AbortSignal,

@@ -3,7 +3,7 @@
  * injection point would test nothing, so it is moved to each applicable point that the service has now.
  */
 import type { ExperimentResult } from './sweep-results.ts'
-import type { Candidate } from './candidates.ts'
+import type { Candidate } from './shrink-candidates.ts'
 import { type InjectionPoint, isOfStart } from '../../../config/injection-point.ts'
 import { recordPointsFor } from '../../../plan/sweep/plan-sweep.ts'
 import { type AimedFault, type Experiment, experimentText, isSameExperiment } from '../../../plan/sweep/experiment.ts'
@@ -33,7 +33,7 @@ export class PinnedExperiments {
   }
 
   /** Returns the experiments with which the replay begins. */
-  first(): readonly Experiment[] {
+  initialExperiments(): readonly Experiment[] {
     // A stored record may reach a point that no record of the baseline does.
     if (this.hasInput) return this.experiments
     return this.experiments.flatMap(experiment => {
@@ -43,7 +43,9 @@ export class PinnedExperiments {
   }
 
   /** Returns further experiments, which replace the pinned experiments that did not reach their injection points. */
-  after(finished: readonly { readonly experiment: Experiment; readonly isInjected: boolean }[]): readonly Experiment[] {
+  replacementsAfter(
+    finished: readonly { readonly experiment: Experiment; readonly isInjected: boolean }[],
+  ): readonly Experiment[] {
     const missed = finished.flatMap(({ experiment, isInjected }) =>
       !isInjected && experiment.length > 0 && this.experiments.includes(experiment) && !this.moved.has(experiment)
         ? [experiment]
@@ -61,7 +63,7 @@ export class PinnedExperiments {
   }
 
   /** Returns a message for each pinned experiment that was injected nowhere. */
-  unfired(tried: readonly Pick<ExperimentResult, 'experiment' | 'isInjected'>[]): readonly string[] {
+  whyNotInjected(tried: readonly Pick<ExperimentResult, 'experiment' | 'isInjected'>[]): readonly string[] {
     const wasInjected = (one: Experiment): boolean =>
       tried.some(({ experiment, isInjected }) => isInjected && isSameExperiment(experiment, one))
     const names = this.points.flatMap(point => (isOfStart(point) ? [] : point.name)).join(', ') || 'none'

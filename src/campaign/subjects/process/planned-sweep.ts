@@ -29,7 +29,7 @@ const EXPERIMENTS_PER_RUN = [6, 16, 40]
 /** The progress line gives no estimate before this many experiments have ended. */
 const MIN_FOR_ESTIMATE = 6
 
-export const experimentsOfRun = (index: number): number => EXPERIMENTS_PER_RUN.slice(0, index + 1).at(-1)!
+export const maxExperimentsOfRun = (index: number): number => EXPERIMENTS_PER_RUN.slice(0, index + 1).at(-1)!
 
 /** Lists the injection points that may never recur, such as an extra write that only the first records cause. */
 export function optionalPoints(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
@@ -44,7 +44,7 @@ export class PlannedSweep {
   readonly plan: SweepPlan
   readonly costs: RunCosts
   /** The number of experiments that other threads have at present. */
-  lent = 0
+  delegated = 0
   private readonly scheduler: Scheduler<Experiment>
   private readonly points: readonly InjectionPoint[]
   private planned: number
@@ -98,21 +98,21 @@ export class PlannedSweep {
    * Takes a share of the waiting experiments for each of at most `threads` other threads.
    * @param leastMs the shortest expected duration of a share
    */
-  lend(threads: number, leastMs: Millis): readonly (readonly Experiment[])[] {
+  delegate(threads: number, leastMs: Millis): readonly (readonly Experiment[])[] {
     if (threads <= 0) return []
-    const [{ scheduler }, { briefMs }] = [this, this.costs]
+    const [{ scheduler }, { baseExperimentMs }] = [this, this.costs]
     const waiting = scheduler.waiting
       .filter(one => !this.returned.has(one))
       .slice(0, MAX_DIVIDED)
       .map(experiment => ({
         experiment,
-        ms: briefMs + this.lastingMs(experiment),
+        ms: baseExperimentMs + this.lastingMs(experiment),
         isLasting: this.lastingMs(experiment) > 0,
         isFirstTier: this.plan.firstTier.includes(experiment),
         isOfStart: this.aimsAtStart(experiment),
       }))
-    const shares = divideExperiments(waiting, threads, Math.max(leastMs, MIN_SHARE * briefMs))
-    this.lent += shares.flat().length
+    const shares = divideExperiments(waiting, threads, Math.max(leastMs, MIN_SHARE * baseExperimentMs))
+    this.delegated += shares.flat().length
     return shares.map(share => scheduler.takeAll(share.map(({ experiment }) => experiment)))
   }
 
@@ -120,9 +120,9 @@ export class PlannedSweep {
    * Takes the result of a share. Experiments that have not passed, or need a second try, return to their places in the
    * queue. An experiment that seems to have failed goes to the front.
    */
-  takeBack(share: readonly Experiment[], { tried, suspect }: ShareResult): void {
+  acceptShareResult(share: readonly Experiment[], { tried, suspect }: ShareResult): void {
     const { own, scheduler } = this
-    this.lent -= share.length
+    this.delegated -= share.length
     for (const [at, one] of share.entries()) {
       const result = tried[at]
       if (result !== undefined && !this.needsSecondTry(result)) this.triedElsewhere.push(result)
@@ -178,9 +178,9 @@ export class PlannedSweep {
     const all = [taken, ...this.scheduler.waiting]
     // Experiments at the start of a process get separate runs.
     const alike = all.filter(one => this.aimsAtStart(one) === this.aimsAtStart(taken)).length
-    const here = Math.min(alike, experimentsOfRun(run) - unchecked)
-    let ms = all.reduce((sum, one) => sum + this.lastingMs(one), here * costs.briefMs)
-    const size = experimentsOfRun(run + 1)
+    const here = Math.min(alike, maxExperimentsOfRun(run) - unchecked)
+    let ms = all.reduce((sum, one) => sum + this.lastingMs(one), here * costs.baseExperimentMs)
+    const size = maxExperimentsOfRun(run + 1)
     for (const later of [alike - here, all.length - alike])
       for (let left = later; left > 0; left -= size) ms += costs.runMs(Math.min(left, size))
     return ms + costs.referenceMs(unchecked + here)
@@ -188,11 +188,11 @@ export class PlannedSweep {
 
   /** The progress line for the experiment that is being taken. */
   progress(experiment: Experiment, { number, total }: CaseProgress, leftMs: Millis): string {
-    const { lent } = this
+    const { delegated } = this
     // Other threads report only when they end, so their time is not known.
     const estimate = this.costs.measured < MIN_FOR_ESTIMATE ? '' : `, about ${timeSpan(Math.round(leftMs))} left`
-    const rest = lent > 0 ? `, and ${lent} in other runs` : estimate
-    return `experiment ${number - lent} of ${total}${rest}: ${experimentText(experiment)}`
+    const rest = delegated > 0 ? `, and ${delegated} in other runs` : estimate
+    return `experiment ${number - delegated} of ${total}${rest}: ${experimentText(experiment)}`
   }
 
   coverage(): Sweep {

@@ -10,9 +10,9 @@ import { namedDeadLetters, withoutCredentials } from '../../../service/definitio
 import { settingsOf, sourceOf } from '../../../service/injection/input-steps.ts'
 import { sentRequests } from '../../../service/requests/sent-requests.ts'
 import { EXPERIMENT_STATE } from '../../../service/workload/experiment-state.ts'
-import { PROBED_PARTITIONS } from './batches.ts'
+import { PROBED_PARTITIONS } from './input-batches.ts'
 import type { RecordWaits } from './record-waits.ts'
-import { FIRST_COMMIT_MS, REFUSING_MS } from './wait-limits.ts'
+import { FIRST_COMMIT_MS, MAX_REFUSAL_MS } from './wait-limits.ts'
 
 /** Each pause between two rounds of probes is this many times as long as the previous pause. */
 const GROWTH = 4
@@ -33,7 +33,7 @@ export async function probeRecovery(
     const sent = ids.filter(id => cluster.tracker.feedOf(id) === source)
     const lastByTarget = new Map(sent.map(id => [targetOf(waits, id), id]))
     // The input explains a refusal that the baseline has too, but a 422 there does not explain a 503.
-    const usual = new Set([undefined, ...expected.baselineOf(source).map(id => refusalOf(waits, id))])
+    const usual = new Set([undefined, ...expected.baselineIdsOf(source).map(id => refusalOf(waits, id))])
     if ([...lastByTarget.values()].every(id => usual.has(refusalOf(waits, id)))) continue
     const stall = await probeSource(waits, own, send)
     if (stall !== undefined) return stall
@@ -50,7 +50,7 @@ async function probeSource(waits: RecordWaits, probes: readonly InputOperation[]
   const instances = [...cluster.instances.values()].filter(({ program = service }) => program === service)
   const width = isRequest ? Math.min(instances.length, probes.length / 2) : PROBED_PARTITIONS
   const rounds = Math.floor(probes.length / width)
-  const waitedMs = recoveryMs ?? REFUSING_MS
+  const waitedMs = recoveryMs ?? MAX_REFUSAL_MS
   // A request that still waits for its response has not been refused yet.
   const isAccepted = (one: number): boolean =>
     refusalOf(waits, one) === undefined && (!isRequest || cluster.tracker.outcomeOf(one) === 'accepted')
@@ -85,7 +85,7 @@ export async function awaitCommits(waits: RecordWaits, ids: readonly number[], t
   if (EXPERIMENT_STATE.in(cluster.trial.outside).commitWait !== undefined) return
   // No further record follows the trailers, so a correct service need not repeat a commit of them that has failed.
   const isUntried = (id: number): boolean =>
-    !tracker.isCommitted(id) && !tracker.passed(id).some(({ kind }) => kind === 'commit')
+    !tracker.isCommitted(id) && !tracker.messagesOf(id).some(({ kind }) => kind === 'commit')
   const fetched = ids.filter(id => !tracker.isRequest(id) && waits.isFetched(id))
   const uncommitted = (): readonly number[] =>
     [...groupBy(fetched, id => tracker.partitionOf(id)).values()].flatMap(own => {
@@ -93,22 +93,24 @@ export async function awaitCommits(waits: RecordWaits, ids: readonly number[], t
       const hasLag = own.some(id => !later.includes(id) && !tracker.isCommitted(id))
       return hasLag && later.every(isUntried) ? later : []
     })
-  const isOver = (): boolean => uncommitted().length === 0 || !waits.canGoOn
+  const isOver = (): boolean => uncommitted().length === 0 || !waits.canContinue
   const waitedMs = definition.recoveryMs ?? FIRST_COMMIT_MS
   if (!isOver()) await waits.until('a commit of offsets', isOver, waitedMs)
-  if (!isOver()) cluster.tell({ commitWait: { ids: uncommitted(), waitedMs, endedAt: cluster.now } })
+  if (!isOver()) cluster.recordEvent({ commitWait: { ids: uncommitted(), waitedMs, endedAt: cluster.now } })
 }
 
 /** The instance that got a request, or the partition of a record. */
 const targetOf = ({ cluster: { tracker } }: RecordWaits, id: number): string | undefined =>
-  tracker.isRequest(id) ? tracker.passed(id)[0]?.host : tracker.partitionOf(id)
+  tracker.isRequest(id) ? tracker.messagesOf(id)[0]?.host : tracker.partitionOf(id)
 
 function refusalOf({ cluster, definition, expected }: RecordWaits, id: number): string | undefined {
   if (cluster.tracker.hasFailed(id)) {
     const status = sentRequests(cluster.trial.outside).find(one => one.id === id)?.response?.status
     return status === undefined ? 'no response' : `status ${status}`
   }
-  const written = cluster.tracker.passed(id).flatMap(({ kind, sink }) => (kind === 'write' && sink) || [])
+  const written = cluster.tracker.messagesOf(id).flatMap(({ kind, sink }) => (kind === 'write' && sink) || [])
   const [sink] = namedDeadLetters(definition, written)
-  return sink === undefined || !expected.isLacking(id) ? undefined : `a dead letter in ${withoutCredentials(sink)}`
+  return sink === undefined || !expected.hasMissingWrite(id)
+    ? undefined
+    : `a dead letter in ${withoutCredentials(sink)}`
 }

@@ -45,26 +45,26 @@ export class ProcessActivity {
     this.now = now
   }
 
-  fetches(): void {
+  noteFetch(): void {
     this.fetchedAt = this.now()
   }
 
-  staysMember(group: string): void {
+  noteHeartbeat(group: string): void {
     this.heardAt.set(group, this.now())
   }
 
-  logs(line: string): void {
+  noteLogLine(line: string): void {
     // The indented lines of a stack belong to the line before them.
     const message = messageOf(line)
-    if (/^\S/.test(line) && isLoggedError(line)) this.logged.add(this.fails(message))
+    if (/^\S/.test(line) && isLoggedError(line)) this.logged.add(this.noteError(message))
     else if (/^\S/.test(message) && EXTENDS_WAIT.test(message)) {
       this.warnings ??= new ProcessActivity(this.now)
-      this.warnings.logged.add(this.warnings.fails(message))
+      this.warnings.logged.add(this.warnings.noteError(message))
     }
   }
 
   /** Records an error. @returns the shape of the error */
-  fails(text: string, isExit = false): string {
+  noteError(text: string, isExit = false): string {
     const { errors } = this
     const short = masked(text).slice(0, MAX_LENGTH)
     const shape = shapeOf(short)

@@ -5,12 +5,12 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
 import type { AttributionRules } from './attribution.ts'
-import { Expectations, type UsualWrites } from './expectations.ts'
+import { ExpectedWrites, type BaselineWrites } from './expected-writes.ts'
 import { type InjectionPoint, MAX_OCCURRENCES, PERIODIC_MS, pointName } from '../../../config/injection-point.ts'
-import type { Passed, RecordTracker } from './record-tracker.ts'
+import type { TrackedMessage, RecordTracker } from './record-tracker.ts'
 import { withStreamsRanks } from './streams-points.ts'
 import { recordMsOf } from './throughput.ts'
-import { LATE_MS, RARE_COMMITS_MS } from './wait-limits.ts'
+import { LATE_WORK_MS, RARE_COMMITS_MS } from './wait-limits.ts'
 import { type BaselineStep, StepTargets } from '../../../service/injection/step-targets.ts'
 import type { ResolvedService } from '../../../service/definition/resolved-service.ts'
 import { Sinks } from '../../../service/definition/sinks.ts'
@@ -20,7 +20,7 @@ export interface ProcessBaseline {
   /** What each record has done. It is absent under an input variant, whose faults hit the middle of entities. */
   readonly steps?: readonly BaselineStep[] | undefined
   /** Whether the service has several feeds, so that the name of each point ends with its feed. */
-  readonly namesFeeds: boolean
+  readonly pointsNameFeed: boolean
   /** The longest time from a record's last write to its commit, or undefined if the service commits no offsets. */
   readonly commitMs: Millis | undefined
   /** Whether a program uses Kafka Streams. `commitMs` then estimates its commit interval. */
@@ -32,10 +32,10 @@ export interface ProcessBaseline {
   /** Whether records were left without their writes and a commit, as by a service that waits for a full batch. */
   readonly holdsRecords: boolean
   /** The longest delay between a write for a record and the record's previous message. */
-  readonly lateMs: Millis
+  readonly writeDelayMs: Millis
   /** The time that an instance needs for each record while others are waiting. */
   readonly recordMs?: Millis
-  readonly usualWrites: UsualWrites
+  readonly baselineWrites: BaselineWrites
   readonly rules: AttributionRules | undefined
   /** The time from the start of the processes until they were ready. */
   readonly startMs?: Millis
@@ -44,22 +44,22 @@ export interface ProcessBaseline {
   /** The session timeouts and rebalance timeouts of the consumers. */
   readonly groupTimeoutsMs?: readonly Millis[]
   /** The programs that read topics. It is only set for a service with several programs. */
-  readonly readers?: readonly string[]
+  readonly readingPrograms?: readonly string[]
   /** The programs that have written after fetching records. It is only set for a service with several programs. */
-  readonly workers?: readonly string[]
+  readonly writingPrograms?: readonly string[]
   /** A warning that names the programs that share one database although they ask for different databases. */
-  readonly sharing?: string | undefined
+  readonly sharedDatabaseWarning?: string | undefined
 }
 
 /** Whether each checked feed has led to a write that is no dead letter. With a user's `check`, one feed is enough. */
-export function isAtWork(tracker: RecordTracker, definition: ResolvedService, ids: readonly number[]): boolean {
+export function producesResults(tracker: RecordTracker, definition: ResolvedService, ids: readonly number[]): boolean {
   const sinks = new Sinks(definition)
-  const isResult = ({ kind, sink }: Passed): boolean =>
+  const isResult = ({ kind, sink }: TrackedMessage): boolean =>
     kind === 'write' && (sink === undefined || sinks.of(sink).role === 'result')
-  const busy = new Set(ids.filter(id => tracker.passed(id).some(isResult)).map(id => tracker.feedOf(id)))
+  const busy = new Set(ids.filter(id => tracker.messagesOf(id).some(isResult)).map(id => tracker.feedOf(id)))
   return (
     busy.size > 0 &&
-    (definition.check !== undefined || ids.every(id => tracker.isCall(id) || busy.has(tracker.feedOf(id))))
+    (definition.check !== undefined || ids.every(id => tracker.isApiCall(id) || busy.has(tracker.feedOf(id))))
   )
 }
 
@@ -67,12 +67,22 @@ export function isAtWork(tracker: RecordTracker, definition: ResolvedService, id
 function pointsOf(
   tracker: RecordTracker,
   id: number,
-  namesFeeds: boolean,
+  pointsNameFeed: boolean,
   rules?: AttributionRules,
 ): readonly InjectionPoint[] {
   const counts = new Map<string, number>()
-  return tracker.passed(id).flatMap(passed => {
-    const { point, kind, protocol, acks, scope, program, isInternal, inTransaction, isByTime = false } = passed
+  return tracker.messagesOf(id).flatMap(passed => {
+    const {
+      point,
+      kind,
+      protocol,
+      acks,
+      scope,
+      program,
+      isInternal,
+      inTransaction,
+      isAttributedByTime = false,
+    } = passed
     const before = counts.get(point) ?? 0
     // A consumer that has dropped a response fetches the same records again.
     const count = Math.min(rules?.occurrences.get(point) ?? before + 1, kind === 'fetch' ? 1 : MAX_OCCURRENCES)
@@ -85,15 +95,15 @@ function pointsOf(
       ...(protocol === 'http' && { scope }),
       ...(isInternal && { isInternal }),
       ...(inTransaction && { inTransaction }),
-      name: pointName(point, before + at + 1, namesFeeds ? tracker.feedOf(id) : undefined),
-      isUncertain: isByTime,
+      name: pointName(point, before + at + 1, pointsNameFeed ? tracker.feedOf(id) : undefined),
+      isUncertain: isAttributedByTime,
     }))
   })
 }
 
-function baselineStep(tracker: RecordTracker, id: number, namesFeeds: boolean): BaselineStep {
-  const feed = namesFeeds ? tracker.feedOf(id) : undefined
-  const points = [...groupBy(tracker.passed(id), ({ point }) => point)].flatMap(([point, all]) =>
+function baselineStep(tracker: RecordTracker, id: number, pointsNameFeed: boolean): BaselineStep {
+  const feed = pointsNameFeed ? tracker.feedOf(id) : undefined
+  const points = [...groupBy(tracker.messagesOf(id), ({ point }) => point)].flatMap(([point, all]) =>
     all.map((passed, at) => ({ ...passed, name: pointName(point, at + 1, feed) })),
   )
   return { ...tracker.labelOf(id), points }
@@ -139,45 +149,46 @@ export function withUnawaitedFirst(points: readonly InjectionPoint[]): readonly 
 export function processBaselineOf(
   tracker: RecordTracker,
   targets: readonly number[],
-  lateMs: Millis,
-  namesFeeds = false,
+  writeDelayMs: Millis,
+  pointsNameFeed = false,
   rules?: AttributionRules,
 ): ProcessBaseline {
-  const records = tracker.ids.filter(id => !tracker.isCall(id))
-  const steps = tracker.isVaried ? undefined : records.map(id => baselineStep(tracker, id, namesFeeds))
-  const found = injectionPoints(tracker, targets, id => pointsOf(tracker, id, namesFeeds, rules))
+  const records = tracker.ids.filter(id => !tracker.isApiCall(id))
+  const steps = tracker.hasVariant ? undefined : records.map(id => baselineStep(tracker, id, pointsNameFeed))
+  const found = injectionPoints(tracker, targets, id => pointsOf(tracker, id, pointsNameFeed, rules))
   const points = new StepTargets(steps).withSamples(tracker.hasStreams ? found : withUnawaitedFirst(found))
   const commitsEarly = turnsOf(tracker).some(passed => {
     const commit = passed.findIndex(({ point }) => point.startsWith('before OffsetCommit'))
     return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
   })
-  const groups = [...tracker.readers.values()].flatMap(readers => [...readers])
-  const expected = new Expectations(tracker, tracker.ids)
+  const groups = [...tracker.groupsByTopic.values()].flatMap(readingPrograms => [...readingPrograms])
+  const expected = new ExpectedWrites(tracker, tracker.ids)
   const commitMs = tracker.hasCommits ? commitMsOf(tracker, targets) : undefined
   return {
     points,
     steps,
     ...(tracker.hasStreams && { points: withStreamsRanks(points, groups), hasStreams: true }),
-    namesFeeds,
+    pointsNameFeed,
     // A write that has waited in the cache of Kafka Streams may wait for a whole commit interval the next time.
-    lateMs: tracker.hasStreams && lateMs > LATE_MS ? Math.max(lateMs, commitMs ?? 0) : lateMs,
+    writeDelayMs:
+      tracker.hasStreams && writeDelayMs > LATE_WORK_MS ? Math.max(writeDelayMs, commitMs ?? 0) : writeDelayMs,
     rules,
-    recordMs: recordMsOf(records.map(id => tracker.passed(id))),
+    recordMs: recordMsOf(records.map(id => tracker.messagesOf(id))),
     commitsEarly,
     commitMs,
-    holdsRecords: tracker.ids.some(id => expected.isLacking(id) && !tracker.isCommitted(id)),
-    usualWrites: expected.usualWrites,
+    holdsRecords: tracker.ids.some(id => expected.hasMissingWrite(id) && !tracker.isCommitted(id)),
+    baselineWrites: expected.baselineWrites,
     ...(tracker.hasStreams &&
-      tracker.ids.some(id => expected.isLacking(id) && tracker.isCommitted(id)) && { combinesWrites: true }),
+      tracker.ids.some(id => expected.hasMissingWrite(id) && tracker.isCommitted(id)) && { combinesWrites: true }),
   }
 }
 
 /** Lists the messages of each record. With several programs, each program gets a separate list for each fetch. */
-function turnsOf(tracker: RecordTracker): readonly (readonly Passed[])[] {
+function turnsOf(tracker: RecordTracker): readonly (readonly TrackedMessage[])[] {
   return tracker.ids.flatMap(id =>
-    [...groupBy(tracker.passed(id), ({ program }) => program)].flatMap(([program, passed]) => {
+    [...groupBy(tracker.messagesOf(id), ({ program }) => program)].flatMap(([program, passed]) => {
       if (program === undefined) return [passed]
-      const turns: Passed[][] = [[]]
+      const turns: TrackedMessage[][] = [[]]
       for (const one of passed)
         if (one.kind === 'fetch') turns.push([one])
         else turns.at(-1)!.push(one)
@@ -201,16 +212,16 @@ function commitDelaysOfPrograms(tracker: RecordTracker): readonly Millis[] {
 export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): Millis {
   const times = tracker.ids.flatMap(id => tracker.committedAt(id) ?? [])
   // The cache of Kafka Streams holds writes back until the commit, so they say nothing about its interval.
-  const isWork = ({ kind }: Passed): boolean => (tracker.hasStreams ? kind === 'fetch' : kind !== 'commit')
+  const isWork = ({ kind }: TrackedMessage): boolean => (tracker.hasStreams ? kind === 'fetch' : kind !== 'commit')
   const delays = tracker.ids.map(id => {
     const at = tracker.committedAt(id) ?? 0
-    const worked = tracker.passed(id).findLast(one => isWork(one) && one.time <= at)
+    const worked = tracker.messagesOf(id).findLast(one => isWork(one) && one.time <= at)
     return (at - (worked?.time ?? at)) / US_PER_MS
   })
   const longest = Math.max(0, ...delays, ...commitDelaysOfPrograms(tracker))
   if (longest <= PERIODIC_MS) return longest
   const periods = targets.map(id => {
-    const [at = 0, fetchedAt = 0] = [tracker.committedAt(id), tracker.passed(id)[0]?.time]
+    const [at = 0, fetchedAt = 0] = [tracker.committedAt(id), tracker.messagesOf(id)[0]?.time]
     const earlier = times.filter(time => time < fetchedAt)
     return earlier.length === 0 ? 0 : (at - Math.max(...earlier)) / US_PER_MS
   })

@@ -14,9 +14,9 @@ import { lateTopicsOf } from '../../../service/feeds/options.ts'
 import { COMMAND_SERVER, COMMAND_SERVER_WITH_ZOOKEEPER } from '../../../service/runtime/process/server-settings.ts'
 import type { FedTopicDefinition } from '../../../service/definition/definition.ts'
 import type { CommandService } from '../../../service/workload/command-workload.ts'
-import { BASELINE_BATCHES, type Batch, generateBatches, sendsOf } from './batches.ts'
+import { BASELINE_BATCHES, type Batch, generateBatches, allInputOf } from './input-batches.ts'
 import type { Conditions } from '../../../config/conditions.ts'
-import { appliedToBatches, appliedToPlan } from './conditions/applied-conditions.ts'
+import { applyConditionsToBatches, applyConditionsToPlan } from './conditions/applied-conditions.ts'
 
 const BROKERS = 3
 
@@ -61,7 +61,7 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
   const served = servedPlan({ brokers, metadata, topics: [], server, seed, beyondBudget: false }, Date.now())
   const base = { ...served, cluster: onGivenCluster(served.cluster, cluster) }
   if (!migrationTimes.has(programs)) migrationTimes.set(programs, service.setup?.ranAtMs ?? base.served!.epochMs)
-  const shape = { ...shapeOf({ ...base, conditions }), cluster }
+  const shape = { ...workloadShapeOf({ ...base, conditions }), cluster }
   // The experiment runner creates a late topic. A client may auto-create it first, with the broker's default size.
   const asLate = { createdAt: 0, partitions: shape.server.numPartitions }
   const [feeder = ''] = feederHosts(1)
@@ -79,7 +79,7 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
       wanted.experiments - BASELINE_BATCHES,
       conditions,
     )
-  const sends = sendsOf(batches)
+  const sends = allInputOf(batches)
   const nextId = Math.max(0, ...sends.map(({ id }) => id)) + 1
   const late = batches.some(({ arrival }) => arrival === 'late-topics') ? lateTopicsOf(definition) : []
   const plan: Plan = {
@@ -102,18 +102,18 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
   }
   const learned = { ...definition, feeds }
   const applied = plan.conditions
-    ? appliedToBatches(batches, { plan, definition: learned, facts: service.factsOf(learned) })
+    ? applyConditionsToBatches(batches, { plan, definition: learned, facts: service.factsOf(learned) })
     : batches
   const names = feeds.map(({ name }) => name)
   return {
-    plan: appliedToPlan(plan, applied, names),
+    plan: applyConditionsToPlan(plan, applied, names),
     batches: applied,
     input: batches,
     hosts: starts.map(({ client }) => client),
   }
 }
 
-export function shapeOf({ cluster, conditions }: Plan): WorkloadShape {
+export function workloadShapeOf({ cluster, conditions }: Plan): WorkloadShape {
   const brokers = brokersOf(cluster)
   const { server } = cluster
   return {

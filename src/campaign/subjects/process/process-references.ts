@@ -64,7 +64,7 @@ const sentOrder = ({ steps, writes }: RunObservation): readonly ReferenceStep[] 
   )
 
 /** Makes a reference run in another thread. `run` gives undefined if that has failed. */
-export interface ParallelRunner {
+export interface ReferenceRunner {
   run(source: ReferenceSource, input: ReferenceInput): Promise<ReferenceRun | undefined>
   stop(): Promise<void>
 }
@@ -106,11 +106,11 @@ export class ProcessReferences {
   /** The reference run that got the records of the first trial one at a time. */
   private baseline: BaselineRun | undefined = undefined
   /** A comparison that holds only what the baseline has shown, without the exceptions of any trial. */
-  plain: ServiceComparison | undefined = undefined
+  baselineComparison: ServiceComparison | undefined = undefined
   /** The serial runs of the latest trial, keyed by their input order. The two of a pair generate different values. */
   private readonly pairs = new Map<string, (TracedReference | undefined)[]>()
   private repeated: ReferenceRun | Promise<ReferenceRun | undefined> | undefined = undefined
-  private parallel: ParallelRunner | undefined = undefined
+  private parallel: ReferenceRunner | undefined = undefined
   private hasCrossedMinute = false
   private readonly cache: ReferenceCache
 
@@ -123,7 +123,7 @@ export class ProcessReferences {
    * Begins the baseline and its repetition beside the first trial. They get all records that the trial has planned, so
    * they do not depend on its outcome.
    */
-  begin(source: ReferenceSource, parallel: ParallelRunner): void {
+  begin(source: ReferenceSource, parallel: ReferenceRunner): void {
     if ((this.baseline ?? this.parallel) !== undefined) return
     this.parallel = parallel
     void parallel.run(source, plannedInput(source)).then(run => {
@@ -133,12 +133,12 @@ export class ProcessReferences {
     })
   }
 
-  get knownBaseline(): RunObservation | undefined {
+  get baselineObservation(): RunObservation | undefined {
     return this.baseline?.observation
   }
 
   /** Makes a reference run with all records of these batches. */
-  async ofAll(source: ReferenceSource): Promise<RunObservation> {
+  async runWithAllInput(source: ReferenceSource): Promise<RunObservation> {
     return (await this.run(source, plannedInput(source))).observation
   }
 
@@ -165,7 +165,7 @@ export class ProcessReferences {
     }
     const { varied } = commandOf(this.workload)!
     if (comparison && varied) comparison = await varied.reviewed(trial, comparison, runs)
-    this.plain ??= comparison && storable({ baseline: comparison.baseline, exceptions: {} })
+    this.baselineComparison ??= comparison && storable({ baseline: comparison.baseline, exceptions: {} })
     return comparison && storable(comparison)
   }
 

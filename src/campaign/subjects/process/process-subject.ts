@@ -9,40 +9,38 @@ import { count } from '../../../base/words.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import type { CaseProgress, Subject, SubjectEnding } from '../core/subject.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
-import { planSweep } from '../../../plan/sweep/plan-sweep.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
 import { whyUnknown } from '../../../trial/trial-result.ts'
 import { hasConditions } from '../../../config/conditions.ts'
 import { chooseNetwork } from '../../../service/runtime/process/network/choose-network.ts'
-import { sweepRemarks } from './sweep-remarks.ts'
-import { type CommandService, commandOf } from '../../../service/workload/command-workload.ts'
-import { hasGeneratedValues } from './batches.ts'
+import { coverageAndWarnings } from './sweep-warnings.ts'
+import { commandOf, type CommandService } from '../../../service/workload/command-workload.ts'
 import { SweepConditions } from './conditions/sweep-conditions.ts'
-import { unconfirmed } from './confirm.ts'
+import { unconfirmedViolation } from './confirm.ts'
 import { whyIncomplete } from './incomplete-sweep.ts'
-import { whyProgramUnchecked } from './programs.ts'
-import { PinnedExperiments } from './pinned-experiments.ts'
-import { experimentsOfRun, PlannedSweep } from './planned-sweep.ts'
-import { remainingMs, seekRisks } from './later-runs.ts'
+import { whyProgramUnchecked } from './multiple-programs.ts'
+import type { PinnedExperiments } from './pinned-experiments.ts'
+import { maxExperimentsOfRun, type PlannedSweep } from './planned-sweep.ts'
+import { remainingMs, searchForRisks } from './additional-runs.ts'
 import { RunCosts } from './run-costs.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
-import { kindOf, triedIn } from './run-findings.ts'
+import { experimentResultsOf, failureKindOf } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
 import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.ts'
-import { SweepHelpers } from './sweep-helpers.ts'
+import { ParallelRuns } from './parallel-runs.ts'
 import type { SweepOptions } from './sweep-options.ts'
-import { SweepRuns } from './sweep-runs.ts'
-import { isUsedUpByReplays, TimeReserve, warnIfTooShort } from './time-reserve.ts'
-import { cutShortBy, verdictOf, whyTooShort } from './sweep-results.ts'
+import { SweepRunner } from './sweep-runner.ts'
+import { isUsedUpByReplays, TimeReserve } from './time-reserve.ts'
+import { cutShortBy, verdictOf, whyBasicFaultsUntried } from './sweep-results.ts'
 import { SweepVariants } from './variants/sweep-variants.ts'
 import { coded } from '../../../../checkers/verdict.ts'
-import { withFailureResponses } from '../../../service/definition/failure-responses.ts'
+import { planExperiments } from './plan-experiments.ts'
 
 /** A share for a thread that joins later must last this long to outweigh the thread's start and reference runs. */
 const MIN_LATER_SHARE_MS = 20_000
 /** After this many false alarms of a kind, that suspicion no longer ends a run early. */
-const MAX_FALSE_ALARMS = { lacking: 3, repeated: 1 }
+const MAX_FALSE_ALARMS = { missing: 3, repeated: 1 }
 /** A duplicate that does not recur gets a second try, from another run that has shown a duplicate. */
 const MAX_DUPLICATES = 2
 
@@ -54,7 +52,7 @@ export class ProcessSubject implements Subject<Experiment> {
   /** The runs of this thread, except those that confirm a failure. */
   readonly runs: ProcessRun[] = []
   readonly failures: SweepFailures
-  readonly helpers: SweepHelpers
+  readonly parallelRuns: ParallelRuns
   /** Warnings for the user, for example about refused connections and unused databases. */
   readonly warnings: string[] = []
   sweep: Sweep = { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
@@ -62,18 +60,18 @@ export class ProcessSubject implements Subject<Experiment> {
   conditions: SweepConditions | undefined = undefined
   readonly variants: SweepVariants
   /** Makes the runs of the planned experiments. */
-  runner: SweepRuns
+  runner: SweepRunner
   began = performance.now()
   readonly workload: Workload
   private readonly service: CommandService
   private readonly options: SweepOptions
   private scheduler!: Scheduler<Experiment>
   private readonly reserve = new TimeReserve()
-  private readonly vain = { lacking: 0, repeated: 0 }
+  private readonly vain = { missing: 0, repeated: 0 }
   /** Duplicates are shrunk and repeated last, so that they cannot keep the sweep from finding a loss. */
   private readonly duplicates: Suspect[] = []
   private withdrawDuplicate: (() => void) | undefined = undefined
-  private whyAlone: string | undefined = undefined
+  private singleInstanceReason: string | undefined = undefined
   private planned: PlannedSweep | undefined = undefined
   pinned: PinnedExperiments | undefined = undefined
 
@@ -82,61 +80,62 @@ export class ProcessSubject implements Subject<Experiment> {
     this.workload = workload
     this.service = commandOf(workload)!
     this.options = options
-    this.runner = new SweepRuns(workload, options).forVariant(options.only?.variant)
+    this.runner = new SweepRunner(workload, options).forVariant(options.only?.variant)
     this.variants = new SweepVariants(this.runner, options)
     this.failures = new SweepFailures(workload, options)
-    this.helpers = new SweepHelpers(options)
+    this.parallelRuns = new ParallelRuns(options)
   }
 
   /** @throws TrialError('config'), for example if the processes could reach real servers and are not allowed to */
   async run(scheduler: Scheduler<Experiment>): Promise<void> {
     this.scheduler = scheduler
-    await this.step(scheduler).catch(error => this.failures.keepDespite(error, scheduler))
+    await this.step(scheduler).catch(error => this.failures.tolerateRebuild(error, scheduler))
   }
 
   private async step(scheduler: Scheduler<Experiment>): Promise<void> {
-    const canGoOn = await (this.runs.length === 0 ? this.begin() : this.search())
-    await this.failures.describeOthers(this.helpers.results, scheduler)
+    const canContinue = await (this.runs.length === 0 ? this.begin() : this.search())
+    await this.failures.reportWorkerFailures(this.parallelRuns.results, scheduler)
     if (this.runs.length === 0 && scheduler.isTimeUp) return
     // Conditions wait until each basic fault was tried: most mistakes need none, and a verdict needs those faults.
     const areBoundsDue = scheduler.isTimeUp || this.hasBasicFaults
-    if (areBoundsDue && scheduler.limit !== 'unknown') await this.conditions?.tryBounds(this.planned?.isInFirstTier)
+    if (areBoundsDue && scheduler.limit !== 'unknown')
+      await this.conditions?.runWithinBounds(this.planned?.isInFirstTier)
     // Without a baseline there are no experiments, and `whyIncomplete` decides whether any were needed.
     if (this.planned === undefined) scheduler.plan([])
-    else if (!canGoOn && scheduler.limit === undefined) scheduler.giveUp()
+    else if (!canContinue && scheduler.limit === undefined) scheduler.giveUp()
     // Other threads may still return experiments. They are awaited after the time limit too, as they began in time.
-    while (scheduler.ended !== undefined && this.helpers.isBusy) {
-      this.options.note?.(`waiting for ${count(this.planned!.lent, 'experiment')} in other runs`)
-      await (scheduler.isStopped ? this.helpers.stop() : this.helpers.nextResult())
-      await this.failures.describeOthers(this.helpers.results, scheduler)
+    while (scheduler.ended !== undefined && this.parallelRuns.isBusy) {
+      this.options.note?.(`waiting for ${count(this.planned!.delegated, 'experiment')} in other runs`)
+      await (scheduler.isStopped ? this.parallelRuns.stop() : this.parallelRuns.nextResult())
+      await this.failures.reportWorkerFailures(this.parallelRuns.results, scheduler)
     }
     if (this.planned) await this.variants.tryIfDue(this.planned.plan, scheduler, run => this.check(run, true))
   }
 
   async finish(scheduler: Scheduler<Experiment>, ended: SubjectEnding): Promise<void> {
-    const { service, helpers, options, planned, pinned } = this
+    const { service, parallelRuns, options, planned, pinned } = this
     const { baseline } = this.runner
-    if (helpers.isBusy) await helpers.stop()
+    if (parallelRuns.isBusy) await parallelRuns.stop()
     const { isComplete, untried = [] } = planned?.coverage() ?? this.sweep
     const limitedBy = untried.length === 0 ? undefined : scheduler.shard.of > 1 ? 'shard' : 'rounds'
     const cutShort = isComplete ? limitedBy : cutShortBy(ended, scheduler)
     this.withdrawDuplicate?.()
     for (const duplicate of this.duplicates.slice(0, MAX_DUPLICATES))
-      if (scheduler.isNew(kindOf(duplicate.finding))) await this.confirm(duplicate)
-    this.failures.addUnrepeated(helpers.results, planned?.tried ?? [], scheduler)
+      if (scheduler.isNew(failureKindOf(duplicate.finding))) await this.confirm(duplicate)
+    this.failures.addWorkerFailures(parallelRuns.results, planned?.tried ?? [], scheduler)
     const points = baseline?.points ?? []
     // A sweep without experiments is complete at once, even if the deadline has prevented its only checked run.
     const isTimeOver = ended === 'time' || (this.runs.length === 0 && scheduler.isTimeUp)
     const [reason] = [
-      ...helpers.results.flatMap(({ unknownReason }) => unknownReason ?? []),
+      ...parallelRuns.results.flatMap(({ unknownReason }) => unknownReason ?? []),
       ...whyIncomplete(options, { name: this.name, scheduler, planned, pinned, points, isTimeOver }),
       ...(service.definition.severities.suspectBaseline === 'warning' || options.isSurvey
         ? []
         : whyProgramUnchecked(baseline).map(text => coded('no-side-effects', text))),
     ]
     if (reason !== undefined) scheduler.unknown(reason)
-    if (planned !== undefined) await seekRisks(this, planned, scheduler, options)
-    const { warnings, ...coverage } = sweepRemarks(this, planned, this.whyAlone)
+    if (planned !== undefined) await searchForRisks(this, planned, scheduler, options)
+    const { warnings, ...coverage } = coverageAndWarnings(this, planned, this.singleInstanceReason)
     this.sweep = { ...this.sweep, ...planned?.coverage(), ...coverage, ...(cutShort && { cutShort }) }
     this.warnings.push(...warnings)
   }
@@ -148,7 +147,8 @@ export class ProcessSubject implements Subject<Experiment> {
 
   private get hasBasicFaults(): boolean {
     return (
-      whyTooShort([...(this.planned?.allTried ?? []), ...this.reserve.unchecked], this.scheduler.waiting).length === 0
+      whyBasicFaultsUntried([...(this.planned?.allTried ?? []), ...this.reserve.unchecked], this.scheduler.waiting)
+        .length === 0
     )
   }
 
@@ -162,7 +162,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private async begin(): Promise<boolean> {
     const { service, options } = this
     this.began = performance.now()
-    this.helpers.beginMeasuring()
+    this.parallelRuns.beginMeasuring()
     this.runner.network = await chooseNetwork(service, options.switches, sentence => options.warn?.(sentence))
     if (isUsedUpByReplays(options, this.name, this.scheduler.deadline)) return false
     const { requests = [], entities = [], api } = service.definition
@@ -178,12 +178,12 @@ export class ProcessSubject implements Subject<Experiment> {
       }
     }
     if (this.variants.named !== undefined && !(await this.switchToVariant())) return false
-    const canGoOn = await this.search()
+    const canContinue = await this.search()
     this.conditions =
       options.only === undefined ? this.runner.baseline && this.conditionsFor(this.runner.baseline) : undefined
-    if (this.planned?.plan.experiments.length === 0) await this.conditions?.tryNamed()
-    await this.conditions?.tryFields()
-    return canGoOn
+    if (this.planned?.plan.experiments.length === 0) await this.conditions?.runNamedConditions()
+    await this.conditions?.runDeclaredInput()
+    return canContinue
   }
 
   /** Only a service that works with its own input can be said to reject a variant. @returns whether it works */
@@ -203,17 +203,17 @@ export class ProcessSubject implements Subject<Experiment> {
 
   /** The settings that all runs in other threads share, or undefined if no such run may begin. */
   private get commonShare() {
-    const { forThreads } = this.runner
+    const { shareSettings } = this.runner
     const { failures, unknownReason, deadline, limit } = this.scheduler
     // After a failure or an unknown verdict, other threads would fail too, and their experiments would run again here.
     if (failures > 0 || (limit ?? unknownReason) !== undefined) return undefined
-    return forThreads && { ...forThreads, deadline: deadline - this.reservedMs() }
+    return shareSettings && { ...shareSettings, deadline: deadline - this.reservedMs() }
   }
 
   private lendExperiments(leastMs = 0): void {
     const { planned, commonShare: common } = this
     if (planned === undefined || common === undefined) return
-    this.helpers.lend(planned, this.runner.network, leastMs, (experiments, number) => {
+    this.parallelRuns.delegate(planned, this.runner.network, leastMs, (experiments, number) => {
       const instances = planned.aimsAtStart(experiments[0]!) ? 1 : this.runner.instances
       return { ...common, experiments, instances, inputSeed: -1 - number }
     })
@@ -258,11 +258,11 @@ export class ProcessSubject implements Subject<Experiment> {
         this.lendExperiments(MIN_LATER_SHARE_MS)
       },
       confirm: ({ run, finding }) => this.confirm({ run, finding, firstTried: this.planned!.tried.length }),
-      lend: (one, seeksRisks) =>
+      delegate: (one, isRiskSearch) =>
         this.commonShare &&
-        this.helpers.passes(
+        this.parallelRuns.passes(
           this.planned!,
-          { ...this.commonShare, ...one, inputSeed: 0, seeksRisks },
+          { ...this.commonShare, ...one, inputSeed: 0, isRiskSearch },
           this.runner.network,
         ),
     })
@@ -272,7 +272,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private async search(): Promise<boolean> {
     const { only, note, conditions = only?.conditions } = this.options
     if (this.runner.firstRunMs > 0 && Date.now() >= this.scheduler.deadline) return false
-    if (this.runs.length > 0) this.lendExperiments(this.helpers.isBusy ? MIN_LATER_SHARE_MS : 0)
+    if (this.runs.length > 0) this.lendExperiments(this.parallelRuns.isBusy ? MIN_LATER_SHARE_MS : 0)
     const { runs, nextInstances: instances } = this
     const isFirstOfPin = only !== undefined && runs.length === 0
     // A separate run learns the baseline if this run has conditions, or its token has only records for late topics.
@@ -281,25 +281,25 @@ export class ProcessSubject implements Subject<Experiment> {
     const run = await this.runner.start({
       instances,
       conditions,
-      maxExperiments: isFirstOfPin ? only.experiments.length : experimentsOfRun(runs.length),
+      maxExperiments: isFirstOfPin ? only.experiments.length : maxExperimentsOfRun(runs.length),
       input: only?.input,
       inputSeed: runs.length,
       next: (baseline, finished) => this.next(baseline, finished, instances),
       parallel: () =>
         runs.length === 0 && instances > 1 && this.runner.workload === this.workload
-          ? this.helpers.forReferences(this.service, this.runner.network)
+          ? this.parallelRuns.forReferences(this.service, this.runner.network)
           : undefined,
       ...this.lendingWithinRun(),
       ...(onlyLearns && { maxExperiments: 0, conditions: undefined, input: undefined }),
     })
     this.reserve.endRun()
-    if (run.whyAlone !== undefined && this.runner.instances > 1) {
-      note?.(`${run.whyAlone}, so only one runs`)
+    if (run.singleInstanceReason !== undefined && this.runner.instances > 1) {
+      note?.(`${run.singleInstanceReason}, so only one runs`)
       this.runner.instances = 1
-      this.whyAlone = run.whyAlone
+      this.singleInstanceReason = run.singleInstanceReason
       return runs.length > 0 || this.startOver()
     }
-    if (runs.length === 0 && this.runner.dropsFeeds(run)) return this.startOver()
+    if (runs.length === 0 && this.runner.dropWrittenFeeds(run)) return this.startOver()
     if (run.baseline !== undefined) this.plan(run.baseline)
     // A violation may not recur under the conditions. A token asks only about its experiment, if that can still run.
     const fails = verdictOf(run).verdict === 'invalid' && (only === undefined || Date.now() >= this.scheduler.deadline)
@@ -319,18 +319,19 @@ export class ProcessSubject implements Subject<Experiment> {
     const { verdict, reason, reasonCode } = verdictOf(run)
     const firstTried = this.planned?.tried.length ?? 0
     this.runs.push(run)
-    if (isAdded) this.planned?.addTried(triedIn(run, verdict))
-    else this.planned?.tried.push(...triedIn(run, verdict))
-    const found = await this.failures.newIn(run, scheduler)
+    if (isAdded) this.planned?.addTried(experimentResultsOf(run, verdict))
+    else this.planned?.tried.push(...experimentResultsOf(run, verdict))
+    const found = await this.failures.newFindingsIn(run, scheduler)
     // A token asks only whether its experiment fails.
     const urgent = this.options.only === undefined ? found.find(one => !isDuplicate(one)) : found[0]
     const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
     const isFirst = duplicate !== undefined && this.duplicates.push({ run, finding: duplicate, firstTried }) === 1
     if (isFirst) this.withdrawDuplicate = scheduler.fail({ isDuplicate: true })
     for (const finding of [urgent, isFirst ? duplicate : undefined])
-      if (finding !== undefined) await this.failures.describe(unconfirmed(run, finding, this.options.shrinks))
+      if (finding !== undefined)
+        await this.failures.reportEarly(unconfirmedViolation(run, finding, this.options.shrinks))
     // The other threads would show the duplicate too, so none of their runs could pass.
-    if (isFirst) await this.helpers.stop()
+    if (isFirst) await this.parallelRuns.stop()
     if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
     if (isFirst && !scheduler.isStopped)
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
@@ -340,7 +341,7 @@ export class ProcessSubject implements Subject<Experiment> {
     if (isAdded) return
     const suspicion = finished.at(-1)?.suspicion
     if (suspicion !== undefined) this.vain[suspicion]++
-    this.planned?.add(this.pinned?.after(finished) ?? [])
+    this.planned?.add(this.pinned?.replacementsAfter(finished) ?? [])
     const { only, rounds, scenario } = this.options
     if (verdict === 'valid' && finished.length > 0 && !only) this.runner.speedsUpUntil = scheduler.deadline
     if (only === undefined && (rounds === undefined || scenario !== undefined)) this.planned?.retryMissed(finished)
@@ -354,23 +355,11 @@ export class ProcessSubject implements Subject<Experiment> {
 
   private plan(baseline: ProcessBaseline): PlannedSweep {
     if (this.planned !== undefined) return this.planned
-    const { faults, seed, only, scenario, rounds: length, note, warn } = this.options
-    const points = withFailureResponses(baseline.points, this.service.definition)
-    const { outageMs } = this.service.definition
     this.runner.baseline = baseline
     this.reserve.recordMs = baseline.recordMs ?? 0
-    this.pinned =
-      only && new PinnedExperiments({ ...only, experiments: this.runner.resolved(only.experiments) }, points, warn)
-    const experiments = this.pinned?.first() ?? (scenario && [scenario])
-    const plan = experiments
-      ? { experiments, firstTier: [], singles: [] }
-      : planSweep(points, { faults, seed, hasGeneratedInput: hasGeneratedValues(this.service, seed), length })
-    this.planned = new PlannedSweep(this.scheduler, points, plan, outageMs, new RunCosts(baseline))
-    const { planned, moments } = this.planned.coverage()
-    if (planned > 0) warnIfTooShort(this.planned.costs, this.scheduler.deadline - Date.now(), warn)
-    if (planned > 0 && experiments === undefined)
-      note?.(`${count(planned, 'experiment')}; a record has these injection points: ${moments.join(', ')}`)
-    return this.planned
+    const { planned, pinned } = planExperiments(this.service, this.runner, this.scheduler, this.options)
+    this.pinned = pinned
+    return (this.planned = planned)
   }
 
   private next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[], instances: number) {
@@ -389,10 +378,10 @@ export class ProcessSubject implements Subject<Experiment> {
   private async confirm(suspect: Suspect): Promise<void> {
     const { only } = this.options
     if (only !== undefined && this.pinned?.isMoved !== true) {
-      const pinned = { ...only, experiments: this.runner.resolved(only.experiments) }
+      const pinned = { ...only, experiments: this.runner.withCurrentPointNames(only.experiments) }
       return this.failures.add({ ...pinned, ...suspect, failed: 1, runs: 1 }, this.scheduler)
     }
-    await this.helpers.stop()
+    await this.parallelRuns.stop()
     const { start } = this.runner.forVariant(suspect.run.plan.variant)
     await this.failures.confirm(suspect, this.planned?.tried ?? [], start, this.scheduler)
   }

@@ -14,7 +14,7 @@ import type { RequestOutcome } from '../../../service/workload/experiment-state.
 import type { StepLabel } from '../../../service/injection/step-labels.ts'
 
 /** A request or response that concerned a record, and has passed between a process and a server. */
-export interface Passed extends Pick<
+export interface TrackedMessage extends Pick<
   ServiceMessage,
   'program' | 'isInternal' | 'inTransaction' | 'endsTransaction' | 'isUnchanged' | 'scope'
 > {
@@ -27,21 +27,21 @@ export interface Passed extends Pick<
   readonly host: string
   readonly time: Micros
   /** Set if the message has no id, and was attributed to the record because it came during the record's processing. */
-  readonly isByTime?: true
+  readonly isAttributedByTime?: true
 }
 
 /** Describes input that is not a plain record: an HTTP request, or a step in the life of an entity. */
-export interface StepOrigin extends Partial<StepLabel> {
+export interface InputDescription extends Partial<StepLabel> {
   readonly isRequest?: boolean
   /** Whether the request is a call of the definition's `api`, which need not cause a write. */
-  readonly isCall?: boolean
+  readonly isApiCall?: boolean
   /** The id of the earlier step of the same entity that must succeed first. */
   readonly follows?: number | undefined
 }
 
-interface TrackedRecord extends StepOrigin {
+interface TrackedRecord extends InputDescription {
   readonly feed: string
-  passed: Passed[]
+  messages: TrackedMessage[]
   /** The last offset that contains the record's id, for each `topic-partition`. */
   readonly offsets: Map<string, number>
   committedAt?: Micros
@@ -55,13 +55,13 @@ const topicOf = (partition: string): string => partition.slice(0, partition.last
 
 export class RecordTracker implements Observer {
   /** When something last happened to a record for the first time. */
-  progressAt: Micros = 0
+  lastProgressAt: Micros = 0
   /** Whether the run has an input variant, whose records and messages may name only their entity. */
-  isVaried = false
+  hasVariant = false
   /** When a Kafka Streams application first joined its group. */
   streamsJoinedAt: Micros | undefined = undefined
   /** By topic, the groups that have subscribed to it or have committed offsets of it. */
-  readonly readers = new Map<string, Set<string>>()
+  readonly groupsByTopic = new Map<string, Set<string>>()
   private readonly records = new Map<number, TrackedRecord>()
   /** The ids of the steps of each entity that is made from samples, by its number. */
   private readonly entities = new Map<number, readonly number[]>()
@@ -85,7 +85,7 @@ export class RecordTracker implements Observer {
 
   observe(event: Observation): void {
     if (event.kind === 'service-responded') {
-      this.progressAt = this.now()
+      this.lastProgressAt = this.now()
       // The final reads of an API are not tracked, so their ids are unknown here.
       if (this.has(event.id)) this.records.get(event.id)!.respondedAt ??= this.now()
     } else if (event.kind === 'group-state') {
@@ -95,7 +95,7 @@ export class RecordTracker implements Observer {
       const { groupId, producerId } = event
       const offsets = this.pending.get(producerId) ?? new Map<string, number>()
       for (const { topic, partition, offset } of event.offsets) {
-        this.reads(groupId, topic)
+        this.noteSubscription(groupId, topic)
         offsets.set(`${groupId} ${partitionName(topic, partition)}`, offset)
       }
       if (producerId >= 0) this.pending.set(producerId, offsets)
@@ -114,7 +114,7 @@ export class RecordTracker implements Observer {
     return this.streamsJoinedAt !== undefined
   }
 
-  joinsAsStreams(): void {
+  noteStreamsJoin(): void {
     this.streamsJoinedAt ??= this.now()
   }
 
@@ -127,7 +127,7 @@ export class RecordTracker implements Observer {
   readonly hasEntity = (number: number): boolean => this.entities.has(number)
 
   get hasEntityNumbers(): boolean {
-    return this.isVaried || this.entities.size > 0
+    return this.hasVariant || this.entities.size > 0
   }
 
   entityOf(id: number): number | undefined {
@@ -135,12 +135,12 @@ export class RecordTracker implements Observer {
   }
 
   /** The number of earlier steps in its entity. It is 0 for all input but entities that are made from samples. */
-  positionOf(id: number): number {
+  stepIndexOf(id: number): number {
     return this.entities.get(this.entityOf(id) ?? NaN)?.indexOf(id) ?? 0
   }
 
   fetchedStepsOf(entity: number | undefined): readonly number[] {
-    return this.entities.get(entity ?? NaN)?.filter(id => this.passed(id).length > 0) ?? []
+    return this.entities.get(entity ?? NaN)?.filter(id => this.messagesOf(id).length > 0) ?? []
   }
 
   labelOf(id: number): StepLabel {
@@ -156,7 +156,7 @@ export class RecordTracker implements Observer {
     return this.records.get(id)!.mayBeFiltered === true
   }
 
-  hiddenIdsOf(record: Pick<ReadRecord, 'headers'>): readonly number[] {
+  idsInHeaders(record: Pick<ReadRecord, 'headers'>): readonly number[] {
     const id = this.hasEntityNumbers ? sendIdOf(record) : undefined
     return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
   }
@@ -165,27 +165,27 @@ export class RecordTracker implements Observer {
     return [...this.records.keys()]
   }
 
-  add(id: number, feed: string, origin: StepOrigin = {}): void {
-    this.records.set(id, { ...origin, feed, passed: [], offsets: new Map() })
+  add(id: number, feed: string, origin: InputDescription = {}): void {
+    this.records.set(id, { ...origin, feed, messages: [], offsets: new Map() })
     const { entity } = origin
     if (entity !== undefined) this.entities.set(entity, [...(this.entities.get(entity) ?? []), id])
-    this.progressAt = this.now()
+    this.lastProgressAt = this.now()
   }
 
-  reads(group: string, topic: string): void {
-    this.readers.set(topic, (this.readers.get(topic) ?? new Set<string>()).add(group))
+  noteSubscription(group: string, topic: string): void {
+    this.groupsByTopic.set(topic, (this.groupsByTopic.get(topic) ?? new Set<string>()).add(group))
   }
 
   /** @param id may be the number of an entity, whose latest step then waits for the commit of this offset */
-  liesAt(id: number, partition: string, offset: number): void {
+  noteOffset(id: number, partition: string, offset: number): void {
     const offsets = this.records.get(this.fetchedStepsOf(id).at(-1) ?? id)?.offsets
     offsets?.set(partition, Math.max(offset, offsets.get(partition) ?? 0))
   }
 
   /** The groups have begun to read after this record, which for all waits is the same as a commit. */
-  skips(id: number, partition: string, offset: number): void {
-    this.liesAt(id, partition, offset)
-    const keys = [...(this.readers.get(topicOf(partition)) ?? [])].map(group => `${group} ${partition}`)
+  markSkipped(id: number, partition: string, offset: number): void {
+    this.noteOffset(id, partition, offset)
+    const keys = [...(this.groupsByTopic.get(topicOf(partition)) ?? [])].map(group => `${group} ${partition}`)
     this.commit(keys.map(key => [key, Math.max(offset + 1, this.committed.get(key) ?? 0)] as const))
   }
 
@@ -194,19 +194,20 @@ export class RecordTracker implements Observer {
     return this.records.get(id)?.offsets.keys().next().value
   }
 
-  pass(id: number, passed: Omit<Passed, 'time'>): void {
+  addMessage(id: number, messages: Omit<TrackedMessage, 'time'>): void {
     const record = this.records.get(id)!
-    if (!record.passed.some(({ point }) => point === passed.point)) this.progressAt = this.now()
-    record.passed.push({ ...passed, time: this.now() })
+    if (!record.messages.some(({ point }) => point === messages.point)) this.lastProgressAt = this.now()
+    record.messages.push({ ...messages, time: this.now() })
   }
 
   /** Replaces or drops messages that have passed. */
-  revise(replace: (passed: Passed, id: number) => readonly Passed[]): void {
-    for (const [id, record] of this.records) record.passed = record.passed.flatMap(passed => replace(passed, id))
+  reviseMessages(replace: (messages: TrackedMessage, id: number) => readonly TrackedMessage[]): void {
+    for (const [id, record] of this.records)
+      record.messages = record.messages.flatMap(messages => replace(messages, id))
   }
 
-  passed(id: number): readonly Passed[] {
-    return this.records.get(id)?.passed ?? []
+  messagesOf(id: number): readonly TrackedMessage[] {
+    return this.records.get(id)?.messages ?? []
   }
 
   feedOf(id: number): string {
@@ -229,7 +230,7 @@ export class RecordTracker implements Observer {
   acknowledgedAt(id: number, program?: string): Micros | undefined {
     if (program === undefined)
       return this.consumersOf(id).size > 0 ? this.committedAt(id) : (this.respondedAt(id) ?? this.committedAt(id))
-    const own = this.passed(id).filter(one => one.program === program)
+    const own = this.messagesOf(id).filter(one => one.program === program)
     const fetch = own.findLastIndex(({ kind }) => kind === 'fetch')
     if (own[fetch]?.protocol === 'http') return this.respondedAt(id)
     return own.slice(fetch + 1).find(({ point }) => COMMITTED.test(point))?.time
@@ -237,22 +238,22 @@ export class RecordTracker implements Observer {
 
   /** The hosts that have fetched the record from Kafka. */
   consumersOf(id: number): ReadonlySet<string> {
-    const fetches = this.passed(id).filter(({ kind, protocol }) => kind === 'fetch' && protocol === 'kafka')
+    const fetches = this.messagesOf(id).filter(({ kind, protocol }) => kind === 'fetch' && protocol === 'kafka')
     return new Set(fetches.map(({ host }) => host))
   }
 
   /** Whether this is a request that has arrived at an instance, and whose caller still waits. */
   awaitsResponse(id: number): boolean {
-    return this.isRequest(id) && this.passed(id).length > 0 && this.outcomeOf(id) === undefined
+    return this.isRequest(id) && this.messagesOf(id).length > 0 && this.outcomeOf(id) === undefined
   }
 
   /** Whether the service is finished with this input. It may still work on an accepted request in the background. */
-  isFinal(id: number): boolean {
+  isFinished(id: number): boolean {
     return this.isCommitted(id) && (!this.isRequest(id) || this.hasFailed(id) || this.committedAt(id) !== undefined)
   }
 
   /** The records that a commit of this offset would cover for the first time. */
-  passedBy(group: string, partition: string, offset: number): readonly number[] {
+  coveredBy(group: string, partition: string, offset: number): readonly number[] {
     const from = this.committed.get(`${group} ${partition}`) ?? 0
     return this.ids.filter(id => {
       const own = this.records.get(id)!.offsets.get(partition)
@@ -264,15 +265,15 @@ export class RecordTracker implements Observer {
     return this.records.get(id)!.isRequest === true
   }
 
-  isCall(id: number): boolean {
-    return this.records.get(id)!.isCall === true
+  isApiCall(id: number): boolean {
+    return this.records.get(id)!.isApiCall === true
   }
 
   /** Whether this is a request that was not accepted, or a later step of the same entity, which is then not sent. */
   hasFailed(id: number): boolean {
-    const { follows, passed } = this.records.get(id)!
+    const { follows, messages } = this.records.get(id)!
     const isRefused = (this.outcomeOf(id) ?? 'accepted') !== 'accepted'
-    return isRefused || (follows !== undefined && passed.length === 0 && this.hasFailed(follows))
+    return isRefused || (follows !== undefined && messages.length === 0 && this.hasFailed(follows))
   }
 
   /**
@@ -281,7 +282,7 @@ export class RecordTracker implements Observer {
    */
   isCommitted(id: number): boolean {
     const read = [...this.records.get(id)!.offsets].flatMap(([partition, offset]) =>
-      [...(this.readers.get(topicOf(partition)) ?? [])].map(group => [`${group} ${partition}`, offset] as const),
+      [...(this.groupsByTopic.get(topicOf(partition)) ?? [])].map(group => [`${group} ${partition}`, offset] as const),
     )
     const hasEnded = this.isRequest(id) ? this.outcomeOf(id) !== undefined : read.length > 0
     return (hasEnded || this.hasFailed(id)) && read.every(([key, offset]) => (this.committed.get(key) ?? 0) > offset)
@@ -290,9 +291,9 @@ export class RecordTracker implements Observer {
   /** The groups that have yet to commit the record, in its feed or in a topic that the service writes for itself. */
   groupsAwaitedBy(id: number): readonly string[] {
     const { feed, offsets } = this.records.get(id)!
-    if (offsets.size === 0) return [...(this.readers.get(feed) ?? [])]
+    if (offsets.size === 0) return [...(this.groupsByTopic.get(feed) ?? [])]
     return [...offsets].flatMap(([partition, offset]) =>
-      [...(this.readers.get(topicOf(partition)) ?? [])].filter(
+      [...(this.groupsByTopic.get(topicOf(partition)) ?? [])].filter(
         group => (this.committed.get(`${group} ${partition}`) ?? 0) <= offset,
       ),
     )
@@ -300,9 +301,9 @@ export class RecordTracker implements Observer {
 
   private commit(offsets: Iterable<readonly [string, number]>): void {
     for (const [key, offset] of offsets) {
-      if (offset > (this.committed.get(key) ?? 0)) this.progressAt = this.now()
+      if (offset > (this.committed.get(key) ?? 0)) this.lastProgressAt = this.now()
       const blank = key.lastIndexOf(' ')
-      for (const id of this.passedBy(key.slice(0, blank), key.slice(blank + 1), offset))
+      for (const id of this.coveredBy(key.slice(0, blank), key.slice(blank + 1), offset))
         this.records.get(id)!.committedAt ??= this.now()
       this.committed.set(key, offset)
     }

@@ -7,18 +7,18 @@ import { timeSpan } from '../../../base/words.ts'
 import type { ResolvedService } from '../../../service/definition/resolved-service.ts'
 import { SERVICE_ACTIVITY } from '../../../service/service-activity.ts'
 import { TRAFFIC } from '../../../service/traffic/service-traffic.ts'
-import type { Expectations } from './expectations.ts'
-import { isReady } from './instances.ts'
+import type { ExpectedWrites } from './expected-writes.ts'
+import { isReady } from './instance-startup.ts'
 import type { LiveCluster } from './live-cluster.ts'
 import { awaitsRelay, type MissingRelay, type RelayWait } from './relay-wait.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import {
   FIRST_WRITE_MS,
-  LATE_MS,
+  LATE_WORK_MS,
   LONG_WAIT_MS,
   MAX_CALLS_OF_RECORD,
   MAX_WAIT_MS,
-  POLLED_MS,
+  POLLING_JOB_MS,
   RARE_COMMITS_MS,
   scaledTimeout,
   STALL_MS,
@@ -33,32 +33,32 @@ export const commitsRarely = (baseline: ProcessBaseline | undefined): boolean =>
 
 /** Returns how long to wait for a commit, or 0 if the service commits too rarely or never. */
 export const commitWaitMs = ({ commitMs }: ProcessBaseline): Millis =>
-  commitMs === undefined || commitMs > RARE_COMMITS_MS ? 0 : commitMs + LATE_MS
+  commitMs === undefined || commitMs > RARE_COMMITS_MS ? 0 : commitMs + LATE_WORK_MS
 
 export class RecordWaits {
   /** Why the run has given up waiting for the service. */
   unknownReason: UnknownReason | undefined = undefined
-  /** `lateMs` of the baseline of an earlier run. */
-  knownLateMs: Millis = 0
+  /** `writeDelayMs` of the baseline of an earlier run. */
+  knownWriteDelayMs: Millis = 0
   relayWait: RelayWait = 'full'
-  relay: MissingRelay | undefined = undefined
+  missingRelay: MissingRelay | undefined = undefined
   /** The records whose wait for a relay was left out, because an earlier wait has shown none. */
-  readonly notAwaited = new Set<number>()
+  readonly relayNotAwaited = new Set<number>()
   /** The records that have had their whole wait for a relay. */
   private readonly notRelayed = new Set<number>()
   readonly cluster: LiveCluster
   readonly definition: ResolvedService
-  readonly expected: Expectations
+  readonly expected: ExpectedWrites
   private readonly note: ((sentence: string) => void) | undefined
 
-  constructor(cluster: LiveCluster, definition: ResolvedService, expected: Expectations, note?: RecordWaits['note']) {
+  constructor(cluster: LiveCluster, definition: ResolvedService, expected: ExpectedWrites, note?: RecordWaits['note']) {
     this.cluster = cluster
     this.definition = definition
     this.expected = expected
     this.note = note
   }
 
-  get canGoOn(): boolean {
+  get canContinue(): boolean {
     return this.unknownReason === undefined && !this.isInLoop
   }
 
@@ -70,31 +70,34 @@ export class RecordWaits {
     return TRAFFIC.in(this.cluster.trial.outside)?.livelock !== undefined || this.cluster.keepsCrashing
   }
 
-  get lateMs(): Millis {
-    return LATE_MS + 2 * Math.max(this.expected.lateMs, this.knownLateMs)
+  get lateWriteWaitMs(): Millis {
+    return LATE_WORK_MS + 2 * Math.max(this.expected.writeDelayMs, this.knownWriteDelayMs)
   }
 
   /** How much longer the conditions of the run may make a service work. */
   private get addedMs(): Millis {
     const { kafkaOutage = 0, backlog = 0, latency = 0 } = this.cluster.conditions
     const { length } = this.cluster.tracker.ids
-    return kafkaOutage + backlog * (LATE_MS + this.knownLateMs) + length * MAX_CALLS_OF_RECORD * latency
+    return kafkaOutage + backlog * (LATE_WORK_MS + this.knownWriteDelayMs) + length * MAX_CALLS_OF_RECORD * latency
   }
 
   readonly isFetched = (id: number): boolean =>
-    this.cluster.tracker.passed(id).length > 0 || this.cluster.tracker.hasFailed(id)
+    this.cluster.tracker.messagesOf(id).length > 0 || this.cluster.tracker.hasFailed(id)
 
   /** Whether the service has finished these records. An uncommitted record counts once the service is quiet. */
   isDone(ids: readonly number[], baseline: ProcessBaseline): boolean {
     const { cluster, expected } = this
     const open = ids.filter(id => !cluster.tracker.isCommitted(id))
     // Between two programs, as in an outbox, a record has no offset that waits for a commit.
-    const isUnderWay = cluster.isSystem && ids.some(id => expected.isLacking(id)) && !cluster.isQuietFor(this.lateMs)
+    const isUnderWay =
+      cluster.hasSeveralPrograms &&
+      ids.some(id => expected.hasMissingWrite(id)) &&
+      !cluster.isQuietFor(this.lateWriteWaitMs)
     if (open.length === 0) return !isUnderWay
     if (!this.isReady) return false
-    if (!open.some(id => expected.isLacking(id))) return cluster.isQuietFor(commitWaitMs(baseline))
+    if (!open.some(id => expected.hasMissingWrite(id))) return cluster.isQuietFor(commitWaitMs(baseline))
     // The service may have skipped a record, which only the commit of a later record would show.
-    const skippedMs = Math.max(FIRST_WRITE_MS, (baseline.commitMs ?? 0) + this.lateMs)
+    const skippedMs = Math.max(FIRST_WRITE_MS, (baseline.commitMs ?? 0) + this.lateWriteWaitMs)
     return open.every(this.isFetched) && cluster.isQuietFor(skippedMs)
   }
 
@@ -118,32 +121,34 @@ export class RecordWaits {
 
   async forWrites(ids: readonly number[], isNeedless = (): boolean => false): Promise<void> {
     const { cluster, expected } = this
-    const lacking = (): readonly number[] => (isNeedless() ? [] : ids.filter(id => expected.isLacking(id)))
+    const missing = (): readonly number[] => (isNeedless() ? [] : ids.filter(id => expected.hasMissingWrite(id)))
     // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
-    const awaited = (): readonly number[] => lacking().filter(id => !this.notRelayed.has(id) && awaitsRelay(this, id))
+    const awaited = (): readonly number[] => missing().filter(id => !this.notRelayed.has(id) && awaitsRelay(this, id))
     // A restarted process may find work that its predecessor has left.
-    await this.forInstances(() => lacking().length === 0)
+    await this.forInstances(() => missing().length === 0)
     const readyAt = cluster.now
     const isOverdue = (quietMs: Millis, readyMs: Millis): boolean =>
       cluster.isQuietFor(quietMs) && cluster.now - readyAt >= msToUs(readyMs)
     // The timer of a relay begins anew with its process, so the time of a restart does not count.
     const isOver = (): boolean =>
-      isOverdue(this.lateMs, LATE_MS / 3) && (isOverdue(POLLED_MS, POLLED_MS) || awaited().length === 0)
-    await this.until('writes that are missing', () => lacking().length === 0 || !this.canGoOn || isOver())
-    const inVain = this.canGoOn ? awaited() : []
+      isOverdue(this.lateWriteWaitMs, LATE_WORK_MS / 3) &&
+      (isOverdue(POLLING_JOB_MS, POLLING_JOB_MS) || awaited().length === 0)
+    await this.until('writes that are missing', () => missing().length === 0 || !this.canContinue || isOver())
+    const inVain = this.canContinue ? awaited() : []
     for (const id of inVain) this.notRelayed.add(id)
     const isLeftOut = (id: number): boolean => !this.notRelayed.has(id) && awaitsRelay(this, id, 'full')
-    if (this.relayWait === 'if-suspected') for (const id of lacking().filter(isLeftOut)) this.notAwaited.add(id)
-    for (const id of this.notAwaited) if (!expected.isLacking(id) || this.notRelayed.has(id)) this.notAwaited.delete(id)
-    if (cluster.attribution.pollsResults) this.relay = undefined
+    if (this.relayWait === 'if-suspected') for (const id of missing().filter(isLeftOut)) this.relayNotAwaited.add(id)
+    for (const id of this.relayNotAwaited)
+      if (!expected.hasMissingWrite(id) || this.notRelayed.has(id)) this.relayNotAwaited.delete(id)
+    if (cluster.attribution.pollsOwnWrites) this.missingRelay = undefined
     else if (inVain.length > 0) {
-      this.relay = inVain.every(id => expected.isSentAtOnce(id)) ? 'ruled-out' : 'not-seen'
+      this.missingRelay = inVain.every(id => expected.isSentBeforeAck(id)) ? 'ruled-out' : 'not-seen'
       this.relayWait = 'if-suspected'
     }
   }
 
   forInstances(isNeedless = (): boolean => false): Promise<void> {
-    const isOver = (): boolean => isNeedless() || this.isReady || !this.canGoOn
+    const isOver = (): boolean => isNeedless() || this.isReady || !this.canContinue
     return this.until('all instances to read', isOver, scaledTimeout(STALL_MS))
   }
 

@@ -13,7 +13,7 @@ const eventsOf = ({ served }: Plan): readonly ProcessEvent[] =>
   [...served!.inputs].flatMap(input => (input[1] === 'service' ? [input[3] as ProcessEvent] : []))
 
 /** Lists the limits of the harness that the processes have hit, since their later output may hide those lines. */
-export const limitsMet = (plan: Plan): readonly string[] =>
+export const harnessLimitsHit = (plan: Plan): readonly string[] =>
   eventsOf(plan).some(event => event.kind === 'line' && event.text === NO_HTTP2) ? [NO_HTTP2] : []
 
 /**

@@ -4,7 +4,7 @@
  */
 import type { ReferenceStep } from '../../../service/baseline/reference-runs.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
-import { type Batch, sendsOf } from './batches.ts'
+import { type Batch, allInputOf } from './input-batches.ts'
 import type { ReferenceInput, ReferenceRun } from './run-reference.ts'
 
 /** The cache is limited, because shrinking tries many inputs, and each run keeps all its rows. */
@@ -55,7 +55,7 @@ export class ReferenceCache {
   private keyOf(batches: readonly Batch[], input: ReferenceInput): string {
     const { steps, move, stepUs, skipsGeneratedKeys } = input
     const places = new Map(steps.map(({ id, partition, gap }) => [id - FIRST_ID, [partition ?? 'any', gap]]))
-    const records = sendsOf(batches)
+    const records = allInputOf(batches)
       .filter(({ id }) => this.hasSeeds || places.has(id))
       .map(send => [send, places.get(send.id)])
     return JSON.stringify([records, move, stepUs === undefined, skipsGeneratedKeys])

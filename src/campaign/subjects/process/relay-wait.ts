@@ -6,7 +6,7 @@
 import { msToUs } from '../../../base/time.ts'
 import { Sinks } from '../../../service/definition/sinks.ts'
 import type { RecordWaits } from './record-waits.ts'
-import { DETACHED_MS, LATE_MS } from './wait-limits.ts'
+import { TIMER_WRITE_MS, LATE_WORK_MS } from './wait-limits.ts'
 
 /**
  * - `full`: the run waits for every such record.
@@ -23,26 +23,29 @@ export type MissingRelay = 'not-seen' | 'ruled-out'
 
 export function awaitsRelay(waits: RecordWaits, id: number, relayWait = waits.relayWait): boolean {
   const { cluster, expected } = waits
-  const { pollsResults } = cluster.attribution
-  if (relayWait === 'none' && !pollsResults) return false
-  if (expected.isHandedOver(id, pollsResults) && seemsToPoll(waits, id)) return true
-  return (relayWait === 'full' || pollsResults) && expected.isHandedOver(id, true) && wouldBeLost(waits, id)
+  const { pollsOwnWrites } = cluster.attribution
+  if (relayWait === 'none' && !pollsOwnWrites) return false
+  if (expected.mayAwaitRelay(id, pollsOwnWrites) && seemsToPoll(waits, id)) return true
+  return (relayWait === 'full' || pollsOwnWrites) && expected.mayAwaitRelay(id, true) && wouldBeLost(waits, id)
 }
 
 /** Whether the check would report the record, after an experiment, if nothing more were written for it. */
 function wouldBeLost({ cluster: { tracker }, expected, definition }: RecordWaits, id: number): boolean {
   if (!tracker.isCommitted(id) || definition.allowed.includes('never-handled')) return false
-  if (expected.baselineOf(tracker.feedOf(id)).includes(id)) return false
+  if (expected.baselineIdsOf(tracker.feedOf(id)).includes(id)) return false
   const sinks = new Sinks(definition)
-  return !tracker.passed(id).some(({ sink }) => sink !== undefined && sinks.of(sink).role === 'dead-letter')
+  return !tracker.messagesOf(id).some(({ sink }) => sink !== undefined && sinks.of(sink).role === 'dead-letter')
 }
 
 /**
  * Whether the traffic suggests that polling may still produce a write for the record. If one of several programs has
  * fetched the record and must make its next write, the polling of the other programs does not count.
  */
-function seemsToPoll({ cluster, expected, lateMs }: RecordWaits, id: number): boolean {
-  const program = expected.owingConsumer(id)
-  if (program !== undefined && !cluster.attribution.pollers.includes(program)) return false
-  return cluster.queriedAt > cluster.tracker.progressAt + msToUs(LATE_MS / 3) || lateMs > LATE_MS + 2 * DETACHED_MS
+function seemsToPoll({ cluster, expected, lateWriteWaitMs }: RecordWaits, id: number): boolean {
+  const program = expected.programOfMissingWrite(id)
+  if (program !== undefined && !cluster.attribution.pollingPrograms.includes(program)) return false
+  return (
+    cluster.lastQueryAt > cluster.tracker.lastProgressAt + msToUs(LATE_WORK_MS / 3) ||
+    lateWriteWaitMs > LATE_WORK_MS + 2 * TIMER_WRITE_MS
+  )
 }

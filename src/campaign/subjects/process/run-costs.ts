@@ -6,7 +6,7 @@ import type { Millis } from '../../../base/time.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
-import { LATE_MS, scaledTimeout } from './wait-limits.ts'
+import { LATE_WORK_MS, scaledTimeout } from './wait-limits.ts'
 
 /** Estimates assume at least this duration, since a few quick experiments say little about those with a restart. */
 const MIN_EXPERIMENT_MS = 500
@@ -44,13 +44,13 @@ export class RunCosts {
   }
 
   /** The usual duration of an experiment, apart from its lasting faults and its check. */
-  get briefMs(): Millis {
+  get baseExperimentMs(): Millis {
     return Math.round(this.totalMs / this.measured) || MIN_EXPERIMENT_MS
   }
 
   /** A reference run gets the records of these experiments, and about one such batch for the baseline. */
   referenceMs(experiments: number): Millis {
-    return this.startMs + LATE_MS + (1 + experiments) * this.batchSize * this.serialMs
+    return this.startMs + LATE_WORK_MS + (1 + experiments) * this.batchSize * this.serialMs
   }
 
   /** The duration of a whole run with brief experiments, including its check. */
@@ -58,8 +58,8 @@ export class RunCosts {
     const { backlog = 0, fullBatches = 0, keyBursts = 0, latency = 0 } = conditions
     const { kafkaOutage = 0, startWithoutKafka = 0, startWithoutDatabase = 0 } = conditions
     const added = backlog + experiments * (fullBatches + keyBursts)
-    const startMs = this.startMs + LATE_MS + startWithoutDatabase + this.batchSize * this.recordMs
-    const experimentMs = this.briefMs + this.batchSize * latency + kafkaOutage + startWithoutKafka
+    const startMs = this.startMs + LATE_WORK_MS + startWithoutDatabase + this.batchSize * this.recordMs
+    const experimentMs = this.baseExperimentMs + this.batchSize * latency + kafkaOutage + startWithoutKafka
     const addedMs = added * (this.recordMs + latency + this.serialMs)
     return startMs + experiments * experimentMs + addedMs + this.referenceMs(experiments)
   }

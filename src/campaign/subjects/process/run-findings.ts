@@ -19,27 +19,27 @@ export const writersOf = (finding: Finding): readonly RowWriter[] | undefined =>
 export const isSharedRow = (finding: Finding): boolean => (writersOf(finding)?.length ?? 1) !== 1
 
 /** Returns a key that is equal for findings that a sweep reports only once. */
-export const kindOf = (finding: Finding): string => (isDuplicate(finding) ? 'handled-twice' : finding.anomaly)
+export const failureKindOf = (finding: Finding): string => (isDuplicate(finding) ? 'handled-twice' : finding.anomaly)
 
 /** Finds the last experiment that has this record. An uncommitted record also belongs to the following experiment. */
-export const experimentWith = ({ finished }: ProcessRun, id: number): number =>
+export const experimentIndexOfRecord = ({ finished }: ProcessRun, id: number): number =>
   finished.findLastIndex(({ ids }) => ids.includes(id))
 
 /**
  * Returns the index of the finding's first experiment, -1 for the baseline, or undefined if the records do not tell.
  */
-export function experimentOf(run: ProcessRun, finding: Finding): number | undefined {
+export function experimentIndexOf(run: ProcessRun, finding: Finding): number | undefined {
   const { stored, faultFree } = EXPERIMENT_STATE.in(run.outside)
   // A violation in the calls of an API shows at its last call, but may name a write of any earlier experiment.
   const { impossible } = builtInEvidence(finding)
-  if (impossible !== undefined) return experimentWith(run, impossible.id)
-  const ofWriters = writersOf(finding)?.map(({ id }) => experimentWith(run, id))
+  if (impossible !== undefined) return experimentIndexOfRecord(run, impossible.id)
+  const ofWriters = writersOf(finding)?.map(({ id }) => experimentIndexOfRecord(run, id))
   if (ofWriters !== undefined) return new Set(ofWriters).size === 1 ? ofWriters[0] : undefined
   const named = [...stored].filter(([, { partition, offset }]) =>
     finding.records?.some(record => record.key === partition && record.offset === offset),
   )
   const ids = [...idsIn(`${finding.title} ${JSON.stringify(finding.evidence)}`), ...named.map(([id]) => id)]
-  const found = ids.map(id => experimentWith(run, id)).filter(at => at >= 0)
+  const found = ids.map(id => experimentIndexOfRecord(run, id)).filter(at => at >= 0)
   return found.length > 0 ? Math.min(...found) : ids.some(id => faultFree.has(id)) ? -1 : undefined
 }
 
@@ -47,7 +47,7 @@ export function experimentOf(run: ProcessRun, finding: Finding): number | undefi
 export const isOfWholeRun = (anomaly: string): boolean => anomaly === 'limit-exceeded'
 
 /** Whether the result lists every finding of this anomaly. A result keeps only the first few. */
-export const listsAll = (run: ProcessRun, anomaly: string): boolean =>
+export const listsEveryFinding = (run: ProcessRun, anomaly: string): boolean =>
   run.result.results.reduce((sum, { bad }) => sum + (bad?.[anomaly] ?? 0), 0) <=
   failuresOf(run).filter(finding => finding.anomaly === anomaly).length
 
@@ -55,8 +55,11 @@ export const listsAll = (run: ProcessRun, anomaly: string): boolean =>
  * Returns the outcome of each experiment of a run.
  * @param verdict the verdict of the whole run
  */
-export function triedIn(run: ProcessRun, verdict: ExperimentResult['verdict']): readonly ExperimentResult[] {
-  const located = failuresOf(run).map(finding => ({ finding, at: experimentOf(run, finding) }))
+export function experimentResultsOf(
+  run: ProcessRun,
+  verdict: ExperimentResult['verdict'],
+): readonly ExperimentResult[] {
+  const located = failuresOf(run).map(finding => ({ finding, at: experimentIndexOf(run, finding) }))
   // A failure that names no experiment is shown at the last one, until `withConfirmation` knows better.
   const failureAt = (index: number): Finding | undefined =>
     located.find(({ at = run.finished.length - 1 }) => at === index)?.finding
@@ -65,7 +68,7 @@ export function triedIn(run: ProcessRun, verdict: ExperimentResult['verdict']): 
     run.result.results.every(({ reason }) => reason === undefined) &&
     located.every(
       ({ finding, at }) =>
-        at !== undefined && at >= 0 && !isOfWholeRun(finding.anomaly) && listsAll(run, finding.anomaly),
+        at !== undefined && at >= 0 && !isOfWholeRun(finding.anomaly) && listsEveryFinding(run, finding.anomaly),
     )
   const { conditions } = run.plan
   return run.finished.map(({ experiment, isInjected, isWeak, seconds }, index) => {
@@ -87,7 +90,7 @@ export function triedIn(run: ProcessRun, verdict: ExperimentResult['verdict']): 
 /**
  * Corrects the outcomes after a confirmation. A fault may show only in the records of a later experiment, so the
  * confirmation decides which experiment has failed.
- * @param tried the result of `triedIn` for the run that has failed
+ * @param tried the result of `experimentResultsOf` for the run that has failed
  * @param suspect the index of the experiment at which `tried` shows the failure
  * @param failing the experiments that have failed again; empty if the failure needs none, or never recurred
  * @param confirmed the anomalies that were confirmed before, and keep their experiments

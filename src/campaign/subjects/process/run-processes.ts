@@ -23,12 +23,12 @@ import { lastTopics } from './survey-last-topics.ts'
 import { isAtInternalTopic } from './streams-points.ts'
 import type { MissingRelay } from './relay-wait.ts'
 import type { RunPhase } from './time-reserve.ts'
-import type { ParallelRunner, ProcessReferences } from './process-references.ts'
-import { limitsMet } from './recording-warnings.ts'
+import type { ReferenceRunner, ProcessReferences } from './process-references.ts'
+import { harnessLimitsHit } from './recording-warnings.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { type ProcessPlan, processPlan } from './process-plan.ts'
 import type { Outside } from '../../../../workloads/outside.ts'
-import { BASELINE_BATCHES, type Batch, sendsOf } from './batches.ts'
+import { BASELINE_BATCHES, type Batch, allInputOf } from './input-batches.ts'
 import { hasStoredInput } from '../../../config/input.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import { newWatch, SERVICE_WATCH } from '../../../service/watch.ts'
@@ -38,7 +38,7 @@ export interface ProcessRunOptions extends LiveOptions {
   readonly instances: number
   readonly references: ProcessReferences
   /** Returns a thread for reference runs beside this run, if the machine has room for one. */
-  readonly parallel?: () => ParallelRunner | undefined
+  readonly parallel?: () => ReferenceRunner | undefined
   readonly maxExperiments: number
   /** Conditions hold for the whole run, so `baseline` must come from an earlier run without them. */
   readonly conditions?: Conditions | undefined
@@ -49,7 +49,7 @@ export interface ProcessRunOptions extends LiveOptions {
   /** Chooses the next experiment. @returns undefined to end the run */
   next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[]): Experiment | undefined
   /** Whether `next` ignores suspicions, so that an experiment need not wait for missing writes. */
-  readonly isBlind?: boolean
+  readonly ignoresSuspicions?: boolean
   /** The comparison of an earlier run, which takes the place of reference runs. */
   readonly comparison?: ServiceComparison | undefined
   readonly onPhase?: ((phase: RunPhase) => void) | undefined
@@ -70,12 +70,12 @@ export interface ProcessRun {
   /** The input for a token. It is undefined if all experiments get records of the same form, so no token needs them. */
   readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
-  readonly relay?: MissingRelay | undefined
+  readonly missingRelay?: MissingRelay | undefined
   /** As in `RecordWaits`. */
-  readonly notAwaited?: readonly number[] | undefined
+  readonly relayNotAwaited?: readonly number[] | undefined
   /** Whether a window of the wall clock has ended during the run or its reference runs. */
   readonly crossesWindow?: boolean | undefined
-  readonly whyAlone: string | undefined
+  readonly singleInstanceReason: string | undefined
   /** The last lines of the process that has written most, and the statements that have failed. */
   readonly output: readonly string[]
   readonly facts: PlanFacts
@@ -120,8 +120,8 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     if (plan.conditions?.recordSize && (await options.references.rejectsLarge(observeRun(definition, run), source)))
       cluster.append({ rejectsLarge: true })
     // The stall is the risk, and a reference run with the same records would only stall as well.
-    const isDecided = options.seeksRisks === true && state.finished.at(-1)?.stall !== undefined
-    const given = isDecided ? options.references.plain : options.comparison
+    const isDecided = options.isRiskSearch === true && state.finished.at(-1)?.stall !== undefined
+    const given = isDecided ? options.references.baselineComparison : options.comparison
     const comparison = given ?? (await options.references.compare(definition, observeRun(definition, run), source))
     state.comparison = comparison
     if (given === undefined) references.push(...options.references.traced)
@@ -145,13 +145,13 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     result,
     references,
     instances: options.instances,
-    input: options.input ?? (isChosen || hasStoredInput(sendsOf(planned.input)) ? planned.input : undefined),
+    input: options.input ?? (isChosen || hasStoredInput(allInputOf(planned.input)) ? planned.input : undefined),
     topics: cluster.topics,
-    whyAlone: runner.whyAlone,
-    relay: runner.waits.relay,
-    notAwaited: [...runner.waits.notAwaited],
+    singleInstanceReason: runner.singleInstanceReason,
+    missingRelay: runner.waits.missingRelay,
+    relayNotAwaited: [...runner.waits.relayNotAwaited],
     crossesWindow: currentWindow() !== firstWindow,
-    output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
+    output: [...output, ...harnessLimitsHit(plan).filter(line => line !== output.at(-1))],
     facts,
     outside,
     connections,
@@ -163,12 +163,14 @@ function trafficOf({ cluster, runner }: LiveRun, options: ProcessRunOptions) {
   const { tracker } = cluster
   return {
     busyFeeds: new Set(
-      tracker.ids.filter(id => tracker.passed(id).some(({ kind }) => kind === 'write')).map(id => tracker.feedOf(id)),
+      tracker.ids
+        .filter(id => tracker.messagesOf(id).some(({ kind }) => kind === 'write'))
+        .map(id => tracker.feedOf(id)),
     ),
     ...(options.isSurvey && {
       lastTopics: lastTopics(
-        tracker.ids.map(id => tracker.passed(id)),
-        cluster.workers,
+        tracker.ids.map(id => tracker.messagesOf(id)),
+        cluster.writingPrograms,
       ),
     }),
     checkedRecords: runner.checkedIds.map(id => ({ id, topic: tracker.feedOf(id) })),
@@ -180,8 +182,8 @@ function needsReferences(
   { isSurvey }: ProcessRunOptions,
   { baseline }: Progress,
 ): boolean {
-  const messages = runner.checkedIds.map(id => cluster.tracker.passed(id))
-  if (runner.whyAlone !== undefined || messages.every(passed => passed.length === 0)) return false
+  const messages = runner.checkedIds.map(id => cluster.tracker.messagesOf(id))
+  if (runner.singleInstanceReason !== undefined || messages.every(passed => passed.length === 0)) return false
   const checksState = LEARNED.in(cluster.trial.outside)!.severities.wrongState === 'failure'
   // The traffic has shown no write, but a database function may have written something.
   if (baseline === undefined) return checksState && isSurvey !== true && runner.unknownReason === undefined
@@ -193,7 +195,7 @@ function needsReferences(
   const writes = messages.map(passed =>
     passed.filter(({ kind, point }) => kind === 'write' && !isAtInternalTopic(point, cluster.topics.groups)),
   )
-  return checksState && writes.some(own => own.length > 0 && own.every(({ isByTime }) => isByTime))
+  return checksState && writes.some(own => own.length > 0 && own.every(({ isAttributedByTime }) => isAttributedByTime))
 }
 
 interface Progress {
@@ -215,10 +217,16 @@ async function runAll(
   if (parallel !== undefined)
     options.references.begin({ ...options, baseline, batches, migratedAtMs: plan.served!.migratedAtMs }, parallel)
   for (const batch of batches.slice(BASELINE_BATCHES)) {
-    const experiment = runner.canGoOn ? options.next(baseline, state.finished) : undefined
+    const experiment = runner.canContinue ? options.next(baseline, state.finished) : undefined
     if (experiment === undefined) return
-    const { isBlind, seeksRisks } = options
-    const finished = await runner.runExperiment({ experiment, batch, baseline, seeksRisks, waitsLate: !isBlind })
+    const { ignoresSuspicions, isRiskSearch } = options
+    const finished = await runner.runExperiment({
+      experiment,
+      batch,
+      baseline,
+      isRiskSearch,
+      waitsLate: !ignoresSuspicions,
+    })
     const earlier = state.finished.at(-1)?.uncommitted ?? []
     state.finished.push({ ...finished, ids: [...earlier, ...finished.ids] })
     options.onFinished?.(finished)

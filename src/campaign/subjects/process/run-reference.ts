@@ -12,7 +12,7 @@ import { observeRun } from '../../../service/observation/observe-run.ts'
 import { CALLER_HOST } from '../../../service/requests/sent-requests.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
 import { commandOf, LEARNED } from '../../../service/workload/command-workload.ts'
-import { type Batch, sendsOf } from './batches.ts'
+import { type Batch, allInputOf } from './input-batches.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
 import { processPlan } from './process-plan.ts'
 import { commitsRarely } from './record-waits.ts'
@@ -54,7 +54,7 @@ export async function runReference(
   input: ReferenceInput,
 ): Promise<ReferenceRun> {
   const service = commandOf(workload)!
-  const records = sendsOf(source.batches).map(send => ({ ...send, client: CALLER_HOST }))
+  const records = allInputOf(source.batches).map(send => ({ ...send, client: CALLER_HOST }))
   const plain = processPlan(service, {
     // Random numbers of the databases must differ between the two runs of a pair.
     seed: `${source.seed}/reference/${input.skipsGeneratedKeys}`,

@@ -9,18 +9,18 @@ import type { TrialResult } from '../../../trial/trial-result.ts'
 import type { Connections } from '../../../service/runtime/process/contract.ts'
 import { chooseNetwork } from '../../../service/runtime/process/network/choose-network.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
-import { unconfirmed } from './confirm.ts'
+import { unconfirmedViolation } from './confirm.ts'
 import type { Failure } from './sweep-failures.ts'
 import { feedsNamed } from './learned-feeds.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
-import { experimentOf, triedIn } from './run-findings.ts'
+import { experimentIndexOf, experimentResultsOf } from './run-findings.ts'
 import type { RelayWait } from './relay-wait.ts'
 import { runProcesses } from './run-processes.ts'
 import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import type { Switches } from '../../../config/switches.ts'
-import { type Candidate, wholeRun } from './candidates.ts'
+import { type Candidate, wholeRunCandidate } from './shrink-candidates.ts'
 import { coded, reworded, type UnknownReason } from '../../../../checkers/verdict.ts'
 
 /** A share is plain data, so that it can be sent to a thread. */
@@ -31,7 +31,7 @@ export interface Share {
   readonly experiments: readonly Experiment[]
   readonly instances: number
   readonly conditions?: Conditions | undefined
-  readonly seeksRisks?: boolean
+  readonly isRiskSearch?: boolean
   readonly feeds: readonly string[]
   readonly baseline: ProcessBaseline
   readonly metadata: MetadataMode | undefined
@@ -72,12 +72,12 @@ export function shareRunner(workload: Workload): ShareRunner {
       feeds: feedsNamed(share.feeds, service.definition),
       maxExperiments: experiments.length,
       next: (_, finished) =>
-        Date.now() >= deadline || finished.at(-1)?.suspicion === 'lacking' ? undefined : experiments[finished.length],
+        Date.now() >= deadline || finished.at(-1)?.suspicion === 'missing' ? undefined : experiments[finished.length],
     })
     const { result, connections, finished } = run
     const [failure] = failuresOf(run)
     if (result.verdict === 'valid')
-      return { tried: triedIn(run, 'valid'), result, candidate: wholeRun(run), connections }
+      return { tried: experimentResultsOf(run, 'valid'), result, candidate: wholeRunCandidate(run), connections }
     // Processes that cannot start beside those of the main thread say nothing about the service.
     if (finished.length === 0 || verdictOf(run).verdict === 'valid') return { tried: [], connections }
     const { reason, reasonCode } = failure
@@ -85,10 +85,10 @@ export function shareRunner(workload: Workload): ShareRunner {
       : reworded(verdictOf(run), why => `had no verdict: ${why}`)!
     const last = experimentText(finished.at(-1)!.experiment)
     const unknownReason = { reason: `a run in another thread, which ended with '${last}', ${reason}`, reasonCode }
-    const suspect = (failure && experimentOf(run, failure)) ?? finished.length - 1
-    const { plan, baseline, notAwaited, crossesWindow } = run
-    const plain = { plan, result, baseline, notAwaited, crossesWindow }
-    const seen = failure && !share.seeksRisks ? { ...unconfirmed(run, failure), run: plain } : undefined
+    const suspect = (failure && experimentIndexOf(run, failure)) ?? finished.length - 1
+    const { plan, baseline, relayNotAwaited, crossesWindow } = run
+    const plain = { plan, result, baseline, relayNotAwaited, crossesWindow }
+    const seen = failure && !share.isRiskSearch ? { ...unconfirmedViolation(run, failure), run: plain } : undefined
     return { tried: [], connections, unknownReason, suspect, failure: seen }
   }
 }

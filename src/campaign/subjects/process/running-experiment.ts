@@ -5,9 +5,9 @@
 import { timeSpan } from '../../../base/words.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
 import { RESPONSE_TIMEOUT_MS } from '../../../service/requests/exchange.ts'
-import type { Batch } from './batches.ts'
+import type { Batch } from './input-batches.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
-import { Injection } from './inject.ts'
+import { FaultInjector } from './fault-injector.ts'
 import type { InjectionPoint } from '../../../config/injection-point.ts'
 import type { LiveCluster } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
@@ -33,7 +33,7 @@ export interface ExperimentInput {
   /** Whether to wait for missing writes after the experiment. Otherwise only the end of the run waits for them. */
   readonly waitsLate: boolean
   /** Whether a violation in this run is only a risk, which does not change the verdict. */
-  readonly seeksRisks?: boolean | undefined
+  readonly isRiskSearch?: boolean | undefined
   /** Sends records. @returns the ids of those that must have side effects */
   feed(records: Batch['records']): readonly number[]
 }
@@ -46,7 +46,7 @@ export interface FinishedExperiment {
   readonly isInjected: boolean
   readonly isWeak?: boolean
   /** Whether the traffic suggests missing or repeated writes. Only the check at the end of the run decides. */
-  readonly suspicion: 'lacking' | 'repeated' | undefined
+  readonly suspicion: 'missing' | 'repeated' | undefined
   readonly stall?: Stall | undefined
   readonly seconds: number
   /** As in the baseline, but for the records of this experiment. It is 0 if none had to wait for another. */
@@ -57,7 +57,7 @@ export class RunningExperiment {
   private readonly waits: RecordWaits
   private readonly cluster: LiveCluster
   private readonly input: ExperimentInput
-  private readonly injection: Injection
+  private readonly injector: FaultInjector
   private readonly outage: KafkaOutage | undefined
   private readonly ids: number[] = []
   /** The ids of the records that are fed after the faults to test the recovery, or undefined until they are fed. */
@@ -68,15 +68,15 @@ export class RunningExperiment {
     this.waits = waits
     this.cluster = waits.cluster
     this.input = input
-    const isProbe = input.seeksRisks === true && input.experiment.some(({ response }) => response !== undefined)
+    const isProbe = input.isRiskSearch === true && input.experiment.some(({ response }) => response !== undefined)
     const outageMs = Math.min(waits.definition.outageMs ?? OUTAGE_MS, isProbe ? PROBED_OUTAGE_MS : Infinity)
-    this.injection = new Injection(waits.cluster, { ...input, outageMs })
+    this.injector = new FaultInjector(waits.cluster, { ...input, outageMs })
     const { kafkaOutage } = waits.cluster.conditions
     this.outage = kafkaOutage ? new KafkaOutage(waits.cluster, kafkaOutage, this.ids, input.baseline) : undefined
   }
 
   async run(): Promise<FinishedExperiment> {
-    const { waits, cluster, ids, injection } = this
+    const { waits, cluster, ids, injector } = this
     const { experiment, waitsLate } = this.input
     const began = performance.now()
     await waits.forInstances()
@@ -92,16 +92,16 @@ export class RunningExperiment {
     await waits.forQuiet(experiment.some(({ fault }) => fault === 'pause') ? 5 * SETTLE_MS : SETTLE_MS)
     if (waitsLate) await waits.forWrites(ids)
     const { expected, definition } = waits
-    const isRepeated = !definition.allowed?.includes('handled-twice') && ids.some(id => expected.isRepeated(id))
+    const isRepeated = !definition.allowed?.includes('handled-twice') && ids.some(id => expected.hasRepeatedWrite(id))
     return {
       experiment,
       ids,
       uncommitted: (this.trailers ?? []).filter(id => !cluster.tracker.isCommitted(id)),
-      isInjected: injection.count === experiment.length && injection.hasHit,
-      ...(injection.isWeak && { isWeak: true }),
-      suspicion: ids.some(id => expected.isLacking(id)) ? 'lacking' : isRepeated ? 'repeated' : undefined,
+      isInjected: injector.count === experiment.length && injector.hasHit,
+      ...(injector.isWeak && { isWeak: true }),
+      suspicion: ids.some(id => expected.hasMissingWrite(id)) ? 'missing' : isRepeated ? 'repeated' : undefined,
       stall,
-      recordMs: recordMsOf(ids.map(id => cluster.tracker.passed(id))),
+      recordMs: recordMsOf(ids.map(id => cluster.tracker.messagesOf(id))),
       seconds: Math.round(performance.now() - began) / 1_000,
     }
   }
@@ -116,23 +116,24 @@ export class RunningExperiment {
   }
 
   private get isInCrashLoop(): boolean {
-    return this.input.seeksRisks === true && isInCrashLoop(this.waits)
+    return this.input.isRiskSearch === true && isInCrashLoop(this.waits)
   }
 
   /** A Kafka outage begins only after the faults, because the faults need running brokers. */
   private get areFaultsOver(): boolean {
     const { length } = this.input.experiment
-    return length === 0 || (this.injection.count === length && !this.injection.isBusy && this.waits.isReady)
+    return length === 0 || (this.injector.count === length && !this.injector.isBusy && this.waits.isReady)
   }
 
   private async injectFaults(): Promise<void> {
-    const { cluster, injection, outage, ids } = this
+    const { cluster, injector, outage, ids } = this
     const { batch, baseline, feed } = this.input
     if (this.firstPoint?.kind === 'start') cluster.restartInstances(cluster.hostsOf(this.firstPoint.program))
-    cluster.aim = message => (outage && this.areFaultsOver ? outage.aim(message) : injection.aim(message))
+    cluster.intercept = message =>
+      outage && this.areFaultsOver ? outage.intercept(message) : injector.intercept(message)
     cluster.attribution.beginBatch()
     ids.push(...feed(batch.records))
-    injection.chooseTargets(ids)
+    injector.chooseTargets(ids)
     await this.settle()
     if (outage?.begin() !== undefined) await this.settle()
     const isCommitted = ids.every(id => cluster.tracker.isCommitted(id))
@@ -141,26 +142,26 @@ export class RunningExperiment {
       this.feedTrailers()
       await this.settle()
     }
-    if (injection.count === 0 && this.isDone) {
+    if (injector.count === 0 && this.isDone) {
       await this.awaitLatePoint()
       await this.settle()
     }
-    cluster.aim = () => undefined
+    cluster.intercept = () => undefined
   }
 
   private settle(isEnough = (): boolean => false): Promise<void> {
-    const { waits, cluster, injection } = this
+    const { waits, cluster, injector } = this
     const limitMs = Math.min(STALL_MS, waits.definition.recoveryMs ?? Infinity)
     const isStuck = (): boolean => waits.isInLoop || this.isInCrashLoop || cluster.isQuietFor(limitMs)
     return waits.until(
       'the records of the experiment to be written and committed',
-      () => !injection.isBusy && this.outage?.isBusy !== true && (isEnough() || this.isDone || isStuck()),
+      () => !injector.isBusy && this.outage?.isBusy !== true && (isEnough() || this.isDone || isStuck()),
     )
   }
 
   private feedTrailers(): readonly number[] {
     this.trailers = this.input.feed(this.input.batch.trailers)
-    this.faultsBeforeTrailers = this.injection.count
+    this.faultsBeforeTrailers = this.injector.count
     this.ids.push(...this.trailers)
     return this.trailers
   }
@@ -169,9 +170,9 @@ export class RunningExperiment {
    * Waits for an injection point that comes after the records are done: a rare commit, a heartbeat or a relay's turn.
    */
   private async awaitLatePoint(): Promise<void> {
-    const { waits, cluster, injection, ids } = this
+    const { waits, cluster, injector, ids } = this
     const kind = this.firstPoint?.kind
-    const hasCome = (): boolean => injection.isBusy || injection.count > 0
+    const hasCome = (): boolean => injector.isBusy || injector.count > 0
     if (kind === 'start') await cluster.until(hasCome, scaledTimeout(HEARTBEAT_MS))
     if (kind === 'write' || kind === 'read') await waits.forWrites(ids, hasCome)
     if (kind !== 'commit' || !commitsRarely(this.input.baseline)) return
@@ -187,15 +188,15 @@ export class RunningExperiment {
     const { waits } = this
     const { experiment } = this.input
     const isReplaced = ['kill', 'deploy'].includes(experiment.at(-1)?.fault ?? '')
-    const needsProof = (this.injection.count > 0 && !isReplaced) || this.outage !== undefined || this.waiting.length > 0
-    const mayRecover = waits.canGoOn && !this.isInCrashLoop
+    const needsProof = (this.injector.count > 0 && !isReplaced) || this.outage !== undefined || this.waiting.length > 0
+    const mayRecover = waits.canContinue && !this.isInCrashLoop
     if (this.trailers === undefined && mayRecover && (!waits.isReady || (needsProof && this.isDone))) {
       this.feedTrailers()
       await this.settle(() => this.waiting.length === 0)
     }
     const { recoveryMs } = waits.definition
     // A record that went to a dead-letter sink, or needs no write, waits until the next commit.
-    const commitMs = (this.input.baseline.commitMs ?? 0) + waits.lateMs
+    const commitMs = (this.input.baseline.commitMs ?? 0) + waits.lateWriteWaitMs
     const watch = {
       stuckRecord: () => this.stuckRecord,
       isCertain: () => this.isInCrashLoop,
@@ -204,7 +205,7 @@ export class RunningExperiment {
     let stall = await watchStall(waits, watch)
     const startMs = scaledTimeout(Math.max(STALL_MS, recoveryMs ?? 0))
     if (stall === undefined)
-      await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canGoOn, startMs)
+      await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canContinue, startMs)
     if (stall === undefined && waits.isReady) await this.settle(() => this.waiting.length === 0)
     const after = `after '${experimentText(experiment)}'`
     const timedOut = stall === undefined ? this.timedOutTrailer : undefined
@@ -216,7 +217,7 @@ export class RunningExperiment {
       )
       return { id: timedOut, waitedMs: RESPONSE_TIMEOUT_MS, isRequest: true }
     }
-    if (stall === undefined && waits.canGoOn) stall = await this.probe()
+    if (stall === undefined && waits.canContinue) stall = await this.probe()
     if (stall !== undefined) waits.giveUp('not-recovered', `${after} ${stallText(stall)}`)
     else if (!this.isDone && !waits.isReady && !waits.isInLoop)
       waits.giveUp('not-recovered', `${after} an instance did not read again within ${timeSpan(startMs)}`)
@@ -244,20 +245,20 @@ export class RunningExperiment {
 
   /** Whether the trailers came after all faults, to a service that commits promptly in the baseline. */
   private get mustCommitTrailers(): boolean {
-    const [{ baseline }, { count }] = [this.input, this.injection]
+    const [{ baseline }, { count }] = [this.input, this.injector]
     const hadFaults = count > 0 || this.outage !== undefined
     return hadFaults && count === this.faultsBeforeTrailers && commitWaitMs(baseline) > 0 && !baseline.holdsRecords
   }
 
   /** A request that was sent after all faults had ended, and never got a response. */
   private get timedOutTrailer(): number | undefined {
-    if (this.injection.count > this.faultsBeforeTrailers) return undefined
+    if (this.injector.count > this.faultsBeforeTrailers) return undefined
     return this.trailers?.find(id => this.cluster.tracker.outcomeOf(id) === 'timed-out')
   }
 
   /** The records that have neither all their writes nor a committed offset. */
   private get waiting(): readonly number[] {
-    return this.ids.filter(id => !this.cluster.tracker.isCommitted(id) && this.waits.expected.isLacking(id))
+    return this.ids.filter(id => !this.cluster.tracker.isCommitted(id) && this.waits.expected.hasMissingWrite(id))
   }
 
   /**
@@ -269,7 +270,7 @@ export class RunningExperiment {
     const { commitMs, holdsRecords } = this.input.baseline
     const isConclusive = commitMs !== undefined && !holdsRecords && waiting.length > 1
     const isStuck = isConclusive || this.isInCrashLoop || !waiting.every(waits.isFetched) || !waits.isReady
-    if (!waits.canGoOn) return undefined
+    if (!waits.canContinue) return undefined
     return (isStuck ? waiting[0] : undefined) ?? this.ids.find(id => this.cluster.tracker.awaitsResponse(id))
   }
 }

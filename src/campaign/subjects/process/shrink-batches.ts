@@ -6,7 +6,7 @@ import type { InputOperation, WorkloadInput } from '../../../config/input.ts'
 import { type FailingInput, shrinkValues } from '../../../plan/shrink/shrink-values.ts'
 import { removeGroups } from '../../../plan/shrink/shrink-with-input.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
-import { BASELINE_BATCHES, type Batch } from './batches.ts'
+import { BASELINE_BATCHES, type Batch } from './input-batches.ts'
 
 const MAX_RUNS = 60
 const MAX_MS = 120_000

@@ -4,7 +4,7 @@
  */
 import { findingOf } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { stallFinding } from '../../../service/verdict/progress/no-progress.ts'
-import { type Candidate, candidatesOf } from './candidates.ts'
+import { type Candidate, candidatesOf } from './shrink-candidates.ts'
 import type { ProcessRun } from './run-processes.ts'
 
 export const hasStalled = ({ finished }: ProcessRun): boolean => finished.at(-1)?.stall !== undefined

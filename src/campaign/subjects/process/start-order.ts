@@ -7,7 +7,7 @@ import { type Micros, msToUs } from '../../../base/time.ts'
 import type { ServiceDefinition } from '../../../service/definition/definition.ts'
 import { withOwnDatabase } from '../../../service/definition/own-databases.ts'
 import type { Instance } from './live-cluster.ts'
-import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTING_MS } from './wait-limits.ts'
+import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTUP_SILENCE_MS } from './wait-limits.ts'
 
 /** A program that is ready may still be migrating. The next statement of a migration comes within this time. */
 const MIGRATING_MS = 500
@@ -18,7 +18,7 @@ const MAX_WORDS = 10_000
  */
 const CHANGES_SCHEMA = /(?:create(?:Indexes)?|alter|drop|truncate|grant)$/i
 
-export interface FirstInstance extends Pick<Instance, 'heardAt' | 'ends'> {
+export interface FirstInstance extends Pick<Instance, 'lastActivityAt' | 'exitCount'> {
   /** Whether the instance reads its topics, listens for requests, or has written its `ready` line. */
   readonly isReady: boolean
 }
@@ -76,13 +76,13 @@ export class StartOrder {
   }
 
   /** @returns whether the further instances may start now */
-  update({ isReady, heardAt, ends }: FirstInstance, now: Micros): boolean {
+  update({ isReady, lastActivityAt, exitCount }: FirstInstance, now: Micros): boolean {
     const beganAt = (this.beganAt ??= now)
     const hasPassed = (ms: number, since: Micros): boolean => now - since >= msToUs(this.scaled(ms))
     // A program may never read or listen, so it also counts as started once it has been silent for a while.
     const hasStarted = isReady
       ? hasPassed(MIGRATING_MS, this.newStatementAt ?? -Infinity)
-      : hasPassed(STARTING_MS, this.newStatementAt ?? Math.max(heardAt, beganAt))
-    return (this.isReleased ||= hasStarted || ends >= MAX_FAILED_STARTS || hasPassed(START_MS / 2, beganAt))
+      : hasPassed(STARTUP_SILENCE_MS, this.newStatementAt ?? Math.max(lastActivityAt, beganAt))
+    return (this.isReleased ||= hasStarted || exitCount >= MAX_FAILED_STARTS || hasPassed(START_MS / 2, beganAt))
   }
 }

@@ -12,15 +12,15 @@ import { count } from '../../../base/words.ts'
 import { type Experiment, experimentText, isSameExperiment } from '../../../plan/sweep/experiment.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
-import { confirm, type Confirmed, type ReportedRun, unconfirmed } from './confirm.ts'
-import { experimentOf, kindOf, withConfirmation } from './run-findings.ts'
+import { confirm, type ReportableViolation, type ReportedRun, unconfirmedViolation } from './confirm.ts'
+import { experimentIndexOf, failureKindOf, withConfirmation } from './run-findings.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import type { ShareResult } from './run-share.ts'
 import { hasStalled } from './stalled-run.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
-import type { Candidate } from './candidates.ts'
-import { isUndecided, mayBeRelayed, whyNoFailure } from './incomplete-checks.ts'
+import type { Candidate } from './shrink-candidates.ts'
+import { needsAnotherRun, mayBeRelayed, whyInconclusive } from './inconclusive-violations.ts'
 
 /** A finding that is not confirmed yet. */
 export interface Suspect {
@@ -37,7 +37,7 @@ export type RunRequest = Pick<ProcessRunOptions, 'maxExperiments' | 'next'> &
     readonly deadline?: number
   }
 
-export type Failure = Confirmed<ReportedRun>
+export type Failure = ReportableViolation<ReportedRun>
 
 type Start = (request: RunRequest) => Promise<ProcessRun>
 
@@ -50,7 +50,7 @@ export const requestFor = ({ experiments, instances, conditions, input }: Candid
   conditions,
   input,
   maxExperiments: experiments.length,
-  isBlind: true,
+  ignoresSuspicions: true,
   onPhase: undefined,
   next: (_, { length }) => (length > 0 && Date.now() >= until ? undefined : experiments[length]),
 })
@@ -59,7 +59,7 @@ export class SweepFailures {
   /** Holds one failure for each anomaly and cause. A duplicate comes last. */
   readonly confirmed: Failure[] = []
   /** The runs that were described before their confirmation. */
-  readonly described: ReportedRun[] = []
+  readonly reportedEarly: ReportedRun[] = []
   private readonly workload: Workload
   private readonly options: SweepOptions
   /** The reports of the failures that await their confirmation, by their kind. */
@@ -72,9 +72,9 @@ export class SweepFailures {
   }
 
   /** Returns the new findings of a run. An anomaly that is already confirmed is new only if it has another cause. */
-  async newIn(run: ProcessRun, scheduler: Scheduler<unknown>): Promise<readonly Finding[]> {
+  async newFindingsIn(run: ProcessRun, scheduler: Scheduler<unknown>): Promise<readonly Finding[]> {
     const found: Finding[] = []
-    for (const [kind, [finding]] of groupBy(failuresOf(run), kindOf)) {
+    for (const [kind, [finding]] of groupBy(failuresOf(run), failureKindOf)) {
       const isKnown = !scheduler.isNew(kind)
       const cause = isKnown && !isDuplicate(finding!) ? await this.options.causeOf?.(run, finding!) : undefined
       if (!isKnown || (cause !== undefined && scheduler.isNew(`${kind} by ${cause}`))) found.push(finding!)
@@ -83,11 +83,11 @@ export class SweepFailures {
   }
 
   /** Describes a failure before its confirmation, unless an equal one waits for that or a relay may repair it. */
-  async describe(failure: Failure): Promise<void> {
-    const kind = kindOf(failure.finding)
-    if (this.options.onSeen === undefined || this.pending.has(kind) || mayBeRelayed(failure)) return
-    this.described.push(failure.run)
-    this.pending.set(kind, await this.options.onSeen(failure))
+  async reportEarly(failure: Failure): Promise<void> {
+    const kind = failureKindOf(failure.finding)
+    if (this.options.onUnconfirmed === undefined || this.pending.has(kind) || mayBeRelayed(failure)) return
+    this.reportedEarly.push(failure.run)
+    this.pending.set(kind, await this.options.onUnconfirmed(failure))
   }
 
   /** @param tried the results of the sweep's experiments, which are updated with the outcome of the confirmation */
@@ -98,12 +98,12 @@ export class SweepFailures {
     scheduler: Scheduler<unknown>,
   ): Promise<void> {
     const { onConfirmed, causeOf, shrinks = true, shrinkBudget, note, onExperiment } = this.options
-    await this.describe(unconfirmed(run, finding, shrinks))
-    const kind = kindOf(finding)
+    await this.reportEarly(unconfirmedViolation(run, finding, shrinks))
+    const kind = failureKindOf(finding)
     const began = Date.now()
     let phase = `confirming ${finding.anomaly}`
     let cause: Promise<string | undefined> | undefined
-    const causeIn = (one: Confirmed) =>
+    const causeIn = (one: ReportableViolation) =>
       (cause ??= scheduler.maxFailures > 1 ? causeOf?.(one.run, one.finding) : undefined)
     const confirmed = await confirm(run, finding, {
       isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
@@ -117,47 +117,47 @@ export class SweepFailures {
         onExperiment?.(`${phase}: ${experimentsText(experiments)}`)
         return start({ ...requestFor(candidate), ...shortcuts, note: sentence => note?.(`${phase}: ${sentence}`) })
       },
-      onRecurred: async failure => (kindOf(failure.finding) === kind ? this.describe(failure) : undefined),
+      onRecurred: async failure => (failureKindOf(failure.finding) === kind ? this.reportEarly(failure) : undefined),
       onConfirmed: async smallest => {
         phase = `repeating ${finding.anomaly}`
-        if (!whyNoFailure(smallest) && scheduler.isNew(reasonFor(smallest, await causeIn(smallest))))
+        if (!whyInconclusive(smallest) && scheduler.isNew(reasonFor(smallest, await causeIn(smallest))))
           await onConfirmed?.({ ...smallest, firstReport: this.pending.get(kind) })
       },
     })
     this.spentMs += Date.now() - began
     const firstReport = this.pending.get(kind)
     this.pending.delete(kind)
-    const unknown = whyNoFailure(confirmed)
+    const unknown = whyInconclusive(confirmed)
     const { length } = run.finished
     const failing = unknown === undefined ? confirmed.experiments : []
     const own = tried.slice(firstTried, firstTried + length)
-    const suspect = experimentOf(run, finding) ?? length - 1
+    const suspect = experimentIndexOf(run, finding) ?? length - 1
     const earlier = this.confirmed.map(one => one.finding.anomaly)
     tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
     const where = firstReport === undefined ? '' : `\n  report  ${firstReport}`
     if (unknown === undefined) return this.add({ ...confirmed, firstReport }, scheduler, await causeIn(confirmed))
     scheduler.unknown({ ...unknown, reason: unknown.reason + where })
-    const other = certainBeside(run, finding).find(one => scheduler.isNew(kindOf(one)))
+    const other = certainBeside(run, finding).find(one => scheduler.isNew(failureKindOf(one)))
     if (other !== undefined) await this.confirm({ run, finding: other, firstTried }, tried, start, scheduler)
   }
 
   /** Describes the failures of other threads. A report replays its run, so this thread must be between two runs. */
-  async describeOthers(results: readonly ShareResult[], scheduler: Scheduler<unknown>): Promise<void> {
+  async reportWorkerFailures(results: readonly ShareResult[], scheduler: Scheduler<unknown>): Promise<void> {
     for (const { failure } of results)
-      if (failure && scheduler.isNew(kindOf(failure.finding)) && !this.described.includes(failure.run))
-        await this.describe(failure)
+      if (failure && scheduler.isNew(failureKindOf(failure.finding)) && !this.reportedEarly.includes(failure.run))
+        await this.reportEarly(failure)
   }
 
   /** Counts the failures of other threads that have not recurred in this thread, or were not repeated. */
-  addUnrepeated(results: readonly ShareResult[], tried: ExperimentResult[], scheduler: Scheduler<unknown>): void {
+  addWorkerFailures(results: readonly ShareResult[], tried: ExperimentResult[], scheduler: Scheduler<unknown>): void {
     for (const seen of results.flatMap(one => one.failure ?? [])) {
-      const kind = kindOf(seen.finding)
+      const kind = failureKindOf(seen.finding)
       const at = tried.findIndex(
         ({ experiment, conditions }) =>
           isSameExperiment(experiment, seen.experiments.at(-1)!) && isDeepStrictEqual(conditions, seen.conditions),
       )
       const failure = { ...seen, runs: Number(at >= 0), firstReport: this.pending.get(kind) }
-      if (scheduler.failures >= scheduler.maxFailures || !scheduler.isNew(kind) || whyNoFailure(failure)) continue
+      if (scheduler.failures >= scheduler.maxFailures || !scheduler.isNew(kind) || whyInconclusive(failure)) continue
       if (at >= 0) tried[at] = { ...tried[at]!, verdict: 'invalid', anomaly: seen.finding.anomaly }
       this.options.warn?.(`${kind} was seen only in a parallel cluster. If instances share files, run with --jobs 1`)
       this.add({ ...failure, ...(scheduler.isTimeUp && { cutShort: 'time' }) }, scheduler)
@@ -165,7 +165,7 @@ export class SweepFailures {
   }
 
   /** A user who has read a failure may rebuild the program while the sweep goes on. @throws any other error */
-  keepDespite(error: unknown, scheduler: Scheduler<unknown>): void {
+  tolerateRebuild(error: unknown, scheduler: Scheduler<unknown>): void {
     if (scheduler.failures === 0 || !(error instanceof TrialError) || error.code !== 'config') throw error
     this.options.warn?.(`the sweep ends early: ${error.message}`)
     scheduler.giveUp()
@@ -188,14 +188,14 @@ function experimentsText([first = [], ...others]: readonly Experiment[]): string
     : `${text}, followed by ${count(others.length, 'other experiment')}`
 }
 
-const reasonFor = ({ finding }: Failure, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
+const reasonFor = ({ finding }: Failure, cause = 'an unknown cause'): string => `${failureKindOf(finding)} by ${cause}`
 
 /** Lists what the check of an undecided finding has shown for certain. Duplicates are confirmed after the sweep. */
 function certainBeside(run: ProcessRun, finding: Finding): readonly Finding[] {
-  const isCertain = (one: Finding): boolean => !isUndecided(unconfirmed(run, one))
+  const isCertain = (one: Finding): boolean => !needsAnotherRun(unconfirmedViolation(run, one))
   if (isCertain(finding)) return []
   // Other anomalies may only follow from a write that was still to come.
-  const mayLackWrites = hasStalled(run) || (run.notAwaited ?? []).length > 0
+  const mayLackWrites = hasStalled(run) || (run.relayNotAwaited ?? []).length > 0
   const standsAlone = ({ anomaly }: Finding) =>
     !mayLackWrites || anomaly === 'no-progress' || anomaly === 'never-handled'
   return failuresOf(run).filter(one => !isDuplicate(one) && standsAlone(one) && isCertain(one))

@@ -3,7 +3,7 @@ import type { Finding } from '../../../../checkers/contract.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
-import type { Candidate } from './candidates.ts'
+import type { Candidate } from './shrink-candidates.ts'
 import type { Failure } from './sweep-failures.ts'
 import type { ReferenceThread } from './parallel-reference.ts'
 import type { ProcessRun } from './run-processes.ts'
@@ -31,7 +31,7 @@ export interface SweepOptions {
   readonly unreplayed?: readonly string[] | undefined
   readonly metadata?: MetadataMode | undefined
   /** Other threads that can run experiments. */
-  readonly helpers?: readonly ShareRunner[]
+  readonly shareRunners?: readonly ShareRunner[]
   readonly referenceThread?: ReferenceThread | undefined
   /** The most runs at a time. The default is as many as fit on the machine. */
   readonly jobs?: number | undefined
@@ -53,10 +53,10 @@ export interface SweepOptions {
   /** Receives the warnings that the user must see even in a quiet run. */
   readonly warn?: (sentence: string) => void
   /** Receives a new failure before its confirmation. @returns the path of its report, if it has written one */
-  readonly onSeen?: ((failure: Failure) => Promise<string | undefined>) | undefined
+  readonly onUnconfirmed?: ((failure: Failure) => Promise<string | undefined>) | undefined
   /** Receives a new failure once it has recurred and is shrunk. Further repetitions change only its counts. */
   readonly onConfirmed?: ((failure: Failure) => Promise<void>) | undefined
   /** Receives the result of all required runs, if the sweep goes on to look for risks. */
-  readonly onPassed?: (sentence: string) => void
+  readonly onRequiredRunsPassed?: (sentence: string) => void
   readonly onExperiment?: (text: string) => void
 }

@@ -46,7 +46,7 @@ export function cutShortBy(ended: SubjectEnding, scheduler: Scheduler<unknown>):
 }
 
 /** Gives the reason for an unknown verdict if the time limit has ended the sweep before each basic fault was tried. */
-export function whyTooShort(
+export function whyBasicFaultsUntried(
   tried: readonly Pick<ExperimentResult, 'experiment' | 'isInjected'>[],
   waiting: readonly Experiment[],
 ): readonly UnknownReason[] {

@@ -1,7 +1,7 @@
 /** Measures how fast real processes handle records, so that a slow service gets less input. */
 import { groupBy } from '../../../base/group-by.ts'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
-import type { Passed } from './record-tracker.ts'
+import type { TrackedMessage } from './record-tracker.ts'
 
 /** A service that needs at most this long for a record gets the full input. */
 const FAST_RECORD_MS = 300
@@ -11,7 +11,9 @@ const FAST_RECORD_MS = 300
  * two records, of which the second was already waiting. A service that writes late, but in batches, is therefore fast.
  * @param records the messages of each record
  */
-export function recordMsOf(records: readonly (readonly Pick<Passed, 'kind' | 'host' | 'program' | 'time'>[])[]) {
+export function recordMsOf(
+  records: readonly (readonly Pick<TrackedMessage, 'kind' | 'host' | 'program' | 'time'>[])[],
+) {
   const writes = records.flatMap(passed =>
     [...groupBy(passed, ({ host }) => host).values()].flatMap(own => {
       const write = own.find(({ kind }) => kind === 'write')
@@ -29,4 +31,4 @@ export function recordMsOf(records: readonly (readonly Pick<Passed, 'kind' | 'ho
 }
 
 /** The share of the usual number of records that a service gets in bursts and backlogs. It is 1 for a fast service. */
-export const inputShareOf = (recordMs: Millis = 0): number => Math.min(1, FAST_RECORD_MS / recordMs)
+export const inputScaleOf = (recordMs: Millis = 0): number => Math.min(1, FAST_RECORD_MS / recordMs)

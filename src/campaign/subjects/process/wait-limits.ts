@@ -8,9 +8,9 @@ import type { Millis } from '../../../base/time.ts'
 /** The time for a process to connect. It is long because a build tool may compile before it starts the service. */
 export const START_MS = 60_000
 /** The output of a process is shown to the user if the process has not connected by this time. */
-export const SILENCE_MS = 10_000
+export const SHOW_OUTPUT_AFTER_MS = 10_000
 /** A program that is still starting writes a line or opens a connection within this time. */
-export const STARTING_MS = 5_000
+export const STARTUP_SILENCE_MS = 5_000
 /** A client that has connected asks for its topics within this time. */
 export const SUBSCRIBE_MS = 20_000
 /** A service without progress for this time may have stalled. It exceeds the timeouts and backoffs of clients. */
@@ -22,9 +22,9 @@ export const CRASH_LOOP = { exits: 5, ms: 10_000 }
 /** Under the condition `latency`, waits allow for this many slow calls and statements per record. */
 export const MAX_CALLS_OF_RECORD = 20
 /** A server may refuse all requests for this long after a fault, for example while a circuit breaker is open. */
-export const REFUSING_MS = 63_000
+export const MAX_REFUSAL_MS = 63_000
 /** Default of `recoveryMs` for a late topic. Clients look for new topics every five minutes by default. */
-export const DISCOVERY_MS = 330_000
+export const TOPIC_DISCOVERY_MS = 330_000
 /** Default of `outageMs`. It outlasts the retries of most frameworks, but is too short to expire a client's session. */
 export const OUTAGE_MS = 10_000
 /** The longest refusal in a probe. It can be brief, because the sweep has already let the retries run out. */
@@ -38,17 +38,17 @@ export const RARE_COMMITS_MS = 8_000
 /** The timeout for a service's first write. It also applies to the write for a record whose offset is committed. */
 export const FIRST_WRITE_MS = 12_000
 /** The basic allowance for work that comes late, such as a write after its commit. Many waits derive from it. */
-export const LATE_MS = 1_500
+export const LATE_WORK_MS = 1_500
 /** The wait for a write of a service that polls its database. It covers a job that runs every minute. */
-export const POLLED_MS = 65_000
+export const POLLING_JOB_MS = 65_000
 /** A write that comes this long after the previous message is assumed to be made by a timer. */
-export const DETACHED_MS = 150
+export const TIMER_WRITE_MS = 150
 /** A message that a response triggers is expected within this time. */
 export const SETTLE_MS = 100
 /** An instance that has exited this often counts as unable to start. */
 export const MAX_FAILED_STARTS = 2
 /** How long `trial doctor` and `trial init` wait for a process to read after a crash at its start. */
-export const RESTART_MS = 3_000
+export const SURVEY_RESTART_MS = 3_000
 /** `trial doctor` and `trial init` end a run after this many crashes at records, with no progress between them. */
 export const SURVEY_CRASHES = 4
 /** The longest wait for the processes to exit after SIGTERM. */
@@ -58,9 +58,9 @@ export const MAX_WAIT_MS = 180_000
 /** If a wait lasts this long, the user is told what the run is waiting for. */
 export const LONG_WAIT_MS = 15_000
 /** How long the service is observed before its first record. Rarer periodic work is recognized after the baseline. */
-export const IDLE_MS = 1_200
+export const IDLE_OBSERVATION_MS = 1_200
 /** The wait for an outbox relay that has not been seen yet to send what the first records have stored. */
-export const RELAY_MS = 5_500
+export const FIRST_RELAY_MS = 5_500
 
 const MAX_SLOWDOWN = 4
 const LOAD_EVERY_MS = 2_000

@@ -30,7 +30,7 @@ export interface StallWatch {
 export const isInCrashLoop = ({ cluster, definition }: RecordWaits): boolean =>
   definition.recoveryMs === undefined &&
   cluster.isQuietFor(CRASH_LOOP.ms) &&
-  cluster.activity.exitsSince(cluster.tracker.progressAt) >= CRASH_LOOP.exits
+  cluster.activity.exitsSince(cluster.tracker.lastProgressAt) >= CRASH_LOOP.exits
 
 /** @returns undefined if the service recovers */
 export async function watchStall(waits: RecordWaits, watch: StallWatch): Promise<Stall | undefined> {
@@ -47,7 +47,7 @@ async function watchOnce({ cluster, until }: RecordWaits, watch: StallWatch): Pr
     const isOver = (): boolean => watch.stuckRecord() === undefined || watch.isCertain() || cluster.isQuietFor(ms)
     // The wait needs a limit, because a service that cycles its records through a retry topic is never quiet.
     await until('the service to recover', isOver, scaledTimeout(ms + MAX_WAIT_MS))
-    const isQuiet = watch.isCertain() || cluster.now - cluster.tracker.progressAt >= ms * US_PER_MS
+    const isQuiet = watch.isCertain() || cluster.now - cluster.tracker.lastProgressAt >= ms * US_PER_MS
     // Evidence needs an idle cluster. A process in a crash loop is often down, so this waits for an idle moment.
     await cluster.until(() => watch.stuckRecord() === undefined || isIdle(cluster.trial), SETTLE_CLUSTER_MS)
     const id = watch.stuckRecord()
@@ -58,14 +58,14 @@ async function watchOnce({ cluster, until }: RecordWaits, watch: StallWatch): Pr
   if (recoveryMs !== undefined) return after(recoveryMs)
   const stall = await after(STALL_MS)
   if (stall === undefined) return undefined
-  const since = cluster.tracker.progressAt
+  const since = cluster.tracker.lastProgressAt
   const mayRecover = cluster.activity.repeatsWarning(since, (since + cluster.now) / 2)
   return stall.evidence === undefined && !mayRecover ? stall : after(CERTAIN_STALL_MS)
 }
 
 function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefined): Stall {
   const { tracker, activity, instances, now, trial } = cluster
-  const since = tracker.progressAt
+  const since = tracker.lastProgressAt
   const middle = (since + now) / 2
   const error = activity.repeatedError(since, middle)
   const isRunning = [...instances.values()].some(one => one.isRunning)
@@ -75,7 +75,7 @@ function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefine
   const seen = error?.isExit === true ? 'exits' : hasStopped ? 'stopped-fetching' : error && 'repeats-error'
   // A broken cluster would cause the same symptoms, so they only count as evidence if the cluster has recovered.
   const evidence = isIdle(trial) ? (seen ?? (recoveryMs === undefined ? undefined : 'recovery-time')) : undefined
-  const last = tracker.passed(id).at(-1)?.point
+  const last = tracker.messagesOf(id).at(-1)?.point
   return masked({
     id,
     ...EXPERIMENT_STATE.in(trial.outside).stored.get(id),

@@ -4,7 +4,7 @@
  * until the service consumes its topics.
  */
 import type { PortProtocol } from '../../../service/definition/definition.ts'
-import type { CommandSurvey, NetworkAbilities } from '../../../campaign/subjects/process/command-survey.ts'
+import type { CommandSurvey, NetworkAbilities } from '../../../campaign/subjects/process/survey-result.ts'
 import { OTHER_PROTOCOLS } from '../../../service/runtime/routes.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'

@@ -2,7 +2,7 @@
  * Selects the SQL errors that matter from a run of real processes, so that `trial init` can correct its draft config.
  * Errors during start-up, and those that a migration tool expects, are mostly harmless.
  */
-import type { CommandSurvey } from '../../../campaign/subjects/process/command-survey.ts'
+import type { CommandSurvey } from '../../../campaign/subjects/process/survey-result.ts'
 import { type FailedStatement, ROW_WRITES } from '../../../service/row-writes.ts'
 import type { Observed } from '../draft.ts'
 import { missingName } from '../learners/database-errors.ts'

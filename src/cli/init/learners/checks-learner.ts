@@ -4,7 +4,7 @@
  */
 import { masked } from '../../../base/secrets/secrets.ts'
 import { timeSpan } from '../../../base/words.ts'
-import type { CommandSurvey } from '../../../campaign/subjects/process/command-survey.ts'
+import type { CommandSurvey } from '../../../campaign/subjects/process/survey-result.ts'
 import { quoted } from '../config-text.ts'
 import { errorsOfEveryRecord } from '../doctor/remarks.ts'
 import type { Draft, DraftFeed, Learner, Observed, ObservedRecord, Proposal } from '../draft.ts'

@@ -6,7 +6,7 @@ import { processBaselineOf } from '../../../../src/campaign/subjects/process/pro
 import { learnedFeeds } from '../../../../src/campaign/subjects/process/learned-feeds.ts'
 import { StatementMessages } from '../../../../src/service/injection/statement-messages.ts'
 import type { Wire } from '../../../../src/service/runtime/process/contract.ts'
-import { withCurrentNames } from '../../../../src/campaign/subjects/process/stored-names.ts'
+import { withCurrentNames } from '../../../../src/campaign/subjects/process/token-point-names.ts'
 import type { ServiceMessage } from '../../../../src/service/injection/service-message.ts'
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
 import { Masks } from '../../../../src/service/runtime/process/secrets/masks.ts'
@@ -19,10 +19,10 @@ async function baseline(handle: (write: Write, id: number) => unknown, whileIdle
   const ways = new RecordTracker(() => 0)
   const attribution = new Attribution(ways, () => 0)
   const write: Write = (name, more) =>
-    attribution.pass('before', { name, kind: 'write', protocol: 'postgres', ids: [], ...more }, 'a')
+    attribution.attribute('before', { name, kind: 'write', protocol: 'postgres', ids: [], ...more }, 'a')
   const fetch = (ids: readonly number[], host = 'a'): void => {
     for (const id of ids) ways.add(id, 'orders')
-    attribution.pass('after', { name: 'Fetch orders', kind: 'fetch', protocol: 'kafka', ids }, host)
+    attribution.attribute('after', { name: 'Fetch orders', kind: 'fetch', protocol: 'kafka', ids }, host)
   }
   for (const first of [1, 4]) {
     const ids = [first, first + 1, first + 2]

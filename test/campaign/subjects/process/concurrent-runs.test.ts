@@ -3,19 +3,19 @@ import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { ownUse } from '../../../../src/backend/processes/process-table.ts'
 import { divideExperiments } from '../../../../src/campaign/subjects/process/divide-experiments.ts'
-import { concurrentRuns } from '../../../../src/campaign/subjects/process/sweep-helpers.ts'
+import { concurrentRuns } from '../../../../src/campaign/subjects/process/parallel-runs.ts'
 
 describe('the number of concurrent runs', () => {
-  const use = { processorsOfRun: 0.4, processors: 2, bytesOfRun: 1e9, freeBytes: 30e9 }
+  const use = { processorsPerRun: 0.4, processors: 2, bytesPerRun: 1e9, freeBytes: 30e9 }
 
   it.each([
     [5, {}],
-    [1, { processorsOfRun: 1.8 }],
+    [1, { processorsPerRun: 1.8 }],
     [1, { processors: 0.4 }],
     [2, { freeBytes: 3e9 }],
     [1, { freeBytes: 0 }],
     [8, { processors: 64 }],
-    [1, { processors: 0, processorsOfRun: 0 }],
+    [1, { processors: 0, processorsPerRun: 0 }],
   ])('is %i with %j', (runs, measured) => {
     expect(concurrentRuns(undefined, { kind: 'isolated' }, { ...use, ...measured })).toBe(runs)
   })

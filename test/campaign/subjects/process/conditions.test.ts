@@ -12,13 +12,13 @@ import type { Experiment } from '../../../../src/plan/sweep/experiment.ts'
 import { BASIC_FAULTS } from '../../../../src/plan/sweep/fault-catalogue.ts'
 import { REJECTED_LARGE } from '../../../../src/service/verdict/exceptions/large-records.ts'
 import { commandOf } from '../../../../src/service/workload/command-workload.ts'
-import { generateBatches, sendsOf } from '../../../../src/campaign/subjects/process/batches.ts'
+import { generateBatches, allInputOf } from '../../../../src/campaign/subjects/process/input-batches.ts'
 import { processSubject } from '../../../../src/campaign/subjects/process/campaign/run-command.ts'
 import { experimentToken, readExperimentToken } from '../../../../src/campaign/subjects/process/experiment-token.ts'
 import { chooseNetwork } from '../../../../src/service/runtime/process/network/choose-network.ts'
 import { partitionForKey } from '../../../../src/kafka/protocol/murmur2.ts'
 import { FIRST_ID } from '../../../../src/service/side-effects.ts'
-import { slowRounds } from '../../../../src/campaign/subjects/process/conditions/slow-batch.ts'
+import { countSlowFetches } from '../../../../src/campaign/subjects/process/conditions/slow-batch.ts'
 import { processPlan } from '../../../../src/campaign/subjects/process/process-plan.ts'
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
 import { ProcessReferences } from '../../../../src/campaign/subjects/process/process-references.ts'
@@ -52,7 +52,7 @@ describe('the runs with conditions', () => {
   it('keep their conditions and records in a token', () => {
     const conditions = { backlog: 5, fullBatches: 4, brokenRecords: 1, abortedRecords: 1, repeatedEvents: 1 }
     const input = generateBatches(commandOf(batcher())!, 'a', 1, conditions)
-    const ids = sendsOf(input).map(({ id }) => id)
+    const ids = allInputOf(input).map(({ id }) => id)
     expect(ids).toEqual(ids.toSorted((a, b) => a - b))
     const pinned = { workload: 'batcher', anomaly: 'never-handled', instances: 1, experiments: [[]], input, conditions }
     expect(experimentToken(pinned)).toMatch(/^r3-/)
@@ -89,7 +89,7 @@ describe('the input under conditions', () => {
   it('leaves a partition empty without moving the keys of a feed', () => {
     const fields = { feeds: [{ name: 'orders', key: (id: number) => `order-${id}` }] }
     const { batches } = planOf({ idlePartitions: 1 }, fields)
-    const sends = sendsOf(batches).filter(step => step.f === 'send')
+    const sends = allInputOf(batches).filter(step => step.f === 'send')
     expect(sends.filter(({ partition }) => partition !== null)).toEqual([])
     expect(new Set(sends.map(({ id }) => partitionForKey(Buffer.from(`order-${FIRST_ID + id}`), 3))).size).toBe(2)
     for (const { records, targets } of batches) expect(targets).toEqual([FIRST_ID + records[0]!.id])
@@ -101,11 +101,11 @@ it('counts only slow repetitions of a batch since the last commit', () => {
   const tracker = new RecordTracker(() => now)
   for (const id of [1, 2]) tracker.add(id, 'orders')
   for (now of [1e6, 2e6, 3e6, 12e6, 23e6])
-    tracker.pass(2, { point: 'after Fetch orders', kind: 'fetch', protocol: 'kafka', acks: undefined, host: 'a' })
-  expect([10_000, 30_000].map(ms => slowRounds(tracker, 2, ms))).toEqual([3, 1])
-  tracker.reads('batcher', 'orders')
-  tracker.skips(1, 'orders-0', 0)
-  expect(slowRounds(tracker, 2, 10_000)).toBe(1)
+    tracker.addMessage(2, { point: 'after Fetch orders', kind: 'fetch', protocol: 'kafka', acks: undefined, host: 'a' })
+  expect([10_000, 30_000].map(ms => countSlowFetches(tracker, 2, ms))).toEqual([3, 1])
+  tracker.noteSubscription('batcher', 'orders')
+  tracker.markSkipped(1, 'orders-0', 0)
+  expect(countSlowFetches(tracker, 2, 10_000)).toBe(1)
 })
 
 interface Mistake {

@@ -87,9 +87,9 @@ describe('the confirmation of a loss', () => {
     ['ruled-out', 'none', false],
     ['not-seen', 'full', false],
     ['ruled-out', 'full', true],
-  ] as const)('after a relay was %s waits: %s', async (relay, relayWait, isLeftOut) => {
+  ] as const)('after a relay was %s waits: %s', async (missingRelay, relayWait, isLeftOut) => {
     const losing = runLosing([5])
-    const found = { ...losing, relay, notAwaited: isLeftOut ? losing.finished[0]!.ids : [] }
+    const found = { ...losing, missingRelay, relayNotAwaited: isLeftOut ? losing.finished[0]!.ids : [] }
     const waits = new Set<string | undefined>()
     await confirm(found, failuresOf(found)[0]!, {
       isDefaultCheck: true,

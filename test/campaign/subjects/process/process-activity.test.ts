@@ -10,9 +10,9 @@ function activityAt() {
 
 it('takes a member that sends heartbeats for one that consumes, whatever else its process fetches', () => {
   const { activity, at } = activityAt()
-  at(1).staysMember('sink')
-  at(9).staysMember('workers')
-  at(9).fetches()
+  at(1).noteHeartbeat('sink')
+  at(9).noteHeartbeat('workers')
+  at(9).noteFetch()
   expect(['sink', 'workers', 'assigned'].map(group => activity.hasConsumedSince(5, [group]))).toEqual([
     false,
     true,
@@ -24,17 +24,17 @@ it('takes a member that sends heartbeats for one that consumes, whatever else it
 it('counts an error whose times and ids differ as one, and only while it keeps coming', () => {
   const { activity, at } = activityAt()
   activity.beginExperiment()
-  for (const time of [1, 2, 3, 4]) at(time).logs(`10:00:0${time} ERROR epoch ${time}a is fenced`)
+  for (const time of [1, 2, 3, 4]) at(time).noteLogLine(`10:00:0${time} ERROR epoch ${time}a is fenced`)
   expect(activity.repeatedError(2, 4)).toMatchObject({ times: 3, isExit: false })
   expect([activity.repeatedError(3, 4), activity.repeatedError(2, 5)]).toEqual([undefined, undefined])
 })
 
 it('ignores errors that also come without faults, and lines that name none', () => {
   const { activity, at } = activityAt()
-  activity.logs('ERROR no metrics')
+  activity.noteLogLine('ERROR no metrics')
   activity.beginExperiment()
   for (const time of [1, 2, 3])
-    for (const line of ['ERROR no metrics', 'backing off', 'failed=0 errors=0']) at(time).logs(line)
+    for (const line of ['ERROR no metrics', 'backing off', 'failed=0 errors=0']) at(time).noteLogLine(line)
   expect(activity.repeatedError(0, 0)).toBeUndefined()
 })
 
@@ -42,19 +42,19 @@ it('ignores a line that an earlier experiment has had, but not an exit', () => {
   const { activity, at } = activityAt()
   for (const time of [1, 2, 3]) {
     activity.beginExperiment()
-    at(time).logs('ERROR no route')
-    at(time).logs('ERROR no route')
-    at(time).fails('exit code 1', true)
+    at(time).noteLogLine('ERROR no route')
+    at(time).noteLogLine('ERROR no route')
+    at(time).noteError('exit code 1', true)
   }
   expect(activity.repeatedError(0, 0)).toMatchObject({ isExit: true, times: 3 })
 })
 
 it('takes a repeated line that is no error as a reason to wait, and not as evidence', () => {
   const { activity, at } = activityAt()
-  activity.logs('export failed')
+  activity.noteLogLine('export failed')
   activity.beginExperiment()
-  for (const time of [1, 2, 3]) at(time).logs('export failed')
+  for (const time of [1, 2, 3]) at(time).noteLogLine('export failed')
   expect(activity.repeatsWarning(0, 0)).toBe(false)
-  for (const time of [4, 5, 6]) at(time).logs('call failed, retrying')
+  for (const time of [4, 5, 6]) at(time).noteLogLine('call failed, retrying')
   expect([activity.repeatsWarning(0, 0), activity.repeatedError(0, 0)]).toEqual([true, undefined])
 })

@@ -11,9 +11,15 @@ it('holds a write for the whole period of automatic commits, whenever the record
     [2, 8_000, 10_000],
   ] as const) {
     ways.add(id, 'orders')
-    ways.liesAt(id, 'orders-0', id)
+    ways.noteOffset(id, 'orders-0', id)
     now = fetchedAt
-    ways.pass(id, { point: 'after Fetch orders', kind: 'fetch', protocol: 'kafka', acks: undefined, host: 'client-3' })
+    ways.addMessage(id, {
+      point: 'after Fetch orders',
+      kind: 'fetch',
+      protocol: 'kafka',
+      acks: undefined,
+      host: 'client-3',
+    })
     now = committedAt
     const offsets = [{ topic: 'orders', partition: 0, offset: id + 1 }]
     ways.observe({ kind: 'offset-committed', groupId: 'g', memberId: '', producerId: -1, offsets })

@@ -5,7 +5,7 @@ import { defineService } from '../../../../src/index.ts'
 import { chooseNetwork } from '../../../../src/service/runtime/process/network/choose-network.ts'
 import { FIRST_ID } from '../../../../src/service/side-effects.ts'
 import { commandOf } from '../../../../src/service/workload/command-workload.ts'
-import { type Batch, generateBatches } from '../../../../src/campaign/subjects/process/batches.ts'
+import { type Batch, generateBatches } from '../../../../src/campaign/subjects/process/input-batches.ts'
 import type { ProcessBaseline } from '../../../../src/campaign/subjects/process/process-baseline.ts'
 import { ReferenceCache } from '../../../../src/campaign/subjects/process/reference-cache.ts'
 import {
@@ -82,8 +82,8 @@ describe.skipIf(process.platform === 'win32')('a reference run of a service that
     const command = [process.execPath, TOTALS]
     const workload = defineService({ name: 'totals', command, feeds, strict: true, env: { AT_STOP: atStop } })
     const service = commandOf(workload)!
-    const usualWrites = new Map([['orders', ['after Produce totals (no id)']]])
-    const baseline = { commitMs: 10_000, lateMs: 10_000, usualWrites } as unknown as ProcessBaseline
+    const baselineWrites = new Map([['orders', ['after Produce totals (no id)']]])
+    const baseline = { commitMs: 10_000, writeDelayMs: 10_000, baselineWrites } as unknown as ProcessBaseline
     const network = await chooseNetwork(service, {}, () => {})
     const source = { seed: 'a', feeds, network, baseline, batches: generateBatches(service, 'a', 0) }
     const { state, writes, endedAt } = (await runReference(workload, source, inputOf([1, 2, 3]))).observation

@@ -2,68 +2,68 @@
 import { expect, it } from 'vitest'
 import { msToUs } from '../../../../src/base/time.ts'
 import { resolveService } from '../../../../src/service/definition/resolve-service.ts'
-import { Expectations } from '../../../../src/campaign/subjects/process/expectations.ts'
+import { ExpectedWrites } from '../../../../src/campaign/subjects/process/expected-writes.ts'
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
 import { RecordWaits } from '../../../../src/campaign/subjects/process/record-waits.ts'
 
 const SECOND = msToUs(1_000)
 
 /** Record 1 is the baseline. A kill has come before the send of record 2, and the restart takes 20 s. */
-function afterKill({ relayAt = Infinity, pollsResults = false, commitsFirst = false }) {
+function afterKill({ relayAt = Infinity, pollsOwnWrites = false, commitsFirst = false }) {
   const tracker: RecordTracker = new RecordTracker(() => cluster.now)
   const write = (id: number, name: string): void => {
     cluster.now++
     for (const phase of ['before', 'after'])
-      tracker.pass(id, { point: `${phase} ${name}`, kind: 'write', protocol: 'kafka', acks: -1, host: 'a' })
+      tracker.addMessage(id, { point: `${phase} ${name}`, kind: 'write', protocol: 'kafka', acks: -1, host: 'a' })
   }
   const cluster = {
     now: 0,
     tracker,
     conditions: {},
-    queriedAt: 0,
-    attribution: { pollsResults, pollers: [] },
+    lastQueryAt: 0,
+    attribution: { pollsOwnWrites, pollingPrograms: [] },
     trial: { outside: new Map() },
-    isQuietFor: (ms: number): boolean => cluster.now - tracker.progressAt >= msToUs(ms),
+    isQuietFor: (ms: number): boolean => cluster.now - tracker.lastProgressAt >= msToUs(ms),
     async until(isOver: () => boolean) {
       for (; !isOver(); cluster.now += SECOND) if (cluster.now >= relayAt * SECOND) write(2, 'Produce receipts')
       return true
     },
   }
-  tracker.reads('group', 'orders')
+  tracker.noteSubscription('group', 'orders')
   for (const id of [1, 2]) {
     tracker.add(id, 'orders')
     write(id, 'postgres INSERT bills')
     if (id === 1 && !commitsFirst) write(id, 'Produce receipts')
-    tracker.skips(id, 'orders-0', id)
+    tracker.markSkipped(id, 'orders-0', id)
     if (id === 1 && commitsFirst) write(id, 'Produce receipts')
   }
   const definition = resolveService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }] })
-  const waits = new RecordWaits(cluster as never, definition, new Expectations(tracker, [1]))
+  const waits = new RecordWaits(cluster as never, definition, new ExpectedWrites(tracker, [1]))
   return Object.defineProperty(waits, 'isReady', { get: () => cluster.now >= 20 * SECOND })
 }
 
 it('waits for a relay that the baseline has not shown, for a minute from the restart', async () => {
   const waits = afterKill({ relayAt: 80 })
   await waits.forWrites([2])
-  expect([waits.expected.isLacking(2), waits.relay]).toEqual([false, undefined])
+  expect([waits.expected.hasMissingWrite(2), waits.missingRelay]).toEqual([false, undefined])
 })
 
 it.each([
   [{}, 'ruled-out'],
   [{ commitsFirst: true }, 'not-seen'],
-  [{ pollsResults: true }, undefined],
-])('with %j waits once in vain, and concludes: %s', async (service, relay) => {
+  [{ pollsOwnWrites: true }, undefined],
+])('with %j waits once in vain, and concludes: %s', async (service, missingRelay) => {
   const waits = afterKill(service)
   await waits.forWrites([2])
   await waits.forWrites([2])
-  expect([Math.round(waits.cluster.now / SECOND), waits.relay]).toEqual([86, relay])
+  expect([Math.round(waits.cluster.now / SECOND), waits.missingRelay]).toEqual([86, missingRelay])
 })
 
 it.each([
   [false, 21],
   [true, 85],
-])('in a repetition with polling: %s, waits until second %i', async (pollsResults, seconds) => {
-  const waits = afterKill({ pollsResults })
+])('in a repetition with polling: %s, waits until second %i', async (pollsOwnWrites, seconds) => {
+  const waits = afterKill({ pollsOwnWrites })
   waits.relayWait = 'none'
   await waits.forWrites([2])
   expect(Math.round(waits.cluster.now / SECOND)).toBe(seconds)
@@ -73,5 +73,5 @@ it('notes a record whose wait was left out because of an earlier one', async () 
   const waits = afterKill({ relayAt: 80 })
   waits.relayWait = 'if-suspected'
   await waits.forWrites([2])
-  expect([...waits.notAwaited]).toEqual([2])
+  expect([...waits.relayNotAwaited]).toEqual([2])
 })

@@ -10,7 +10,7 @@ function releasedAtMs(first: Partial<FirstInstance>, statementAt: (ms: number) =
   for (let ms = 0; ; ms += 100) {
     const statement = statementAt(ms)
     if (statement !== undefined) order.queries(Buffer.from(statement), msToUs(ms))
-    if (order.update({ isReady: false, heardAt: 0, ends: 0, ...first }, msToUs(ms))) return ms
+    if (order.update({ isReady: false, lastActivityAt: 0, exitCount: 0, ...first }, msToUs(ms))) return ms
   }
 }
 
@@ -22,7 +22,7 @@ it('waits for a migration, but not for the polls after it', () => {
 })
 
 it('does not wait for an instance that is ready without a statement, or that cannot start', () => {
-  expect([releasedAtMs({ isReady: true }, () => undefined), releasedAtMs({ ends: 2 }, migration)]).toEqual([0, 0])
+  expect([releasedAtMs({ isReady: true }, () => undefined), releasedAtMs({ exitCount: 2 }, migration)]).toEqual([0, 0])
 })
 
 it('holds back only the further instances, until the first one reads', () => {
@@ -45,6 +45,6 @@ it.each([
 ])('with the migrations %j, a start with %j may migrate: %s', (migrations, statement, expected) => {
   const order = new StartOrder(ms => ms)
   order.queries(Buffer.from(statement), 0, statement.startsWith('INSERT'))
-  order.update({ isReady: true, heardAt: 0, ends: 0 }, msToUs(1_000))
+  order.update({ isReady: true, lastActivityAt: 0, exitCount: 0 }, msToUs(1_000))
   expect(mayMigrate({ name: 'a', postgres: { migrations } } as never, order.isReadOnly)).toBe(expected)
 })

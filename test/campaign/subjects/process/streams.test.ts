@@ -13,15 +13,21 @@ const TRANSACTION = ['TxnOffsetCommit', 'EndTxn']
 function baselineOf(requests: readonly string[], hasStreams = true) {
   let now = 0
   const tracker = new RecordTracker(() => now)
-  if (hasStreams) tracker.joinsAsStreams()
+  if (hasStreams) tracker.noteStreamsJoin()
   now = 20e6
   tracker.add(1, 'payments')
-  tracker.liesAt(1, 'payments-0', 0)
+  tracker.noteOffset(1, 'payments-0', 0)
   for (const request of ['Fetch payments', ...requests]) {
     const kind = request.startsWith('Fetch') ? 'fetch' : request.startsWith('Produce') ? 'write' : 'commit'
     if (request === OUTPUT) now += 10e6
     for (const phase of kind === 'fetch' ? ['after'] : ['before', 'after'])
-      tracker.pass(1, { point: `${phase} ${request}`, kind, protocol: 'kafka', acks: undefined, host: 'client-3' })
+      tracker.addMessage(1, {
+        point: `${phase} ${request}`,
+        kind,
+        protocol: 'kafka',
+        acks: undefined,
+        host: 'client-3',
+      })
   }
   const offsets = [{ topic: 'payments', partition: 0, offset: 1 }]
   tracker.observe({ kind: 'offset-committed', groupId: 'a', memberId: '', producerId: -1, offsets })
@@ -46,6 +52,6 @@ it.each([
 })
 
 it('tells the commit interval of Kafka Streams from the slow work of another service', () => {
-  expect(baselineOf([OUTPUT, 'OffsetCommit'])).toMatchObject({ commitMs: 30_000, lateMs: 30_000 })
-  expect(baselineOf([OUTPUT, 'OffsetCommit'], false)).toMatchObject({ commitMs: 0, lateMs: 10_000 })
+  expect(baselineOf([OUTPUT, 'OffsetCommit'])).toMatchObject({ commitMs: 30_000, writeDelayMs: 30_000 })
+  expect(baselineOf([OUTPUT, 'OffsetCommit'], false)).toMatchObject({ commitMs: 0, writeDelayMs: 10_000 })
 })

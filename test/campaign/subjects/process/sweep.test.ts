@@ -31,8 +31,8 @@ describe('the tracker', () => {
       ways.observe({ kind: 'transaction-state', producerId: 7, state } as Parameters<RecordTracker['observe']>[0])
     }
     ways.add(1, 'orders')
-    for (const topic of ['orders', 'inner', 'results']) ways.liesAt(1, `${topic}-0`, 3)
-    ways.reads('g', 'inner')
+    for (const topic of ['orders', 'inner', 'results']) ways.noteOffset(1, `${topic}-0`, 3)
+    ways.noteSubscription('g', 'inner')
     commit('orders', 'CompleteCommit')
     commit('inner', 'CompleteAbort')
     expect(ways.isCommitted(1)).toBe(false)

@@ -37,7 +37,7 @@ function sweepOf({ recordMs = 0, timeMs = 0, skipsRisks = false, conditions = {}
     },
     async check() {},
     async confirm() {},
-    lend: () => undefined,
+    delegate: () => undefined,
   })
   return { sweep, runs, warn }
 }
@@ -49,17 +49,17 @@ it.each([
   [{ skipsRisks: true }, [8]],
 ])('with %j, full batches and backlogs have %j records', async (given, sizes) => {
   const { sweep, runs } = sweepOf(given)
-  await sweep.tryBounds()
+  await sweep.runWithinBounds()
   expect(sweep.remainingMs(0, true) === 0).toBe('skipsRisks' in given)
-  await sweep.seekRisks(0, true)
+  await sweep.searchForRisks(0, true)
   expect(runs.flatMap(one => one?.fullBatches ?? one?.backlog ?? [])).toEqual(sizes)
 })
 
 it('gives --time to the first tier of a slow service, and warns of a bound that does not fit', async () => {
   const { sweep, runs, warn } = sweepOf({ recordMs: 1_000, timeMs: 600_000, conditions: { backlog: 1_000 } })
-  await sweep.tryBounds(true)
+  await sweep.runWithinBounds(true)
   expect([runs, sweep.awaitsFirstTier]).toEqual([[], true])
-  await sweep.tryBounds(false)
+  await sweep.runWithinBounds(false)
   expect(runs.flatMap(one => one?.fullBatches ?? one?.backlog ?? [])).toEqual([4])
   expect(warn.mock.calls).toEqual([[expect.stringContaining('backlog')]])
 })

@@ -1,8 +1,8 @@
 /** What keeps a pass of real processes from being valid. */
 import { expect, it } from 'vitest'
-import { whyTooFew, whyWriteUntested } from '../../../../src/campaign/subjects/process/incomplete-sweep.ts'
+import { whyMostFaultsMissed, whyWriteUntested } from '../../../../src/campaign/subjects/process/incomplete-sweep.ts'
 import type { ProcessBaseline } from '../../../../src/campaign/subjects/process/process-baseline.ts'
-import { whyProgramUnchecked } from '../../../../src/campaign/subjects/process/programs.ts'
+import { whyProgramUnchecked } from '../../../../src/campaign/subjects/process/multiple-programs.ts'
 import { type SideEffect, sideEffectOfRow } from '../../../../src/service/side-effects.ts'
 import { rejectedFeeds } from '../../../../src/campaign/subjects/process/survey-rejections.ts'
 
@@ -27,7 +27,7 @@ it.each<[string, boolean, (id: number) => readonly SideEffect[]]>([
 
 it('doubts a pass in which most moments never came, also at their second try', () => {
   const doubts = (...rounds: readonly string[]) =>
-    whyTooFew(
+    whyMostFaultsMissed(
       rounds.map(text => ({
         experiment: [{ fault: 'kill', point: text[0]! }],
         isInjected: text[1] === '+',
@@ -59,7 +59,7 @@ it.each<[string, readonly string[], readonly string[], number]>([
   ['is traced', ['mailer'], ['start', 'write'], 0],
   ['is not traced', ['mailer'], ['start'], 1],
   ['does not exist', [], ['start'], 0],
-])('doubts a system only for untraced work: the work of a program %s', (_, workers, kinds, reasons) => {
+])('doubts a system only for untraced work: the work of a program %s', (_, writingPrograms, kinds, reasons) => {
   const points = [{ kind: 'write', program: 'api' }, ...kinds.map(kind => ({ kind, program: 'mailer' }))]
-  expect(whyProgramUnchecked({ points, workers } as unknown as ProcessBaseline)).toHaveLength(reasons)
+  expect(whyProgramUnchecked({ points, writingPrograms } as unknown as ProcessBaseline)).toHaveLength(reasons)
 })

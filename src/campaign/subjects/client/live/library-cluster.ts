@@ -5,7 +5,7 @@ import type { Observation, ObservationKind, Observer } from '../../../../simulat
 import type { Json } from '../../../../history/operation.ts'
 import type { Program } from '../../../../service/definition/programs.ts'
 import { KafkaFrames } from '../../process/kafka-frames.ts'
-import type { PassingMessage } from '../../process/live-cluster.ts'
+import type { InterceptedMessage } from '../../process/live-cluster.ts'
 import { LiveSimulation } from '../../process/live-simulation.ts'
 import type { ServiceMessage } from '../../../../service/injection/service-message.ts'
 import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../../../service/runtime/process/contract.ts'
@@ -39,7 +39,7 @@ export class LibraryCluster extends LiveSimulation implements LiveSession, Obser
   /** The hosts of the processes that have ended by themselves, in that order, each with its reason. */
   readonly ends: { readonly host: string; readonly reason: string }[] = []
   /** Called at each injection point. */
-  aim: (message: PassingMessage) => Hold = () => undefined
+  aim: (message: InterceptedMessage) => Hold = () => undefined
   /** Called for each Fetch request, which is no injection point. */
   beforeFetch: (broker: string | undefined) => Hold = () => undefined
   /** By host and broker. */
@@ -66,7 +66,7 @@ export class LibraryCluster extends LiveSimulation implements LiveSession, Obser
     if (event.kind !== 'process-stopped') return
     if (event.how === 'halt' && event.reason !== 'shutdown') this.ends.push({ host, reason: event.reason })
     // Nobody waits for the session of a dead member.
-    setImmediate(() => this.enter(['expire', host]))
+    setImmediate(() => this.applyInput(['expire', host]))
   }
 
   /** The programs start when the backlog is in the log. */
@@ -75,7 +75,7 @@ export class LibraryCluster extends LiveSimulation implements LiveSession, Obser
   }
 
   input(host: string, event: Json): void {
-    this.enter(['service', host, event])
+    this.applyInput(['service', host, event])
   }
 
   /** How often this host has connected to this broker. */

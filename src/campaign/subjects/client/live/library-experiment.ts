@@ -11,7 +11,7 @@ import { outageOf } from '../../../../plan/conditions/gaps.ts'
 import { type AimedFault, type Experiment, experimentText } from '../../../../plan/sweep/experiment.ts'
 import { killOf } from '../../../../plan/sweep/experiment-faults.ts'
 import { FAULT_PROCEDURES, injectActions, type Reactions } from '../../process/fault-procedures.ts'
-import type { PassingMessage } from '../../process/live-cluster.ts'
+import type { InterceptedMessage } from '../../process/live-cluster.ts'
 import { scaledTimeout } from '../../process/wait-limits.ts'
 import type { Hold } from '../../../../service/runtime/process/contract.ts'
 import { hasAllLeaders } from '../../../../trial/cluster-health.ts'
@@ -119,7 +119,7 @@ export class RunningExperiment {
    */
   private async stopBrokersWithout(host: string, ms: Millis): Promise<ExperimentOutcome> {
     const { cluster } = this
-    cluster.enter(['fault', killOf({ host }, UNTIL_HEALED)])
+    cluster.applyInput(['fault', killOf({ host }, UNTIL_HEALED)])
     await this.awaitTakeOver(true)
     const awaited = new Set<string | undefined>()
     const releases: (() => void)[] = []
@@ -131,7 +131,7 @@ export class RunningExperiment {
     cluster.beforeFetch = () => undefined
     const outcome = this.stopBrokers(ms)
     for (const release of releases) release()
-    cluster.enter(['heal', host])
+    cluster.applyInput(['heal', host])
     return outcome
   }
 
@@ -162,7 +162,7 @@ export class RunningExperiment {
 
   private async kill(role: string): Promise<void> {
     const { cluster } = this
-    cluster.enter(['fault', killOf({ host: cluster.hostsOf(role).at(-1)! })])
+    cluster.applyInput(['fault', killOf({ host: cluster.hostsOf(role).at(-1)! })])
     await cluster.sleep(LINES_MS)
   }
 
@@ -184,9 +184,9 @@ export class RunningExperiment {
     const { server } = plan.cluster
     const wanted = { families: ['partition', 'network', 'crash'], rate: 'high', seed: plan.seed } as const
     const faults = drawFaults(wanted, part, { server, voters: VOTERS, topics: plan.topics })
-    cluster.enter(['faults', faults.map(fault => faultFor(plan.cluster, fault))])
+    cluster.applyInput(['faults', faults.map(fault => faultFor(plan.cluster, fault))])
     await cluster.sleep(partUs(server) / US_PER_MS)
-    cluster.enter(['heal'])
+    cluster.applyInput(['heal'])
   }
 
   /**
@@ -212,7 +212,7 @@ export class RunningExperiment {
     return this.injected > injected && this.hasHit
   }
 
-  private hold({ fault }: AimedFault, message: PassingMessage): Hold {
+  private hold({ fault }: AimedFault, message: InterceptedMessage): Hold {
     const { cluster } = this
     const { outageMs } = this.limits
     const step = { ...message.step, timeoutMs: Math.min(message.step.timeoutMs ?? Infinity, outageMs) }
@@ -239,7 +239,7 @@ export class RunningExperiment {
     })
   }
 
-  private reactionsTo({ host, peer }: PassingMessage): Reactions {
+  private reactionsTo({ host, peer }: InterceptedMessage): Reactions {
     const { cluster } = this
     return {
       // A client that gives up on a request closes its connection, and opens another.

@@ -6,7 +6,7 @@ import type { MetadataMode } from '../../../../config/cluster.ts'
 import type { Conditions } from '../../../../config/conditions.ts'
 import type { Plan } from '../../../../plan/plan.ts'
 import type { Program } from '../../../../service/definition/programs.ts'
-import { shapeOf } from '../../process/process-plan.ts'
+import { workloadShapeOf } from '../../process/process-plan.ts'
 import { COMMAND_SERVER, COMMAND_SERVER_WITH_ZOOKEEPER } from '../../../../service/runtime/process/server-settings.ts'
 import { libraryWorkload } from '../library-workload.ts'
 import { needsUpstream, UPSTREAM_HOST } from '../upstream.ts'
@@ -47,7 +47,7 @@ export function libraryPlan(
 ): Plan {
   const server = metadata === 'zookeeper' ? COMMAND_SERVER_WITH_ZOOKEEPER : COMMAND_SERVER
   const base = servedPlan({ brokers: BROKERS, metadata, topics: [], server, seed, beyondBudget: false }, Date.now())
-  const shape = shapeOf(base)
+  const shape = workloadShapeOf(base)
   const starts = programs.flatMap(({ name, hosts }) => hosts.map(client => ({ client, script: name })))
   const ownProducers = programs.some(({ name }) => name === 'producer') ? [] : HOSTS.producer
   return {

@@ -15,7 +15,7 @@ import {
   type ExperimentResult,
   failuresOf,
   verdictOf,
-  whyTooShort,
+  whyBasicFaultsUntried,
 } from '../../process/sweep-results.ts'
 import type { ConsumerCall } from '../verifiable-protocol.ts'
 import type { LibraryPoint } from './library-cluster.ts'
@@ -152,7 +152,7 @@ export class LibrarySubject implements Subject<LibraryExperiment> {
     const untried = scheduler.waiting.filter(isAimed).filter(one => one.length === 1)
     const isComplete = tried.length >= planned && this.planned !== undefined
     if (ended === 'time' && only === undefined)
-      for (const reason of whyTooShort(tried, untried)) scheduler.unknown(reason)
+      for (const reason of whyBasicFaultsUntried(tried, untried)) scheduler.unknown(reason)
     else if (!isComplete)
       scheduler.unknown(
         coded('client-protocol', 'the runs ended before their experiments, although their checks found nothing'),

@@ -153,9 +153,9 @@ class Experiments {
     const why = this.options.conditions === undefined ? await this.runBaseline() : undefined
     const outcome: RunOutcome =
       why === undefined ? await this.runExperiments() : { unknownReason: why.reason, reasonCode: why.reasonCode }
-    cluster.tell({ stop: true })
+    cluster.recordEvent({ stop: true })
     await cluster.until(() => [...cluster.instances.values()].every(({ isRunning }) => !isRunning), 2 * GRACE_MS)
-    cluster.enter(['service', RUNNER_HOST, { outcome }])
+    cluster.applyInput(['service', RUNNER_HOST, { outcome }])
   }
 
   /** @returns why the programs do not work without faults */

@@ -7,7 +7,7 @@ import type { Workload } from '../../../../../workloads/contract.ts'
 import { causesOf, type ReportedFailure } from '../../../../replay/run-store/report-failure.ts'
 import { count } from '../../../../base/words.ts'
 import { masked } from '../../../../base/secrets/secrets.ts'
-import { limitsMet, secretsInData } from '../recording-warnings.ts'
+import { harnessLimitsHit, secretsInData } from '../recording-warnings.ts'
 import type { ProcessRun } from '../run-processes.ts'
 import { runSubjects } from '../../core/run-subjects.ts'
 import type { SubjectResult } from '../../core/subject.ts'
@@ -32,16 +32,16 @@ import {
   type SweepReports,
 } from './sweep-reports.ts'
 import { SweepThreads } from './sweep-threads.ts'
-import type { CommandSurvey } from '../command-survey.ts'
-import { surveyOf } from '../survey-command.ts'
+import type { CommandSurvey } from '../survey-result.ts'
+import { surveyOf } from '../run-survey.ts'
 import { damageIn, worstDamage } from '../../../../trial/users/damage-risks.ts'
-import { wholeRun } from '../candidates.ts'
+import { wholeRunCandidate } from '../shrink-candidates.ts'
 import { reasonIn, reworded } from '../../../../../checkers/verdict.ts'
-import { listedResults } from './listed-results.ts'
+import { conditionResultsOf } from './condition-results.ts'
 
 export interface CommandRun
   extends
-    Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onSeen' | 'onConfirmed' | 'helpers' | 'causeOf'>,
+    Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onUnconfirmed' | 'onConfirmed' | 'shareRunners' | 'causeOf'>,
     SweepReports {
   /** Receives a failure early, before it is repeated further. The summary has it again, with the final counts. */
   readonly onFailure?: (failure: ReportedFailure) => void
@@ -69,17 +69,17 @@ export function processSubject(
   const told = new Set<Finding>()
   const subject = new ProcessSubject(workload, {
     ...run,
-    helpers: threads.runners,
+    shareRunners: threads.runners,
     referenceThread: threads.references,
     causeOf: async ({ plan, result }, finding) =>
       (await causesOf(unshrunk({ plan, result, finding, workload }), workload, {}))[0]?.code,
-    onSeen: run.onFailure && (failure => reportUnconfirmed(failure, workload, run, output)),
+    onUnconfirmed: run.onFailure && (failure => reportUnconfirmed(failure, workload, run, output)),
     onConfirmed: async failure => {
       if (run.onFailure === undefined) return
       run.onFailure((await reportConfirmed(failure, workload, run, output, 'early')).reported)
       told.add(failure.finding)
     },
-    onPassed: sentence => output.note(`${name}: ${sentence}`),
+    onRequiredRunsPassed: sentence => output.note(`${name}: ${sentence}`),
     warn: warner(name, output),
     note: sentence => printStep(`${name}: ${masked(sentence)}`, output),
     onExperiment: text => output.progress(`${name}: ${text}`, true),
@@ -87,7 +87,7 @@ export function processSubject(
   return Object.assign(subject, {
     report: async (result: SubjectResult) => onSummary?.(await summarise(subject, result, run, output, told)),
     // The threads must end their processes first.
-    close: () => subject.helpers.stop().then(() => threads.close()),
+    close: () => subject.parallelRuns.stop().then(() => threads.close()),
   })
 }
 
@@ -136,11 +136,11 @@ async function summarise(
   const risky = [...swept.variants.risks, ...(swept.conditions?.risks ?? [])]
   const risks = []
   for (const risk of risky) risks.push(await reportRisk(risk, workload, run, output))
-  const tried = listedResults(swept)
+  const tried = conditionResultsOf(swept)
   const stored = run.writesReports
-    ? [...[...failures, ...risky].map(one => one.run), ...swept.failures.described, stalled, bug]
+    ? [...[...failures, ...risky].map(one => one.run), ...swept.failures.reportedEarly, stalled, bug]
     : []
-  new Set(runs.flatMap(({ plan }) => limitsMet(plan))).forEach(warn)
+  new Set(runs.flatMap(({ plan }) => harnessLimitsHit(plan))).forEach(warn)
   new Set(stored.flatMap(one => (one ? secretsInData(one.plan, commandOf(workload)!) : []))).forEach(warn)
   const [first, ...others] = reports
   const furtherFailures = others.map(({ failure, reported }) => ({
@@ -164,8 +164,11 @@ async function summarise(
   }
 }
 
-function allowedDamage({ runs, helpers, workload }: ProcessSubject, options: CommandRun): Pick<SweepSummary, 'damage'> {
-  const all = [...helpers.results, ...runs.map(run => ({ result: run.result, candidate: wholeRun(run) }))]
+function allowedDamage(
+  { runs, parallelRuns, workload }: ProcessSubject,
+  options: CommandRun,
+): Pick<SweepSummary, 'damage'> {
+  const all = [...parallelRuns.results, ...runs.map(run => ({ result: run.result, candidate: wholeRunCandidate(run) }))]
   const damage = all.flatMap(({ result, candidate }) =>
     (result?.verdict === 'valid' ? masked(damageIn(result.results)) : []).map(one => ({
       ...one,
@@ -183,8 +186,8 @@ function explainUnknown(swept: ProcessSubject, result: SubjectResult, run: Comma
   else for (const line of last?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
 }
 
-function sumOf({ runs, helpers }: ProcessSubject) {
-  const all = [...helpers.results, ...runs].flatMap(({ result }) => (result ? summaryOf(result, 0) : []))
+function sumOf({ runs, parallelRuns }: ProcessSubject) {
+  const all = [...parallelRuns.results, ...runs].flatMap(({ result }) => (result ? summaryOf(result, 0) : []))
   const added = (counts: readonly (Readonly<Record<string, number>> | undefined)[]) => {
     const sums: Record<string, number> = {}
     for (const [name, times] of counts.flatMap(one => Object.entries(one ?? {}))) sums[name] = (sums[name] ?? 0) + times

@@ -13,8 +13,8 @@ import { DEFAULT_OUT, prepareReport } from '../../../../replay/run-store/write-a
 import { masked } from '../../../../base/secrets/secrets.ts'
 import type { Sweep } from '../../../../plan/sweep/sweep.ts'
 import { count } from '../../../../base/words.ts'
-import type { Candidate } from '../candidates.ts'
-import type { Confirmed } from '../confirm.ts'
+import type { Candidate } from '../shrink-candidates.ts'
+import type { ReportableViolation } from '../confirm.ts'
 import { experimentText } from '../../../../plan/sweep/experiment.ts'
 import { experimentToken } from '../experiment-token.ts'
 import { isOfStart } from '../../../../config/injection-point.ts'
@@ -127,7 +127,7 @@ export async function reportConfirmed(
 }
 
 export async function reportRisk(
-  risk: Confirmed,
+  risk: ReportableViolation,
   workload: Workload,
   options: SweepReports,
   output: CampaignOutput,

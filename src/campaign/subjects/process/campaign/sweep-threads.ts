@@ -7,7 +7,7 @@ import { IS_COMPILED, programFile } from '../../../../base/package-folder.ts'
 import type { ReferenceRequest, ReferenceThread } from '../parallel-reference.ts'
 import type { ReferenceRun } from '../run-reference.ts'
 import type { Share, ShareResult, ShareRunner } from '../run-share.ts'
-import { MAX_RUNS } from '../sweep-helpers.ts'
+import { MAX_RUNS } from '../parallel-runs.ts'
 import type { SweepWorkerData } from './sweep-worker.ts'
 
 const SCRIPT = programFile('src/campaign/subjects/process/campaign/sweep-worker.js')

@@ -3,7 +3,7 @@
  * shares (subsets of the experiments) or reference runs from the main thread, and posts their results back.
  */
 import { parentPort, workerData } from 'node:worker_threads'
-import { type ReferenceRequest, runRequested } from '../parallel-reference.ts'
+import { type ReferenceRequest, runRequestedReference } from '../parallel-reference.ts'
 import { type Share, type ShareRunner, shareRunner } from '../run-share.ts'
 import { loadConfiguredWorkloads } from '../../../../trial/input/load-config.ts'
 
@@ -21,7 +21,7 @@ async function run(request: Share | ReferenceRequest): Promise<void> {
   const result =
     'experiments' in request
       ? (runShare ??= shareRunner(await loaded))(request, stopped.signal)
-      : runRequested(await loaded, request, stopped.signal)
+      : runRequestedReference(await loaded, request, stopped.signal)
   parentPort!.postMessage(await result)
 }
 

@@ -17,7 +17,7 @@ import { isCall } from '../../../../service/api/service-api.ts'
 import type { ResolvedService } from '../../../../service/definition/resolved-service.ts'
 import { isTarget, sourceOf } from '../../../../service/injection/input-steps.ts'
 import { FIRST_ID } from '../../../../service/side-effects.ts'
-import { BASELINE_BATCHES, type Batch, sendsOf } from '../batches.ts'
+import { BASELINE_BATCHES, type Batch, allInputOf } from '../input-batches.ts'
 
 type Steps = readonly InputOperation[]
 
@@ -34,7 +34,7 @@ interface PlannedService {
 export const hasLateFeeds = (conditions: Conditions | undefined, batches: readonly Batch[]): boolean =>
   conditions?.lateTopics !== undefined && batches.every(({ arrival }) => arrival === undefined)
 
-export function appliedToBatches(batches: readonly Batch[], service: PlannedService): readonly Batch[] {
+export function applyConditionsToBatches(batches: readonly Batch[], service: PlannedService): readonly Batch[] {
   const { idlePartitions, repeatedRequests, addedPartitions } = service.plan.conditions ?? {}
   const isRepeated = (step: InputOperation): boolean => step.f === 'request' && !isCall(service.definition, step)
   return (idlePartitions ? withEmptyPartition(batches, service) : batches).map((batch, index) => {
@@ -49,10 +49,10 @@ export function appliedToBatches(batches: readonly Batch[], service: PlannedServ
   })
 }
 
-/** Gives the plan the input of `appliedToBatches`, and what the conditions need of the cluster. */
-export function appliedToPlan(given: Plan, batches: readonly Batch[], feeds: readonly string[]): Plan {
+/** Gives the plan the input of `applyConditionsToBatches`, and what the conditions need of the cluster. */
+export function applyConditionsToPlan(given: Plan, batches: readonly Batch[], feeds: readonly string[]): Plan {
   const { addedPartitions, rewind } = given.conditions ?? {}
-  const sends = sendsOf(batches)
+  const sends = allInputOf(batches)
   const additions = addedPartitions ? partitionAdditions(given, feeds, 0) : []
   const others = given.operations.filter(one => !isInputOperation(one))
   let plan: Plan = { ...given, operations: [...sends, ...others, ...additions] }
@@ -98,7 +98,7 @@ const changed = (batch: Batch, change: (steps: Steps) => Steps): Batch => ({
  */
 function withEmptyPartition(batches: readonly Batch[], { definition, plan, facts }: PlannedService): readonly Batch[] {
   const records = new AddedRecords(plan, facts)
-  const sends = sendsOf(batches).filter(step => step.f === 'send')
+  const sends = allInputOf(batches).filter(step => step.f === 'send')
   const size = sends.map(send => records.partitionsOf(send)).find(partitions => partitions > 1)
   if (size === undefined) return batches
   const placed = sends.flatMap(send =>
@@ -112,7 +112,7 @@ function withEmptyPartition(batches: readonly Batch[], { definition, plan, facts
   const keyed = new Set(
     placed.flatMap(({ id, partition }, at) => (partition === null && places[at] === empty ? id : [])),
   )
-  const leftOut = new Set(inputGroups(sendsOf(batches)).flatMap(steps => fromFirst(steps, keyed)))
+  const leftOut = new Set(inputGroups(allInputOf(batches)).flatMap(steps => fromFirst(steps, keyed)))
   const change = (steps: Steps): Steps => steps.flatMap(step => (leftOut.has(step) ? [] : (byId.get(step.id) ?? step)))
   return batches.map(batch => {
     const kept = batch.records.filter(step => !leftOut.has(step) && isTarget(definition, step))

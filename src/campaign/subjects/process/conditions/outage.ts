@@ -6,9 +6,9 @@ import type { Millis } from '../../../../base/time.ts'
 import type { Hold } from '../../../../service/runtime/process/contract.ts'
 import { EXPERIMENT_STATE } from '../../../../service/workload/experiment-state.ts'
 import { isIdle } from '../../../../trial/cluster-health.ts'
-import type { LiveCluster, PassingMessage } from '../live-cluster.ts'
+import type { LiveCluster, InterceptedMessage } from '../live-cluster.ts'
 import type { ProcessBaseline } from '../process-baseline.ts'
-import { LATE_MS, STALL_MS } from '../wait-limits.ts'
+import { LATE_WORK_MS, STALL_MS } from '../wait-limits.ts'
 import { outageOf } from '../../../../plan/conditions/gaps.ts'
 
 const isProduce = (one: { readonly kind: string; readonly protocol: string }): boolean =>
@@ -16,11 +16,11 @@ const isProduce = (one: { readonly kind: string; readonly protocol: string }): b
 
 /** Resolves when the cluster works again. The time that a service has to recover counts from then. */
 export async function stopBrokers(cluster: LiveCluster, ms: Millis, onDown: () => void): Promise<void> {
-  cluster.enter(['fault', outageOf(ms)])
+  cluster.applyInput(['fault', outageOf(ms)])
   onDown()
   await cluster.sleep(ms)
   await cluster.until(() => isIdle(cluster.trial), STALL_MS)
-  cluster.tracker.progressAt = cluster.now
+  cluster.tracker.lastProgressAt = cluster.now
 }
 
 /**
@@ -43,7 +43,7 @@ export class KafkaOutage {
     this.awaitsProduce = points.some(isProduce)
   }
 
-  aim({ name, step }: PassingMessage): Hold {
+  intercept({ name, step }: InterceptedMessage): Hold {
     const isWanted = name.startsWith('before') && (this.awaitsProduce ? isProduce(step) : step.kind === 'write')
     return isWanted && step.ids.some(id => this.ids.includes(id)) ? this.begin() : undefined
   }
@@ -69,7 +69,7 @@ export class KafkaOutage {
     const { cluster, ids, ms } = this
     const { stored } = EXPERIMENT_STATE.in(cluster.trial.outside)
     // Feeding must end first: a record that the feeder fails to send would look like one that the service ignores.
-    await cluster.until(() => ids.every(id => stored.has(id) || cluster.tracker.isRequest(id)), LATE_MS)
+    await cluster.until(() => ids.every(id => stored.has(id) || cluster.tracker.isRequest(id)), LATE_WORK_MS)
     await stopBrokers(cluster, ms, onDown)
   }
 }

@@ -14,10 +14,10 @@ import { FIRST_WRITE_MS, MAX_WAIT_MS, STALL_MS } from '../wait-limits.ts'
 const MAX_ROUNDS = 3
 
 /** Counts the fetches of a record since the last commit that lie at least `timeoutMs` apart. */
-export function slowRounds(tracker: RecordTracker, id: number, timeoutMs: Millis): number {
+export function countSlowFetches(tracker: RecordTracker, id: number, timeoutMs: Millis): number {
   let next = tracker.ids.reduce((latest, one) => Math.max(latest, tracker.committedAt(one) ?? 0), 0)
   let rounds = 0
-  for (const { kind, time } of tracker.passed(id))
+  for (const { kind, time } of tracker.messagesOf(id))
     if (kind === 'fetch' && time >= next) [rounds, next] = [rounds + 1, time + msToUs(timeoutMs)]
   return rounds
 }
@@ -27,7 +27,7 @@ export async function watchSlowBatch(
   waits: RecordWaits,
   ids: readonly number[],
   baseline: ProcessBaseline,
-  seeksRisks: boolean,
+  isRiskSearch: boolean,
 ): Promise<Stall | undefined> {
   const { cluster, expected, definition } = waits
   const { tracker } = cluster
@@ -35,15 +35,15 @@ export async function watchSlowBatch(
   const timeoutMs = Math.min(...(baseline.groupTimeoutsMs ?? []))
   // A service may reduce its batches after some failures, so it gets time to recover. A run that only looks for risks
   // (violations that do not change the verdict) does not wait for that.
-  const patienceMs = definition.recoveryMs ?? (seeksRisks ? 0 : STALL_MS)
+  const patienceMs = definition.recoveryMs ?? (isRiskSearch ? 0 : STALL_MS)
   let stall: Stall | undefined
   await waits.until('the backlog to be committed', () => {
     const open = ids.filter(id => !tracker.isCommitted(id))
     const id = open.find(one => expected.hasWrites(one))
-    const times = id === undefined ? 0 : slowRounds(tracker, id, timeoutMs)
-    if (id === undefined || times < MAX_ROUNDS || expected.isLacking(id) || !cluster.isQuietFor(patienceMs))
-      return open.length === 0 || !waits.canGoOn || cluster.isQuietFor(times > 1 ? MAX_WAIT_MS : FIRST_WRITE_MS)
-    const waitedMs = Math.round((cluster.now - tracker.passed(id)[0]!.time) / US_PER_MS)
+    const times = id === undefined ? 0 : countSlowFetches(tracker, id, timeoutMs)
+    if (id === undefined || times < MAX_ROUNDS || expected.hasMissingWrite(id) || !cluster.isQuietFor(patienceMs))
+      return open.length === 0 || !waits.canContinue || cluster.isQuietFor(times > 1 ? MAX_WAIT_MS : FIRST_WRITE_MS)
+    const waitedMs = Math.round((cluster.now - tracker.messagesOf(id)[0]!.time) / US_PER_MS)
     stall = { id, ...EXPERIMENT_STATE.in(cluster.trial.outside).stored.get(id), waitedMs, evidence: 'repeats-batch' }
     return true
   })

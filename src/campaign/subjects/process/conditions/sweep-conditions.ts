@@ -5,19 +5,11 @@
  */
 import type { Millis } from '../../../../base/time.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
-import type { Scheduler } from '../../core/scheduler.ts'
 import { INTERRUPTED } from '../../core/subject.ts'
-import {
-  conditionEntries,
-  type ConditionName,
-  hasConditions,
-  type ServiceFacts,
-} from '../../../../config/conditions.ts'
+import { conditionEntries, hasConditions } from '../../../../config/conditions.ts'
 import { describeConditions } from '../../../../plan/conditions/describe-conditions.ts'
 import { type ConditionCase, type ConditionPlan, planConditions } from '../../../../plan/conditions/plan-conditions.ts'
-import { BASIC_FAULTS, type ExperimentFault } from '../../../../plan/sweep/fault-catalogue.ts'
-import type { ServiceDefinition } from '../../../../service/definition/definition.ts'
-import { hasSingleRecords } from '../../../../service/input/generate-entity.ts'
+import { BASIC_FAULTS } from '../../../../plan/sweep/fault-catalogue.ts'
 import { REJECTED_LARGE } from '../../../../service/verdict/exceptions/large-records.ts'
 import { type ListedRun, RunList, type RunResult } from '../../../../plan/conditions/run-list.ts'
 import {
@@ -26,23 +18,28 @@ import {
   type ProbeVerdict,
   RiskSearch,
 } from '../../../../plan/conditions/risk-search.ts'
-import { ADD_RECORDS } from '../batches.ts'
-import type { Candidate } from '../candidates.ts'
-import { confirm, type Confirmed } from '../confirm.ts'
-import type { ProcessBaseline } from '../process-baseline.ts'
+import type { Candidate } from '../shrink-candidates.ts'
+import { confirm, type ReportableViolation } from '../confirm.ts'
 import type { ProcessRun } from '../run-processes.ts'
-import type { RunCosts } from '../run-costs.ts'
-import { inputShareOf } from '../throughput.ts'
+import { inputScaleOf } from '../throughput.ts'
 import { hasStalled } from '../stalled-run.ts'
 import { requestFor, type RunRequest } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'
-import { failuresOf, verdictOf } from '../sweep-results.ts'
+import { verdictOf } from '../sweep-results.ts'
 import { coded } from '../../../../../checkers/verdict.ts'
 import { withFailureResponses } from '../../../../service/definition/failure-responses.ts'
 import { requiringLine, responseProbes } from '../../../../plan/sweep/response-probes.ts'
 import { isSameExperiment } from '../../../../plan/sweep/experiment.ts'
 import { STATED_TOMBSTONES } from '../../../../plan/conditions/broken-kinds.ts'
 import { valueOfKind } from '../../../../config/feeding.ts'
+import {
+  certainFailureOf,
+  type ConditionHost,
+  mayBeDelegated,
+  type PlannedRun,
+  type SweptService,
+  whyInapplicable,
+} from './condition-runs.ts'
 
 /** No search for a risk begins once conditions have taken this share of the time of the other experiments. */
 const SHARE_OF_TIME = 0.5
@@ -52,51 +49,8 @@ const MIN_RISK_MS = 30_000
 const MAX_OVERRUN_MS = 60_000
 const SMALL_RECORD_BYTES = 200
 
-type PlannedRun = ConditionCase & { readonly instances: number }
-
-interface SweptService {
-  /** The definition, including the feeds that the sweep has learned. */
-  readonly definition: ServiceDefinition
-  readonly facts: ServiceFacts
-  readonly baseline: ProcessBaseline
-  readonly faults: readonly ExperimentFault[]
-  readonly instances: number
-}
-
-export interface ConditionHost {
-  readonly scheduler: Scheduler<unknown>
-  readonly costs: RunCosts
-  readonly list: RunList
-  start(request: RunRequest): Promise<ProcessRun>
-  /** Counts a run for the verdict, and confirms its failure. */
-  check(run: ProcessRun): Promise<void>
-  /** Confirms a violation that has turned out to lie within the bounds. */
-  confirm(found: Confirmed): Promise<void>
-  /** Gives the run to another thread. @returns whether it passes there, or undefined if no thread is free */
-  lend(one: PlannedRun, seeksRisks: boolean): Promise<boolean> | undefined
-}
-
-function whyNot(name: ConditionName, { definition, baseline }: SweptService): string | undefined {
-  const { feeds } = definition
-  if (name === 'rewind' && baseline.commitMs === undefined) return 'it commits no offsets'
-  if (name === 'idlePartitions' && feeds.every(({ partitions }) => partitions === 1))
-    return 'each feed has a single partition'
-  const getsRecords = feeds.some(feed => hasSingleRecords(definition, feed))
-  return !getsRecords && ADD_RECORDS.some(one => one === name) ? 'it gets no single records' : undefined
-}
-
-/**
- * Whether another thread may make this run. That thread learns its baseline from the run's own records, so it would
- * mistake the loss of large or old records for deliberate filtering.
- */
-const mayBeLent = ({ conditions }: PlannedRun): boolean => (conditions.recordSize ?? conditions.recordAge) === undefined
-
-/** A run that has stalled gets no reference runs, so its other findings are not certain. */
-const certainFailureOf = (run: ProcessRun) =>
-  failuresOf(run).find(({ anomaly }) => anomaly === 'no-progress' || !hasStalled(run))
-
 export class SweepConditions {
-  readonly risks: Confirmed[] = []
+  readonly risks: ReportableViolation[] = []
   /** Whether the runs within the bounds were put off until the end of the first tier. */
   awaitsFirstTier = false
   private readonly service: SweptService
@@ -107,15 +61,15 @@ export class SweepConditions {
 
   constructor(service: SweptService, options: SweepOptions, host: ConditionHost) {
     const { facts, baseline, faults } = service
-    const able = { runtime: 'command', faults, inputShare: inputShareOf(host.costs.recordMs) } as const
-    this.plan = planConditions(facts, baseline, { ...able, whyNot: name => whyNot(name, service) })
+    const able = { runtime: 'command', faults, inputShare: inputScaleOf(host.costs.recordMs) } as const
+    this.plan = planConditions(facts, baseline, { ...able, whyNot: name => whyInapplicable(name, service) })
     this.service = service
     this.options = options
     this.host = host
   }
 
   /** Makes the runs for the input that the fields of the definition ask for. */
-  async tryFields(): Promise<void> {
+  async runDeclaredInput(): Promise<void> {
     const { service, options, host } = this
     const { scheduler } = host
     for (const [name] of conditionEntries(options.conditions)) {
@@ -127,18 +81,18 @@ export class SweepConditions {
   }
 
   /** Conditions that the user has named apply to the experiments, so a sweep without experiments needs an extra run. */
-  async tryNamed(): Promise<void> {
+  async runNamedConditions(): Promise<void> {
     const { conditions = {} } = this.options
     if (hasConditions(conditions))
       await this.require([{ conditions, experiments: [[]], instances: this.service.instances }])
   }
 
   /** Makes the runs within the stated bounds. Later calls do nothing. */
-  async tryBounds(isInFirstTier = false): Promise<void> {
+  async runWithinBounds(isInFirstTier = false): Promise<void> {
     if (this.withinBoundsMs !== undefined) return
     const { deadline, limit } = this.host.scheduler
     // With a slow service, these runs could take the time in which the first tier would find a loss.
-    const isSlow = inputShareOf(this.host.costs.recordMs) < 1
+    const isSlow = inputScaleOf(this.host.costs.recordMs) < 1
     this.awaitsFirstTier = isInFirstTier && isSlow && deadline < Infinity && limit === undefined
     if (this.awaitsFirstTier) return
     const began = Date.now()
@@ -146,7 +100,7 @@ export class SweepConditions {
     this.withinBoundsMs = Date.now() - began
   }
 
-  /** Estimates the runs that are still to come. The parameters are what `seekRisks` is expected to get. */
+  /** Estimates the runs that are still to come. The parameters are what `searchForRisks` is expected to get. */
   remainingMs(sweptMs: Millis, isWhole: boolean): Millis {
     const open = this.withinBoundsMs === undefined ? this.ownOf(this.plan.withinBounds) : []
     const boundsMs = open.reduce((ms, one) => ms + this.msOf(one), 0)
@@ -212,7 +166,7 @@ export class SweepConditions {
    * Makes the runs beyond the stated bounds, as far as time allows.
    * @param isWhole whether the sweep has tried all experiments of its shard, and `--rounds` has left out none
    */
-  async seekRisks(sweptMs: Millis, isWhole: boolean): Promise<void> {
+  async searchForRisks(sweptMs: Millis, isWhole: boolean): Promise<void> {
     const cases = this.ownOf(this.plan.probes)
     const why = this.whyNoRisks(isWhole)
     if (why !== undefined) return cases.forEach(one => this.list(one, 'not-run', why))
@@ -278,20 +232,22 @@ export class SweepConditions {
   /** Gives all runs but the first to free threads. A run that does not pass there is repeated in this thread. */
   private async share(
     cases: readonly PlannedRun[],
-    seeksRisks: boolean,
+    isRiskSearch: boolean,
     runHere: (one: PlannedRun, isSuspect: boolean) => Promise<void>,
   ): Promise<void> {
-    const lent = new Map<PlannedRun, Promise<boolean>>()
+    const delegated = new Map<PlannedRun, Promise<boolean>>()
     for (const one of cases) {
-      if (lent.has(one)) continue
-      for (const later of cases.slice(cases.indexOf(one) + 1).filter(other => !lent.has(other) && mayBeLent(other))) {
+      if (delegated.has(one)) continue
+      for (const later of cases
+        .slice(cases.indexOf(one) + 1)
+        .filter(other => !delegated.has(other) && mayBeDelegated(other))) {
         // Runs for risks are lent only at the start, because their time may be over after the first run.
-        const passes = seeksRisks && one !== cases[0] ? undefined : this.host.lend(later, seeksRisks)
-        if (passes !== undefined) lent.set(later, passes)
+        const passes = isRiskSearch && one !== cases[0] ? undefined : this.host.delegate(later, isRiskSearch)
+        if (passes !== undefined) delegated.set(later, passes)
       }
       await runHere(one, false)
     }
-    for (const [one, passes] of lent)
+    for (const [one, passes] of delegated)
       if (await passes) this.list(one, 'valid')
       else await runHere(one, true)
   }
@@ -316,8 +272,8 @@ export class SweepConditions {
   /** @param isSuspect whether the run has failed to pass in another thread, which makes it worth a late run */
   private async seekIn(one: PlannedRun, deadline: number, isSuspect: boolean): Promise<void> {
     const { scheduler } = this.host
-    const confirmed = new Map<ProbeRun['choice'], Confirmed>()
-    let last: Confirmed | undefined
+    const confirmed = new Map<ProbeRun['choice'], ReportableViolation>()
+    let last: ReportableViolation | undefined
     const execute = async ({ choice: { conditions } }: ProbeRun): Promise<ProbeVerdict> => {
       const run = await this.start({ ...one, conditions }, true)
       const { verdict, reason } = verdictOf(run)
@@ -356,7 +312,7 @@ export class SweepConditions {
   }
 
   /** Confirms and shrinks a violation. @returns undefined if the violation does not recur */
-  private async reduce(found: Confirmed, deadline: number): Promise<Confirmed | undefined> {
+  private async reduce(found: ReportableViolation, deadline: number): Promise<ReportableViolation | undefined> {
     const { run, finding, conditions, experiments } = found
     // A stall has its own evidence and takes long to repeat, and a single condition leaves nothing to remove.
     const isAlone = conditionEntries(conditions).length === 1 && experiments.flat().length === 0
@@ -372,17 +328,17 @@ export class SweepConditions {
     return confirmed.failed > 0 ? confirmed : undefined
   }
 
-  private start(candidate: Candidate, seeksRisks: boolean, more?: Partial<RunRequest>): Promise<ProcessRun> {
+  private start(candidate: Candidate, isRiskSearch: boolean, more?: Partial<RunRequest>): Promise<ProcessRun> {
     const when = hasConditions(candidate.conditions)
       ? `when ${describeConditions(candidate.conditions)}`
       : candidate.experiments.flat().some(({ response }) => response)
         ? 'when hosts refuse calls'
         : 'without conditions'
-    this.options.onExperiment?.(`${seeksRisks ? 'looking for risks' : 'trying the service'} ${when}`)
+    this.options.onExperiment?.(`${isRiskSearch ? 'looking for risks' : 'trying the service'} ${when}`)
     // A probe must not pass with only some of its experiments, so it is interrupted instead.
     const { deadline } = this.host.scheduler
-    const request = seeksRisks ? { ...requestFor(candidate), deadline } : requestFor(candidate, deadline)
-    return this.host.start({ ...request, seeksRisks, ...more })
+    const request = isRiskSearch ? { ...requestFor(candidate), deadline } : requestFor(candidate, deadline)
+    return this.host.start({ ...request, isRiskSearch, ...more })
   }
 
   /** The other conditions of a run still need a verdict if the service has rejected its large records. */

@@ -21,14 +21,14 @@ import { commandOf } from '../../../../service/workload/command-workload.ts'
 import { acceptedMix, chooseUpdates, reasonOfError, unusableVariant } from '../../../../trial/users/input-variants.ts'
 import type { Scheduler } from '../../core/scheduler.ts'
 import { INTERRUPTED } from '../../core/subject.ts'
-import { confirm, type Confirmed } from '../confirm.ts'
+import { confirm, type ReportableViolation } from '../confirm.ts'
 import { commitsRarely } from '../record-waits.ts'
 import type { RunCosts } from '../run-costs.ts'
 import type { ProcessRun } from '../run-processes.ts'
 import { requestFor } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import { failuresOf, verdictOf } from '../sweep-results.ts'
-import type { SweepRuns } from '../sweep-runs.ts'
+import type { SweepRunner } from '../sweep-runner.ts'
 import { MAX_EXPERIMENTS, variantExperiments } from './variant-experiments.ts'
 
 const MAX_VARIANTS = 2
@@ -42,8 +42,8 @@ type Check = (run: ProcessRun) => Promise<void>
 
 export class SweepVariants {
   /** The confirmed violations that are reported without changing the verdict. */
-  readonly risks: Confirmed[] = []
-  private readonly plain: SweepRuns
+  readonly risks: ReportableViolation[] = []
+  private readonly plain: SweepRunner
   private readonly options: SweepOptions
   /** The sweep's runs under conditions are added to this list too. */
   readonly list: RunList
@@ -52,7 +52,7 @@ export class SweepVariants {
   private hasBegun = false
 
   /** @param plain makes the runs with the input of the definition */
-  constructor(plain: SweepRuns, options: SweepOptions) {
+  constructor(plain: SweepRunner, options: SweepOptions) {
     this.list = new RunList(plain.workload.facts!.conditions)
     this.plain = plain
     this.options = options
@@ -65,9 +65,9 @@ export class SweepVariants {
   }
 
   /** @throws TrialError('config') if the service rejects the named variant without faults */
-  async runnerOfNamed(): Promise<SweepRuns> {
+  async runnerOfNamed(): Promise<SweepRunner> {
     const { plain, named } = this
-    const why = await plain.whyRejects(named!)
+    const why = await plain.whyVariantRejected(named!)
     if (why !== undefined) throw unusableVariant(plain.workload, named!, why, this.names())
     return plain.forVariant(named)
   }
@@ -76,15 +76,15 @@ export class SweepVariants {
   async tryIfDue(plan: SweepPlan, scheduler: Scheduler<Experiment>, check: Check): Promise<void> {
     if (this.hasBegun || !this.isDue(plan, scheduler)) return
     this.hasBegun = true
-    if (!this.seeksRisks) await this.tryVariants(scheduler, check)
+    if (!this.givesOnlyRisks) await this.tryVariants(scheduler, check)
     await this.tryUpdates(scheduler, check)
   }
 
   /** Tries the variants that give only risks, after a sweep that has passed. */
-  async seekRisks(plan: SweepPlan, scheduler: Scheduler<Experiment>): Promise<void> {
+  async searchForRisks(plan: SweepPlan, scheduler: Scheduler<Experiment>): Promise<void> {
     if (!this.applies(plan, scheduler) || !this.wantsRisks) return
     try {
-      if (this.seeksRisks) await this.tryVariants(scheduler)
+      if (this.givesOnlyRisks) await this.tryVariants(scheduler)
       await this.tryUpdates(scheduler)
     } catch (error) {
       if (error !== INTERRUPTED) throw error
@@ -95,7 +95,7 @@ export class SweepVariants {
   remainingMs(plan: SweepPlan, scheduler: Scheduler<Experiment>, costs: RunCosts): Millis {
     if (!this.applies(plan, scheduler)) return 0
     const { plain, hasBegun, wantsRisks } = this
-    const names = (this.seeksRisks ? wantsRisks : !hasBegun) ? this.names() : []
+    const names = (this.givesOnlyRisks ? wantsRisks : !hasBegun) ? this.names() : []
     const inputs = Math.min(MAX_VARIANTS, new Set(names.map(name => canBeMixed(name) || name)).size)
     const updates = (hasBegun ? 0 : this.statedUpdates.length) + (wantsRisks ? this.inferredUpdates.length : 0)
     const { length } = variantExperiments(plain.baseline!.points, plain.baseline!.points, this.options.faults)
@@ -118,7 +118,7 @@ export class SweepVariants {
       }
     } catch (error) {
       // The sweep only looks for risks after it has passed, so an interruption here does not change its verdict.
-      if (error !== INTERRUPTED || !this.seeksRisks) throw error
+      if (error !== INTERRUPTED || !this.givesOnlyRisks) throw error
     }
     const isOpen = (name: string): boolean =>
       !this.list.entries.some(({ choice }) => choice.variant === name) && this.reasons.get(name) === undefined
@@ -135,7 +135,7 @@ export class SweepVariants {
   }
 
   private get candidates() {
-    const { workload, serialBaseline: baseline } = this.plain
+    const { workload, baselineReference: baseline } = this.plain
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return []
     const passed = this.list.entries.flatMap(({ choice, result }) => (result === 'valid' && choice.variant) || [])
     // Each candidate costs a start of the service, so a field is only tried if a run has shown an update by it.
@@ -146,7 +146,7 @@ export class SweepVariants {
 
   /** @param check if it is given, the stated updates are tried, and otherwise the inferred ones */
   private async tryUpdates(scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
-    const { workload, serialBaseline: baseline } = this.plain
+    const { workload, baselineReference: baseline } = this.plain
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return
     if (!this.hasTime(scheduler)) {
       for (const name of check ? this.statedUpdates : this.inferredUpdates) this.list.addVariant(name, 'not-run')
@@ -172,7 +172,7 @@ export class SweepVariants {
   private async whyNot(name: string): Promise<string | undefined> {
     const { plain, reasons } = this
     if (!reasons.has(name))
-      reasons.set(name, await plain.whyRejects(name).catch((error: unknown) => this.reasonOf(name, error)))
+      reasons.set(name, await plain.whyVariantRejected(name).catch((error: unknown) => this.reasonOf(name, error)))
     return reasons.get(name)
   }
 
@@ -180,12 +180,12 @@ export class SweepVariants {
     for (const [name, why] of Object.entries(reasons)) this.list.addVariant(name, 'dropped', why)
   }
 
-  private get seeksRisks(): boolean {
+  private get givesOnlyRisks(): boolean {
     return this.list.stated.unstatedForVariants.length > 0
   }
 
   private get wantsRisks(): boolean {
-    return !this.options.skipsRisks && !(this.seeksRisks && this.options.sharesTime)
+    return !this.options.skipsRisks && !(this.givesOnlyRisks && this.options.sharesTime)
   }
 
   private applies({ singles, experiments }: SweepPlan, { unknownReason, shard }: Scheduler<Experiment>): boolean {
@@ -202,7 +202,7 @@ export class SweepVariants {
   }
 
   private names(): readonly string[] {
-    const { workload, serialBaseline: baseline } = this.plain
+    const { workload, baselineReference: baseline } = this.plain
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return []
     return chooseVariants(variableInput(commandOf(workload)!.definition), baseline, [])
   }
@@ -234,7 +234,7 @@ export class SweepVariants {
     const runner = plain.forVariant(name)
     const run = await runner.start({
       maxExperiments: MAX_EXPERIMENTS,
-      isBlind: true,
+      ignoresSuspicions: true,
       next: ({ points }, finished) => {
         const { length } = finished
         // Two reference runs may repeat these records.

@@ -13,7 +13,7 @@ import { entityStepOf, LASTING_ENTITIES } from '../../../../service/variants/mix
 import { RECORDS_PER_ENTITY } from '../../../../service/variants/shared-entities.ts'
 import type { VariedService } from '../../../../service/variants/varied-service.ts'
 import type { CommandService } from '../../../../service/workload/command-workload.ts'
-import { BASELINE_BATCHES, type Batch, generateBatches, sendsOf } from '../batches.ts'
+import { BASELINE_BATCHES, type Batch, generateBatches, allInputOf } from '../input-batches.ts'
 
 /** A batch has two entities for every two feeds (input topics) or routes. */
 const RECORDS = 2 * RECORDS_PER_ENTITY
@@ -31,7 +31,7 @@ export function variedBatches(
   const batches = generateBatches(service, seed, Math.min(experiments, MAX_EXPERIMENTS), conditions)
   const isVaried = (step: InputOperation): boolean =>
     step.input === undefined && input.templates.some(({ name }) => name === sourceOf(step))
-  let nextId = RECORDS * (1 + Math.floor(Math.max(0, ...sendsOf(batches).map(({ id }) => id)) / RECORDS))
+  let nextId = RECORDS * (1 + Math.floor(Math.max(0, ...allInputOf(batches).map(({ id }) => id)) / RECORDS))
   // The index of its batch serves as the time of a record, since the variant moves related records to the same time.
   const added = batches.flatMap(({ records }, at) =>
     modelsOf(records.filter(isVaried), nextId).map((model): InputOperation => {

@@ -7,7 +7,7 @@ import { type Call, maskedCall, originalCall } from '../../../../../src/service/
 import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'
 import { secretsInData } from '../../../../../src/campaign/subjects/process/recording-warnings.ts'
 import { messageOfCall } from '../../../../../src/service/injection/statement-messages.ts'
-import { withCurrentNames } from '../../../../../src/campaign/subjects/process/stored-names.ts'
+import { withCurrentNames } from '../../../../../src/campaign/subjects/process/token-point-names.ts'
 import { idsIn, sideEffectOfCall } from '../../../../../src/service/side-effects.ts'
 import { resolveService } from '../../../../../src/service/definition/resolve-service.ts'
 

@@ -27,7 +27,7 @@ function namesWithoutPrograms(points: readonly InjectionPoint[]): ReadonlyMap<st
 }
 
 /** The experiments of a token, with the names that their injection points have in this baseline. */
-export function inBaseline(
+export function withBaselineNames(
   stored: readonly Experiment[],
   points: readonly InjectionPoint[],
   secrets: Pick<ProjectSecrets, 'masks' | 'settings'>,

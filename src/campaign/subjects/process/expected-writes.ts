@@ -4,13 +4,13 @@
  */
 import { sinkName } from '../../../base/sink-name.ts'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
-import type { Passed, RecordTracker } from './record-tracker.ts'
+import type { TrackedMessage, RecordTracker } from './record-tracker.ts'
 
 /** Maps each kind of record (see `StepLabel`) to the writes that all such records cause without faults. */
-export type UsualWrites = ReadonlyMap<string, readonly string[]>
+export type BaselineWrites = ReadonlyMap<string, readonly string[]>
 
 /** Counts the responses to each write, by the name of its injection point. */
-function writesIn(passed: readonly Passed[]): ReadonlyMap<string, number> {
+function writesIn(passed: readonly TrackedMessage[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>()
   for (const { point, kind } of passed)
     if (kind === 'write' && point.startsWith('after')) counts.set(point, (counts.get(point) ?? 0) + 1)
@@ -18,7 +18,7 @@ function writesIn(passed: readonly Passed[]): ReadonlyMap<string, number> {
 }
 
 /** Lists the writes that got a response. A send with acks=0 gets none, so its request counts. */
-const confirmedIn = (passed: readonly Passed[]): readonly string[] =>
+const confirmedIn = (passed: readonly TrackedMessage[]): readonly string[] =>
   passed.flatMap(({ point, kind, acks }) =>
     kind === 'write' && (acks === 0 || point.startsWith('after')) ? [point] : [],
   )
@@ -26,7 +26,7 @@ const confirmedIn = (passed: readonly Passed[]): readonly string[] =>
 const isStored = (name: string): boolean => /^\w+ (?:postgres|mysql|mongodb|redis) /.test(name)
 
 /** Compares the writes for a record with those for the baseline records, whose writes may still be arriving. */
-export class Expectations {
+export class ExpectedWrites {
   /** Whether the baseline has shown that a cache of Kafka Streams sends one result for several records. */
   combinesWrites = false
   private readonly tracker: RecordTracker
@@ -38,47 +38,47 @@ export class Expectations {
   }
 
   hasWrites(id: number): boolean {
-    return this.tracker.passed(id).some(({ kind }) => kind === 'write')
+    return this.tracker.messagesOf(id).some(({ kind }) => kind === 'write')
   }
 
   /** The ids that this feed or route had in the baseline. */
-  baselineOf(source: string): readonly number[] {
+  baselineIdsOf(source: string): readonly number[] {
     return this.baselineIds.filter(id => this.tracker.feedOf(id) === source)
   }
 
   /** Whether the record still lacks a write that the baseline records of its feed had. */
-  isLacking(id: number): boolean {
-    if (this.tracker.isCall(id)) return this.tracker.outcomeOf(id) === undefined
-    const { done, lacking } = this.compare(id)
-    if (this.isCombined(id, lacking) || this.seemsFiltered(id)) return false
+  hasMissingWrite(id: number): boolean {
+    if (this.tracker.isApiCall(id)) return this.tracker.outcomeOf(id) === undefined
+    const { done, missing } = this.compare(id)
+    if (this.isCombined(id, missing) || this.seemsFiltered(id)) return false
     // A request that has failed may have all of its writes or none.
-    return done.length === 0 ? !this.tracker.hasFailed(id) : lacking.length > 0
+    return done.length === 0 ? !this.tracker.hasFailed(id) : missing.length > 0
   }
 
   /**
    * Whether the record is stored in a database and only writes to other sinks are missing, which the relay of an outbox
    * may still make.
-   * @param pollsResults whether the service polls a table in which it has stored records
+   * @param pollsOwnWrites whether the service polls a table in which it has stored records
    */
-  isHandedOver(id: number, pollsResults: boolean): boolean {
-    const { done, lacking } = this.compare(id)
-    const hasRelay = pollsResults || this.baselineIds.some(other => this.writesAfterResponse(other))
+  mayAwaitRelay(id: number, pollsOwnWrites: boolean): boolean {
+    const { done, missing } = this.compare(id)
+    const hasRelay = pollsOwnWrites || this.baselineIds.some(other => this.writesAfterResponse(other))
     if (this.tracker.isRequest(id) && !hasRelay) return false
-    return done.some(isStored) && lacking.some(name => !isStored(name)) && !lacking.some(name => /commit/i.test(name))
+    return done.some(isStored) && missing.some(name => !isStored(name)) && !missing.some(name => /commit/i.test(name))
   }
 
   /**
    * Whether the first send that this record lacks has begun, for some record of the baseline, before that record's
    * commit or response. One record is enough, because a send that is not awaited races with the commit.
    */
-  isSentAtOnce(id: number): boolean {
+  isSentBeforeAck(id: number): boolean {
     const { tracker } = this
     const send = this.compare(id)
-      .lacking.find(name => !isStored(name))
+      .missing.find(name => !isStored(name))
       ?.replace(/^after/, 'before')
-    return this.baselineOf(tracker.feedOf(id)).some(other =>
+    return this.baselineIdsOf(tracker.feedOf(id)).some(other =>
       tracker
-        .passed(other)
+        .messagesOf(other)
         .some(
           ({ point, time, program }) => point === send && time <= (tracker.acknowledgedAt(other, program) ?? -Infinity),
         ),
@@ -86,25 +86,25 @@ export class Expectations {
   }
 
   /** Returns the program that makes the record's first missing write, if that program has fetched the record. */
-  owingConsumer(id: number): string | undefined {
-    const [next] = this.compare(id).lacking
+  programOfMissingWrite(id: number): string | undefined {
+    const [next] = this.compare(id).missing
     const program = this.modelsOf(id)[0]?.find(({ point }) => point === next)?.program
-    const isFetch = (one: Passed): boolean =>
+    const isFetch = (one: TrackedMessage): boolean =>
       one.program === program && one.kind === 'fetch' && one.protocol === 'kafka'
-    return this.tracker.passed(id).some(isFetch) ? program : undefined
+    return this.tracker.messagesOf(id).some(isFetch) ? program : undefined
   }
 
   /** Whether all writes for the record went to databases, from where a relay may still forward it. */
-  isOnlyStored(id: number): boolean {
-    return confirmedIn(this.tracker.passed(id)).every(isStored)
+  hasOnlyDatabaseWrites(id: number): boolean {
+    return confirmedIn(this.tracker.messagesOf(id)).every(isStored)
   }
 
   /** Whether more writes may follow: the record has a write without an id, and no commit has come after that write. */
   mayWriteWithoutId(id: number): boolean {
     const acknowledgedAt = this.tracker.acknowledgedAt(id) ?? -Infinity
     return this.tracker
-      .passed(id)
-      .some(({ kind, isByTime, time }) => isByTime && kind === 'write' && time > acknowledgedAt)
+      .messagesOf(id)
+      .some(({ kind, isAttributedByTime, time }) => isAttributedByTime && kind === 'write' && time > acknowledgedAt)
   }
 
   /**
@@ -113,14 +113,14 @@ export class Expectations {
    */
   isFlushed(id: number): boolean {
     const { tracker } = this
-    const passed = tracker.passed(id)
-    const isForwarded = ({ sink, isByTime }: Passed): boolean =>
-      isByTime === true && [...tracker.readers.keys()].some(topic => sink === sinkName('topic', topic))
+    const passed = tracker.messagesOf(id)
+    const isForwarded = ({ sink, isAttributedByTime }: TrackedMessage): boolean =>
+      isAttributedByTime === true && [...tracker.groupsByTopic.keys()].some(topic => sink === sinkName('topic', topic))
     const last = passed.findLast(({ kind }) => kind === 'write' || kind === 'commit')
     return tracker.isCommitted(id) && (last?.kind === 'commit' || this.combinesWrites) && !passed.some(isForwarded)
   }
 
-  get usualWrites(): UsualWrites {
+  get baselineWrites(): BaselineWrites {
     return new Map(this.baselineIds.map(id => [this.tracker.kindOf(id), this.usualFor(id)]))
   }
 
@@ -128,20 +128,20 @@ export class Expectations {
    * Whether the record has all writes in `usual`. Comparing the baseline records of a run with each other is not
    * enough, because a relay may be late for all of them.
    */
-  hasAll(id: number, usual: UsualWrites): boolean {
-    const done = confirmedIn(this.tracker.passed(id))
-    const lacking = (usual.get(this.tracker.kindOf(id)) ?? []).filter(name => !done.includes(name))
-    return lacking.length === 0 || this.isCombined(id, lacking) || this.seemsFiltered(id)
+  hasAllWrites(id: number, usual: BaselineWrites): boolean {
+    const done = confirmedIn(this.tracker.messagesOf(id))
+    const missing = (usual.get(this.tracker.kindOf(id)) ?? []).filter(name => !done.includes(name))
+    return missing.length === 0 || this.isCombined(id, missing) || this.seemsFiltered(id)
   }
 
   /** Whether the service has fetched a record that it may ignore, and has ignored its kind in the baseline. */
   private seemsFiltered(id: number): boolean {
     const { tracker, baselineIds } = this
-    if (!tracker.mayBeFiltered(id) || tracker.passed(id).length === 0 || this.hasWrites(id)) return false
+    if (!tracker.mayBeFiltered(id) || tracker.messagesOf(id).length === 0 || this.hasWrites(id)) return false
     const alike = baselineIds.filter(one => tracker.kindOf(one) === tracker.kindOf(id))
     // Until some record of the feed has a write, the service may just be slow.
-    const isAtWork = this.baselineOf(tracker.feedOf(id)).some(one => this.hasWrites(one))
-    if (!isAtWork || (alike.length > 0 && alike.every(one => this.hasWrites(one)))) return false
+    const producesResults = this.baselineIdsOf(tracker.feedOf(id)).some(one => this.hasWrites(one))
+    if (!producesResults || (alike.length > 0 && alike.every(one => this.hasWrites(one)))) return false
     return tracker.isCommitted(id) || !alike.some(one => this.hasWrites(one))
   }
 
@@ -149,53 +149,53 @@ export class Expectations {
    * Whether each of these writes was made for another record, between this record's fetch and its commit. A cache
    * combines writes, and one request may hold the writes for several steps of an entity.
    */
-  private isCombined(id: number, lacking: readonly string[]): boolean {
+  private isCombined(id: number, missing: readonly string[]): boolean {
     const { tracker } = this
-    if (lacking.length === 0 || !tracker.isCommitted(id)) return false
-    const own = tracker.passed(id)
+    if (missing.length === 0 || !tracker.isCommitted(id)) return false
+    const own = tracker.messagesOf(id)
     const [from, until] = [own[0]?.time ?? Infinity, own.at(-1)?.time ?? 0]
     const between = (this.combinesWrites ? tracker.ids : tracker.fetchedStepsOf(tracker.entityOf(id)))
-      .flatMap(other => tracker.passed(other))
+      .flatMap(other => tracker.messagesOf(other))
       .filter(({ time }) => from < time && time <= until)
-    return lacking.every(name => between.some(({ point }) => point === name))
+    return missing.every(name => between.some(({ point }) => point === name))
   }
 
   private writesAfterResponse(id: number): boolean {
     const respondedAt = this.tracker.respondedAt(id) ?? Infinity
-    return this.tracker.passed(id).some(({ kind, time }) => kind === 'write' && time > respondedAt)
+    return this.tracker.messagesOf(id).some(({ kind, time }) => kind === 'write' && time > respondedAt)
   }
 
   private usualFor(id: number): readonly string[] {
-    if (this.tracker.isCall(id)) return []
+    if (this.tracker.isApiCall(id)) return []
     const [first = [], ...others] = this.modelsOf(id).map(confirmedIn)
     return first.filter(name => others.every(other => other.includes(name)))
   }
 
-  private compare(id: number): { readonly done: readonly string[]; readonly lacking: readonly string[] } {
-    const done = confirmedIn(this.tracker.passed(id))
-    return { done, lacking: this.usualFor(id).filter(name => !done.includes(name)) }
+  private compare(id: number): { readonly done: readonly string[]; readonly missing: readonly string[] } {
+    const done = confirmedIn(this.tracker.messagesOf(id))
+    return { done, missing: this.usualFor(id).filter(name => !done.includes(name)) }
   }
 
   /** Whether a write was made more often for this record than for any baseline record of its feed. */
-  isRepeated(id: number): boolean {
-    if (this.tracker.isCall(id)) return false
+  hasRepeatedWrite(id: number): boolean {
+    if (this.tracker.isApiCall(id)) return false
     const models = this.modelsOf(id).map(passed => writesIn(passed))
     return (
       models.length > 0 &&
-      [...writesIn(this.tracker.passed(id))].some(([name, count]) =>
+      [...writesIn(this.tracker.messagesOf(id))].some(([name, count]) =>
         models.every(model => count > (model.get(name) ?? 1)),
       )
     )
   }
 
   /** The longest delay in the baseline between a write for a record and the record's previous message. */
-  get lateMs(): Millis {
+  get writeDelayMs(): Millis {
     const gaps = this.baselineIds.flatMap(id =>
-      this.tracker.passed(id).map(({ kind, point, time }, at, all) => {
+      this.tracker.messagesOf(id).map(({ kind, point, time }, at, all) => {
         // A table of Kafka Streams may send an old value again whenever its key gets a new record.
         if (this.tracker.hasStreams && all.findIndex(one => one.point === point) < at) return 0
         // Messages without an id are skipped, because they may belong to the same timer job as the write.
-        const before = all.slice(0, at).findLast(({ isByTime }) => isByTime !== true)
+        const before = all.slice(0, at).findLast(({ isAttributedByTime }) => isAttributedByTime !== true)
         return kind === 'write' ? time - (before?.time ?? time) : 0
       }),
     )
@@ -203,10 +203,10 @@ export class Expectations {
   }
 
   /** Returns the messages of each baseline record that is of the same kind and has led to a write. */
-  private modelsOf(id: number): readonly (readonly Passed[])[] {
+  private modelsOf(id: number): readonly (readonly TrackedMessage[])[] {
     const { tracker } = this
     return this.baselineIds
       .filter(one => tracker.kindOf(one) === tracker.kindOf(id) && this.hasWrites(one))
-      .map(one => tracker.passed(one))
+      .map(one => tracker.messagesOf(one))
   }
 }

@@ -12,19 +12,19 @@ import type { Millis } from '../../../base/time.ts'
  */
 const MEMORY_RESERVE = 2
 
-export interface MeasuredUse {
+export interface ResourceUsage {
   /** The processors that one run has kept busy, on average. */
-  readonly processorsOfRun: number
+  readonly processorsPerRun: number
   /** The processors that other programs have left to the sweep. */
   readonly processors: number
-  readonly bytesOfRun: number
+  readonly bytesPerRun: number
   /** The memory that is free beside one run. */
   readonly freeBytes: number
 }
 
-export function runsThatFit({ processorsOfRun, processors, bytesOfRun, freeBytes }: MeasuredUse): number {
-  const byMemory = 1 + Math.floor(freeBytes / (MEMORY_RESERVE * bytesOfRun))
-  return Math.max(1, Math.min(Math.round(processors / processorsOfRun), byMemory) || 1)
+export function runsThatFit({ processorsPerRun, processors, bytesPerRun, freeBytes }: ResourceUsage): number {
+  const byMemory = 1 + Math.floor(freeBytes / (MEMORY_RESERVE * bytesPerRun))
+  return Math.max(1, Math.min(Math.round(processors / processorsPerRun), byMemory) || 1)
 }
 
 const sample = () => ({
@@ -33,9 +33,9 @@ const sample = () => ({
   idleMs: cpus().reduce((sum, { times }) => sum + times.idle, 0),
 })
 
-export class MachineUse {
+export class ResourceMeter {
   private readonly first = sample()
-  private bytesOfRun = 0
+  private bytesPerRun = 0
   private freeBytes = Infinity
 
   /**
@@ -43,19 +43,19 @@ export class MachineUse {
    * @param furtherMs the total duration of the runs in other threads
    * @returns undefined if the operating system does not report the use
    */
-  measure(furtherMs: Millis): MeasuredUse | undefined {
+  measure(furtherMs: Millis): ResourceUsage | undefined {
     const { first } = this
     const { at, own, idleMs } = sample()
     if (own === undefined || first.own === undefined) return undefined
     if (furtherMs === 0) {
-      this.bytesOfRun = Math.max(this.bytesOfRun, own.bytes)
+      this.bytesPerRun = Math.max(this.bytesPerRun, own.bytes)
       this.freeBytes = Math.min(this.freeBytes, process.availableMemory())
     }
     const [wallMs, usedMs] = [at - first.at, own.processorMs - first.own.processorMs]
     return {
-      processorsOfRun: usedMs / (wallMs + furtherMs),
+      processorsPerRun: usedMs / (wallMs + furtherMs),
       processors: Math.min(availableParallelism(), containerQuota(), (usedMs + idleMs - first.idleMs) / wallMs),
-      bytesOfRun: this.bytesOfRun,
+      bytesPerRun: this.bytesPerRun,
       freeBytes: this.freeBytes,
     }
   }

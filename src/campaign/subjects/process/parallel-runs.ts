@@ -7,10 +7,10 @@ import { availableParallelism } from 'node:os'
 import type { Millis } from '../../../base/time.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import type { NetworkChoice } from '../../../service/runtime/process/network/choose-network.ts'
-import { MachineUse, type MeasuredUse, runsThatFit } from './machine-use.ts'
+import { ResourceMeter, type ResourceUsage, runsThatFit } from './resource-usage.ts'
 import type { Share, ShareResult, ShareRunner } from './run-share.ts'
-import { requestReference, startsAlikeInThreads } from './parallel-reference.ts'
-import type { ParallelRunner } from './process-references.ts'
+import { requestReference, databasesStartEqual } from './parallel-reference.ts'
+import type { ReferenceRunner } from './process-references.ts'
 import type { PlannedSweep } from './planned-sweep.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { passThroughOf } from '../../../service/definition/isolation.ts'
@@ -28,7 +28,7 @@ const MAX_UNMEASURED_RUNS = 4
 export function concurrentRuns(
   jobs: number | undefined,
   { kind, reachesServers }: Pick<NetworkChoice, 'kind' | 'reachesServers'>,
-  use: MeasuredUse | undefined,
+  use: ResourceUsage | undefined,
 ): number {
   const unmeasured = Math.min(jobs ?? availableParallelism(), MAX_UNMEASURED_RUNS)
   if (jobs !== undefined) return unmeasured
@@ -38,12 +38,12 @@ export function concurrentRuns(
 }
 
 /** Two clusters can run side by side if two instances can, and if they share no port and no server. */
-export function canRunTwice({ definition, programs }: CommandService, { kind }: NetworkChoice): boolean {
+export function canRunInParallel({ definition, programs }: CommandService, { kind }: NetworkChoice): boolean {
   const hasOwnPorts = kind === 'isolated' || (kind === 'open' && Object.keys(definition.ports ?? {}).length === 0)
   return hasOwnPorts && programs.every(({ hosts }) => hosts.length > 1) && passThroughOf(definition).length === 0
 }
 
-export class SweepHelpers {
+export class ParallelRuns {
   readonly results: ShareResult[] = []
   private readonly idle: ShareRunner[]
   /** The time at which each running share began. */
@@ -52,12 +52,12 @@ export class SweepHelpers {
   private readonly stopped = new AbortController()
   private readonly signal: AbortSignal
   private readonly options: SweepOptions
-  private use: MachineUse | undefined = undefined
+  private use: ResourceMeter | undefined = undefined
 
   constructor(options: SweepOptions) {
-    const { helpers = [], signal } = options
+    const { shareRunners = [], signal } = options
     this.signal = AbortSignal.any([this.stopped.signal, signal ?? []].flat())
-    this.idle = [...helpers]
+    this.idle = [...shareRunners]
     this.options = options
   }
 
@@ -66,21 +66,21 @@ export class SweepHelpers {
   }
 
   beginMeasuring(): void {
-    if (this.options.jobs === undefined && this.idle.length > 0) this.use = new MachineUse()
+    if (this.options.jobs === undefined && this.idle.length > 0) this.use = new ResourceMeter()
   }
 
   /** @param leastMs the shortest expected duration of a share (the experiments of one thread) */
-  lend(
+  delegate(
     planned: PlannedSweep,
     network: NetworkChoice,
     leastMs: Millis,
     shareOf: (experiments: readonly Experiment[], number: number) => Share,
   ): void {
-    for (const experiments of planned.lend(this.room(network), leastMs)) {
+    for (const experiments of planned.delegate(this.room(network), leastMs)) {
       const share = shareOf(experiments, this.results.length + this.running.size)
       void this.start(share, result => {
         this.results.push(result)
-        planned.takeBack(experiments, result)
+        planned.acceptShareResult(experiments, result)
       })
     }
   }
@@ -93,7 +93,7 @@ export class SweepHelpers {
     if (this.room(network) <= 0) return undefined
     return this.start(share, result => {
       const hasPassed = result.tried.length === share.experiments.length
-      if (share.seeksRisks === true) return hasPassed
+      if (share.isRiskSearch === true) return hasPassed
       this.results.push(result)
       if (hasPassed) planned.addTriedElsewhere(result.tried)
       return hasPassed
@@ -101,11 +101,12 @@ export class SweepHelpers {
   }
 
   /** Returns the thread for reference runs, if the service needs them and a further run fits on the machine. */
-  forReferences(service: CommandService, network: NetworkChoice): ParallelRunner | undefined {
+  forReferences(service: CommandService, network: NetworkChoice): ReferenceRunner | undefined {
     const { referenceThread: thread, switches, isSurvey, signal } = this.options
     const { defaultCheck, api } = service.definition
-    const isUseful = defaultCheck && api === undefined && isSurvey !== true && startsAlikeInThreads(service)
-    if (thread === undefined || !isUseful || !canRunTwice(service, network) || this.room(network) <= 0) return undefined
+    const isUseful = defaultCheck && api === undefined && isSurvey !== true && databasesStartEqual(service)
+    if (thread === undefined || !isUseful || !canRunInParallel(service, network) || this.room(network) <= 0)
+      return undefined
     signal?.addEventListener('abort', () => void thread.stop())
     return { run: (source, input) => requestReference(thread, switches, source, input), stop: thread.stop }
   }

@@ -1,7 +1,7 @@
 /**
- * Starts the runs of a sweep, which tests real processes with each fault at each injection point. `SweepRuns` keeps
+ * Starts the runs of a sweep, which tests real processes with each fault at each injection point. `SweepRunner` keeps
  * what the runs share: the feeds (input topics), the number of instances, the network, and the runs without faults that
- * serve for comparison (the baseline and the reference runs). Each input variant has its own `SweepRuns`.
+ * serve for comparison (the baseline and the reference runs). Each input variant has its own `SweepRunner`.
  */
 import type { Workload } from '../../../../workloads/contract.ts'
 import { inVariant } from '../../../../workloads/in-variant.ts'
@@ -23,16 +23,16 @@ import type { ProcessBaseline } from './process-baseline.ts'
 import { processPlan } from './process-plan.ts'
 import { ProcessReferences } from './process-references.ts'
 import { type ProcessRun, runProcesses } from './run-processes.ts'
-import { inBaseline } from './stored-names.ts'
+import { withBaselineNames } from './token-point-names.ts'
 import type { RunRequest } from './sweep-failures.ts'
-import { canRunTwice } from './sweep-helpers.ts'
+import { canRunInParallel } from './parallel-runs.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { verdictOf } from './sweep-results.ts'
 import { variedBatches } from './variants/varied-batches.ts'
 
-export class SweepRuns {
+export class SweepRunner {
   /** The conditions (such as a backlog) of each valid run, including runs that were made to confirm a failure. */
-  readonly passed: Conditions[] = []
+  readonly passedConditions: Conditions[] = []
   connections: Connections[] = []
   /** How long the first run has taken, with its reference runs. */
   firstRunMs: Millis = 0
@@ -45,7 +45,7 @@ export class SweepRuns {
   speedsUpUntil = 0
   private relayWait: RelayWait = 'full'
   private references: ProcessReferences
-  private readonly ofVariants = new Map<string | undefined, SweepRuns>()
+  private readonly ofVariants = new Map<string | undefined, SweepRunner>()
   private readonly service: CommandService
   private readonly options: SweepOptions
 
@@ -69,37 +69,37 @@ export class SweepRuns {
     const run = await untilDeadline(deadline, signal, limited =>
       runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own, input, signal: limited }),
     )
-    if (run.relay !== undefined) this.relayWait = 'if-suspected'
+    if (run.missingRelay !== undefined) this.relayWait = 'if-suspected'
     this.firstRunMs ||= Date.now() - began
     this.connections.push(run.connections)
-    const isWhole = run.finished.length >= (own.isBlind ? Math.max(1, maxExperiments) : 1)
-    if (own.conditions && isWhole && verdictOf(run).verdict === 'valid') this.passed.push(own.conditions)
+    const isWhole = run.finished.length >= (own.ignoresSuspicions ? Math.max(1, maxExperiments) : 1)
+    if (own.conditions && isWhole && verdictOf(run).verdict === 'valid') this.passedConditions.push(own.conditions)
     return run
   }
 
   /** @throws TrialError('config') if the definition has no such variant */
-  forVariant(name: string | undefined): SweepRuns {
+  forVariant(name: string | undefined): SweepRunner {
     const { workload, options, ofVariants, instances, network, connections, relayWait, speedsUpUntil } = this
     if (name === workload.variant) return this
-    const runner = ofVariants.get(name) ?? new SweepRuns(inVariant(workload, name), options)
+    const runner = ofVariants.get(name) ?? new SweepRunner(inVariant(workload, name), options)
     ofVariants.set(name, runner)
     return Object.assign(runner, { instances, network, connections, relayWait, speedsUpUntil })
   }
 
   /** The first reference run, which has got its records one at a time. */
-  get serialBaseline() {
-    return this.references.knownBaseline
+  get baselineReference() {
+    return this.references.baselineObservation
   }
 
   /** Makes a reference run with the variant. @returns how the service rejects that input, if it does */
-  async whyRejects(name: string): Promise<string | undefined> {
+  async whyVariantRejected(name: string): Promise<string | undefined> {
     const { workload, service, references, common } = this.forVariant(name)
     if (common.signal?.aborted === true) throw INTERRUPTED
     const batches = variedBatches(service, common.seed, 1).map(batch => ({ ...batch, trailers: [] }))
-    const run = () => references.ofAll({ ...common, baseline: this.baseline, batches })
+    const run = () => references.runWithAllInput({ ...common, baseline: this.baseline, batches })
     const { plan } = processPlan(service, { ...common, experiments: batches.length, input: batches })
     return withMaskedErrors(plan, workload, async () =>
-      masked(await service.varied!.whyDropped(service.schemas, this.serialBaseline!, run)),
+      masked(await service.varied!.whyDropped(service.schemas, this.baselineReference!, run)),
     )
   }
 
@@ -111,10 +111,10 @@ export class SweepRuns {
   }
 
   /** The settings for runs in other threads, or undefined if the service cannot run there. */
-  get forThreads() {
+  get shareSettings() {
     const { seed, only, conditions, metadata, switches } = this.options
     const { service, instances, network, relayWait, speedsUpUntil } = this
-    if ((only ?? service.varied) !== undefined || instances < 2 || !canRunTwice(service, network)) return undefined
+    if ((only ?? service.varied) !== undefined || instances < 2 || !canRunInParallel(service, network)) return undefined
     const feeds = this.feeds.map(({ name }) => name)
     return { seed, conditions, metadata, switches, feeds, relayWait, speedsUpUntil, baseline: this.baseline! }
   }
@@ -134,7 +134,7 @@ export class SweepRuns {
   }
 
   /** Drops learned feeds that the service turns out to write itself. @returns whether any feed was dropped */
-  dropsFeeds({ topics }: ProcessRun): boolean {
+  dropWrittenFeeds({ topics }: ProcessRun): boolean {
     const feeds = this.feeds.filter(({ name }) => !topics.writes.has(name))
     const isLearned = this.service.definition.feeds.length === 0
     if (!isLearned || feeds.length === 0 || feeds.length === this.feeds.length) return false
@@ -143,10 +143,10 @@ export class SweepRuns {
   }
 
   /** Gives the experiments of a token the names that their injection points have in the baseline. */
-  resolved(stored: readonly Experiment[]): readonly Experiment[] {
+  withCurrentPointNames(stored: readonly Experiment[]): readonly Experiment[] {
     const { definition, folder } = this.service
     const { points = [], rules } = this.baseline ?? {}
-    return inBaseline(stored, points, projectSecrets(definition, folder), rules?.endpoints)
+    return withBaselineNames(stored, points, projectSecrets(definition, folder), rules?.endpoints)
   }
 
   forgetBaseline(): void {

@@ -31,20 +31,20 @@ export function remainingMs(
 }
 
 /** Prints the result so far if a search for risks follows, and then makes that search. */
-export async function seekRisks(
+export async function searchForRisks(
   parts: SweepParts,
   planned: PlannedSweep,
   scheduler: Scheduler<Experiment>,
-  { onPassed }: SweepOptions,
+  { onRequiredRunsPassed }: SweepOptions,
 ): Promise<void> {
   const { isComplete, tried } = planned.coverage()
   const hasPassed = isComplete && scheduler.failures === 0 && scheduler.unknownReason === undefined
   const ms = hasPassed && scheduler.limit === undefined ? remainingMs(parts, planned, scheduler, 0) : 0
   if (ms > 0)
-    onPassed?.(
+    onRequiredRunsPassed?.(
       `no failure in ${count(tried.length, 'experiment')}. Looking for risks takes about ${timeSpan(Math.round(ms))} ` +
         'more; --no-risks leaves that out',
     )
-  if (hasPassed) await parts.variants.seekRisks(planned.plan, scheduler)
-  await parts.conditions?.seekRisks(performance.now() - parts.began, isComplete && planned.hasAllSingles)
+  if (hasPassed) await parts.variants.searchForRisks(planned.plan, scheduler)
+  await parts.conditions?.searchForRisks(performance.now() - parts.began, isComplete && planned.hasAllSingles)
 }

@@ -7,13 +7,13 @@ import { hasStoredInput } from '../../../config/input.ts'
 import type { FaultAction } from '../../../nemesis/fault.ts'
 import type { Hold } from '../../../service/runtime/process/contract.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
-import type { Batch } from './batches.ts'
+import type { Batch } from './input-batches.ts'
 import type { AimedFault, Experiment } from '../../../plan/sweep/experiment.ts'
 import { FAULT_PROCEDURES, injectActions } from './fault-procedures.ts'
 import { isOfStart, pointName } from '../../../config/injection-point.ts'
-import type { LiveCluster, PassingMessage } from './live-cluster.ts'
+import type { LiveCluster, InterceptedMessage } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
-import { recordReactions } from './record-reactions.ts'
+import { reactionsForRecord } from './fault-reactions.ts'
 import { StepTargets } from '../../../service/injection/step-targets.ts'
 
 /** Replication stalls for longer than a broker's session, so that a follower leads before it gets the records. */
@@ -28,7 +28,7 @@ export interface InjectionPlan {
   readonly outageMs: Millis
 }
 
-export class Injection {
+export class FaultInjector {
   /** Number of faults that were injected. */
   count = 0
   /** This becomes false if an injected fault has had no effect. */
@@ -68,7 +68,7 @@ export class Injection {
       .flatMap(({ step, isOverwritten }) => (isOverwritten || repeated.includes(step.id) ? [] : step.id))
   }
 
-  readonly aim = (message: PassingMessage): Hold => {
+  readonly intercept = (message: InterceptedMessage): Hold => {
     const { cluster } = this
     const next = this.plan.experiment[this.count]
     if (next === undefined || !this.isArmed) return undefined
@@ -81,7 +81,7 @@ export class Injection {
     return new Promise(release => {
       const inject = (...actions: readonly FaultAction[]): void => this.inject(actions)
       const missed = (): void => void (this.hasHit = false)
-      const reactions = recordReactions(cluster, message, target, this.plan.baseline)
+      const reactions = reactionsForRecord(cluster, message, target, this.plan.baseline)
       const aimed = { ...message, outageMs: this.plan.outageMs, cluster, reactions, inject, missed, release }
       // A procedure enters the simulation, so it must not run within the event that has sent this message.
       setImmediate(() => {
@@ -89,7 +89,7 @@ export class Injection {
           .catch((error: unknown) => cluster.fail(error))
           .finally(() => {
             this.running--
-            cluster.tracker.progressAt = cluster.now
+            cluster.tracker.lastProgressAt = cluster.now
             release()
           })
       })
@@ -102,11 +102,11 @@ export class Injection {
     this.count++
     this.isArmed = true
     this.seen.clear()
-    cluster.tracker.progressAt = cluster.now
+    cluster.tracker.lastProgressAt = cluster.now
   }
 
   /** @returns the record for which this message is the injection point of the fault */
-  private targetOf({ point }: AimedFault, message: PassingMessage): number | undefined {
+  private targetOf({ point }: AimedFault, message: InterceptedMessage): number | undefined {
     const { records, targets } = this.plan.batch
     if (isOfStart(message.step)) return message.name === point ? (targets[0] ?? FIRST_ID + records[0]!.id) : undefined
     return this.targetsAt(point)
@@ -115,16 +115,16 @@ export class Injection {
   }
 
   /** Calls to several hosts may share the name of a point, but a response belongs to the host of the baseline. */
-  private isForOtherHost({ point, response }: AimedFault, { step }: PassingMessage): boolean {
+  private isForOtherHost({ point, response }: AimedFault, { step }: InterceptedMessage): boolean {
     const origin = response && this.plan.baseline.points.find(({ name }) => name === point)?.scope
     return origin !== undefined && withoutPort(origin) !== withoutPort(step.scope ?? '')
   }
 
   /** Stalls replication before a crash. Followers fetch within a millisecond, so otherwise acks=1 would never lose. */
-  private delayReplication(wanted: string, { name, step, peer }: PassingMessage): void {
+  private delayReplication(wanted: string, { name, step, peer }: InterceptedMessage): void {
     const isAimed = name.startsWith('before') && wanted.split(/ #| for /)[0] === `after ${step.name}`
     if (!isAimed || step.acks !== 1 || !step.ids.some(id => this.targetsAt(wanted).includes(id))) return
-    this.cluster.enter([
+    this.cluster.applyInput([
       'fault',
       { kind: 'stall-replication', target: { host: peer! }, durationUs: REPLICATION_STALL_US },
     ])
@@ -145,9 +145,9 @@ export class Injection {
     return isBranch && !isGenerated ? batch.records.map(({ id }) => FIRST_ID + id) : batch.targets
   }
 
-  private nameFor(id: number, { name }: PassingMessage): string {
+  private nameFor(id: number, { name }: InterceptedMessage): string {
     const occurrence = (this.seen.get(`${id} ${name}`) ?? 0) + 1
     this.seen.set(`${id} ${name}`, occurrence)
-    return pointName(name, occurrence, this.plan.baseline.namesFeeds ? this.cluster.tracker.feedOf(id) : undefined)
+    return pointName(name, occurrence, this.plan.baseline.pointsNameFeed ? this.cluster.tracker.feedOf(id) : undefined)
   }
 }

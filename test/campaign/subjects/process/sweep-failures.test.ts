@@ -7,7 +7,7 @@ import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects
 import { INTERRUPTED } from '../../../../src/campaign/subjects/core/subject.ts'
 import { ProcessSubject } from '../../../../src/campaign/subjects/process/process-subject.ts'
 import { untilDeadline } from '../../../../src/campaign/subjects/core/until-deadline.ts'
-import { unconfirmed } from '../../../../src/campaign/subjects/process/confirm.ts'
+import { unconfirmedViolation } from '../../../../src/campaign/subjects/process/confirm.ts'
 import { whyIncomplete } from '../../../../src/campaign/subjects/process/incomplete-sweep.ts'
 import { planSweep } from '../../../../src/plan/sweep/plan-sweep.ts'
 import { withUnawaitedFirst } from '../../../../src/campaign/subjects/process/process-baseline.ts'
@@ -32,12 +32,12 @@ const REBUILDING = new TrialError('config', 'the program does not exist')
 
 function sweep(isLate: boolean, confirmMs = Infinity) {
   const events: string[] = []
-  const onSeen = async () => events.push('described') && 'report.html'
+  const onUnconfirmed = async () => events.push('described') && 'report.html'
   const scheduler = new Scheduler({ name: 'a', capabilities: [], async run() {} }, { timeMs: isLate ? -1 : 0 })
-  return { events, scheduler, failures: new SweepFailures(workload, { onSeen, confirmMs } as never) }
+  return { events, scheduler, failures: new SweepFailures(workload, { onUnconfirmed, confirmMs } as never) }
 }
 
-const NOT_AWAITED = { notAwaited: [1_000_001] }
+const NOT_AWAITED = { relayNotAwaited: [1_000_001] }
 const STALLED = { finished: [{ experiment: KILL, ids: [1_000_001], isInjected: true, stall: {} }] }
 
 it.each<[string, object, object, 'at the deadline' | 'after half the time' | 'in time', string?]>([
@@ -48,7 +48,7 @@ it.each<[string, object, object, 'at the deadline' | 'after half the time' | 'in
   ['a stale copy', { anomaly: 'not-converged' }, {}, 'in time'],
   ['a loss of a stalled run', LOSS, STALLED, 'in time', 'not-reproduced'],
   ['a loss of a stalled run', LOSS, STALLED, 'at the deadline', 'ended-early'],
-  ['a loss beside a send that was not awaited', LOSS, { notAwaited: [1_000_002] }, 'at the deadline'],
+  ['a loss beside a send that was not awaited', LOSS, { relayNotAwaited: [1_000_002] }, 'at the deadline'],
   ['a wrong total', WRONG_TOTAL, {}, 'in time'],
   ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'after half the time', 'not-reproduced'],
   ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'at the deadline', 'ended-early'],
@@ -107,7 +107,7 @@ it.each<[string, boolean, object, object]>([
 async function verdictAfter(first: ProcessRun, options: object, timeMs = 0) {
   const subject = new ProcessSubject(workload, { seed: 'a', faults: [], jobs: 1, switches: {}, ...options })
   const points = [{ name: KILL[0].point, protocol: 'kafka', kind: 'write' }]
-  const baseline = { points, startMs: 1, lateMs: 0, commitMs: 0, usualWrites: new Map(), groupTimeoutsMs: [] }
+  const baseline = { points, startMs: 1, writeDelayMs: 0, commitMs: 0, baselineWrites: new Map(), groupTimeoutsMs: [] }
   const start = vi.spyOn(subject.runner, 'start').mockRejectedValue(REBUILDING)
   start.mockImplementationOnce(async () => {
     await new Promise(done => setTimeout(done, (subject.runner.firstRunMs = 5)))
@@ -149,7 +149,7 @@ it('tries the suspected fault first, but does not blame it for what the input do
 it.each([0, 1])("counts another thread's violation after %i valid repetitions", runs => {
   const [{ scheduler, failures }, run] = [sweep(runs === 0), runWith(LOSS)]
   const tried = Array(runs).fill({ experiment: KILL, verdict: 'valid' })
-  failures.addUnrepeated([{ tried: [], failure: unconfirmed(run, failuresOf(run)[0]!) }], tried, scheduler)
+  failures.addWorkerFailures([{ tried: [], failure: unconfirmedViolation(run, failuresOf(run)[0]!) }], tried, scheduler)
   expect(failures.confirmed).toMatchObject([{ failed: 0, runs }])
   expect(tried).toMatchObject(Array(runs).fill({ verdict: 'invalid' }))
 })

@@ -8,13 +8,13 @@ import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 import { count } from '../../../base/words.ts'
 import { hasStoredInput } from '../../../config/input.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
-import { sendsOf } from './batches.ts'
-import { type Candidate, hasFaults } from './candidates.ts'
+import { allInputOf } from './input-batches.ts'
+import { type Candidate, hasFaults } from './shrink-candidates.ts'
 import { writersOf } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
 
 export interface Violation extends Candidate {
-  readonly run: Pick<ProcessRun, 'plan' | 'notAwaited' | 'crossesWindow'>
+  readonly run: Pick<ProcessRun, 'plan' | 'relayNotAwaited' | 'crossesWindow'>
   readonly finding: Finding
   /** The experiment has failed again in `failed` of `runs` repetitions. */
   readonly failed: number
@@ -29,15 +29,15 @@ export interface Violation extends Candidate {
 
 /** A generated record may take a path that the few records of the baseline did not take. */
 const mayTakeOtherPath = ({ input = [], finding }: Violation): boolean =>
-  hasStoredInput(sendsOf(input)) && finding.anomaly === 'never-handled' && 'missed' in serviceEvidence(finding)
+  hasStoredInput(allInputOf(input)) && finding.anomaly === 'never-handled' && 'missed' in serviceEvidence(finding)
 
 const lacksControlRun = (one: Violation): boolean => mayTakeOtherPath(one) && one.mayNeedOnlyInput === true
 
 /** Whether the finding may be about a send for whose relay the run has not waited. */
-export function mayBeRelayed({ run: { notAwaited = [] }, finding }: Violation): boolean {
+export function mayBeRelayed({ run: { relayNotAwaited = [] }, finding }: Violation): boolean {
   const { id } = builtInEvidence(finding)
   if (isDuplicate(finding) || finding.anomaly === 'no-progress') return false
-  return id === undefined ? notAwaited.length > 0 : notAwaited.includes(id)
+  return id === undefined ? relayNotAwaited.length > 0 : relayNotAwaited.includes(id)
 }
 
 const mayStillWrite = (one: Violation): boolean =>
@@ -48,11 +48,11 @@ const mayDifferHarmlessly = ({ run, finding, failed, isPartlyCompared = false }:
   failed === 0 && (run.crossesWindow === true || isPartlyCompared) && writersOf(finding) !== undefined
 
 /** Whether the verdict depends on a further run. */
-export const isUndecided = (one: Violation): boolean =>
+export const needsAnotherRun = (one: Violation): boolean =>
   lacksControlRun(one) || mayStillWrite(one) || mayDifferHarmlessly(one)
 
 /** @returns undefined if the violation is a failure */
-export function whyNoFailure(violation: Violation): UnknownReason | undefined {
+export function whyInconclusive(violation: Violation): UnknownReason | undefined {
   const { run, finding, runs } = violation
   const { anomaly, title } = finding
   if (mayTakeOtherPath(violation) && !hasFaults(violation) && run.plan.conditions === undefined)
@@ -63,7 +63,7 @@ export function whyNoFailure(violation: Violation): UnknownReason | undefined {
     )
   if (lacksControlRun(violation))
     return coded('ended-early', `no run without faults could show whether this is intended: ${title}`)
-  if (!isUndecided(violation)) return undefined
+  if (!needsAnotherRun(violation)) return undefined
   const doubt = mayStillWrite(violation) ? 'a late write' : 'a harmless difference'
   return runs === 0
     ? coded('ended-early', `the sweep ended before another run could rule out ${doubt}: ${title}`)

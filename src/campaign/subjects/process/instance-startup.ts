@@ -7,11 +7,11 @@ import { isIdle } from '../../../trial/cluster-health.ts'
 import type { ResolvedService } from '../../../service/definition/resolved-service.ts'
 import type { Instance, LiveCluster } from './live-cluster.ts'
 import {
-  LATE_MS,
+  LATE_WORK_MS,
   MAX_FAILED_STARTS,
   MAX_WAIT_MS,
   scaledTimeout,
-  SILENCE_MS,
+  SHOW_OUTPUT_AFTER_MS,
   STALL_MS,
   START_MS,
   SUBSCRIBE_MS,
@@ -22,7 +22,7 @@ export interface InstanceProblem {
   readonly code: ReasonCode
   readonly reason: string
   /** Whether the problem only concerns a second instance, so that a single instance would work. */
-  readonly isOfSecond: boolean
+  readonly affectsOnlySecond: boolean
 }
 
 interface StartListener {
@@ -31,15 +31,15 @@ interface StartListener {
   wait(what: string, condition: () => boolean, limitMs: Millis): Promise<void>
 }
 
-const ofAll = (code: ReasonCode, reason: string): InstanceProblem => ({ code, reason, isOfSecond: false })
-const ofSecond = (reason: string): InstanceProblem => ({ code: 'start-failed', reason, isOfSecond: true })
+const ofAll = (code: ReasonCode, reason: string): InstanceProblem => ({ code, reason, affectsOnlySecond: false })
+const ofSecond = (reason: string): InstanceProblem => ({ code: 'start-failed', reason, affectsOnlySecond: true })
 
 export function isReady(cluster: LiveCluster, definition: ResolvedService): boolean {
   const { instances, tracker, trial } = cluster
   const all = [...instances.values()]
   if (all.some(one => one.isRunning && (one.awaitsReadyLine || one.closedPorts.size > 0))) return false
   // Processes that exit when they are idle may never all run at the same time.
-  if (cluster.endsWhenIdle) return all.some(one => one.isReading) && !tracker.isRebalancing && isIdle(trial)
+  if (cluster.exitsWhenIdle) return all.some(one => one.isReading) && !tracker.isRebalancing && isIdle(trial)
   if (all.some(one => cluster.mustRead(one) && !one.isReading)) return false
   // A program beside the main one may be a server that reads no topic.
   const areReading =
@@ -65,14 +65,14 @@ export async function awaitStart(
   // A server may connect to Kafka only for its first request.
   const onlyServes = cluster.takesRequests && feeds.length === 0
   const hasConnected = (): boolean => onlyServes || all().some(one => one.hasConnected) || hasFailed()
-  if (!(await cluster.until(hasConnected, scaledTimeout(SILENCE_MS)))) onSilence()
-  if (!(await cluster.until(hasConnected, scaledTimeout(START_MS - SILENCE_MS))))
+  if (!(await cluster.until(hasConnected, scaledTimeout(SHOW_OUTPUT_AFTER_MS)))) onSilence()
+  if (!(await cluster.until(hasConnected, scaledTimeout(START_MS - SHOW_OUTPUT_AFTER_MS))))
     return ofAll(
       'no-input',
       'the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?',
     )
   const haveReadyLines = (): boolean =>
-    hasFailed() || all().every(one => !one.awaitsReadyLine || one.ends >= MAX_FAILED_STARTS)
+    hasFailed() || all().every(one => !one.awaitsReadyLine || one.exitCount >= MAX_FAILED_STARTS)
   await wait('the `ready` line', haveReadyLines, scaledTimeout(MAX_WAIT_MS))
   if (!haveReadyLines()) return ofAll('start-failed', 'a process wrote no line that matches `ready`')
   if (onlyServes) return undefined
@@ -81,24 +81,24 @@ export async function awaitStart(
       () => cluster.topics.reads.size + cluster.topics.lookedUp.size > 0 || hasFailed(),
       scaledTimeout(SUBSCRIBE_MS),
     )
-    await cluster.until(() => isReady(cluster, definition) || hasFailed(), scaledTimeout(2 * LATE_MS))
-    await cluster.until(hasFailed, scaledTimeout(LATE_MS))
+    await cluster.until(() => isReady(cluster, definition) || hasFailed(), scaledTimeout(2 * LATE_WORK_MS))
+    await cluster.until(hasFailed, scaledTimeout(LATE_WORK_MS))
     return undefined
   }
   const hasOneFailed = (): boolean =>
-    all().some(one => one.isReading) && all().some(one => one.ends >= MAX_FAILED_STARTS)
+    all().some(one => one.isReading) && all().some(one => one.exitCount >= MAX_FAILED_STARTS)
   const isDecided = (): boolean => isReady(cluster, definition) || hasFailed() || hasOneFailed()
   const asksForFeed = (): boolean =>
     feeds.some(name => cluster.topics.lookedUp.has(name) || cluster.topics.reads.has(name))
   if (!(await cluster.until(isDecided, scaledTimeout(SUBSCRIBE_MS))) && asksForFeed())
     await wait('all instances to read', isDecided, scaledTimeout(STALL_MS))
   if (hasFailed()) return ofAll('start-failed', 'the command ends as soon as it has started')
-  const failed = all().find(one => one.ends >= MAX_FAILED_STARTS)
+  const failed = all().find(one => one.exitCount >= MAX_FAILED_STARTS)
   // `awaitPrograms` reports a program all of whose instances have ended.
-  if (cluster.isSystem && failed && all().every(one => one.program !== failed?.program || one.ends > 0))
+  if (cluster.hasSeveralPrograms && failed && all().every(one => one.program !== failed?.program || one.exitCount > 0))
     return undefined
   if (hasOneFailed()) return ofSecond('a second instance ends as soon as it has started')
-  if (!all().some(one => one.isReading) && !cluster.endsWhenIdle)
+  if (!all().some(one => one.isReading) && !cluster.exitsWhenIdle)
     return ofAll(
       'no-input',
       `the command connected to Kafka, but read no topic; ` +
@@ -112,13 +112,14 @@ async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Prom
   const closed = () => all().filter(one => one.closedPorts.size > 0)
   const isDecided = (): boolean =>
     [...cluster.instances].every(([host, one]) => one.closedPorts.size === 0 || cluster.failsToStart(host))
-  if (!(await cluster.until(isDecided, scaledTimeout(SILENCE_MS)))) onSilence()
+  if (!(await cluster.until(isDecided, scaledTimeout(SHOW_OUTPUT_AFTER_MS)))) onSilence()
   await cluster.until(isDecided, scaledTimeout(START_MS))
   if (closed().length === 0) return undefined
   const [{ program }] = closed() as [Instance]
   if (closed().length < cluster.hostsOf(program).length) return ofSecond('a second instance does not listen for HTTP')
   const who = program === undefined ? 'the command' : `the program ${program}`
-  if (closed().some(({ ends }) => ends > 0)) return ofAll('start-failed', `${who} ended before it listened for HTTP`)
+  if (closed().some(({ exitCount }) => exitCount > 0))
+    return ofAll('start-failed', `${who} ended before it listened for HTTP`)
   return ofAll(
     'requests-failed',
     `${who} never listened for HTTP; it must take its port from PORT, or the request needs a \`port\``,
@@ -128,25 +129,27 @@ async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Prom
 /**
  * Warns if the run fell back to one instance, since whatever stopped the second instance may be a bug in production.
  */
-export const singleInstanceWarnings = (whyAlone: string | undefined): readonly string[] =>
-  whyAlone === undefined
+export const singleInstanceWarnings = (singleInstanceReason: string | undefined): readonly string[] =>
+  singleInstanceReason === undefined
     ? []
-    : [`the verdict holds only for a single instance: ${whyAlone}. Set \`instances\` to the number that you run`]
+    : [
+        `the verdict holds only for a single instance: ${singleInstanceReason}. Set \`instances\` to the number that you run`,
+      ]
 
 /**
  * Detects instances that cannot share the work. Instances that assign their partitions themselves, or have a group
  * each, would handle every record twice.
  */
-export function sharingProblem(cluster: LiveCluster, definition: ResolvedService, ids: readonly number[]) {
+export function workSharingProblem(cluster: LiveCluster, definition: ResolvedService, ids: readonly number[]) {
   const { tracker, instances } = cluster
   const records = ids.filter(id => !tracker.isRequest(id) || tracker.consumersOf(id).size > 0)
   const areReadByAll = records.length > 0 && records.every(id => tracker.consumersOf(id).size === instances.size)
   const isInOneGroup =
-    records.every(id => tracker.readers.get(tracker.feedOf(id))?.size === 1) && cluster.topics.groups.size === 1
+    records.every(id => tracker.groupsByTopic.get(tracker.feedOf(id))?.size === 1) && cluster.topics.groups.size === 1
   if (definition.instances === undefined && !isInOneGroup && areReadByAll)
     return ofSecond('each instance reads all records, since no group divides the partitions among them')
-  const ends = [...instances.values()].map(one => one.ends)
-  if (ends.includes(0) && ends.some(one => one >= MAX_FAILED_STARTS))
+  const exitCount = [...instances.values()].map(one => one.exitCount)
+  if (exitCount.includes(0) && exitCount.some(one => one >= MAX_FAILED_STARTS))
     return ofSecond('a second instance does not stay up')
   return undefined
 }

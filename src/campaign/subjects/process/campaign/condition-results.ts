@@ -8,7 +8,7 @@ import type { ProcessSubject } from '../process-subject.ts'
 import { verdictOf } from '../sweep-results.ts'
 
 /** @returns undefined if the sweep has ended before it had planned its conditions */
-export function listedResults(swept: ProcessSubject): Omit<ConditionResults, 'risks'> | undefined {
+export function conditionResultsOf(swept: ProcessSubject): Omit<ConditionResults, 'risks'> | undefined {
   if (swept.conditions === undefined) return undefined
   const [{ list }, { options }] = [swept.variants, swept.conditions]
   listSwitchedOff(list, swept.workload, options.skipsRisks)
@@ -37,7 +37,8 @@ export function listedResults(swept: ProcessSubject): Omit<ConditionResults, 'ri
 
 /** Lists the runs that have given the sweep its verdict. Only now is it known which conditions a failure needs. */
 function listOwnRuns({ variants: { list }, runner, runs, failures }: ProcessSubject): void {
-  for (const conditions of runner.passed) list.add({ kind: 'conditions', choice: { conditions }, result: 'valid' })
+  for (const conditions of runner.passedConditions)
+    list.add({ kind: 'conditions', choice: { conditions }, result: 'valid' })
   for (const { conditions = {} } of failures.confirmed)
     list.add({ kind: 'conditions', choice: { conditions }, result: 'invalid' })
   for (const run of runs) {

@@ -6,7 +6,7 @@ import type { Millis } from '../../../base/time.ts'
 import { PERIODIC_MS } from '../../../config/injection-point.ts'
 import { HELD_WRITE } from '../../../simulator/api/observations/service.ts'
 import type { Reactions } from './fault-procedures.ts'
-import type { LiveCluster, PassingMessage } from './live-cluster.ts'
+import type { LiveCluster, InterceptedMessage } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { scaledTimeout } from './wait-limits.ts'
 
@@ -26,9 +26,9 @@ function holdMsOf({ commitMs = 0, commitsEarly }: ProcessBaseline): Millis {
 }
 
 /** @param target the id of the record */
-export function recordReactions(
+export function reactionsForRecord(
   cluster: LiveCluster,
-  { step, host, name }: PassingMessage,
+  { step, host, name }: InterceptedMessage,
   target: number,
   baseline: ProcessBaseline,
 ): Reactions {
@@ -36,12 +36,12 @@ export function recordReactions(
   const isAcknowledged = (): boolean => tracker.acknowledgedAt(target, step.program) !== undefined
   return {
     watchForRetry() {
-      const sent = (): number => tracker.passed(target).filter(one => one.point === `before ${step.name}`).length
+      const sent = (): number => tracker.messagesOf(target).filter(one => one.point === `before ${step.name}`).length
       const before = sent()
       return () => sent() > before
     },
     watchForEnd() {
-      const isFinal = (): boolean => tracker.isFinal(target) && (step.program === undefined || isAcknowledged())
+      const isFinal = (): boolean => tracker.isFinished(target) && (step.program === undefined || isAcknowledged())
       const wasFinal = isFinal()
       return () => !wasFinal && isFinal()
     },
@@ -49,11 +49,15 @@ export function recordReactions(
       const isHeld = step.kind === 'write' && name.startsWith('before') && !isAcknowledged()
       // The held request never enters the simulation, so it is recorded here for the report.
       if (isHeld && (await cluster.until(isAcknowledged, holdMsOf(baseline))))
-        cluster.tell({ cut: host, fault: HELD_WRITE, text: `the request ${step.name} of ${host} has not arrived yet` })
+        cluster.recordEvent({
+          cut: host,
+          fault: HELD_WRITE,
+          text: `the request ${step.name} of ${host} has not arrived yet`,
+        })
     },
     async awaitTakeOver(others) {
       const pausedAt = cluster.now
-      const ofOthers = () => tracker.passed(target).filter(one => others.includes(one.host) && one.time >= pausedAt)
+      const ofOthers = () => tracker.messagesOf(target).filter(one => others.includes(one.host) && one.time >= pausedAt)
       const isPassed = (): boolean => tracker.isCommitted(target)
       // An HTTP request is not sent again, so another instance can only take over work that came through Kafka.
       const comesAgain = [host, ...others].some(one => tracker.consumersOf(target).has(one))

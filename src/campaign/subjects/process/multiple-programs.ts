@@ -10,7 +10,7 @@ import type { Program } from '../../../service/definition/programs.ts'
 import type { Instance, LiveCluster } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import type { ExperimentResult } from './sweep-results.ts'
-import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTING_MS } from './wait-limits.ts'
+import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTUP_SILENCE_MS } from './wait-limits.ts'
 
 const instancesByProgram = (cluster: LiveCluster): ReadonlyMap<string | undefined, readonly Instance[]> =>
   groupBy([...cluster.instances.values()], ({ program }) => program)
@@ -18,20 +18,24 @@ const instancesByProgram = (cluster: LiveCluster): ReadonlyMap<string | undefine
 /**
  * Waits for all programs, because a consumer that begins at the end of its topic would miss the first records if it
  * were still starting. The first run does not know which programs read, so a silent program counts as started.
- * @param readers the programs that have read topics in an earlier run
+ * @param readingPrograms the programs that have read topics in an earlier run
  * @returns why the service cannot work, or undefined if all programs have started
  */
-export async function awaitPrograms(cluster: LiveCluster, readers?: readonly string[]): Promise<string | undefined> {
-  for (const program of readers ?? []) cluster.readers.add(program)
-  const isSilent = ({ heardAt }: Instance): boolean => cluster.now - heardAt >= msToUs(scaledTimeout(STARTING_MS))
+export async function awaitPrograms(
+  cluster: LiveCluster,
+  readingPrograms?: readonly string[],
+): Promise<string | undefined> {
+  for (const program of readingPrograms ?? []) cluster.readingPrograms.add(program)
+  const isSilent = ({ lastActivityAt }: Instance): boolean =>
+    cluster.now - lastActivityAt >= msToUs(scaledTimeout(STARTUP_SILENCE_MS))
   // An instance that starts late may still be starting when all readers are at work.
   const isLate = (one: Instance): boolean =>
     cluster.hostsOf(one.program).some(host => cluster.instances.get(host) === one && cluster.startsLate(host))
   const hasStarted = (one: Instance): boolean =>
     one.isReading ||
-    (one.isRunning && !cluster.mustRead(one) && ((readers !== undefined && !isLate(one)) || isSilent(one)))
+    (one.isRunning && !cluster.mustRead(one) && ((readingPrograms !== undefined && !isLate(one)) || isSilent(one)))
   // A program may exit a few times because it needs another program that is still starting.
-  const hasFailed = (one: Instance): boolean => !hasStarted(one) && one.ends >= 3 * MAX_FAILED_STARTS
+  const hasFailed = (one: Instance): boolean => !hasStarted(one) && one.exitCount >= 3 * MAX_FAILED_STARTS
   const isDecided = (): boolean => [...cluster.instances.values()].every(one => hasStarted(one) || hasFailed(one))
   await cluster.until(isDecided, scaledTimeout(START_MS))
   const [failed] = [...instancesByProgram(cluster)].find(([, all]) => all.every(hasFailed)) ?? []
@@ -43,7 +47,7 @@ const programsWithPoints = ({ points }: ProcessBaseline): ReadonlySet<string | u
 
 /** Reports a program that handles records, but whose writes cannot be traced, so that their loss would go unnoticed. */
 export function whyProgramUnchecked(baseline: ProcessBaseline | undefined): readonly string[] {
-  const program = baseline?.workers?.find(one => !programsWithPoints(baseline).has(one))
+  const program = baseline?.writingPrograms?.find(one => !programsWithPoints(baseline).has(one))
   if (program === undefined) return []
   return [
     `the program ${program} fetches records and writes, but none of its writes could be traced to a record of the ` +
@@ -65,11 +69,11 @@ export function programCoverage(
   return { programsWithoutFaults: programs.map(({ name }) => name).filter(name => !isHit(name)) }
 }
 
-export function systemWarnings(programs: readonly Program[], baseline?: ProcessBaseline): readonly string[] {
+export function programWarnings(programs: readonly Program[], baseline?: ProcessBaseline): readonly string[] {
   if (programs.length < 2 || baseline === undefined) return []
   const busy = programsWithPoints(baseline)
   const idle = programs.flatMap(({ name }) =>
     busy.has(name) ? [] : `the input led to no read or write of the program ${name}, so its work was not tested`,
   )
-  return baseline.sharing === undefined ? idle : [...idle, baseline.sharing]
+  return baseline.sharedDatabaseWarning === undefined ? idle : [...idle, baseline.sharedDatabaseWarning]
 }

@@ -58,13 +58,13 @@ export interface Batch {
 }
 
 /** Lists all input in the order of feeding. A feeder waits at each record until the run asks for it or skips it. */
-export const sendsOf = (batches: readonly Batch[]): readonly InputOperation[] => [
+export const allInputOf = (batches: readonly Batch[]): readonly InputOperation[] => [
   ...batches.flatMap(({ backlog = [] }) => backlog),
   ...batches.flatMap(({ records, trailers, probes = [] }) => [...records, ...trailers, ...probes]),
 ]
 
 /** The conditions that add single records to the batches of experiments. */
-export const ADD_RECORDS = [
+export const RECORD_ADDING_CONDITIONS = [
   'fullBatches',
   'keyBursts',
   'backlog',
@@ -92,7 +92,7 @@ export function generateBatches(
 
 /** The steps that are made from samples are stored too, but are alike in every batch. */
 export const hasGeneratedValues = (service: InputDefinition, seed: string): boolean =>
-  hasStoredInput(sendsOf(generateBatches(service, seed, 0)).filter(step => !sampleStepOf(service.definition, step)))
+  hasStoredInput(allInputOf(generateBatches(service, seed, 0)).filter(step => !sampleStepOf(service.definition, step)))
 
 function withLateTopics(batches: readonly Batch[], topics: readonly string[]): readonly Batch[] {
   const isLate = (step: InputOperation): boolean => topics.includes(sourceOf(step))

@@ -5,9 +5,9 @@
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { RowWriter } from '../../../../checkers/sinks.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
-import { BASELINE_BATCHES, type Batch } from './batches.ts'
+import { BASELINE_BATCHES, type Batch } from './input-batches.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
-import { experimentOf, isSharedRow, writersOf } from './run-findings.ts'
+import { experimentIndexOf, isSharedRow, writersOf } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 
@@ -36,7 +36,7 @@ function byEvidence(finished: ProcessRun['finished'], writers: readonly RowWrite
   const weights = finished.map(({ ids, suspicion, experiment, isInjected }) => {
     if (experiment.length === 1 && !isInjected) return -1
     const own = writers.filter(({ id }) => ids.includes(id))
-    return 3 * Number(suspicion === 'lacking') + Number(own.length > 0) + Number(own.some(one => one.deliveries > 1))
+    return 3 * Number(suspicion === 'missing') + Number(own.length > 0) + Number(own.some(one => one.deliveries > 1))
   })
   return [...finished.keys()].sort((a, b) => weights[b]! - weights[a]!)
 }
@@ -56,7 +56,7 @@ export function halvesOf({ experiments, instances, conditions, input }: Candidat
 }
 
 /** Returns the candidate that repeats all experiments of a run, with their input. */
-export const wholeRun = ({ finished, input, instances, plan }: ProcessRun): Candidate => ({
+export const wholeRunCandidate = ({ finished, input, instances, plan }: ProcessRun): Candidate => ({
   experiments: finished.map(({ experiment }) => experiment),
   instances,
   conditions: plan.conditions,
@@ -87,7 +87,7 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
   // Such a run has no faults and only tries its input or its conditions, so no experiment can be removed.
   const isOfInput = (input ?? conditions) !== undefined && all.length === 1 && finished[0]!.experiment.length === 0
   if (!shrinks || all.length === 0 || isOfInput) return [candidate(all)]
-  const at = experimentOf(found, finding)
+  const at = experimentIndexOf(found, finding)
   const isLocated = at !== undefined && at >= 0
   // A fault may show only in the records of the next experiment, for example if it has lost state. With generated
   // input, experiments also differ in their records, and the run may have ended at the one that looked wrong.
@@ -135,5 +135,5 @@ export const hasFaults = ({ experiments }: Candidate): boolean => experiments.fl
  */
 export function suspectedFault(found: ProcessRun, finding: Finding, candidates: readonly Candidate[]) {
   if (candidates.length === 1 || (found.plan.conditions ?? found.plan.variant) !== undefined) return undefined
-  return experimentOf(found, finding) === -1 ? undefined : candidates.find(hasFaults)
+  return experimentIndexOf(found, finding) === -1 ? undefined : candidates.find(hasFaults)
 }

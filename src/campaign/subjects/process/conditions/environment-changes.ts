@@ -12,29 +12,29 @@ import { isIdle } from '../../../../trial/cluster-health.ts'
 import { injectActions } from '../fault-procedures.ts'
 import type { ProcessBaseline } from '../process-baseline.ts'
 import type { RecordWaits } from '../record-waits.ts'
-import { FIRST_COMMIT_MS, FIRST_WRITE_MS, LATE_MS, scaledTimeout } from '../wait-limits.ts'
+import { FIRST_COMMIT_MS, FIRST_WRITE_MS, LATE_WORK_MS, scaledTimeout } from '../wait-limits.ts'
 import { isInCrashLoop, watchStall } from '../watch-stall.ts'
 
-export class Surroundings {
+export class EnvironmentChanges {
   private readonly waits: RecordWaits
   /** Whether a violation in this run is only a risk, which is reported but does not change the verdict. */
-  private readonly seeksRisks: boolean
+  private readonly isRiskSearch: boolean
 
-  constructor(waits: RecordWaits, seeksRisks: boolean) {
+  constructor(waits: RecordWaits, isRiskSearch: boolean) {
     this.waits = waits
-    this.seeksRisks = seeksRisks
+    this.isRiskSearch = isRiskSearch
   }
 
   /** Lets the service start without its databases or without its feeds (input topics), and then provides them. */
-  async startWithout(hasLateFeeds: boolean, { startMs = 0, readers = [] }: ProcessBaseline): Promise<void> {
+  async startWithout(hasLateFeeds: boolean, { startMs = 0, readingPrograms = [] }: ProcessBaseline): Promise<void> {
     const { cluster } = this.waits
     const { startWithoutDatabase } = cluster.conditions
-    for (const program of readers) cluster.readers.add(program)
+    for (const program of readingPrograms) cluster.readingPrograms.add(program)
     cluster.activity.beginExperiment()
     // The outage includes the startup time, since a slow program would otherwise start too late to notice it.
     if (startWithoutDatabase !== undefined) await this.stopDatabases(startMs + startWithoutDatabase)
     if (hasLateFeeds) {
-      await cluster.sleep(scaledTimeout(startMs + LATE_MS))
+      await cluster.sleep(scaledTimeout(startMs + LATE_WORK_MS))
       await this.createLateTopics()
     } else await this.waits.forInstances()
   }
@@ -42,14 +42,14 @@ export class Surroundings {
   /** Tells the workload to create the topics that were missing at the start, and waits until the cluster is idle. */
   async createLateTopics(): Promise<void> {
     const { cluster } = this.waits
-    cluster.tell({ createsLateTopics: true })
+    cluster.recordEvent({ createsLateTopics: true })
     await cluster.until(() => isIdle(cluster.trial), scaledTimeout(FIRST_WRITE_MS))
   }
 
   /** Asks the operator, a client that acts as the cluster's administrator, to do a task, and waits until it is done. */
   async operate(task: OperatorTask): Promise<void> {
     const { cluster, until } = this.waits
-    cluster.tell({ operator: task })
+    cluster.recordEvent({ operator: task })
     const { finishedTasks } = EXPERIMENT_STATE.in(cluster.trial.outside)
     await until('the operator', () => finishedTasks.has(task))
   }
@@ -60,7 +60,7 @@ export class Surroundings {
     const { tracker } = cluster
     return this.watch(() => {
       this.noteSkipped()
-      if (!this.waits.isReady && ids.every(id => tracker.passed(id).length === 0)) return ids[0]
+      if (!this.waits.isReady && ids.every(id => tracker.messagesOf(id).length === 0)) return ids[0]
       return ids.find(id => !isFetched(id) && !tracker.isCommitted(id))
     })
   }
@@ -83,11 +83,11 @@ export class Surroundings {
         return record !== undefined && (committed.get(record.partition) ?? 0) <= record.offset
       })
       // The tracker counts only the first read of a record as progress, so repeated work is counted here.
-      if (open.length < fewest) [fewest, tracker.progressAt] = [open.length, waits.cluster.now]
+      if (open.length < fewest) [fewest, tracker.lastProgressAt] = [open.length, waits.cluster.now]
       // A service that stores its positions elsewhere never commits the records again, so catching up is enough.
       return waits.isReady && traffic.hasCaughtUp(feeds) ? undefined : open[0]
     }, FIRST_COMMIT_MS + commitMs)
-    await waits.forQuiet(waits.lateMs)
+    await waits.forQuiet(waits.lateWriteWaitMs)
     return stall
   }
 
@@ -108,15 +108,15 @@ export class Surroundings {
     const { tracker, trial } = this.waits.cluster
     const resets = TRAFFIC.in(trial.outside)?.account.resets
     for (const [id, { partition, offset }] of EXPERIMENT_STATE.in(trial.outside).stored)
-      if (offset < (resets?.get(partition) ?? 0)) tracker.skips(id, partition, offset)
+      if (offset < (resets?.get(partition) ?? 0)) tracker.markSkipped(id, partition, offset)
   }
 
   private watch(stuckRecord: () => number | undefined, leastMs: Millis = 0): Promise<Stall | undefined> {
-    const { waits, seeksRisks } = this
+    const { waits, isRiskSearch } = this
     const { recoveryMs } = waits.definition
     return watchStall(waits, {
-      stuckRecord: () => (waits.canGoOn ? stuckRecord() : undefined),
-      isCertain: () => seeksRisks && isInCrashLoop(waits),
+      stuckRecord: () => (waits.canContinue ? stuckRecord() : undefined),
+      isCertain: () => isRiskSearch && isInCrashLoop(waits),
       recoveryMs: recoveryMs && Math.max(recoveryMs, leastMs),
     })
   }
