@@ -29,7 +29,7 @@ import {
   type VerdictSection,
 } from './report-model.ts'
 import { keyEvents } from './story/key-events.ts'
-import { acceptingEntry, isOwnAnomaly } from './story/finding-fields.ts'
+import { acceptingSetting, isUserAnomaly } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
 import { callEvidenceOf } from '../checkers/evidence/evidence.ts'
 import { callersOfHelper } from './callers.ts'
@@ -135,7 +135,7 @@ const foundWithFixes = (fixes: readonly LateFix[]): string =>
 
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, counterexample, program, causes = [] } = input
-  const accept = finding && acceptingEntry(finding, causes)
+  const accept = finding && acceptingSetting(finding, causes)
   const settings = finding && decidingSettings(needsOf(input.plan, finding.anomaly), causes)
   // If the headline shows a known issue, a note has to say why the verdict is unknown.
   const isUnexplained = input.isValid === true && finding !== undefined && whyUnknown !== undefined
@@ -200,7 +200,7 @@ function reportStep(step: StoryStep, timeline: Timeline): ReportStep {
 function promiseOf(finding: Finding | undefined): VerdictSection['promise'] {
   if (finding === undefined || callEvidenceOf(finding) !== undefined) return null
   const guarantee = GUARANTEES.find(({ id }) => id === finding.guarantee)
-  const { promise, link } = (isOwnAnomaly(finding) ? undefined : findAnomaly(finding.anomaly)) ?? {}
+  const { promise, link } = (isUserAnomaly(finding) ? undefined : findAnomaly(finding.anomaly)) ?? {}
   if (guarantee !== undefined && (promise === undefined || finding.status === 'allowed'))
     return { text: guarantee.promise, link: guarantee.link }
   return promise === undefined || link === undefined ? null : { text: promise, link }

@@ -7,32 +7,37 @@ import type { RunColumns, SideBySide } from './report-model.ts'
 import { attemptText } from './story/attempts.ts'
 import { resultOf } from './story/compare-runs.ts'
 import type { FirstDifference } from './story/first-difference.ts'
-import type { Work } from './story/work-log.ts'
+import type { ServiceOperation } from './story/operation-log.ts'
 
 const MAX_COLUMNS = 4
 const MAX_ROWS = 40
 const LONGEST = 300
 
 export function sideBySide(difference: FirstDifference, nameOf: (host: string) => string): SideBySide {
-  const { comparison, writer, write, counterpart, reason, overwritten } = difference
-  const others = [reason?.other?.own ?? reason?.other?.usual, overwritten].flatMap(
-    one => one?.during[0]?.writer.id ?? [],
+  const { comparison, input, write, counterpart, reason, overwritten } = difference
+  const others = [reason?.racingWrite?.own ?? reason?.racingWrite?.reference, overwritten].flatMap(
+    one => one?.deliveries[0]?.input.id ?? [],
   )
-  const marked = new Set([reason?.work, reason?.usual, write, difference.kind === 'changed' ? counterpart : undefined])
+  const marked = new Set([
+    reason?.operation,
+    reason?.reference,
+    write,
+    difference.kind === 'changed' ? counterpart : undefined,
+  ])
   const [failing, reference] = [false, true].map(isReference => {
-    const works = new Set([writer.id, ...others].flatMap(id => comparison.workFor(id, isReference)))
+    const works = new Set([input.id, ...others].flatMap(id => comparison.operationsFor(id, isReference)))
     return columnsOf([...works], marked, host => (isReference ? '' : `${nameOf(host)}, `))
   })
   return { failing: failing!, reference: reference! }
 }
 
 function columnsOf(
-  all: readonly Work[],
-  marked: ReadonlySet<Work | undefined>,
+  all: readonly ServiceOperation[],
+  marked: ReadonlySet<ServiceOperation | undefined>,
   prefix: (host: string) => string,
 ): RunColumns {
-  const titleOf = ({ during: [first, ...more], ids, event }: Work): string => {
-    const name = first?.writer.name ?? `record ${ids[0]}`
+  const titleOf = ({ deliveries: [first, ...more], ids, event }: ServiceOperation): string => {
+    const name = first?.input.name ?? `record ${ids[0]}`
     const batch = more.length > 0 ? ' and its batch' : ''
     return `${prefix(event.host)}${name}${batch}${first?.previous ? ', delivered again' : ''}`
   }

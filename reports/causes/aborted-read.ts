@@ -3,7 +3,7 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { reportedIds } from '../story/finding-fields.ts'
 import { appendStep, isAborted, leaderAppends } from '../story/leader-appends.ts'
 import { stepAt } from '../story/story.ts'
-import { workLog } from '../story/work-log.ts'
+import { operationLog } from '../story/operation-log.ts'
 import { claim } from './proofs.ts'
 import { type Detector, recordFields, type Scene } from './scene.ts'
 
@@ -14,17 +14,17 @@ export const abortedRead: Detector = scene => {
   if (finding.anomaly !== 'handled-uncommitted') return []
   const [id] = reportedIds(finding)
   const appends = leaderAppends(timeline)
-  return workLog(scene).deliveries.flatMap(({ writer, record, start: { index, event } }) => {
-    if (writer.id !== id || record === undefined) return []
+  return operationLog(scene).deliveries.flatMap(({ input, record, start: { index, event } }) => {
+    if (input.id !== id || record === undefined) return []
     const append = appends.findLast(
       one => one.partition === record.partition && one.offset === record.offset && one.batch.from <= event.time,
     )
     if (append === undefined || !isAborted(append, timeline) || !readsUncommitted(event.host, scene)) return []
     const text =
-      `${nameOf(event.host)} fetches with isolation.level=read_uncommitted, and gets ${writer.name}, whose ` +
+      `${nameOf(event.host)} fetches with isolation.level=read_uncommitted, and gets ${input.name}, whose ` +
       'transaction is aborted.'
-    const cause = causeOf('read-uncommitted', text, recordFields({ id: writer.id, record }))
-    return [claim(cause, stepAt({ code: 'polled' }, text, index, event), appendStep(append, writer.name, timeline))]
+    const cause = causeOf('read-uncommitted', text, recordFields({ id: input.id, record }))
+    return [claim(cause, stepAt({ code: 'polled' }, text, index, event), appendStep(append, input.name, timeline))]
   })
 }
 

@@ -1,10 +1,10 @@
 /** Finds the log appends of the record that a finding names, including those that were lost afterwards. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { hasName } from '../trace/timeline/causes.ts'
-import { findSubject, fitOf, namesInText } from '../story/find-subject.ts'
+import { findSubject, matchScore, namesInText } from '../story/find-subject.ts'
 import { reportedIds, userText } from '../story/finding-fields.ts'
 import { isLost, type AppendedRecord, leaderAppends, topicOf } from '../story/leader-appends.ts'
-import { userFacts } from '../story/user-facts.ts'
+import { clientActivity } from '../story/observed-events.ts'
 import type { Scene } from './scene.ts'
 
 export interface InQuestion {
@@ -35,7 +35,7 @@ export function appendsInQuestion(scene: Scene): InQuestion | undefined {
   // Checks read the final log, so if several records have had this offset, the finding means the one that survived.
   const meant = there.find(one => !isLost(one, timeline)) ?? there.at(-1)
   if (meant === undefined) return undefined
-  const name = findSubject(finding, userFacts(timeline, scene.trace).writes, timeline)?.name ?? 'the record'
+  const name = findSubject(finding, clientActivity(timeline, scene.trace).writes, timeline)?.name ?? 'the record'
   return named(
     name,
     all.filter(one => one.text === meant.text && topicOf(one) === topicOf(meant)),
@@ -51,7 +51,7 @@ const named = (name: string, appends: readonly AppendedRecord[]): InQuestion => 
  * Returns the best matches. A name without a digit may be an ordinary word, so it must match a whole key, value or id.
  */
 function bestFits(name: string, appends: readonly AppendedRecord[]): AppendedRecord[] {
-  const fits = appends.map(({ text }) => fitOf(text, name))
+  const fits = appends.map(({ text }) => matchScore(text, name))
   const best = fits.reduce((most, fit) => Math.max(most, fit), /\d/.test(name) ? 1 : 2)
   return appends.filter((_, at) => fits[at] === best)
 }

@@ -9,7 +9,7 @@ import { lateStartOf } from '../chain/positions.ts'
 import { isAddedByTrial, operationOf } from '../chain/suite-question.ts'
 import { isDirect, type Trail } from '../chain/trails.ts'
 import { attemptText } from '../story/attempts.ts'
-import { factsOf, isSameProcess } from '../story/user-facts.ts'
+import { observedEvents, isSameProcess } from '../story/observed-events.ts'
 import type { AskControl } from './controls.ts'
 import { isHarmSeen } from './seen-harm.ts'
 import { type RecheckedRun, isGoneAfter } from './predictions.ts'
@@ -143,7 +143,9 @@ function causeOfStall(
   // A process that goes on making requests may be retrying or polling for this operation.
   if (requests.some(({ event }) => event.time > (begin.event.time + run.timeline.end) / 2)) return undefined
   // An operation that never makes a request, such as a dequeue, may be waiting for a record that was lost.
-  const joins = factsOf('service-joins', 'call', run.timeline, run.trace).filter(one => isSameProcess(one, begin))
+  const joins = observedEvents('service-joins', 'call', run.timeline, run.trace).filter(one =>
+    isSameProcess(one, begin),
+  )
   const isConsumer = joins.length > 0 || effects.length > requests.length
   if (isConsumer && !trails.some(one => operationOf(one).invoked.f === invoked.f && one.links.some(isDirect)))
     return undefined

@@ -1,7 +1,7 @@
 /** Adds to the fix of a cause the settings of the client or framework that the service was seen to use. */
 import { adviceFor, type ClientName, clientNamed, GOALS_OF_CAUSES } from '../../checkers/catalogue/client-settings.ts'
 import { type Cause, MISTAKES } from '../../checkers/catalogue/mistakes.ts'
-import { factsOf } from '../story/user-facts.ts'
+import { observedEvents } from '../story/observed-events.ts'
 import type { Scene } from './scene.ts'
 
 /**
@@ -22,7 +22,7 @@ export function withClientAdvice(found: Cause, scene: Scene): Cause {
   const advised = client ?? presumedClient(scene)
   if (advised === undefined) return cause
   const isAboutSend = scene.attempts.some(
-    ({ kind, place }) => kind === 'send' && (place === cause.evidence.place || scene.told?.isInQuestion(place)),
+    ({ kind, sink }) => kind === 'send' && (sink === cause.evidence.place || scene.told?.isReportedSink(sink)),
   )
   // The Java client and Spring commit only between two handlers, so it is enough that the handler awaits its send.
   const needsOnlySend = isAboutSend && cause.code === 'write-not-awaited' && client === "Kafka's Java client"
@@ -42,7 +42,7 @@ export function withClientAdvice(found: Cause, scene: Scene): Cause {
 function withFramework(cause: Cause, { timeline, trace, told, isReal }: Scene): Cause {
   if (cause.code !== 'swallowed-error' || isReal !== true) return cause
   const since = told?.reads[0]?.index ?? 0
-  const lines = factsOf('service-wrote', 'note', timeline, trace).filter(({ index }) => index > since)
+  const lines = observedEvents('service-wrote', 'note', timeline, trace).filter(({ index }) => index > since)
   const framework = FRAMEWORKS.find(({ logs }) => lines.some(({ data }) => logs.test(data.line)))?.name
   return framework === undefined ? cause : { ...cause, evidence: { ...cause.evidence, framework } }
 }
@@ -53,7 +53,7 @@ export const presumedClient = ({ isReal }: Scene): ClientName | undefined => (is
 /** Returns undefined if the client library is unknown, or if the programs of the service use different ones. */
 function clientOf({ timeline, trace }: Scene): ClientName | undefined {
   return clientNamed([
-    ...factsOf('service-names-client', 'note', timeline, trace).map(({ data }) => data.name),
-    ...factsOf('client-rebalance', 'group', timeline, trace).map(({ data }) => data.memberId),
+    ...observedEvents('service-names-client', 'note', timeline, trace).map(({ data }) => data.name),
+    ...observedEvents('client-rebalance', 'group', timeline, trace).map(({ data }) => data.memberId),
   ])
 }

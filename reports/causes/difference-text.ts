@@ -6,9 +6,9 @@ import { shownWithin } from '../trace/words/phrases.ts'
 import { type ResultDifference, resultOf, tokensOf } from '../story/compare-runs.ts'
 import type { FirstDifference } from '../story/first-difference.ts'
 import { verbOf } from '../story/service-queries.ts'
-import { isSameProcess } from '../story/user-facts.ts'
-import { mayHaveChanged, type Work, type WorkLog, writerOf } from '../story/work-log.ts'
-import { placesWritten } from '../story/row-match.ts'
+import { isSameProcess } from '../story/observed-events.ts'
+import { mayHaveWritten, type ServiceOperation, type ServiceLog, soleInputOf } from '../story/operation-log.ts'
+import { sinksWritten } from '../story/row-match.ts'
 
 const LONGEST = 140
 const MAX_VALUES = 4
@@ -17,65 +17,72 @@ const REFERENCE = 'a serial run without faults'
 export const quoted = (text: string): string => `\`${shownWithin(text.replace(/\s+/g, ' '), LONGEST)}\``
 
 /** Returns a phrase such as `the UPDATE of table stock (main.js:11)`. */
-export function nameOfWrite(write: Work): string {
+export function nameOfWrite(write: ServiceOperation): string {
   const { kind, detail, query, event } = write
-  const places = placesWritten(write)
+  const places = sinksWritten(write)
   const ofStatement =
     query && (places.length > 1 ? `write to ${places.join(' and ')}` : `${verbOf(query.data)} of ${places[0]}`)
   return `the ${ofStatement ?? `${kind} ${detail}`}${event.source ? ` (${event.source})` : ''}`
 }
 
 /** Formats a result for a sentence, and removes PostgreSQL's command tag `SELECT 1` before a single row. */
-export function shownResult(work: Work): string {
+export function shownResult(work: ServiceOperation): string {
   const result = resultOf(work).replace(/^SELECT 1 /, '')
   return result === 'SELECT 0' ? 'no row' : work.result === undefined || work.error ? result : quoted(result)
 }
 
-export function differenceText(difference: FirstDifference, log: WorkLog): string {
+export function differenceText(difference: FirstDifference, log: ServiceLog): string {
   const { reason } = difference
   const start = deliveryText(difference, log) + (reason ? reasonText(reason) : '')
   return start + effectText(difference, log) + earlierText(difference)
 }
 
-function deliveryText({ writer, delivery }: FirstDifference, { deliveries }: WorkLog): string {
-  if (delivery?.previous !== undefined) return `When ${writer.name} came again, `
-  const repeated = deliveries.find(({ start, previous }) => start === delivery?.start && previous)?.writer
-  return `For ${writer.name}${repeated ? `, which came in one batch with the redelivered ${repeated.name}` : ''}, `
+function deliveryText({ input, delivery }: FirstDifference, { deliveries }: ServiceLog): string {
+  if (delivery?.previous !== undefined) return `When ${input.name} came again, `
+  const repeated = deliveries.find(({ start, previous }) => start === delivery?.start && previous)?.input
+  return `For ${input.name}${repeated ? `, which came in one batch with the redelivered ${repeated.name}` : ''}, `
 }
 
-function reasonText({ work, usual, other }: ResultDifference): string {
-  const what = work.query ? quoted(work.contents[0]!) : `the ${work.kind} ${work.detail}`
-  const got = `${what} ${work.result === undefined || work.error ? 'got' : 'returned'} ${shownResult(work)}.`
-  if (usual === undefined) return `${got} Then `
-  const write = other?.own ?? other?.usual
-  const whose = write && writerOf(write)
+function reasonText({ operation, reference, racingWrite }: ResultDifference): string {
+  const what = operation.query ? quoted(operation.contents[0]!) : `the ${operation.kind} ${operation.detail}`
+  const got = `${what} ${operation.result === undefined || operation.error ? 'got' : 'returned'} ${shownResult(operation)}.`
+  if (reference === undefined) return `${got} Then `
+  const write = racingWrite?.own ?? racingWrite?.reference
+  const whose = write && soleInputOf(write)
   const of =
-    whose && (work.during.some(({ writer }) => writer.id === whose.id) ? ' for this record' : ` for ${whose.name}`)
+    whose &&
+    (operation.deliveries.some(({ input }) => input.id === whose.id) ? ' for this record' : ` for ${whose.name}`)
   const because =
-    write && `, because ${nameOfWrite(write)}${of ?? ''} ${other!.isSeen ? 'has not run' : 'is committed'} by then`
-  return `${got} In ${REFERENCE} it returns ${shownResult(usual)}${because ?? ''}. Then `
+    write &&
+    `, because ${nameOfWrite(write)}${of ?? ''} ${racingWrite!.isVisible ? 'has not run' : 'is committed'} by then`
+  return `${got} In ${REFERENCE} it returns ${shownResult(reference)}${because ?? ''}. Then `
 }
 
 /** The writes of a run that are of the same kind as the one that differs, and for the same record. */
-export const writesLike = ({ write, writer: { id } }: FirstDifference, { works }: WorkLog): Work[] =>
-  works.filter(
+export const writesLike = ({ write, input: { id } }: FirstDifference, { operations }: ServiceLog): ServiceOperation[] =>
+  operations.filter(
     one =>
       one.isWrite &&
-      one.change === write.change &&
-      (one.ids.includes(id) || one.during.some(({ writer }) => writer.id === id)),
+      one.writeKind === write.writeKind &&
+      (one.ids.includes(id) || one.deliveries.some(({ input }) => input.id === id)),
   )
 
 /** Finds an attempt at the missing write that had no effect, if the run has one. */
-export const vainWrite = (difference: FirstDifference, log: WorkLog): Work | undefined =>
-  difference.kind === 'missing' ? writesLike(difference, log).findLast(one => !mayHaveChanged(one)) : undefined
+export const vainWrite = (difference: FirstDifference, log: ServiceLog): ServiceOperation | undefined =>
+  difference.kind === 'missing' ? writesLike(difference, log).findLast(one => !mayHaveWritten(one)) : undefined
 
 /** Whether the attempt precedes the redelivery that lacks the write. Its failure then does not explain the loss. */
-export const isBeforeRedelivery = (attempt: Work, { delivery }: FirstDifference): boolean =>
+export const isBeforeRedelivery = (attempt: ServiceOperation, { delivery }: FirstDifference): boolean =>
   delivery?.previous !== undefined && attempt.index < delivery.start.index
 
 /** Describes a write that failed in an earlier delivery, and that the last delivery lacks for no visible reason. */
-function notRepeatedText(failed: Work, { write, delivery }: FirstDifference, { works }: WorkLog): string {
-  const isSilent = isSameProcess(failed, delivery!.start) && !works.some(({ during }) => during.includes(delivery!))
+function notRepeatedText(
+  failed: ServiceOperation,
+  { write, delivery }: FirstDifference,
+  { operations }: ServiceLog,
+): string {
+  const isSilent =
+    isSameProcess(failed, delivery!.start) && !operations.some(({ deliveries }) => deliveries.includes(delivery!))
   const hint = isSilent
     ? ' The same process got the record both times, and made no request for it the second time.'
     : ''
@@ -83,10 +90,10 @@ function notRepeatedText(failed: Work, { write, delivery }: FirstDifference, { w
   return `${nameOfWrite(write)} was not repeated, although the earlier attempt ${outcome}.${hint}`
 }
 
-function effectText(difference: FirstDifference, log: WorkLog): string {
+function effectText(difference: FirstDifference, log: ServiceLog): string {
   const { kind, write, counterpart, reason, overwritten } = difference
-  const there = reason?.usual === undefined ? `in ${REFERENCE}` : 'there'
-  const [name, other] = [nameOfWrite(write), overwritten && (writerOf(overwritten)?.name ?? 'another record')]
+  const there = reason?.reference === undefined ? `in ${REFERENCE}` : 'there'
+  const [name, other] = [nameOfWrite(write), overwritten && (soleInputOf(overwritten)?.name ?? 'another record')]
   const vain = vainWrite(difference, log)
   if (vain && !isBeforeRedelivery(vain, difference)) return `${name} had no effect, unlike ${there}.`
   if (vain && reason === undefined) return notRepeatedText(vain, difference, log)
@@ -106,7 +113,7 @@ function effectText(difference: FirstDifference, log: WorkLog): string {
 }
 
 /** Returns the values in which two executions of a statement differ, or both statements if they differ too much. */
-function changedValues(write: Work, other: Work): readonly [string, string] {
+function changedValues(write: ServiceOperation, other: ServiceOperation): readonly [string, string] {
   const texts = [write, other].map(({ contents }) => contents.join(', '))
   const [own = [], usual = []] = texts.map(tokensOf)
   const places = [...own.keys()].filter(at => own[at] !== usual[at])
@@ -117,11 +124,13 @@ function changedValues(write: Work, other: Work): readonly [string, string] {
 /**
  * Mentions a write that only an earlier delivery made. If two deliveries take different branches, both leave writes.
  */
-function earlierText({ writer, delivery, comparison, write, reason }: FirstDifference): string {
-  const writes = comparison.workFor(writer.id).filter(one => one.isWrite && one.index < (delivery?.start.index ?? 0))
-  const isRepeated = ({ step }: Work): boolean =>
-    step === write.step ||
-    comparison.workFor(writer.id).some(one => one.step === step && one.during.includes(delivery!))
-  const earlier = writes.findLast(one => mayHaveChanged(one) && !isRepeated(one) && one !== reason?.other?.own)
+function earlierText({ input, delivery, comparison, write, reason }: FirstDifference): string {
+  const writes = comparison
+    .operationsFor(input.id)
+    .filter(one => one.isWrite && one.index < (delivery?.start.index ?? 0))
+  const isRepeated = ({ signature }: ServiceOperation): boolean =>
+    signature === write.signature ||
+    comparison.operationsFor(input.id).some(one => one.signature === signature && one.deliveries.includes(delivery!))
+  const earlier = writes.findLast(one => mayHaveWritten(one) && !isRepeated(one) && one !== reason?.racingWrite?.own)
   return earlier && delivery?.previous ? ` An earlier delivery of it had made ${nameOfWrite(earlier)}.` : ''
 }

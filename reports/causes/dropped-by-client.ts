@@ -5,22 +5,24 @@
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
-import { isAboutId, isOfMissingResult, isOwnAnomaly } from '../story/finding-fields.ts'
-import { isMissing } from '../story/service-steps.ts'
+import { isAboutId, reportsMissingResult, isUserAnomaly } from '../story/finding-fields.ts'
+import { isWriteMissing } from '../story/service-run.ts'
 import { copiesOf } from '../story/stored-copies.ts'
 import { stepAt } from '../story/story.ts'
-import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { claim } from './proofs.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 
-type Drop = Fact<'service-records-dropped'>
+type Drop = TracedEvent<'service-records-dropped'>
 
 export const droppedByClient: Detector = scene => {
   const { finding, told, timeline, trace } = scene
   // A user's own check does not say what is missing, so the record must have no side effect at all.
-  const isLoss = isOwnAnomaly(finding) ? told !== undefined && isMissing(told, scene) : isOfMissingResult(finding)
+  const isLoss = isUserAnomaly(finding)
+    ? told !== undefined && isWriteMissing(told, scene)
+    : reportsMissingResult(finding)
   if (!isLoss) return []
-  for (const drop of factsOf('service-records-dropped', 'failed', timeline, trace).toReversed()) {
+  for (const drop of observedEvents('service-records-dropped', 'failed', timeline, trace).toReversed()) {
     const id = drop.data.ids.find(one => isAboutId(finding, one))
     if (id !== undefined && explainsLoss(drop, String(id), scene)) return [causeFor(drop, id, scene)]
   }
@@ -34,15 +36,17 @@ function explainsLoss(drop: Drop, id: string, scene: Scene): boolean {
   if (missed?.some(one => isSameSink(one, sink)) === false) return false
   // A request that has failed may have been stored all the same.
   const isStored = copiesOf(id, { partition: '', offset: -1 }, scene.timeline).some(
-    ({ partition, fate }) => fate === 'stored' && partition.slice(0, partition.lastIndexOf('-')) === topic,
+    ({ partition, outcome }) => outcome === 'stored' && partition.slice(0, partition.lastIndexOf('-')) === topic,
   )
-  const isSentAgain = scene.attempts.some(one => one.index > drop.index && one.place === sink && one.ids.includes(id))
+  const isSentAgain = scene.attempts.some(one => one.index > drop.index && one.sink === sink && one.ids.includes(id))
   return !isStored && !isSentAgain && !isInFailedTransaction(drop, scene)
 }
 
 /** If the transaction did not commit, the record would be missing even if the client had sent it. */
 function isInFailedTransaction(drop: Drop, { timeline, trace }: Scene): boolean {
-  const phases = factsOf('client-transaction', 'transaction', timeline, trace).filter(one => isSameProcess(one, drop))
+  const phases = observedEvents('client-transaction', 'transaction', timeline, trace).filter(one =>
+    isSameProcess(one, drop),
+  )
   return (
     phases.findLast(({ index }) => index < drop.index)?.data.phase === 'begin' &&
     phases.find(({ index }) => index > drop.index)?.data.phase !== 'commit'
@@ -53,7 +57,7 @@ function causeFor(drop: Drop, id: number, { attempts, nameOf }: Scene): FoundCau
   const { software, topic } = drop.data
   const who = nameOf(drop.event.host)
   const send = attempts.findLast(
-    one => one.place === sinkName('topic', topic) && one.ids.includes(String(id)) && isSameProcess(one, drop),
+    one => one.sink === sinkName('topic', topic) && one.ids.includes(String(id)) && isSameProcess(one, drop),
   )
   const text =
     `This is a bug of ${software}, not of your code. It retried a send to ${topic} without the record for ${id}, and ` +

@@ -3,13 +3,13 @@ import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import type { Attempt } from '../story/attempts.ts'
 import { resetsBetween } from '../story/service-failures.ts'
 import { type Query, restOfTransaction } from '../story/service-queries.ts'
-import type { Act } from '../story/user-facts.ts'
+import type { EventOfProcess } from '../story/observed-events.ts'
 import type { Scene } from './scene.ts'
 
 interface CommittedRecord {
   readonly told: { readonly queries: readonly Query[] }
-  readonly read: Act
-  readonly commit: Pick<Act, 'event'>
+  readonly read: EventOfProcess
+  readonly commit: Pick<EventOfProcess, 'event'>
   readonly writes: readonly Attempt[]
 }
 

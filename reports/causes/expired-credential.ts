@@ -4,7 +4,7 @@ import { hostOf } from '../../src/base/sink-name.ts'
 import { count, duration } from '../../src/base/words.ts'
 import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 import { stepAt } from '../story/story.ts'
-import { isSameProcess } from '../story/user-facts.ts'
+import { isSameProcess } from '../story/observed-events.ts'
 import { failsInNewProcess } from './controls.ts'
 import { claim } from './proofs.ts'
 import type { Detector } from './scene.ts'
@@ -18,7 +18,7 @@ const MIN_REFUSALS = 3
  */
 function loginIn(calls: readonly Attempt[]): Attempt | undefined {
   const likely = calls.some(({ isWrite }) => isWrite) ? calls.filter(({ isWrite }) => isWrite) : calls
-  return new Set(likely.map(({ place }) => place)).size === 1 ? likely.at(-1) : undefined
+  return new Set(likely.map(({ sink }) => sink)).size === 1 ? likely.at(-1) : undefined
 }
 
 export const expiredCredential: Detector = scene => {
@@ -28,21 +28,21 @@ export const expiredCredential: Detector = scene => {
   const calls = attempts.filter(one => one.kind === 'call' && isSameProcess(one, last))
   const since = calls.findLast(hasSucceeded)?.index ?? Infinity
   const refused = calls.filter(({ index }) => index > since)
-  const login = loginIn(calls.filter(one => one.ids.length === 0 && one.place !== last.place && hasSucceeded(one)))
-  const isAlike = ({ error, place }: Attempt): boolean => error === UNAUTHORIZED && hostOf(place) === hostOf(last.place)
+  const login = loginIn(calls.filter(one => one.ids.length === 0 && one.sink !== last.sink && hasSucceeded(one)))
+  const isAlike = ({ error, sink }: Attempt): boolean => error === UNAUTHORIZED && hostOf(sink) === hostOf(last.sink)
   if (login === undefined || refused.length < MIN_REFUSALS || !refused.every(isAlike)) return []
   // A credential that is wrong for this record would be refused in a new process too.
   const [first, id] = [refused[0]!, refused[0]!.ids[0]]
-  const hasWorked = calls.some(one => one.place === last.place && hasSucceeded(one))
+  const hasWorked = calls.some(one => one.sink === last.sink && hasSucceeded(one))
   if ((id === undefined ? undefined : failsInNewProcess(Number(id), scene.control)) ?? !hasWorked) return []
 
   const who = nameOf(last.event.host)
   const age = duration(first.event.time - login.event.time)
   const text =
-    `${who} called ${login.place}, and ${age} later ${last.place} began to return 401 ` +
+    `${who} called ${login.sink}, and ${age} later ${last.sink} began to return 401 ` +
     `(${count(refused.length, 'time')} in a row). It never repeats the first call, so it keeps a credential that is ` +
     'no longer valid.'
-  const evidence = { call: last.place, login: login.place, times: refused.length }
+  const evidence = { call: last.sink, login: login.sink, times: refused.length }
   const step = (one: Attempt, rest: string) =>
     stepAt({ code: 'cause' }, `${who} calls ${one.detail}${rest}.`, one.index, one.event)
   return [

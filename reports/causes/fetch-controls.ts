@@ -4,11 +4,11 @@ import { builtInEvidence } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { duration } from '../../src/base/words.ts'
 import { hasSucceeded } from '../story/attempts.ts'
-import { appliesTo, clientStep, confirmedCommits, controlsIn } from '../story/client-calls.ts'
-import { isOfDuplicate } from '../story/finding-fields.ts'
+import { appliesTo, clientStep, confirmedCommits, fetchControlCalls } from '../story/client-calls.ts'
+import { reportsDuplicate } from '../story/finding-fields.ts'
 import { accessStep } from '../story/state-steps.ts'
-import { factsOf, isSameProcess } from '../story/user-facts.ts'
-import { mayHaveChanged, workLog } from '../story/work-log.ts'
+import { observedEvents, isSameProcess } from '../story/observed-events.ts'
+import { mayHaveWritten, operationLog } from '../story/operation-log.ts'
 import { claim } from './proofs.ts'
 import { type Detector, type FoundCause, recordFields, type Scene } from './scene.ts'
 import { endOf, fieldsOf, NEVER_US, type Stand, standsText } from './stands.ts'
@@ -18,14 +18,14 @@ const LATEST = -1
 
 export function neverResumed(stand: Stand, scene: Scene): FoundCause[] {
   const { timeline, trace, attempts, nameOf } = scene
-  const owner = factsOf('client-rebalance', 'group', timeline, trace).findLast(
+  const owner = observedEvents('client-rebalance', 'group', timeline, trace).findLast(
     one =>
       one.data.change === 'assigned' &&
       one.data.partitions.some(({ topic, partition }) => partitionName(topic, partition) === stand.partition) &&
       endOf(one, scene) - one.event.time > NEVER_US,
   )
   if (owner === undefined) return []
-  const pause = controlsIn(scene).findLast(
+  const pause = fetchControlCalls(scene).findLast(
     one =>
       one.data.call !== 'seek' &&
       one.data.groupId === owner.data.groupId &&
@@ -48,14 +48,14 @@ export function neverResumed(stand: Stand, scene: Scene): FoundCause[] {
 export const seeksBack: Detector = scene => {
   const { finding, told, nameOf } = scene
   const { limit, amount = 0 } = builtInEvidence(finding)
-  if (told === undefined || !(isOfDuplicate(finding) || limit === 'rewoundOffsets' || limit === 'copies')) return []
+  if (told === undefined || !(reportsDuplicate(finding) || limit === 'rewoundOffsets' || limit === 'copies')) return []
   const { partition, offset } = told.record
   const least = offset + (limit === 'rewoundOffsets' ? amount : 1)
   const commits = confirmedCommits(scene).filter(one => one.partition === partition)
-  const writes = workLog(scene).works.filter(
-    one => mayHaveChanged(one) && one.ids.includes(told.id) && told.isInQuestion(one.place),
+  const writes = operationLog(scene).operations.filter(
+    one => mayHaveWritten(one) && one.ids.includes(told.id) && told.isReportedSink(one.sink),
   )
-  for (const seek of controlsIn(scene)) {
+  for (const seek of fetchControlCalls(scene)) {
     const { data } = seek
     if (data.call !== 'seek' || data.offset === LATEST || data.offset > offset || !appliesTo(seek, partition)) continue
     const commit = commits.findLast(

@@ -6,11 +6,11 @@
 import { callEvidenceOf, serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { refines } from '../../checkers/catalogue/refinements.ts'
 import { isOfClientRule } from '../../checkers/clients/client-causes.ts'
-import { findSubject, holds } from '../story/find-subject.ts'
-import { recordCase, type ServiceRun } from '../story/service-steps.ts'
-import { isHarness } from '../story/telling-events.ts'
-import { factsOf } from '../story/user-facts.ts'
-import { workLog } from '../story/work-log.ts'
+import { findSubject, containsRecord } from '../story/find-subject.ts'
+import { recordActivity, type ServiceRun } from '../story/service-run.ts'
+import { isHarness } from '../story/relevant-events.ts'
+import { observedEvents } from '../story/observed-events.ts'
+import { operationLog } from '../story/operation-log.ts'
 import { firstDifferenceCause, overtakenWrite, repeatedWrite } from './first-difference.ts'
 import { abortedRead } from './aborted-read.ts'
 import { chooseClaims } from './choose-claims.ts'
@@ -103,14 +103,14 @@ export function findCauses(
     const found = arrange([lostWork, repeatedWork]).flatMap(detect => detect(ofScripts))
     return chooseClaims(found, false).filter(({ cause }) => holdsForScripts(cause, ofScripts))
   }
-  const reads = factsOf('client-polled', 'polled', timeline, trace).filter(
+  const reads = observedEvents('client-polled', 'polled', timeline, trace).filter(
     ({ data, event }) => data.isFetched === true && !isHarness(event.host),
   )
   const subject = finding.anomaly === 'no-progress' ? undefined : findSubject(finding, [], timeline)
   const record = subject?.record ?? undefined
-  const own = record === undefined ? [] : reads.filter(read => holds(read, record))
-  const told = own.length === 0 ? undefined : recordCase(subject!, record!, own, run)
-  const scene: Scene = { ...run, told, reads, attempts: workLog(run).works, textOf }
+  const own = record === undefined ? [] : reads.filter(read => containsRecord(read, record))
+  const told = own.length === 0 ? undefined : recordActivity(subject!, record!, own, run)
+  const scene: Scene = { ...run, told, reads, attempts: operationLog(run).operations, textOf }
   // The protocol traffic shows that the client library is at fault. The detectors would blame the application.
   if (given.some(({ cause }) => isOfClientRule(cause))) {
     // A consumer that is configured to begin at the end, or is told to seek, shows no bug of its library.

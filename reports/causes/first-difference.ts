@@ -6,11 +6,11 @@ import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { evidenceFor, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { resultOf } from '../story/compare-runs.ts'
 import { differenceSteps, removalSteps } from '../story/difference-steps.ts'
-import { isOfMissingResult } from '../story/finding-fields.ts'
-import { type FirstDifference, idsInQuestion, isEqualRepeat, removalOf } from '../story/first-difference.ts'
+import { reportsMissingResult } from '../story/finding-fields.ts'
+import { type FirstDifference, subjectIds, isIdenticalRepeat, removalOf } from '../story/first-difference.ts'
 import { setsActualValue, touchesSink } from '../story/row-match.ts'
 import { accessStep } from '../story/state-steps.ts'
-import { mayBeOf, mayHaveChanged, type Work, workLog } from '../story/work-log.ts'
+import { mayBelongTo, mayHaveWritten, type ServiceOperation, operationLog } from '../story/operation-log.ts'
 import {
   differenceText,
   isBeforeRedelivery,
@@ -28,21 +28,21 @@ export const repeatedWrite: Detector = scene => {
   const { difference, finding, nameOf } = scene
   const state = stateEvidenceOf(finding)
   if (difference?.kind !== 'surplus' || state?.difference !== 'changed') return []
-  const { writer, write, counterpart: first, delivery } = difference
-  if (first === undefined || delivery?.previous === undefined || first.during.includes(delivery)) return []
+  const { input, write, counterpart: first, delivery } = difference
+  if (first === undefined || delivery?.previous === undefined || first.deliveries.includes(delivery)) return []
   // Repeating an assignment restores an old value. It does not apply a change twice.
-  if (isEqualRepeat(difference) && touchesSink(write, state.place) && setsActualValue(write, state)) return []
+  if (isIdenticalRepeat(difference) && touchesSink(write, state.place) && setsActualValue(write, state)) return []
   // The service computed a new write after reading the effect of another of its writes, so this is not a repeat.
-  const seen = difference.reason?.other?.own
+  const seen = difference.reason?.racingWrite?.own
   if (
-    !isEqualRepeat(difference) &&
+    !isIdenticalRepeat(difference) &&
     seen !== undefined &&
-    !difference.reason!.work.isWrite &&
-    seen.change !== write.change
+    !difference.reason!.operation.isWrite &&
+    seen.writeKind !== write.writeKind
   )
     return []
   const text =
-    `${nameOf(first.event.host)} wrote to ${write.place} for ${writer.name}. It was delivered again, and ` +
+    `${nameOf(first.event.host)} wrote to ${write.sink} for ${input.name}. It was delivered again, and ` +
     `${nameOf(write.event.host)} wrote there a second time.`
   const cause = causeOf('applied-twice', text, { ...fieldsOf(difference), place: state.place }, write.event)
   return [{ cause, steps: differenceSteps(difference, write, scene) }]
@@ -51,14 +51,14 @@ export const repeatedWrite: Detector = scene => {
 /** Detects a process that wrote two records of one fetched batch in the wrong order. */
 export const overtakenWrite: Detector = scene => {
   const { difference } = scene
-  const [own, other] = [difference?.delivery, difference?.overwritten?.during[0]]
+  const [own, other] = [difference?.delivery, difference?.overwritten?.deliveries[0]]
   if (difference?.kind !== 'late' || !own?.record || !other?.record) return []
   const isEarlier = own.record.partition === other.record.partition && own.record.offset < other.record.offset
   if (!isEarlier || own.start !== other.start) return []
   const text =
-    `${scene.nameOf(own.start.event.host)} got ${own.writer.name} before ${other.writer.name} in one batch of ` +
-    `${own.record.partition}, but wrote it to ${difference.write.place} last.`
-  const evidence = { id: Number(own.writer.id), laterId: Number(other.writer.id), partition: own.record.partition }
+    `${scene.nameOf(own.start.event.host)} got ${own.input.name} before ${other.input.name} in one batch of ` +
+    `${own.record.partition}, but wrote it to ${difference.write.sink} last.`
+  const evidence = { id: Number(own.input.id), laterId: Number(other.input.id), partition: own.record.partition }
   const cause = causeOf('key-in-parallel', text, evidence, difference.write.event)
   return [{ cause, steps: differenceSteps(difference, difference.write, scene) }]
 }
@@ -70,36 +70,39 @@ export const firstDifferenceCause: Detector = scene => {
   // The comparison counts writes, and would mistake a late retry for a duplicate. The chain shows the order.
   if (difference === undefined || evidenceFor('out-of-order', scene.finding) !== undefined) return []
   const { kind, write, reason } = difference
-  const [made, usual] = [workLog(scene), difference.comparison.reference].map(
-    log => writesLike(difference, log).filter(mayHaveChanged).length,
+  const [made, usual] = [operationLog(scene), difference.comparison.reference].map(
+    log => writesLike(difference, log).filter(mayHaveWritten).length,
   )
   // The comparison attributes a write only to records that its process has read. A write that seems to be missing may
   // therefore have been made together with the work for another record.
   if (kind === 'missing' && made! >= usual!) return []
   // A cache may combine several inputs into one output record without an id. Then no send is missing.
-  const isCombined = (one: Work): boolean =>
+  const isCombined = (one: ServiceOperation): boolean =>
     one.kind === 'send' &&
-    one.place === write.place &&
+    one.sink === write.sink &&
     one.ids.length === 0 &&
     one.effect === 'done' &&
-    one.during.length > 1 &&
-    mayBeOf(one, difference.writer)
-  if (kind === 'missing' && reason === undefined && workLog(scene).works.some(isCombined)) return []
+    one.deliveries.length > 1 &&
+    mayBelongTo(one, difference.input)
+  if (kind === 'missing' && reason === undefined && operationLog(scene).operations.some(isCombined)) return []
   // The cache of a state store suppresses different sends in each run, so a missing send does not explain a wrong
   // value.
   const mayBeCached =
     write.kind === 'send' && stateEvidenceOf(scene.finding)?.difference === 'changed' && changelogsIn(scene).length > 0
   if (kind === 'missing' && reason === undefined && mayBeCached) return []
-  const vain = vainWrite(difference, workLog(scene))
+  const vain = vainWrite(difference, operationLog(scene))
   const lastAttempt = vain && !isBeforeRedelivery(vain, difference) ? vain : undefined
-  const decisive = reason?.work ?? (kind === 'missing' ? lastAttempt : write)
+  const decisive = reason?.operation ?? (kind === 'missing' ? lastAttempt : write)
   const evidence = {
     ...fieldsOf(difference),
     difference: kind,
-    place: write.place,
-    ...(reason && { result: resultOf(reason.work), expected: reason.usual ? resultOf(reason.usual) : null }),
+    place: write.sink,
+    ...(reason && {
+      result: resultOf(reason.operation),
+      expected: reason.reference ? resultOf(reason.reference) : null,
+    }),
   }
-  const cause = causeOf('first-difference', differenceText(difference, workLog(scene)), evidence, decisive?.event)
+  const cause = causeOf('first-difference', differenceText(difference, operationLog(scene)), evidence, decisive?.event)
   // The story would otherwise mark the failed attempt, although the record could be retried until its commit.
   const isLostAtCommit = vain !== undefined && decisive === undefined
   const steps = differenceSteps(difference, decisive, scene).map(step =>
@@ -110,29 +113,30 @@ export const firstDifferenceCause: Detector = scene => {
   return [{ cause, steps: vain && vain !== decisive ? [accessStep(vain, scene), ...steps] : steps }]
 }
 
-const fieldsOf = ({ writer, delivery }: FirstDifference): Cause['evidence'] => ({
-  id: Number(writer.id),
+const fieldsOf = ({ input, delivery }: FirstDifference): Cause['evidence'] => ({
+  id: Number(input.id),
   ...delivery?.record,
 })
 
 /** Detects a DELETE that removed the record's row, either before the row was processed or when it was the result. */
 function removedRecord(scene: Scene): FoundCause | undefined {
   const { difference, finding, nameOf } = scene
-  const [id] = idsInQuestion(scene)
+  const [id] = subjectIds(scene)
   const isUnexplained =
     difference === undefined ||
-    (difference.kind === 'missing' && (difference.reason?.work ?? difference.write).change === difference.write.change)
+    (difference.kind === 'missing' &&
+      (difference.reason?.operation ?? difference.write).writeKind === difference.write.writeKind)
   const found =
-    id !== undefined && isUnexplained && isOfMissingResult(finding)
+    id !== undefined && isUnexplained && reportsMissingResult(finding)
       ? removalOf(id, scene, difference?.comparison.reference)
       : undefined
   if (found === undefined) return undefined
   const { removal } = found
-  const vain = difference && vainWrite(difference, workLog(scene))
+  const vain = difference && vainWrite(difference, operationLog(scene))
   const text =
-    `Record ${id} was stored in ${removal.place}. Then ${nameOf(removal.event.host)} removed rows there: ` +
+    `Record ${id} was stored in ${removal.sink}. Then ${nameOf(removal.event.host)} removed rows there: ` +
     `${quoted(removal.contents[0]!)} returned ${shownResult(removal)}.` +
     (vain === undefined ? '' : ` For this record, ${nameOfWrite(vain)} had no effect.`)
-  const evidence = { id: Number(id), difference: 'removed', place: removal.place }
+  const evidence = { id: Number(id), difference: 'removed', place: removal.sink }
   return { cause: causeOf('first-difference', text, evidence, removal.event), steps: removalSteps(found, scene) }
 }

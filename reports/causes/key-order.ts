@@ -4,16 +4,16 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
-import { isOfReordering, reportedIds, userText } from '../story/finding-fields.ts'
+import { reportsReordering, reportedIds, userText } from '../story/finding-fields.ts'
 import { stepAt } from '../story/story.ts'
-import { idsIn, isSameProcess } from '../story/user-facts.ts'
+import { idsIn, isSameProcess } from '../story/observed-events.ts'
 import { decisive, type Detector, idAt, type Scene } from './scene.ts'
 
 const TOGETHER_US = 50_000
 
 export const keyInParallel: Detector = scene => {
   const { finding, attempts, nameOf } = scene
-  if (!isOfReordering(finding)) return []
+  if (!reportsReordering(finding)) return []
   const [ofEarlier = [], [later] = []] = [...reportedIds(finding), ...idsIn(userText(finding))]
     .map(id => deliveriesOf(id, scene))
     .filter(deliveries => deliveries.length > 0)
@@ -26,7 +26,7 @@ export const keyInParallel: Detector = scene => {
   // An error, a restart or a retry topic can also reorder records. In those cases, we blame concurrency only if the two
   // writes began at almost the same time.
   const isPlain = first.every(one => one.error === undefined && isSameProcess(one, earlier.read))
-  const overtakenBy = (write: Attempt) => first.find(one => one.place === write.place && isSameProcess(one, write))
+  const overtakenBy = (write: Attempt) => first.find(one => one.sink === write.sink && isSameProcess(one, write))
   const overtaking = second.find(write => {
     const own = overtakenBy(write)
     if (!isPlain && !(own && Math.abs(write.event.time - own.event.time) < TOGETHER_US)) return false

@@ -1,20 +1,20 @@
 /** Detects a consumer that skipped an uncommitted record because it started at a later offset. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { holds } from '../story/find-subject.ts'
+import { containsRecord } from '../story/find-subject.ts'
 import { commitAfter } from '../story/service-commits.ts'
 import { stepAt } from '../story/story.ts'
-import { isHarness } from '../story/telling-events.ts'
-import { factsOf } from '../story/user-facts.ts'
+import { isHarness } from '../story/relevant-events.ts'
+import { observedEvents } from '../story/observed-events.ts'
 import { claim } from './proofs.ts'
 import type { FoundCause, Scene } from './scene.ts'
 
 /** Lists the times when a process of the service started to read this partition without using a committed offset. */
 function startsIn(partition: string, { timeline, trace }: Scene) {
-  const unasked = factsOf('service-begins-at-end', 'note', timeline, trace)
+  const unasked = observedEvents('service-begins-at-end', 'note', timeline, trace)
     .filter(({ data }) => data.partition === partition)
     .map(fact => ({ ...fact, beganAt: fact.data.offset, why: 'without asking for the committed offset' }))
-  const resets = factsOf('client-position-reset', 'polled', timeline, trace)
+  const resets = observedEvents('client-position-reset', 'polled', timeline, trace)
     .filter(({ data }) => data.reason === 'initial' && partitionName(data.topic, data.partition) === partition)
     .map(fact => ({ ...fact, beganAt: fact.data.to, why: 'because its group had no committed offset' }))
   return [...unasked, ...resets].filter(({ event }) => !isHarness(event.host))
@@ -24,7 +24,7 @@ export function lateStart(record: { id: number; partition: string; offset: numbe
   const { id, partition, offset } = record
   const { reads, timeline, trace } = scene
   const starts = startsIn(partition, scene)
-  const own = reads.filter(read => holds(read, record))
+  const own = reads.filter(read => containsRecord(read, record))
   const start = starts.find(({ beganAt, index }) => beganAt > offset && own.every(read => read.index < index))
   if (start === undefined || own.some(read => commitAfter(read, record, timeline, trace) !== undefined)) return []
   // One program may follow the end of a topic on purpose, while another one has lost the record.

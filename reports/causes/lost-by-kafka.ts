@@ -5,7 +5,7 @@ import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsOfBatch } from '../trace/timeline/batch-sends.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { eventsAt } from '../story/events-at.ts'
-import { choiceSteps } from '../story/fault-steps.ts'
+import { randomFaultSteps } from '../story/fault-steps.ts'
 import {
   appendStep,
   isAborted,
@@ -16,7 +16,7 @@ import {
   topicOf,
 } from '../story/leader-appends.ts'
 import { lostRecordSteps } from '../story/lost-record.ts'
-import { ofKafka, stepAt, type StoryStep } from '../story/story.ts'
+import { markAsKafkaSteps, stepAt, type StoryStep } from '../story/story.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
@@ -70,10 +70,10 @@ function explained(name: string, append: AppendedRecord, scene: Scene): FoundCau
   const steps = [
     appendStep(append, name, timeline),
     ...(confirmed === undefined ? [] : [confirmed]),
-    ...choiceSteps([append.host], send.sentAt, decisive.time!, timeline),
+    ...randomFaultSteps([append.host], send.sentAt, decisive.time!, timeline),
     ...ends,
   ]
-  return causes.map(cause => ({ cause, steps: ofKafka(steps, decisive) }))
+  return causes.map(cause => ({ cause, steps: markAsKafkaSteps(steps, decisive) }))
 }
 
 /** Returns undefined if the record was sent by the trial itself rather than by the user's code. */

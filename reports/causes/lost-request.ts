@@ -2,11 +2,11 @@
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
-import { isAboutId, isHandedOn } from '../story/finding-fields.ts'
+import { isAboutId, isForwardedRecord } from '../story/finding-fields.ts'
 import { stepAt } from '../story/story.ts'
-import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, hasSucceeded, attemptText, withTransactionEnd } from '../story/attempts.ts'
-import { workLog } from '../story/work-log.ts'
+import { operationLog } from '../story/operation-log.ts'
 import { goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
 import { attemptStep, claim, endStep } from './proofs.ts'
@@ -14,9 +14,9 @@ import { isRelayed } from './relays.ts'
 import { type Detector, faultsDuring, type FoundCause, type Scene } from './scene.ts'
 
 interface LostRequest {
-  readonly request: Fact<'service-requested'>
+  readonly request: TracedEvent<'service-requested'>
   /** The 2xx response, if the request got one. */
-  readonly response: Fact<'service-responded'> | undefined
+  readonly response: TracedEvent<'service-responded'> | undefined
   /** `wanted` has the request's writes to the sinks that lack it, and `done` its successful writes to other sinks. */
   readonly wanted: readonly Attempt[]
   readonly done: readonly Attempt[]
@@ -27,11 +27,15 @@ interface LostRequest {
 export const lostRequest: Detector = scene => {
   const { finding, timeline, trace, attempts } = scene
   const { missed, copies } = serviceEvidence(finding)
-  if (isHandedOn(finding)) return []
-  const request = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => isAboutId(finding, data.id))
+  if (isForwardedRecord(finding)) return []
+  const request = observedEvents('service-requested', 'call', timeline, trace).find(({ data }) =>
+    isAboutId(finding, data.id),
+  )
   if (request === undefined || copies !== undefined || (finding.anomaly !== 'never-handled' && !missed)) return []
-  const accepted = factsOf('service-responded', 'call', timeline, trace).filter(({ data }) => data.phase === 'accepted')
-  const isWanted = ({ place }: Attempt): boolean => missed?.some(one => isSameSink(one, place)) ?? true
+  const accepted = observedEvents('service-responded', 'call', timeline, trace).filter(
+    ({ data }) => data.phase === 'accepted',
+  )
+  const isWanted = ({ sink }: Attempt): boolean => missed?.some(one => isSameSink(one, sink)) ?? true
   const writesFor = (id: number): Attempt[] =>
     attempts.filter(({ isWrite, ids }) => isWrite && ids.includes(String(id)))
   const queries = attempts.flatMap(({ query }) => query ?? [])
@@ -58,19 +62,21 @@ const SOON_US = 1_000_000
 function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, scene: Scene): FoundCause[] {
   const { request, wanted, done } = lost
   const { id } = request.data
-  const { works } = workLog(scene)
-  const first = done.find(({ index }) => works.some(one => one.index === index && one.effect !== 'none'))
+  const { operations } = operationLog(scene)
+  const first = done.find(({ index }) => operations.some(one => one.index === index && one.effect !== 'none'))
   if (first === undefined || missed === undefined || isRelayed(String(id), scene)) return []
   const failed = wanted.findLast(one => one.error !== undefined)
   const end = endOfProcess(request, scene)
-  const isInWork = !factsOf('service-responded', 'call', scene.timeline, scene.trace).some(({ data }) => data.id === id)
+  const isInWork = !observedEvents('service-responded', 'call', scene.timeline, scene.trace).some(
+    ({ data }) => data.id === id,
+  )
   const isCut = end !== undefined && (wanted.length > 0 || isInWork || end.event.time - first.event.time < SOON_US)
   if (failed === undefined && !isCut) return []
   const text =
-    `${scene.nameOf(request.event.host)} wrote request ${id} to ${first.place}, and ` +
+    `${scene.nameOf(request.event.host)} wrote request ${id} to ${first.sink}, and ` +
     `${failed ? `got ${failed.error} from` : `${end!.text} before it had reached`} ${missed.join(' and ')}. ` +
     'Nothing makes the two writes one.'
-  const cause = causeOf('dual-write', text, { id, written: first.place, missed: [...missed] }, first.event)
+  const cause = causeOf('dual-write', text, { id, written: first.sink, missed: [...missed] }, first.event)
   const decisive = failed ? attemptStep(failed, scene) : endStep(end!, `request ${id}`, scene)
   return [claim(cause, decisive, attemptStep(first, scene))]
 }
@@ -95,7 +101,7 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, s
   )
   const write = last && attemptStep(last, scene)
   const end = endOfProcess(request, scene)
-  const told = { id: String(id), isInQuestion: (place: string) => place === (last?.place ?? place) }
+  const told = { id: String(id), isReportedSink: (place: string) => place === (last?.sink ?? place) }
   const accepted = { told, read: request, commit: response, end }
   if (last?.error !== undefined && last.end!.index < response.index) {
     if (end !== undefined && writesWithoutCrash(accepted, scene)?.length) {

@@ -8,9 +8,9 @@ import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsWithoutAcks } from '../trace/timeline/batch-sends.ts'
 import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import type { Attempt } from '../story/attempts.ts'
-import { isAboutId, isHandedOn } from '../story/finding-fields.ts'
+import { isAboutId, isForwardedRecord } from '../story/finding-fields.ts'
 import { copiesOf } from '../story/stored-copies.ts'
-import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type EventOfProcess, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { endOfProcess } from './process-ends.ts'
 import { withProducerAdvice } from './producer-advice.ts'
 import { attemptStep, claim, faultStep, hasLines } from './proofs.ts'
@@ -19,7 +19,7 @@ import { type Detector, faultsDuring, type Scene } from './scene.ts'
 /** The last delivery of the record, or the arrival of the HTTP request. */
 interface Input {
   readonly id: string
-  readonly start: Act
+  readonly start: EventOfProcess
 }
 
 /** A fault is assumed to have hit the send of a real process only if it occurs within this time after the input. */
@@ -34,8 +34,8 @@ export const lostSend: Detector = scene => {
   const stored = copiesOf(id, { partition: '', offset: -1 }, timeline).map(({ partition }) =>
     sinkName('topic', partition.slice(0, partition.lastIndexOf('-'))),
   )
-  const isLacking = ({ isWrite, ids, place }: Attempt): boolean =>
-    isWrite && ids.length > 0 && !stored.includes(place) && (missed?.some(one => isSameSink(one, place)) ?? true)
+  const isLacking = ({ isWrite, ids, sink }: Attempt): boolean =>
+    isWrite && ids.length > 0 && !stored.includes(sink) && (missed?.some(one => isSameSink(one, sink)) ?? true)
   const usual = attempts.filter(one => one.event.host === start.event.host && isLacking(one))
   const withoutAcks = sendsWithoutAcks(start.event.host, timeline, trace)
   const requestOf = ({ kind, event }: Attempt): BatchSend | undefined =>
@@ -46,7 +46,7 @@ export const lostSend: Detector = scene => {
   const request = send && requestOf(send)
   if (send === undefined || request === undefined) return []
   const text =
-    `${scene.nameOf(start.event.host)} sends to ${send.place} with acks=0, so a send succeeds as soon as it is ` +
+    `${scene.nameOf(start.event.host)} sends to ${send.sink} with acks=0, so a send succeeds as soon as it is ` +
     `written to the connection. The record for ${id} was never appended, and no response could tell it that.`
   const setting = { name: 'acks', value: '0', standard: 'all' }
   const cause = causeOf('acknowledged-unreplicated', text, { acks: 0, setting }, send.event)
@@ -55,7 +55,7 @@ export const lostSend: Detector = scene => {
 }
 
 function inputOf({ finding, told, timeline, trace }: Scene): Input | undefined {
-  const requests = isHandedOn(finding) ? [] : factsOf('service-requested', 'call', timeline, trace)
+  const requests = isForwardedRecord(finding) ? [] : observedEvents('service-requested', 'call', timeline, trace)
   const request = requests.find(({ data }) => isAboutId(finding, data.id))
   if (request !== undefined) return { id: String(request.data.id), start: request }
   const read = told?.reads.at(-1)
@@ -66,7 +66,7 @@ function inputOf({ finding, told, timeline, trace }: Scene): Input | undefined {
  * Finds the fault that dropped a real process's send. The dropped request never reaches the simulated cluster, so the
  * fault is its only trace. A process that ended at that time may not have reached the send at all.
  */
-function droppingFault(start: Act, scene: Scene): FaultSpan | undefined {
+function droppingFault(start: EventOfProcess, scene: Scene): FaultSpan | undefined {
   const { time, host } = start.event
   const until = time + SOON_US
   const faults = faultsDuring(time, until, scene.timeline)

@@ -5,15 +5,15 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
-import { holds } from '../story/find-subject.ts'
+import { containsRecord } from '../story/find-subject.ts'
 import { isBaselineError } from '../story/finding-fields.ts'
 import { commitAfter, type ServiceCommit } from '../story/service-commits.ts'
 import { failureStep } from '../story/service-failures.ts'
-import { isMissing, type RecordCase } from '../story/service-steps.ts'
+import { isWriteMissing, type RecordActivity } from '../story/service-run.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
-import { type Act, type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type EventOfProcess, type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts.ts'
-import { workLog } from '../story/work-log.ts'
+import { operationLog } from '../story/operation-log.ts'
 import { droppingReset } from './dropping-reset.ts'
 import { metMark } from './met-mark.ts'
 import { crashOf, goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
@@ -35,8 +35,8 @@ import {
 
 /** The delivery of the lost record after which its offset was committed. */
 export interface Delivery {
-  readonly told: RecordCase
-  readonly read: Fact<'client-polled'>
+  readonly told: RecordActivity
+  readonly read: TracedEvent<'client-polled'>
   readonly commit: ServiceCommit
   /** The writes of this delivery to the sinks that lack the record. */
   readonly writes: readonly Attempt[]
@@ -63,7 +63,7 @@ const INDEFINITE: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR
 
 export const lostWork: Detector = scene => {
   const { told, finding } = scene
-  if (told === undefined || !isMissing(told, scene)) return []
+  if (told === undefined || !isWriteMissing(told, scene)) return []
   // A user's own check may look for side effects without ids. These cannot be traced unless some writes carry an id.
   if (finding.anomaly !== 'never-handled' && !scene.attempts.some(({ isWrite, ids }) => isWrite && ids.length > 0))
     return []
@@ -73,15 +73,15 @@ export const lostWork: Detector = scene => {
 }
 
 /** If the handler has passed the record on to a retry topic, it is the copy there that was lost. */
-function lastCopyOf(told: RecordCase, scene: Scene): RecordCase {
+function lastCopyOf(told: RecordActivity, scene: Scene): RecordActivity {
   const usual = scene.difference?.comparison.reference.deliveries
-  const { record, route } = workLog(scene).deliveries.findLast(({ writer }) => writer.id === told.id) ?? {}
+  const { record, route } = operationLog(scene).deliveries.findLast(({ input }) => input.id === told.id) ?? {}
   if (record === undefined || usual === undefined || usual.some(one => one.route === route)) return told
-  const reads = scene.reads.filter(read => holds(read, record))
-  return { ...told, record, reads, elsewhere: told.elsewhere.filter(({ index }) => index > reads[0]!.index) }
+  const reads = scene.reads.filter(read => containsRecord(read, record))
+  return { ...told, record, reads, otherWrites: told.otherWrites.filter(({ index }) => index > reads[0]!.index) }
 }
 
-function lostAfter(told: RecordCase, scene: Scene): FoundCause[] {
+function lostAfter(told: RecordActivity, scene: Scene): FoundCause[] {
   const delivery = countedDelivery(told, scene)
   const samples = samplesBeside(told, scene)
   if (delivery === undefined) return failedEarlyCommit(told, samples, scene)
@@ -89,9 +89,9 @@ function lostAfter(told: RecordCase, scene: Scene): FoundCause[] {
   // If other records are committed before their writes finish, that explains the loss without a deduplication check.
   const isPrompt = !delivery.isHeld && !samples.some(({ isEarly }) => isEarly)
   // A finding that names no sink misses the record's id, so it is not about a sink that never gets ids.
-  const withIds = new Set(scene.attempts.filter(one => one.isWrite && one.ids.length > 0).map(({ place }) => place))
-  const isLacking = ({ place }: Attempt): boolean =>
-    told.isInQuestion(place) && (told.where !== '' || withIds.size === 0 || withIds.has(place))
+  const withIds = new Set(scene.attempts.filter(one => one.isWrite && one.ids.length > 0).map(({ sink }) => sink))
+  const isLacking = ({ sink }: Attempt): boolean =>
+    told.isReportedSink(sink) && (told.missedSinksText !== '' || withIds.size === 0 || withIds.has(sink))
   return [
     ...(isPrompt ? metMark(delivery, isLacking, scene) : []),
     ...overtaken(delivery, () => wouldHaveWritten(delivery, samples, scene) && samples.some(one => one.isEarly), scene),
@@ -99,7 +99,7 @@ function lostAfter(told: RecordCase, scene: Scene): FoundCause[] {
   ]
 }
 
-function countedDelivery(told: RecordCase, scene: Scene): Delivery | undefined {
+function countedDelivery(told: RecordActivity, scene: Scene): Delivery | undefined {
   for (const read of told.reads.toReversed()) {
     const commit = commitAfter(read, told.record, scene.timeline, scene.trace)
     if (commit === undefined || !(commit.isConfirmed || commit.isStored)) continue
@@ -123,7 +123,7 @@ function countedDelivery(told: RecordCase, scene: Scene): Delivery | undefined {
  * Detects a service that commits before it writes, and skipped the write because the commit returned an error. The
  * coordinator may have stored that commit nevertheless.
  */
-function failedEarlyCommit(told: RecordCase, samples: readonly Sample[], scene: Scene): FoundCause[] {
+function failedEarlyCommit(told: RecordActivity, samples: readonly Sample[], scene: Scene): FoundCause[] {
   const last = told.reads.at(-1)
   const commitsFirst = samples.length > 0 && samples.every(({ afterUs }) => afterUs > 0)
   if (last === undefined || !commitsFirst || told.writes.length > 0) return []
@@ -164,7 +164,7 @@ function afterFailure(failure: Failure, delivery: Delivery, scene: Scene): Found
 function wasDoneWith({ told, read, commit, writes }: Delivery, { timeline, attempts }: Scene): boolean {
   if (recordBefore(told.record.partition, commit.offset, timeline) === told.record.offset) return true
   const [first, last] = [writes[0], writes.at(-1)]
-  if (first === undefined || first === last || first.work !== last!.work) return false
+  if (first === undefined || first === last || first.template !== last!.template) return false
   const next = attempts.find(
     one => one.index > first.index && one.ids.length > 0 && !one.ids.includes(told.id) && isSameProcess(one, read),
   )
@@ -175,7 +175,7 @@ function swallowed({ text, error, step }: Failure, delivery: Delivery, scene: Sc
   const { told, read, commit } = delivery
   const evidence = { ...recordFields(told), error }
   const committed = `committed offset ${commit.offset} of ${told.record.partition}`
-  const thrown = factsOf('service-threw', 'note', scene.timeline, scene.trace).find(
+  const thrown = observedEvents('service-threw', 'note', scene.timeline, scene.trace).find(
     one => one.data.caughtBy && one.index >= step.event! - 1 && one.index < commit.index && isSameProcess(one, read),
   )
   if (thrown === undefined || !isDroppedByLibrary(thrown, delivery, scene)) {
@@ -200,7 +200,7 @@ function swallowed({ text, error, step }: Failure, delivery: Delivery, scene: Sc
  * Whether the library's own requests show that it has dropped the error of this record: it made the commit, and fetched
  * nothing of the batch again. The handler may have caught this error itself, and thrown for another record.
  */
-function isDroppedByLibrary(thrown: Act, { told, read, commit }: Delivery, scene: Scene): boolean {
+function isDroppedByLibrary(thrown: EventOfProcess, { told, read, commit }: Delivery, scene: Scene): boolean {
   const latest = scene.attempts.findLast(
     one => one.index < thrown.index && one.ids.length > 0 && isSameProcess(one, read),
   )
@@ -211,7 +211,7 @@ function isDroppedByLibrary(thrown: Act, { told, read, commit }: Delivery, scene
     latest.index > read.index
   const isFetchedAgain = read.data.partitions.some(({ topic, partition, lastOffset: offset }) =>
     scene.reads.some(
-      one => one.index > thrown.index && holds(one, { partition: partitionName(topic, partition), offset }),
+      one => one.index > thrown.index && containsRecord(one, { partition: partitionName(topic, partition), offset }),
     ),
   )
   return commit.data.source === null && !isOfOther && !isFetchedAgain
@@ -224,7 +224,9 @@ function failureBefore(delivery: Delivery, samples: readonly Sample[], scene: Sc
   const abandoned = writes.filter(
     (one, at) =>
       one.index < commit.index &&
-      !writes.slice(at + 1).some(later => later.work === one.work && (later.end?.index ?? later.index) > commit.index),
+      !writes
+        .slice(at + 1)
+        .some(later => later.template === one.template && (later.end?.index ?? later.index) > commit.index),
   )
   const isUnusual = (one: Attempt): boolean => one.error !== undefined && !isBaselineError(scene.finding, one)
   const who = scene.nameOf(read.event.host)
@@ -267,7 +269,7 @@ function failureBefore(delivery: Delivery, samples: readonly Sample[], scene: Sc
   return { text, error: null, step: faultStep(reset, scene), isPresumed: true }
 }
 
-function isOfEarlier({ ids }: Attempt, { record: { partition, offset } }: RecordCase, scene: Scene): boolean {
+function isOfEarlier({ ids }: Attempt, { record: { partition, offset } }: RecordActivity, scene: Scene): boolean {
   return ids.includes(inputAt(partition, recordBefore(partition, offset, scene.timeline), scene) ?? '')
 }
 
@@ -292,7 +294,7 @@ function hasGivenUp(
 /** Whether the process waited long, or saw an error, between a write and the commit. */
 const hasFailed = (write: Attempt, commit: ServiceCommit, { timeline, trace }: Scene): boolean =>
   commit.event.time - write.event.time > SOON_US ||
-  factsOf('service-threw', 'note', timeline, trace).some(
+  observedEvents('service-threw', 'note', timeline, trace).some(
     one => one.index > write.index && one.index < commit.index && isSameProcess(one, write),
   )
 
@@ -306,7 +308,7 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: S
   const write = open ?? early[0]?.write
   const afterUs = open === undefined ? (early[0]?.afterUs ?? Infinity) : open.event.time - commit.event.time
   // A row or record that was stored before the commit may delegate the remaining work, as an outbox does.
-  const isHandedOn = told.elsewhere.some(({ isDone, index }) => isDone && index < commit.index)
+  const isHandedOn = told.otherWrites.some(({ isDone, index }) => isDone && index < commit.index)
   if (!isHeld && isHandedOn && (afterUs > AT_ONCE_US || samples.some(one => one.afterUs > AT_ONCE_US))) return []
   const { source } = commit.data
   const evidence = { ...recordFields(told), committed: commit.offset, isAutomatic: isAutomatic(commit, scene) }
@@ -330,7 +332,7 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: S
     const text = `${committed} without waiting for the ${write.kind} for ${told.name}.${ending}`
     return [claim(causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event), ...steps)]
   }
-  const text = `${committed} before it had written anything${told.where} for ${told.name}.${ending}`
+  const text = `${committed} before it had written anything${told.missedSinksText} for ${told.name}.${ending}`
   return [claim(causeOf('commit-before-work', text, evidence, commit.data), ...steps)]
 }
 
@@ -351,7 +353,7 @@ function wouldHaveWritten(delivery: Delivery, samples: readonly Sample[], scene:
     // Without a control run, rely on the checker. It reports a trial without any side effects only if the baseline has
     // some, and it names a sink only if this record reaches that sink without faults.
     const hasNoEffects = !scene.attempts.some(one => one.isWrite && one.ids.length > 0 && one.end !== undefined)
-    return goesOnWithoutCrash(delivery, scene) ?? (told.where !== '' || hasNoEffects)
+    return goesOnWithoutCrash(delivery, scene) ?? (told.missedSinksText !== '' || hasNoEffects)
   }
   const longestUs = Math.max(0, ...early.map(({ afterUs }) => afterUs))
   if (early.length === 0) return false

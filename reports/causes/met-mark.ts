@@ -7,14 +7,14 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { attemptText, hasSucceeded } from '../story/attempts.ts'
 import { resultOf } from '../story/compare-runs.ts'
-import { placesWritten, touchesSink } from '../story/row-match.ts'
+import { sinksWritten, touchesSink } from '../story/row-match.ts'
 import type { ServiceCommit } from '../story/service-commits.ts'
 import { failureStep } from '../story/service-failures.ts'
 import { isInsert } from '../story/service-queries.ts'
-import type { RecordCase } from '../story/service-steps.ts'
+import type { RecordActivity } from '../story/service-run.ts'
 import { accessStep, deliverySteps } from '../story/state-steps.ts'
-import { type Fact, isSameProcess } from '../story/user-facts.ts'
-import { mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
+import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
+import { mayHaveWritten, type ServiceOperation, operationLog, soleInputOf } from '../story/operation-log.ts'
 import { nameOfWrite, quoted, shownResult } from './difference-text.ts'
 import { writesWithoutCrash } from './needed-crash.ts'
 import { endOfProcess } from './process-ends.ts'
@@ -23,55 +23,55 @@ import { isRelayed } from './relays.ts'
 import { faultsDuring, type FoundCause, recordFields, type Scene } from './scene.ts'
 
 interface Skipped {
-  readonly told: Pick<RecordCase, 'id' | 'name' | 'record'>
+  readonly told: Pick<RecordActivity, 'id' | 'name' | 'record'>
   /** The last delivery, and its commit. */
-  readonly read: Fact<'client-polled'>
+  readonly read: TracedEvent<'client-polled'>
   readonly commit: ServiceCommit
 }
 
 /** @param isLacking whether a write belongs to the work that was left undone */
-export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, scene: Scene): FoundCause[] {
+export function metMark(skipped: Skipped, isLacking: (write: ServiceOperation) => boolean, scene: Scene): FoundCause[] {
   const { told, read, commit } = skipped
-  const { works } = workLog(scene)
-  const own = works.filter(one => one.ids.includes(told.id) || writerOf(one)?.id === told.id)
+  const { operations } = operationLog(scene)
+  const own = operations.filter(one => one.ids.includes(told.id) || soleInputOf(one)?.id === told.id)
   const last = own.filter(one => one.index > read.index && isSameProcess(one, read))
-  const usual = scene.difference?.comparison.workFor(told.id, true) ?? []
+  const usual = scene.difference?.comparison.operationsFor(told.id, true) ?? []
   const succeeded = [...usual, ...own].filter(hasSucceeded)
-  const byStep = groupBy(succeeded, ({ step }) => step)
-  // A statement without an id that also runs while no record is being processed comes from a timer, not from this
-  // record.
-  const all = [...works, ...(scene.difference?.comparison.reference.works ?? [])]
-  const idle = new Set(all.filter(({ during, ids }) => during.length === 0 && ids.length === 0).map(({ step }) => step))
-  const isOfTimer = ({ ids, step }: Work): boolean => ids.length === 0 && idle.has(step)
+  const byStep = groupBy(succeeded, ({ signature }) => signature)
+  // A statement without an id that also runs while no record is being processed comes from a timer.
+  const all = [...operations, ...(scene.difference?.comparison.reference.operations ?? [])]
+  const idle = new Set(all.filter(one => one.deliveries.length === 0 && one.ids.length === 0).map(one => one.signature))
+  const isOfTimer = ({ ids, signature }: ServiceOperation): boolean => ids.length === 0 && idle.has(signature)
   // A request that follows the missing write in the reference run cannot have prevented that write.
   const missing = usual.findLast(one => one.isWrite && isLacking(one))?.index ?? Infinity
-  const usualIndex = ({ step }: Work): number => usual.find(one => one.step === step)?.index ?? -1
-  const mayBeGuard = (one: Work): boolean =>
+  const usualIndex = ({ signature }: ServiceOperation) => usual.find(one => one.signature === signature)?.index ?? -1
+  const mayBeGuard = (one: ServiceOperation): boolean =>
     !isOfTimer(one) &&
     one.index < commit.index &&
     usualIndex(one) <= missing &&
-    differs(one, byStep.get(one.step) ?? [], scene)
+    differs(one, byStep.get(one.signature) ?? [], scene)
   const guard = last.findLast(mayBeGuard)
   if (guard === undefined || isRelayed(told.id, scene, read)) return []
   // If a later request differs too, and may belong to this record or to another, the run does not show the guard.
-  const isUnattributed = (one: Work): boolean =>
-    one.ids.length === 0 && one.during.length > 1 && one.during.some(it => guard.during.includes(it))
-  const isLater = (one: Work): boolean =>
+  const isUnattributed = (one: ServiceOperation): boolean =>
+    one.ids.length === 0 && one.deliveries.length > 1 && one.deliveries.some(it => guard.deliveries.includes(it))
+  const isLater = (one: ServiceOperation): boolean =>
     one.index > guard.index && !isLacking(one) && (usual.length === 0 || usualIndex(one) > usualIndex(guard))
-  if (works.some(one => isUnattributed(one) && isLater(one) && mayBeGuard(one))) return []
+  if (operations.some(one => isUnattributed(one) && isLater(one) && mayBeGuard(one))) return []
   const earlier = own.filter(one => one.index < guard.index && !isOfTimer(one))
   const mark = earlier.findLast(
-    one => mayHaveChanged(one) && !isLacking(one) && placesWritten(one).some(place => touchesSink(guard, place)),
+    one => mayHaveWritten(one) && !isLacking(one) && sinksWritten(one).some(place => touchesSink(guard, place)),
   )
-  if (mark === undefined || (mark.index > read.index && !earlier.some(({ step }) => step === guard.step))) return []
+  if (mark === undefined) return []
+  if (mark.index > read.index && !earlier.some(({ signature }) => signature === guard.signature)) return []
   // The deduplication check is not the cause if the process continued the work, or if something else failed afterwards.
   const since = { ...read, index: guard.index }
-  const queries = works.flatMap(({ query }) => query ?? [])
+  const queries = operations.flatMap(({ query }) => query ?? [])
   const goesOn =
     last.some(one => one.index > guard.index && (!hasSucceeded(one) || (one.isWrite && isLacking(one)))) ||
     (guard.error === undefined && failureStep('', { id: told.id, read: since, until: commit.index, queries }, scene))
   if (goesOn || tookOtherBranch(mark, all, isLacking)) return []
-  const first = mark.during.find(({ writer }) => writer.id === told.id)
+  const first = mark.deliveries.find(({ input }) => input.id === told.id)
   const failed = earlier.findLast(
     one => one.index > (first?.start.index ?? Infinity) && isSameProcess(one, mark) && one.error !== undefined,
   )
@@ -84,7 +84,7 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
   if (failed?.isWrite && isLacking(failed) && failed.index < mark.index && !wouldRetry(failed, mark, told.id, scene)) {
     const text =
       `${scene.nameOf(failed.event.host)} got ${failed.error} for ${told.name}, from its ${attemptText(failed)}. ` +
-      `All the same, it marked the record as done in ${mark.place}.`
+      `All the same, it marked the record as done in ${mark.sink}.`
     const cause = causeOf('swallowed-error', text, { ...recordFields(told), error: failed.error! }, failed.event)
     return [claim(cause, accessStep(mark, scene), ...steps)]
   }
@@ -93,7 +93,7 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
     `${mark.index < read.index ? 'When the record came again' : 'When it tried again'}, ` +
     `${quoted(guard.contents[0]!)} ${guard.error === undefined ? 'returned' : 'got'} ${shownResult(guard)}, and ` +
     `${scene.nameOf(read.event.host)} committed the offset without the rest of the work.`
-  const evidence = { ...recordFields(told), place: mark.place, result: resultOf(guard) }
+  const evidence = { ...recordFields(told), place: mark.sink, result: resultOf(guard) }
   // A lookup without the record's id cannot check that its work is finished, so only the mark can be corrected.
   const blamed = guard.isWrite || guard.ids.length > 0 ? guard : mark
   const cause = causeOf('marked-done-before-work', text, evidence, blamed.event)
@@ -101,8 +101,8 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
 }
 
 /** Whether only a crash kept the process from completing the failed write after the marker. */
-function wouldRetry(write: Work, mark: Work, id: string, scene: Scene): boolean {
-  const input = { id, isInQuestion: (place: string) => place === write.place }
+function wouldRetry(write: ServiceOperation, mark: ServiceOperation, id: string, scene: Scene): boolean {
+  const input = { id, isReportedSink: (place: string) => place === write.sink }
   const marked = { told: input, read: write, commit: mark, end: endOfProcess(mark, scene) }
   return (writesWithoutCrash(marked, scene) ?? []).length > 0
 }
@@ -111,16 +111,22 @@ function wouldRetry(write: Work, mark: Work, id: string, scene: Scene): boolean 
  * Returns whether the first attempt finished through another branch of the code. That is the case if the marker's
  * transaction has a write that never occurs together with the missing write.
  */
-function tookOtherBranch(mark: Work, all: readonly Work[], isLacking: (write: Work) => boolean): boolean {
-  const changes = all.filter(mayHaveChanged)
-  const writers = new Set(changes.filter(isLacking).flatMap(one => writerOf(one) ?? []))
-  const usual = new Set(changes.filter(one => writers.has(writerOf(one)!)).map(({ change }) => change))
+function tookOtherBranch(
+  mark: ServiceOperation,
+  all: readonly ServiceOperation[],
+  isLacking: (write: ServiceOperation) => boolean,
+): boolean {
+  const changes = all.filter(mayHaveWritten)
+  const writers = new Set(changes.filter(isLacking).flatMap(one => soleInputOf(one) ?? []))
+  const usual = new Set(changes.filter(one => writers.has(soleInputOf(one)!)).map(({ writeKind }) => writeKind))
   if (mark.transaction === undefined || writers.size === 0) return false
-  return changes.some(one => one.transaction === mark.transaction && one.index > mark.index && !usual.has(one.change))
+  return changes.some(
+    one => one.transaction === mark.transaction && one.index > mark.index && !usual.has(one.writeKind),
+  )
 }
 
 /** Returns whether a statement's result differs from the reference run or, failing that, from the first attempt. */
-function differs(work: Work, succeeded: readonly Work[], { timeline }: Scene): boolean {
+function differs(work: ServiceOperation, succeeded: readonly ServiceOperation[], { timeline }: Scene): boolean {
   const { query, end, error } = work
   if (query === undefined || end === undefined) return false
   // An INSERT that fails without a fault has violated a constraint.

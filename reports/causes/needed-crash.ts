@@ -1,15 +1,15 @@
 /** Decides whether an acknowledged record or request is lost only because a fault ended its process. */
 import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import { type Attempt, hasSucceeded } from '../story/attempts.ts'
-import { type Act, isSameProcess } from '../story/user-facts.ts'
+import { type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 import type { ProcessEnd } from './process-ends.ts'
 import type { Scene } from './scene.ts'
 
 interface AcknowledgedInput {
-  readonly told: { readonly id: string; readonly isInQuestion: (place: string) => boolean }
-  readonly read: Act
+  readonly told: { readonly id: string; readonly isReportedSink: (place: string) => boolean }
+  readonly read: EventOfProcess
   /** The offset commit, response or marker with which the process has declared the input done. */
-  readonly commit: Pick<Act, 'event'>
+  readonly commit: Pick<EventOfProcess, 'event'>
   readonly end: ProcessEnd | undefined
 }
 
@@ -31,7 +31,7 @@ function laterWrites(delivery: AcknowledgedInput, scene: Scene): readonly Attemp
   const keptFaults = scene.timeline.faults.flatMap(({ id, from }) => (id !== crash.id && from <= crash.from ? id : []))
   return scene
     .control?.({ kind: 'without-crash', crash: crash.id, keptFaults })
-    ?.attempts.filter(one => one.isWrite && told.isInQuestion(one.place) && isSameProcess(one, read))
+    ?.attempts.filter(one => one.isWrite && told.isReportedSink(one.sink) && isSameProcess(one, read))
     .filter(one => (one.end ?? one).event.time >= commit.event.time)
 }
 

@@ -14,7 +14,7 @@ import type { Detector } from './scene.ts'
  * @param isFirstTry whether to use the first attempt's statement instead, which may have failed
  */
 function relayed({ links }: Trail, place: string, isFirstTry: boolean) {
-  const writes = links.filter(({ effect }) => isWrite(effect) && isInSink(effect.work?.place ?? '', place))
+  const writes = links.filter(({ effect }) => isWrite(effect) && isInSink(effect.work?.sink ?? '', place))
   const done = writes.find(({ effect }) => (effect as UserRequest).outcome === 'done')
   const link = isFirstTry ? writes[0] : done
   const { effect: read, write: stored } = link?.after ?? {}

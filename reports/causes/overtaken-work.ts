@@ -1,12 +1,12 @@
 /** Detects a process that committed the offset of a later record while it was still processing an earlier one. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { askedCommits } from '../story/asked-commits.ts'
-import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { requestedCommits } from '../story/requested-commits.ts'
+import { type EventOfProcess, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText, hasSucceeded } from '../story/attempts.ts'
-import type { WriterDelivery } from '../story/deliveries.ts'
+import type { InputDelivery } from '../story/deliveries.ts'
 import { commitOf } from '../story/state-steps.ts'
-import { type Work, workLog } from '../story/work-log.ts'
+import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
 import type { Delivery } from './lost-work.ts'
 import { writesWithoutCrash } from './needed-crash.ts'
 import { attemptStep, claim, commitStep, endStep, isAutomatic } from './proofs.ts'
@@ -48,19 +48,21 @@ export function overtaken(delivery: Delivery, wasWaiting: () => boolean, scene: 
 export function unlessOvertaken(found: FoundCause, scene: Scene): FoundCause {
   const { code, evidence } = found.cause
   if (code !== 'swallowed-error' || evidence['framework'] !== undefined) return found
-  const works = workLog(scene).works.filter(({ during }) => during.length === 1 && during[0]!.record !== undefined)
-  const failed = works.findLast(({ during }) => during[0]!.writer.id === String(evidence['id']))
+  const works = operationLog(scene).operations.filter(
+    ({ deliveries }) => deliveries.length === 1 && deliveries[0]!.record !== undefined,
+  )
+  const failed = works.findLast(({ deliveries }) => deliveries[0]!.input.id === String(evidence['id']))
   if (failed === undefined || hasSucceeded(failed)) return found
-  const delivery = failed.during[0]!
-  const [told, commit] = [{ ...delivery.writer, record: delivery.record! }, commitOf(delivery, scene)]
+  const delivery = failed.deliveries[0]!
+  const [told, commit] = [{ ...delivery.input, record: delivery.record! }, commitOf(delivery, scene)]
   if (commit === undefined) return found
   const { partition, offset } = told.record
   const passed = works
     .filter(one => isSameProcess(one, failed) && one.index > delivery.start.index && one.index < commit.index)
-    .filter(one => one.during[0]!.record!.partition === partition && offsetOf(one) < commit.offset)
-  const later = passed.find(one => offsetOf(one) > offset && one.step === failed.step && hasSucceeded(one))
+    .filter(one => one.deliveries[0]!.record!.partition === partition && offsetOf(one) < commit.offset)
+  const later = passed.find(one => offsetOf(one) > offset && one.signature === failed.signature && hasSucceeded(one))
   if (later === undefined || !areConcurrent(failed, later, passed, commit, scene)) return found
-  const { id, name } = later.during[0]!.writer
+  const { id, name } = later.deliveries[0]!.input
   const text =
     `${scene.nameOf(commit.event.host)} handled ${told.name} and the later ${name} concurrently. It committed offset ` +
     `${commit.offset} of ${partition}, past ${told.name}, whose ${attemptText(failed)} got ` +
@@ -74,27 +76,33 @@ export function unlessOvertaken(found: FoundCause, scene: Scene): FoundCause {
   return claim({ ...cause, fix }, commitStep(commit, told, scene), ...steps)
 }
 
-const offsetOf = ({ during }: Work): number => during[0]!.record!.offset
+const offsetOf = ({ deliveries }: ServiceOperation): number => deliveries[0]!.record!.offset
 
 /** The trace does not show when an HTTP call ends, so the order of the requests and of the exception counts too. */
-function areConcurrent(failed: Work, later: Work, passed: readonly Work[], commit: Act, scene: Scene): boolean {
-  const offsets = passed.filter(({ step }) => step === failed.step).map(offsetOf)
+function areConcurrent(
+  failed: ServiceOperation,
+  later: ServiceOperation,
+  passed: readonly ServiceOperation[],
+  commit: EventOfProcess,
+  scene: Scene,
+): boolean {
+  const offsets = passed.filter(({ signature }) => signature === failed.signature).map(offsetOf)
   if (later.index < (failed.end ?? failed).index || offsets.some((one, at) => one < (offsets[at - 1] ?? 0))) return true
-  const thrown = factsOf('service-threw', 'note', scene.timeline, scene.trace).find(
+  const thrown = observedEvents('service-threw', 'note', scene.timeline, scene.trace).find(
     one => one.index > failed.index && one.index < commit.index && isSameProcess(one, failed),
   )
   if (thrown === undefined || thrown.index < later.index) return false
   // The exception may belong to any later record of the batch that has not made its request successfully.
-  const { start, record: own } = failed.during[0]!
-  const lastOf = (delivery: WriterDelivery) => passed.findLast(({ during }) => during[0] === delivery)
-  return workLog(scene)
+  const { start, record: own } = failed.deliveries[0]!
+  const lastOf = (delivery: InputDelivery) => passed.findLast(({ deliveries }) => deliveries[0] === delivery)
+  return operationLog(scene)
     .deliveries.filter(one => one.start === start && one.record!.partition === own!.partition)
     .filter(({ record }) => record!.offset >= offsetOf(later))
     .map(lastOf)
     .every(last => last !== undefined && hasSucceeded(last) && last.index < thrown.index)
 }
 
-function writesAt(partition: string, offset: number, process: Act, scene: Scene): Attempt[] {
+function writesAt(partition: string, offset: number, process: EventOfProcess, scene: Scene): Attempt[] {
   const id = inputAt(partition, offset, scene)
   return scene.attempts.filter(
     one => one.isWrite && one.ids.length === 1 && one.ids[0] === id && isSameProcess(one, process),
@@ -108,7 +116,7 @@ function wasInWork(delivery: Delivery, scene: Scene): boolean {
   const { timeline, trace, reads } = scene
   const last = writes.at(-1)
   if (last === undefined) return false
-  const commits = askedCommits(timeline, trace).flatMap(one =>
+  const commits = requestedCommits(timeline, trace).flatMap(one =>
     one.data.offsets.map(({ topic, partition: number, offset }) => {
       const partition = partitionName(topic, number)
       return { ...one, partition, offset, done: recordBefore(partition, offset, timeline) }

@@ -2,22 +2,24 @@
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { killedBy } from '../../src/base/exit-reason.ts'
 import { duration, listed } from '../../src/base/words.ts'
-import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-steps.ts'
-import { type Fact, factsOf, type Act, isSameProcess } from '../story/user-facts.ts'
+import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-run.ts'
+import { type TracedEvent, observedEvents, type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 
-export interface ProcessEnd extends Fact<'process-stopped'> {
+export interface ProcessEnd extends TracedEvent<'process-stopped'> {
   /** A phrase such as `was killed`. */
   readonly text: string
   /** The SIGTERM that the process received during a deploy, if any. */
-  readonly signal: Fact<'service-signalled'> | undefined
+  readonly signal: TracedEvent<'service-signalled'> | undefined
 }
 
 /** Finds the end of the process that performed `act`. Returns undefined if it ran until the end of the trial. */
-export function endOfProcess(act: Act, run: ServiceRun): ProcessEnd | undefined {
-  const end = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(
+export function endOfProcess(act: EventOfProcess, run: ServiceRun): ProcessEnd | undefined {
+  const end = observedEvents('process-stopped', 'stopped', run.timeline, run.trace).find(
     ({ index, event }) => index > act.index && event.host === act.event.host,
   )
-  const signal = factsOf('service-signalled', 'note', run.timeline, run.trace).find(one => isSameProcess(one, act))
+  const signal = observedEvents('service-signalled', 'note', run.timeline, run.trace).find(one =>
+    isSameProcess(one, act),
+  )
   if (end === undefined || (signal === undefined && isEndOfTrial(end.index, run))) return undefined
   return {
     ...end,
@@ -35,7 +37,7 @@ export function droppedAtSigterm(
 ): Cause | undefined {
   const { signal } = end
   if (signal === undefined) return undefined
-  const exit = factsOf('service-exited', 'note', timeline, trace).find(one => isSameProcess(one, signal))
+  const exit = observedEvents('service-exited', 'note', timeline, trace).find(one => isSameProcess(one, signal))
   const timers = [...new Set(exit?.data.timers)]
   const { hasListener } = signal.data
   const ended = exit?.data.reason === killedBy('SIGKILL') ? 'got SIGKILL at the end of its grace period,' : 'exited'

@@ -9,9 +9,9 @@ import { GeneratedIds } from '../../src/base/generated-ids.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { count } from '../../src/base/words.ts'
 import { type Attempt, attemptsIn, hasSucceeded } from '../story/attempts.ts'
-import type { ServiceRun } from '../story/service-steps.ts'
-import { type Copy, copiesOf } from '../story/stored-copies.ts'
-import { factsOf } from '../story/user-facts.ts'
+import type { ServiceRun } from '../story/service-run.ts'
+import { type StoredCopy, copiesOf } from '../story/stored-copies.ts'
+import { observedEvents } from '../story/observed-events.ts'
 
 export interface ProgramAtFault {
   readonly name: string
@@ -116,7 +116,7 @@ class SystemRun {
       if (attempt.isWrite && ids.length > 0) this.generated.follow(attempt.query?.end?.data.result ?? '', ids)
       return program === undefined ? [] : { ...attempt, program, ids }
     })
-    this.reads = factsOf('client-polled', 'polled', timeline, trace).flatMap(({ event, data }) => {
+    this.reads = observedEvents('client-polled', 'polled', timeline, trace).flatMap(({ event, data }) => {
       const program = hosts[event.host]?.program
       return program === undefined ? [] : data.partitions.map(one => ({ program, topic: sinkName('topic', one.topic) }))
     })
@@ -131,7 +131,7 @@ class SystemRun {
     const [programs, topics] = [new Set([program]), new Set<string>()]
     for (const reader of programs) {
       for (const read of this.reads) if (read.program === reader) topics.add(read.topic)
-      for (const send of this.work) if (send.kind === 'send' && topics.has(send.place)) programs.add(send.program)
+      for (const send of this.work) if (send.kind === 'send' && topics.has(send.sink)) programs.add(send.program)
     }
     return topics
   }
@@ -140,23 +140,23 @@ class SystemRun {
   dependsOnOthers(program: string): boolean {
     const topics = this.inputsOf(program)
     const used = new Set(
-      this.work.flatMap(one => (one.program === program && one.kind === 'statement' ? one.place : [])),
+      this.work.flatMap(one => (one.program === program && one.kind === 'statement' ? one.sink : [])),
     )
     return this.work.some(one => {
       if (one.kind === 'call') {
-        const callee = calleeOf(one.place)
+        const callee = calleeOf(one.sink)
         return (
           callee === program ||
           (one.program === program && Object.values(this.hosts).some(host => host.program === callee))
         )
       }
-      return one.program !== program && one.isWrite && (topics.has(one.place) || used.has(one.place))
+      return one.program !== program && one.isWrite && (topics.has(one.sink) || used.has(one.sink))
     })
   }
 
   /** Returns the program that writes to this sink, or undefined if there is not exactly one. */
-  writerOf(place: string, id?: string): string | undefined {
-    const writes = this.work.filter(one => one.isWrite && isSameSink(place, one.place))
+  writerOf(sink: string, id?: string): string | undefined {
+    const writes = this.work.filter(one => one.isWrite && isSameSink(sink, one.sink))
     return only(writes.filter(({ ids }) => id === undefined || ids.includes(id)).map(({ program }) => program))
   }
 
@@ -165,14 +165,14 @@ class SystemRun {
     const own = this.work.filter(({ ids }) => ids.includes(id))
     const isLacking = (write: Work): boolean =>
       missed === undefined
-        ? write.kind !== 'send' || this.readersOf(write.place).length === 0
-        : missed.some(place => isSameSink(place, write.place))
-    const isDone = ({ program, work }: Work): boolean =>
-      own.some(one => one.program === program && one.work === work && hasSucceeded(one))
+        ? write.kind !== 'send' || this.readersOf(write.sink).length === 0
+        : missed.some(sink => isSameSink(sink, write.sink))
+    const isDone = ({ program, template }: Work): boolean =>
+      own.some(one => one.program === program && one.template === template && hasSucceeded(one))
     const usual = this.work.filter(one => one.isWrite && hasSucceeded(one) && one.ids.length > 0 && isLacking(one))
     let lacking = usual.find(one => !isDone(one))
     for (let input = lacking && this.inputOf(lacking); input !== undefined; input = this.inputOf(lacking)) {
-      const record = this.recordIn(input.place, id)
+      const record = this.recordIn(input.sink, id)
       const { program } = lacking!
       const isCalled = input.kind === 'call' && (isDone(input) || own.some(one => one.program === program))
       if (record !== undefined || isCalled) return this.handedOver(id, lacking!, input, record)
@@ -183,19 +183,19 @@ class SystemRun {
 
   /** Finds the send or HTTP call that delivered the record to the program that made this write. */
   private inputOf(write: Work): Work | undefined {
-    const leadsThere = ({ kind, place }: Work): boolean =>
+    const leadsThere = ({ kind, sink }: Work): boolean =>
       kind === 'send'
-        ? this.readersOf(place).includes(write.program)
-        : kind === 'call' && calleeOf(place) === write.program
+        ? this.readersOf(sink).includes(write.program)
+        : kind === 'call' && calleeOf(sink) === write.program
     // Only the first write to each sink counts, because later ones are duplicates.
     const before = this.work.filter(one => one.index < write.index && one.ids.includes(write.ids[0]!))
-    return before.findLast(one => leadsThere(one) && before.find(({ place }) => place === one.place) === one)
+    return before.findLast(one => leadsThere(one) && before.find(({ sink }) => sink === one.sink) === one)
   }
 
-  private recordIn(topic: string, id: string): (Copy & { readonly name: string }) | undefined {
+  private recordIn(topic: string, id: string): (StoredCopy & { readonly name: string }) | undefined {
     return [id, ...this.generated.uuidsOf(id)]
       .flatMap(name => copiesOf(name, NO_RECORD, this.run.timeline).map(copy => ({ ...copy, name })))
-      .find(({ partition, fate }) => fate === 'stored' && topicOf(partition) === topic)
+      .find(({ partition, outcome }) => outcome === 'stored' && topicOf(partition) === topic)
   }
 
   private handedOver(
@@ -205,11 +205,11 @@ class SystemRun {
     record: ReturnType<SystemRun['recordIn']>,
   ): ProgramAtFault {
     const { finding } = this.run
-    const { program: name, place } = lacking
-    const text = `${name} does not bring ${id} to ${place}, although ${input.program} handed it on by ${input.place}.`
+    const { program: name, sink } = lacking
+    const text = `${name} does not bring ${id} to ${sink}, although ${input.program} handed it on by ${input.sink}.`
     if (record === undefined) return { name, text }
     const { partition, offset } = record
-    const evidence = { id: record.name === id ? Number(id) : record.name, missed: [place], isHandedOn: true }
+    const evidence = { id: record.name === id ? Number(id) : record.name, missed: [sink], isHandedOn: true }
     const ownFinding = { ...finding, key: partition, offset, evidence, records: [{ key: partition, offset }] }
     return { name, text, ownFinding, lacksId: record.name !== id }
   }
@@ -218,16 +218,18 @@ class SystemRun {
    * Blames the first program of the chain, but only if it is known to have received the record. Calls between real
    * processes are not traced, so the chain may be incomplete.
    */
-  private atStart(id: string, { program: name, place }: Work, own: readonly Work[]): ProgramAtFault | undefined {
+  private atStart(id: string, { program: name, sink }: Work, own: readonly Work[]): ProgramAtFault | undefined {
     const { finding, timeline, trace } = this.run
     const { topic } = serviceEvidence(finding)
-    const request = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => String(data.id) === id)
+    const request = observedEvents('service-requested', 'call', timeline, trace).find(
+      ({ data }) => String(data.id) === id,
+    )
     const hasGot =
       own.some(({ program }) => program === name) ||
       (request !== undefined && this.hosts[request.event.host]?.program === name) ||
       (topic !== undefined && this.readersOf(sinkName('topic', topic)).includes(name))
     if (!hasGot) return undefined
-    const ownFinding = { ...finding, evidence: { ...serviceEvidence(finding), missed: [place] } }
-    return { name, text: `${name} gets ${id} first, and does not bring it to ${place}.`, ownFinding }
+    const ownFinding = { ...finding, evidence: { ...serviceEvidence(finding), missed: [sink] } }
+    return { name, text: `${name} gets ${id} first, and does not bring it to ${sink}.`, ownFinding }
   }
 }

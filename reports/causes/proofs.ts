@@ -6,11 +6,11 @@ import { faultBegunIn } from '../trace/timeline/event-codes.ts'
 import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import type { Attempt } from '../story/attempts.ts'
 import { commitFact, commitText, type ServiceCommit } from '../story/service-commits.ts'
-import { howEnded, type RecordCase } from '../story/service-steps.ts'
+import { howEnded, type RecordActivity } from '../story/service-run.ts'
 import { accessStep } from '../story/state-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
-import type { Act } from '../story/user-facts.ts'
-import { workLog } from '../story/work-log.ts'
+import type { EventOfProcess } from '../story/observed-events.ts'
+import { operationLog } from '../story/operation-log.ts'
 import type { FoundCause, Scene } from './scene.ts'
 
 /** @param decisive the step at which the mistake takes effect */
@@ -37,8 +37,8 @@ export function lineOf({ event, source }: StoryStep, { timeline }: Scene): OfLin
 export const isAutomatic = ({ data }: ServiceCommit, scene: Scene): boolean => data.source === null && hasLines(scene)
 
 export function attemptStep(attempt: Attempt, scene: Scene): StoryStep {
-  const { index, event, place, ids, error } = attempt
-  const work = workLog(scene).works.find(one => one.index === index && one.place === place)
+  const { index, event, sink, ids, error } = attempt
+  const work = operationLog(scene).operations.find(one => one.index === index && one.sink === sink)
   if (work !== undefined) return accessStep(work, scene)
   // The requests of a workload's scripts are not in the log.
   const but = error === undefined ? '' : `, but gets ${error}`
@@ -46,7 +46,11 @@ export function attemptStep(attempt: Attempt, scene: Scene): StoryStep {
   return stepAt({ code: 'written' }, text, index, event)
 }
 
-export function commitStep(commit: ServiceCommit, told: Pick<RecordCase, 'name' | 'record'>, scene: Scene): StoryStep {
+export function commitStep(
+  commit: ServiceCommit,
+  told: Pick<RecordActivity, 'name' | 'record'>,
+  scene: Scene,
+): StoryStep {
   const how = isAutomatic(commit, scene) ? ' automatically' : ''
   const place = `offset ${commit.offset} of ${told.record.partition}${how}`
   const text = `${scene.nameOf(commit.event.host)} ${commitText(commit, place, told.name)}.`
@@ -59,7 +63,7 @@ export function faultStep({ id }: FaultSpan, { timeline: { events } }: Scene): S
 }
 
 /** @param name the name of the record or request that was being processed when the process ended */
-export function endStep({ index, event }: Act, name: string, { nameOf, trace }: Scene): StoryStep {
+export function endStep({ index, event }: EventOfProcess, name: string, { nameOf, trace }: Scene): StoryStep {
   const text = `${nameOf(event.host)} ${howEnded(event, trace)} before the work for ${name} is done.`
   return stepAt({ code: 'process-ended' }, text, index, event)
 }

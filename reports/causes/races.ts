@@ -3,25 +3,34 @@ import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { ChangedValue, StateEvidence } from '../../checkers/sinks.ts'
 import { hasName } from '../trace/timeline/causes.ts'
-import type { WriterDelivery } from '../story/deliveries.ts'
-import { isOfDuplicate } from '../story/finding-fields.ts'
-import { type RowCase, rowCase } from '../story/row-case.ts'
-import { mayHaveChanged, type Work, workLog, writerOf, mayBeOf } from '../story/work-log.ts'
+import type { InputDelivery } from '../story/deliveries.ts'
+import { reportsDuplicate } from '../story/finding-fields.ts'
+import { type RowActivity, rowActivity } from '../story/row-activity.ts'
+import {
+  mayHaveWritten,
+  type ServiceOperation,
+  operationLog,
+  soleInputOf,
+  mayBelongTo,
+} from '../story/operation-log.ts'
 import { setsActualValue } from '../story/row-match.ts'
 import { holdsLock, isInsert, valuesIn } from '../story/service-queries.ts'
 import { accessStep } from '../story/state-steps.ts'
-import { isSameProcess } from '../story/user-facts.ts'
+import { isSameProcess } from '../story/observed-events.ts'
 import { decisive, type Detector, type FoundCause, type Scene } from './scene.ts'
 
 const MAX_OVERWRITTEN = 4
 
 interface ReadThenWrite {
-  readonly read: Work
-  readonly write: Work
+  readonly read: ServiceOperation
+  readonly write: ServiceOperation
 }
 
 /** Pairs each write with the latest read of the same process that is not yet paired with an earlier write. */
-function readsThenWrites(accesses: readonly Work[], isPair: (read: Work, write: Work) => boolean): ReadThenWrite[] {
+function readsThenWrites(
+  accesses: readonly ServiceOperation[],
+  isPair: (read: ServiceOperation, write: ServiceOperation) => boolean,
+): ReadThenWrite[] {
   const reads = accesses.filter(({ isWrite, effect }) => !isWrite && effect === 'done')
   return accesses.flatMap(write => {
     const at = write.isWrite ? reads.findLastIndex(read => mayLeadTo(read, write) && isPair(read, write)) : -1
@@ -29,60 +38,61 @@ function readsThenWrites(accesses: readonly Work[], isPair: (read: Work, write: 
   })
 }
 
-const mayLeadTo = (read: Work, write: Work): boolean =>
-  read.settled < write.index &&
+const mayLeadTo = (read: ServiceOperation, write: ServiceOperation): boolean =>
+  read.settledIndex < write.index &&
   isSameProcess(read, write) &&
   (!read.query!.end!.data.isOpen || read.query!.data.connection === write.query?.data.connection)
 
-const resultOf = ({ query }: Work): string => query!.end!.data.result
+const resultOf = ({ query }: ServiceOperation): string => query!.end!.data.result
 
 /** Returns whether both reads got the same result, each before the other handler's write was known to be committed. */
 const overlap = (one: ReadThenWrite, other: ReadThenWrite): boolean =>
   one !== other &&
   one.read.contents[0] === other.read.contents[0] &&
   resultOf(one.read) === resultOf(other.read) &&
-  one.read.index < other.write.settled &&
-  other.read.index < one.write.settled
+  one.read.index < other.write.settledIndex &&
+  other.read.index < one.write.settledIndex
 
-function handlerOf(write: Work, { nameOf }: Scene): string {
-  const writer = writerOf(write)
+function handlerOf(write: ServiceOperation, { nameOf }: Scene): string {
+  const writer = soleInputOf(write)
   return `${nameOf(write.event.host)}${writer === undefined ? '' : ` for ${writer.name}`}`
 }
 
-const stepsUpTo = (earlier: readonly Work[], last: Work, scene: Scene) => [
+const stepsUpTo = (earlier: readonly ServiceOperation[], last: ServiceOperation, scene: Scene) => [
   ...earlier.map(one => accessStep(one, scene)),
   decisive(accessStep(last, scene)),
 ]
 
-const idsOf = (...writes: Work[]): number[] => writes.flatMap(one => writerOf(one)?.id ?? []).map(Number)
+const idsOf = (...writes: ServiceOperation[]): number[] => writes.flatMap(one => soleInputOf(one)?.id ?? []).map(Number)
 
 /** A second delivery of the same record computes the same value, and loses nothing. */
-const mayRepeat = (first: Work, second: Work): boolean =>
-  (writerOf(first) !== undefined && writerOf(first) === writerOf(second)) ||
+const mayRepeat = (first: ServiceOperation, second: ServiceOperation): boolean =>
+  (soleInputOf(first) !== undefined && soleInputOf(first) === soleInputOf(second)) ||
   (!isSameProcess(first, second) &&
     first.contents[0] === second.contents[0] &&
-    first.during.some(({ writer }) => mayBeOf(second, writer)))
+    first.deliveries.some(({ input }) => mayBelongTo(second, input)))
 
 /** A write can be computed from a read only if that returns the value. A lock on any other read would not help. */
-function returnsWrongValue({ query, contents }: Work, { values }: StateEvidence): boolean {
+function returnsWrongValue({ query, contents }: ServiceOperation, { values }: StateEvidence): boolean {
   const text = `${contents[0]} ${query!.end!.data.result}`.toLowerCase()
   const isSelected = ({ column }: ChangedValue): boolean => text.includes(/\w*/.exec(column)![0].toLowerCase())
   return !/^\s*select\s[^*]*\sfrom\s/.test(text) || values.some(isSelected)
 }
 
-export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): FoundCause | undefined {
+export function lostUpdate({ evidence, accesses }: RowActivity, scene: Scene): FoundCause | undefined {
   const { place, difference, drift } = evidence
   if (difference !== 'changed' || drift === 'surplus') return undefined
   const done = accesses.filter(({ isWrite, effect }) => isWrite && effect === 'done')
   const overwriting = new Set(
-    accesses.flatMap(one => (mayHaveChanged(one) && setsActualValue(one, evidence) ? one.work : [])),
+    accesses.flatMap(one => (mayHaveWritten(one) && setsActualValue(one, evidence) ? one.template : [])),
   )
-  const pairs = readsThenWrites(accesses, (_, { work }) => overwriting.has(work)).filter(one =>
+  const pairs = readsThenWrites(accesses, (_, { template }) => overwriting.has(template)).filter(one =>
     done.includes(one.write),
   )
   for (const pair of pairs) {
     const { read, write } = pair
-    const isOverwritten = (other: Work): boolean => other.settled < write.settled && !mayRepeat(other, write)
+    const isOverwritten = (other: ServiceOperation): boolean =>
+      other.settledIndex < write.settledIndex && !mayRepeat(other, write)
     const other = pairs.find(one => overlap(one, pair) && isOverwritten(one.write))
     if (other === undefined || holdsLock(read.query!) || !returnsWrongValue(read, evidence)) continue
     const text =
@@ -96,30 +106,31 @@ export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): Found
   return undefined
 }
 
-const inputOf = ({ record, start: { data } }: WriterDelivery, { timeline }: Scene): string =>
+const inputOf = ({ record, start: { data } }: InputDelivery, { timeline }: Scene): string =>
   'body' in data ? `${data.path} ${data.body}` : (timeline.partitions[record!.partition]?.records[record!.offset] ?? '')
 
 /** A process that read a row once went on writing it from memory, although another process had changed it since. */
-export function staleCache({ evidence, accesses }: RowCase, scene: Scene): FoundCause | undefined {
+export function staleCache({ evidence, accesses }: RowActivity, scene: Scene): FoundCause | undefined {
   const { place, difference, drift } = evidence
   const changes = accesses.filter(({ isWrite, effect }) => isWrite && effect === 'done')
   const last = changes.at(-1)
   if (difference !== 'changed' || drift === 'surplus' || !last || !setsActualValue(last, evidence)) return undefined
   // A value that is part of the input need not have come from a cache.
-  if (setsActualValue({ ...last, contents: last.during.map(one => inputOf(one, scene)) }, evidence)) return undefined
+  if (setsActualValue({ ...last, contents: last.deliveries.map(one => inputOf(one, scene)) }, evidence))
+    return undefined
   const own = accesses.filter(one => isSameProcess(one, last))
   const read = own.findLast(({ isWrite, index }) => !isWrite && index < last.index)
   const other = changes.findLast(one => !isSameProcess(one, last))
-  if (read === undefined || other === undefined || other.index < read.settled) return undefined
+  if (read === undefined || other === undefined || other.index < read.settledIndex) return undefined
   const write = changes.find(({ index }) => index > other.index)!
   // A late or repeated write for an old record can restore an old value without any cache.
   const isNewValue = !changes.some(one => one.index < write.index && setsActualValue(one, evidence))
   const isForNewRecords =
-    write.during.some(({ previous }) => !previous) &&
-    write.during.every(({ start, previous }) => (!previous || isNewValue) && start.index > other.settled)
+    write.deliveries.some(({ previous }) => !previous) &&
+    write.deliveries.every(({ start, previous }) => (!previous || isNewValue) && start.index > other.settledIndex)
   // The value counts as cached only if the same read has already served an earlier write.
   const kept = own.findLast(one => changes.includes(one) && one.index > read.index && one.index < other.index)
-  if (!isForNewRecords || kept?.work !== write.work || write.work !== last.work) return undefined
+  if (!isForNewRecords || kept?.template !== write.template || write.template !== last.template) return undefined
   const overwritten = changes.filter(one => one.index > kept.index && one.index < write.index)
   const [who, whose] = [scene.nameOf(write.event.host), scene.nameOf(other.event.host)]
   const text =
@@ -135,13 +146,20 @@ export function staleCache({ evidence, accesses }: RowCase, scene: Scene): Found
  * Detects two handlers that both looked for a row and then both inserted it. The two rows may share only the values
  * that were looked up, so this searches the whole sink.
  */
-export function checkThenInsert({ evidence, accesses, ofSink }: RowCase, scene: Scene): FoundCause | undefined {
+export function checkThenInsert(
+  { evidence, accesses, sinkAccesses }: RowActivity,
+  scene: Scene,
+): FoundCause | undefined {
   const { place, difference } = evidence
   if (difference !== 'repeated' && difference !== 'unexpected') return undefined
-  const pairs = readsThenWrites(ofSink, looksFor).filter(({ write }) => mayHaveChanged(write))
+  const pairs = readsThenWrites(sinkAccesses, looksFor).filter(({ write }) => mayHaveWritten(write))
   for (const second of pairs) {
     // If an earlier insert was already visible, the service inserts regardless of what it reads, which is not a race.
-    if (ofSink.some(one => one.effect === 'done' && one.settled < second.read.index && looksFor(second.read, one)))
+    if (
+      sinkAccesses.some(
+        one => one.effect === 'done' && one.settledIndex < second.read.index && looksFor(second.read, one),
+      )
+    )
       continue
     const first = pairs.find(
       one =>
@@ -162,7 +180,7 @@ export function checkThenInsert({ evidence, accesses, ofSink }: RowCase, scene: 
   return undefined
 }
 
-function looksFor(read: Work, { query }: Work): boolean {
+function looksFor(read: ServiceOperation, { query }: ServiceOperation): boolean {
   if (query === undefined || !isInsert(query.data)) return false
   // `SELECT 1`, `LIMIT 1` and `OFFSET 0` say nothing about the row.
   const wanted = valuesIn(read.query!.data).filter(value => value !== '0' && value !== '1')
@@ -173,9 +191,9 @@ function looksFor(read: Work, { query }: Work): boolean {
 export const racingDeliveries: Detector = scene => {
   const { finding } = scene
   const { id, place } = serviceEvidence(finding)
-  if (finding.isBuiltIn !== true || !isOfDuplicate(finding) || id === undefined || place === undefined) return []
+  if (finding.isBuiltIn !== true || !reportsDuplicate(finding) || id === undefined || place === undefined) return []
   const row = { '': String(id) }
   const evidence: StateEvidence = { place, difference: 'repeated', row, values: [], writers: [], diff: [] }
-  const found = checkThenInsert(rowCase(evidence, workLog(scene)), scene)
+  const found = checkThenInsert(rowActivity(evidence, operationLog(scene)), scene)
   return found === undefined ? [] : [found]
 }

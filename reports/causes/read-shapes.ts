@@ -9,7 +9,7 @@ import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
 import { holds, isDirect, isStoredFor, type Trail } from '../chain/trails.ts'
 import { hasValues, rowsIn, valuesIn, valuesOf } from '../chain/values.ts'
 import { changesNothing, holdsLock, isInsert, isRelativeChange } from '../story/service-queries.ts'
-import { isSameProcess, processOf } from '../story/user-facts.ts'
+import { isSameProcess, processOf } from '../story/observed-events.ts'
 import { type Guarded, lostLock } from './lost-lock.ts'
 import { clientOf, directRequests, directWrites, isOk, lineOf, type Shape, type Suspicion } from './suspicion.ts'
 

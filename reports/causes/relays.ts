@@ -3,33 +3,34 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import type { OfLine } from '../../src/simulator/api/observations/service.ts'
 import { idsFound } from '../chain/input-trails.ts'
-import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
+import { reportsMissingResult, reportedIds } from '../story/finding-fields.ts'
 import { removalOf } from '../story/first-difference.ts'
-import { placesWritten, touchesSink } from '../story/row-match.ts'
+import { sinksWritten, touchesSink } from '../story/row-match.ts'
 import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
-import { type Fact, isSameProcess } from '../story/user-facts.ts'
-import { type Work, workLog } from '../story/work-log.ts'
+import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
+import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
 import { quoted } from './difference-text.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 
 /** A relay may claim rows with UPDATE or DELETE ... RETURNING. Unlike a handler's write, these contain no record id. */
-const takesRows = ({ isWrite, query, ids }: Work): boolean => !isWrite || (query !== undefined && ids.length === 0)
+const takesRows = ({ isWrite, query, ids }: ServiceOperation): boolean =>
+  !isWrite || (query !== undefined && ids.length === 0)
 
 /** A read comes from a relay if it is on the table of the write, and returns record ids that it did not ask for. */
-export const isRelayOf = (write: Work, read: Work): boolean =>
+export const isRelayOf = (write: ServiceOperation, read: ServiceOperation): boolean =>
   takesRows(read) &&
   idsFound(read).some(id => !read.ids.includes(id)) &&
-  placesWritten(write).some(place => touchesSink(read, place))
+  sinksWritten(write).some(place => touchesSink(read, place))
 
 /**
  * Whether a row for this record is in an outbox. Then the rest of its work is up to the relay.
  * @param delivery only rows of the consumers of its topics count, since the record may itself come from an outbox
  */
-export function isRelayed(id: string, scene: Scene, delivery?: Fact<'client-polled'>): boolean {
-  const { works } = workLog(scene)
-  const reads = [...works, ...(scene.difference?.comparison.reference.works ?? [])]
-  const rows = works.filter(one => one.isWrite && one.effect === 'done' && one.ids.includes(id))
+export function isRelayed(id: string, scene: Scene, delivery?: TracedEvent<'client-polled'>): boolean {
+  const { operations } = operationLog(scene)
+  const reads = [...operations, ...(scene.difference?.comparison.reference.operations ?? [])]
+  const rows = operations.filter(one => one.isWrite && one.effect === 'done' && one.ids.includes(id))
   const topics = new Set(delivery?.data.partitions.map(({ topic }) => topic))
   const polls = scene.reads.filter(({ data }) => data.partitions.some(({ topic }) => topics.has(topic)))
   const own = rows.filter(row => polls.length === 0 || polls.some(({ event }) => event.host === row.event.host))
@@ -40,66 +41,70 @@ export function isRelayed(id: string, scene: Scene, delivery?: Fact<'client-poll
  * Returns the ids that a relay has read. The trace keeps only the first rows of a result, so the rest are inferred from
  * what the relay forwards before its next read.
  */
-function idsTaken(read: Work, works: readonly Work[]): readonly string[] {
+function idsTaken(read: ServiceOperation, works: readonly ServiceOperation[]): readonly string[] {
   const shown = idsFound(read)
-  const after = works.filter(one => one.index > read.settled && isSameProcess(one, read))
-  const until = after.find(({ step }) => step === read.step)?.index ?? Infinity
+  const after = works.filter(one => one.index > read.settledIndex && isSameProcess(one, read))
+  const until = after.find(({ signature }) => signature === read.signature)?.index ?? Infinity
   const passed = after.filter(one => one.index < until && one.isWrite && one.query === undefined)
-  const places = new Set(passed.filter(({ ids }) => ids.some(id => shown.includes(id))).map(({ place }) => place))
-  return [...shown, ...passed.filter(({ place }) => places.has(place)).flatMap(({ ids }) => ids)]
+  const places = new Set(passed.filter(({ ids }) => ids.some(id => shown.includes(id))).map(({ sink }) => sink))
+  return [...shown, ...passed.filter(({ sink }) => places.has(sink)).flatMap(({ ids }) => ids)]
 }
 
 /**
  * Returns the most frequent source line of a statement. An execution that waited for a pooled connection is wrongly
  * attributed to the line that released the connection.
  */
-export function usualLine({ step }: Work, works: readonly Work[]): OfLine {
-  const events = works.flatMap(one => (one.step === step ? one.event : []))
+export function usualLine({ signature }: ServiceOperation, works: readonly ServiceOperation[]): OfLine {
+  const events = works.flatMap(one => (one.signature === signature ? one.event : []))
   return [...groupBy(events, ({ source }) => source).values()].sort((a, b) => b.length - a.length)[0]![0]!
 }
 
 /**
  * The trace does not show which rows a statement deleted or marked as sent, so a later change may have hit this row.
  */
-const mayHide = (write: Work, row: Work): boolean =>
-  write.change !== row.change && write.settled > row.settled && touchesSink(write, row.place)
+const mayHide = (write: ServiceOperation, row: ServiceOperation): boolean =>
+  write.writeKind !== row.writeKind && write.settledIndex > row.settledIndex && touchesSink(write, row.sink)
 
 /** Detects a relay that read a later row while this one was uncommitted, and so moved its cursor past this row. */
 export const passedByCursor: Detector = scene => {
   const [id] = reportedIds(scene.finding)
-  const { works } = workLog(scene)
+  const { operations } = operationLog(scene)
   if (
     id === undefined ||
-    !isOfMissingResult(scene.finding) ||
-    works.some(one => takesRows(one) && idsFound(one).includes(id)) ||
+    !reportsMissingResult(scene.finding) ||
+    operations.some(one => takesRows(one) && idsFound(one).includes(id)) ||
     removalOf(id, scene, scene.difference?.comparison.reference) !== undefined
   )
     return []
-  const rows = works.filter(one => one.query !== undefined && one.isWrite && one.effect !== 'none')
-  const own = works.filter(one => one.isWrite && one.ids.includes(id))
+  const rows = operations.filter(one => one.query !== undefined && one.isWrite && one.effect !== 'none')
+  const own = operations.filter(one => one.isWrite && one.ids.includes(id))
   // The trace keeps only the first rows of a result, so the relay may have read the row if anything was sent for it.
   if (own.some(one => one.query === undefined)) return []
   for (const row of rows.filter(one => own.includes(one) && one.effect === 'done'))
-    for (const read of works.filter(one => one.index > row.index && one.index < row.settled && isRelayOf(row, one))) {
-      const taken = idsTaken(read, works)
+    for (const read of operations.filter(
+      one => one.index > row.index && one.index < row.settledIndex && isRelayOf(row, one),
+    )) {
+      const taken = idsTaken(read, operations)
       const later = rows.find(
         one =>
-          one.step === row.step &&
+          one.signature === row.signature &&
           one.index > row.index &&
-          one.index < read.settled &&
+          one.index < read.settledIndex &&
           one.ids.some(it => taken.includes(it)),
       )
-      const next = works.filter(one => one.step === read.step && one.index > row.settled && one.result !== undefined)
+      const next = operations.filter(
+        one => one.signature === read.signature && one.index > row.settledIndex && one.result !== undefined,
+      )
       if (later === undefined || next.length === 0 || next.some(one => one.contents[0] === read.contents[0])) continue
       // The changing parameter may be a time rather than a cursor. Blame a cursor only if the row cannot have changed.
-      if (read.isWrite || rows.some(one => mayHide(one, row) && one.index < next[0]!.settled)) continue
+      if (read.isWrite || rows.some(one => mayHide(one, row) && one.index < next[0]!.settledIndex)) continue
       const text =
-        `The row for ${row.during[0]?.writer.name ?? id} in ${row.place} was not committed yet when ` +
+        `The row for ${row.deliveries[0]?.input.name ?? id} in ${row.sink} was not committed yet when ` +
         `${quoted(read.contents[0]!)} returned a row that was inserted after it. After the commit, the relay asked ` +
         `${quoted(next[0]!.contents[0]!)}, and never got the row.`
-      const line = usualLine(read, works)
-      const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.place }, line)
-      const readStep = (one: Work) => ({ ...accessStep(one, scene), source: line.source })
+      const line = usualLine(read, operations)
+      const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.sink }, line)
+      const readStep = (one: ServiceOperation) => ({ ...accessStep(one, scene), source: line.source })
       const others = [accessStep(row, scene), accessStep(later, scene), readStep(next[0]!)]
       return [claim(cause, readStep(read), ...others, ...transactionEndSteps(row, scene))]
     }

@@ -9,12 +9,12 @@ import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsOfBatch } from '../trace/timeline/batch-sends.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { eventsAt } from '../story/events-at.ts'
-import { choiceSteps } from '../story/fault-steps.ts'
-import { findSubject, holds } from '../story/find-subject.ts'
+import { randomFaultSteps } from '../story/fault-steps.ts'
+import { findSubject, containsRecord } from '../story/find-subject.ts'
 import { appendStep, isAborted, isLost, type AppendedRecord, sequenceOf, topicOf } from '../story/leader-appends.ts'
-import { ofKafka, stepAt, type StoryStep } from '../story/story.ts'
-import { isHarness } from '../story/telling-events.ts'
-import { factsOf, idsIn, type UserFacts, userFacts } from '../story/user-facts.ts'
+import { markAsKafkaSteps, stepAt, type StoryStep } from '../story/story.ts'
+import { isHarness } from '../story/relevant-events.ts'
+import { observedEvents, idsIn, type ClientActivity, clientActivity } from '../story/observed-events.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
 import { type Detector, faultsDuring, type FoundCause, type Scene } from './scene.ts'
@@ -26,7 +26,7 @@ export const repeatedByKafka: Detector = scene => {
   const { finding, timeline, trace } = scene
   if (finding.isBuiltIn === true ? finding.anomaly !== 'handled-twice' : finding.anomaly === 'no-progress') return []
   const { name = '', topics = [] } = appendsInQuestion(scene) ?? {}
-  const all = userFacts(timeline, trace)
+  const all = clientActivity(timeline, trace)
   const facts = { ...all, polls: all.polls.filter(({ event }) => !isHarness(event.host)) }
   const claims = topics.flatMap(appends => {
     const kept = appends.filter(one => !isLost(one, timeline) && !isAborted(one, timeline))
@@ -41,10 +41,10 @@ export const repeatedByKafka: Detector = scene => {
   return claims.filter(({ cause }, at) => claims.findIndex(one => one.cause.code === cause.code) === at)
 }
 
-function resentByClient(name: string, copies: Copies, facts: UserFacts, scene: Scene): FoundCause[] {
+function resentByClient(name: string, copies: Copies, facts: ClientActivity, scene: Scene): FoundCause[] {
   const { timeline, trace, nameOf } = scene
   const [first, second] = copies
-  const resent = factsOf('service-records-resent', 'retry', timeline, trace).find(({ data, event }) =>
+  const resent = observedEvents('service-records-resent', 'retry', timeline, trace).find(({ data, event }) =>
     copies.every(
       ({ partition, batch }, nth) =>
         partition === partitionName(data.topic, data.partition) &&
@@ -122,7 +122,7 @@ const sendEvent = (send: BatchSend | undefined, { timeline: { events } }: Scene)
   eventsAt(events, send.sentAt).find(at => events[at]!.host === send.client && events[at]!.code === 'service-sent')
 
 /** Returns whether the finding is about the second copy itself, or about a side effect of consuming it. */
-function isFound(copies: Copies, { polls, writes }: UserFacts, { finding, timeline, attempts }: Scene): boolean {
+function isFound(copies: Copies, { polls, writes }: ClientActivity, { finding, timeline, attempts }: Scene): boolean {
   const topic = topicOf(copies[1])
   const { records = [], isBuiltIn } = finding
   const isListed = (copy: AppendedRecord): boolean =>
@@ -133,7 +133,7 @@ function isFound(copies: Copies, { polls, writes }: UserFacts, { finding, timeli
       : (records.length === 2 && copies.every(isListed)) ||
         !polls.some(({ data }) => data.partitions.some(one => one.topic === topic))
   if (isOfLog) return true
-  const [first, second] = copies.map(copy => polls.find(poll => holds(poll, copy)))
+  const [first, second] = copies.map(copy => polls.find(poll => containsRecord(poll, copy)))
   if (first === undefined || second === undefined) return false
   const { row, id = '' } = findSubject(finding, writes, timeline) ?? {}
   return (
@@ -143,27 +143,33 @@ function isFound(copies: Copies, { polls, writes }: UserFacts, { finding, timeli
 }
 
 /** Adds steps for the appends and reads of both copies, and marks the second append as the decisive step. */
-function withCopies(steps: readonly StoryStep[], name: string, copies: Copies, { polls }: UserFacts, scene: Scene) {
+function withCopies(
+  steps: readonly StoryStep[],
+  name: string,
+  copies: Copies,
+  { polls }: ClientActivity,
+  scene: Scene,
+) {
   const { timeline, nameOf } = scene
   const [first, second] = copies
   const again = appendStep(second, `${name} again`, timeline)
   const reads = copies.flatMap((copy, nth): StoryStep[] => {
-    const poll = polls.find(one => holds(one, copy))
-    if (poll === undefined || (nth > 0 && holds(poll, first))) return []
-    const what = nth > 0 ? `the second copy of ${name}` : holds(poll, second) ? `both copies of ${name}` : name
+    const poll = polls.find(one => containsRecord(one, copy))
+    if (poll === undefined || (nth > 0 && containsRecord(poll, first))) return []
+    const what = nth > 0 ? `the second copy of ${name}` : containsRecord(poll, second) ? `both copies of ${name}` : name
     return [stepAt({ code: 'polled' }, `${nameOf(poll.event.host)} gets ${what}.`, poll.index, poll.event)]
   })
-  return ofKafka([appendStep(first, name, timeline), ...steps, again, ...reads], again)
+  return markAsKafkaSteps([appendStep(first, name, timeline), ...steps, again, ...reads], again)
 }
 
-function retriedWithoutIdempotence(name: string, copies: Copies, facts: UserFacts, scene: Scene): FoundCause[] {
+function retriedWithoutIdempotence(name: string, copies: Copies, facts: ClientActivity, scene: Scene): FoundCause[] {
   const [first, second] = copies
   const sends = copies.every(({ batch }) => batch.producerId < 0) ? retryOf(copies, scene) : undefined
   if (sends === undefined) return []
   const [send, retry] = sends
   const retried = retryStep(name, sends, scene)
   const steps = [
-    ...choiceSteps([send.client, first.host], send.sentAt, second.batch.from, scene.timeline),
+    ...randomFaultSteps([send.client, first.host], send.sentAt, second.batch.from, scene.timeline),
     ...(retried === undefined ? [] : [retried]),
   ]
   const text =

@@ -11,15 +11,15 @@ import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { shapeOf } from '../../src/base/text-shape.ts'
 import { listed } from '../../src/base/words.ts'
 import { type Attempt, hasSucceeded } from '../story/attempts.ts'
-import { holds, type PartitionOffset } from '../story/find-subject.ts'
+import { containsRecord, type PartitionOffset } from '../story/find-subject.ts'
 import { stepAt } from '../story/story.ts'
-import { type Act, factsOf, idsIn, isSameProcess } from '../story/user-facts.ts'
+import { type EventOfProcess, observedEvents, idsIn, isSameProcess } from '../story/observed-events.ts'
 import { type ControlRun, failsInNewProcess, hasCommitted, hasWritten } from './controls.ts'
 import { faultsDuring, type FoundCause, idAt, recordBefore, type Scene } from './scene.ts'
 import { decisiveAt, fieldsOf, hasStoppedAt, isNamedBy, readStep, type Stand, standsText } from './stands.ts'
 import type { Failure } from './thrown-errors.ts'
 
-type Setback = Pick<Act, 'index' | 'event'>
+type Setback = Pick<EventOfProcess, 'index' | 'event'>
 
 const CLOSING: readonly InjectedErrorName[] = ['terminated', 'connection-lost', 'closed', 'response-lost']
 /** The codes with which a broker refuses the content of a record. */
@@ -76,7 +76,7 @@ function errorsAt(
   }
 
   const isBroken = scene.inputs?.some(
-    ({ place, ...input }) => input.isBroken && place?.partition === stand.partition && place.offset === stand.offset,
+    ({ record, ...input }) => input.isBroken && record?.partition === stand.partition && record.offset === stand.offset,
   )
   // Errors that stopped when their fault ended do not explain why the partition is still stuck.
   const lasts = !hasStopped && scene.timeline.end - last.event.time < last.event.time - same[0]!.event.time
@@ -131,7 +131,7 @@ function passesOtherRecords({ trace, control }: Scene): boolean | undefined {
 function isDueToRecord(stand: Stand, proof: Failure, scene: Scene): boolean {
   const { inputs = [], attempts, control } = scene
   const { partition, offset, id } = stand
-  if (inputs.some(({ isBroken, place }) => isBroken && place?.partition === partition && place.offset === offset))
+  if (inputs.some(({ isBroken, record }) => isBroken && record?.partition === partition && record.offset === offset))
     return true
   const fails = id === undefined ? undefined : failsInNewProcess(Number(id), control)
   if (fails !== undefined) return fails
@@ -140,9 +140,9 @@ function isDueToRecord(stand: Stand, proof: Failure, scene: Scene): boolean {
     one => one.index < proof.index && one.error !== undefined && one.ids.includes(id ?? ''),
   )
   // Nor is it if that request once succeeded for it, as an INSERT does before a redelivery.
-  const isSame = (one: Attempt): boolean => one.place === failed?.place && one.work === failed.work
+  const isSame = (one: Attempt): boolean => one.sink === failed?.sink && one.template === failed.template
   if (attempts.some(one => isSame(one) && one.ids.includes(id!) && one.isWrite && hasSucceeded(one))) return false
-  const later = attempts.filter(one => one.index > proof.index && one.place === failed?.place && !one.ids.includes(id!))
+  const later = attempts.filter(one => one.index > proof.index && one.sink === failed?.sink && !one.ids.includes(id!))
   return later.length === 0 || later.some(hasSucceeded)
 }
 
@@ -173,10 +173,12 @@ function recordOrBatch(
   const spread = scene.control?.({ kind: 'spread-input' })
   if (spread === undefined || !hasWritten(spread, Number(stand.id))) return []
   if (spread.hasStalled) {
-    const isFetched = (place: PartitionOffset): boolean =>
-      stands.some(({ partition, reads }) => partition === place.partition && reads.some(read => holds(read, place)))
-    const suspect = scene.inputs?.find(({ id, place }) => place && isFetched(place) && !hasWritten(spread, id))
-    return suspect && alone(suspect.id)?.hasStalled === true ? failsAlone(suspect.id, suspect.place!) : []
+    const isFetched = (record: PartitionOffset): boolean =>
+      stands.some(
+        ({ partition, reads }) => partition === record.partition && reads.some(read => containsRecord(read, record)),
+      )
+    const suspect = scene.inputs?.find(({ id, record }) => record && isFetched(record) && !hasWritten(spread, id))
+    return suspect && alone(suspect.id)?.hasStalled === true ? failsAlone(suspect.id, suspect.record!) : []
   }
   const text =
     `${poison.cause.text} Each failure followed a fetch of at least ${records} records. No record fails alone: in a ` +
@@ -201,7 +203,7 @@ function isSingledOut(stand: Stand, failure: Failure, { inputs = [], attempts }:
     return true
   if (
     inputs.some(
-      ({ isBroken, place }) => isBroken && place?.partition === stand.partition && place.offset >= stand.offset,
+      ({ isBroken, record }) => isBroken && record?.partition === stand.partition && record.offset >= stand.offset,
     )
   )
     return true
@@ -236,9 +238,9 @@ const sentence = ({ kind, host, text }: TimelineEvent, { nameOf }: Scene): strin
  */
 function healthyAt({ partition, offset }: Stand, failure: Failure, { timeline, trace, attempts }: Scene): number {
   const id = idAt(partition, recordBefore(partition, offset, timeline), timeline) ?? ''
-  const isOwn = (act: Act): boolean => act.index < failure.index && isSameProcess(act, failure)
+  const isOwn = (act: EventOfProcess): boolean => act.index < failure.index && isSameProcess(act, failure)
   const write = attempts.find(one => isOwn(one) && one.isWrite && one.ids.includes(id) && hasSucceeded(one))
-  return (write ?? factsOf('process-started', 'started', timeline, trace).find(isOwn))?.event.time ?? 0
+  return (write ?? observedEvents('process-started', 'started', timeline, trace).find(isOwn))?.event.time ?? 0
 }
 
 /** The error with which the database itself has refused the latest statement with the record's id. */
@@ -267,7 +269,7 @@ function setbacksOf(failure: Failure, since: number, { timeline }: Scene): Setba
 }
 
 /** Whether the event ends a connection between the process and a database. */
-function closesConnection(event: TimelineEvent, { event: { host } }: Act): boolean {
+function closesConnection(event: TimelineEvent, { event: { host } }: EventOfProcess): boolean {
   if (event.code === 'dependency-failed') return event.fields.client === host && CLOSING.includes(event.fields.error)
   if (event.code === 'process-stopped') return databaseOn(event.host) !== undefined
   const isBreak =

@@ -7,17 +7,17 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { OwnOffsetCommits } from '../../checkers/groups/own-offset-commits.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
-import { askedCommits } from '../story/asked-commits.ts'
-import { controlsIn } from '../story/client-calls.ts'
-import { isOfDuplicate } from '../story/finding-fields.ts'
+import { requestedCommits } from '../story/requested-commits.ts'
+import { fetchControlCalls } from '../story/client-calls.ts'
+import { reportsDuplicate } from '../story/finding-fields.ts'
 import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
-import { isSameWork, type RecordCase } from '../story/service-steps.ts'
+import { isSameWrite, type RecordActivity } from '../story/service-run.ts'
 import type { ServiceWrite } from '../story/service-writes.ts'
 import { accessStep } from '../story/state-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
-import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
-import { mayHaveChanged, type Work, workLog } from '../story/work-log.ts'
+import { mayHaveWritten, type ServiceOperation, operationLog } from '../story/operation-log.ts'
 import { claim } from './proofs.ts'
 import { decisive, type Detector, type FoundCause, recordBefore, recordFields, type Scene } from './scene.ts'
 import { accountCause, accountSteps } from './told-by-account.ts'
@@ -32,29 +32,34 @@ const COPIES =
 
 export const repeatedWork: Detector = scene => {
   const { told, finding } = scene
-  if (!isOfDuplicate(finding)) return []
+  if (!reportsDuplicate(finding)) return []
   if (told === undefined) return retriedWrite(scene)
   const done = told.writes.filter(({ isDone }) => isDone)
-  const second = done.find((write, nth) => done.slice(0, nth).some(earlier => isSameWork(earlier, write)))
+  const second = done.find((write, nth) => done.slice(0, nth).some(earlier => isSameWrite(earlier, write)))
   if (second === undefined) return []
-  const first = done.find(write => isSameWork(write, second))!
+  const first = done.find(write => isSameWrite(write, second))!
   return [offByOne(told, scene), deliveredAgain(told, first, second, scene), ...retriedWrite(scene)].filter(
     found => found !== undefined,
   )
 }
 
-const writeStep = (write: ServiceWrite, again: string, { name }: RecordCase, { nameOf }: Scene): StoryStep =>
+const writeStep = (write: ServiceWrite, again: string, { name }: RecordActivity, { nameOf }: Scene): StoryStep =>
   stepAt({ code: 'written' }, `${nameOf(write.event.host)} ${write.text(name, again)}.`, write.index, write.event)
 
-function readStep({ index, event }: Fact<'client-polled'>, again: string, told: RecordCase, scene: Scene): StoryStep {
+function readStep(
+  { index, event }: TracedEvent<'client-polled'>,
+  again: string,
+  told: RecordActivity,
+  scene: Scene,
+): StoryStep {
   const { partition, offset } = told.record
   const text = `${scene.nameOf(event.host)} reads ${told.name}${again}, at offset ${offset} of ${partition}.`
   return stepAt({ code: 'polled', isRepeat: again !== '' }, text, index, event)
 }
 
-function offByOne(told: RecordCase, scene: Scene): FoundCause | undefined {
+function offByOne(told: RecordActivity, scene: Scene): FoundCause | undefined {
   const { partition, offset } = told.record
-  const asked = askedCommits(scene.timeline, scene.trace)
+  const asked = requestedCommits(scene.timeline, scene.trace)
   const commits = new OwnOffsetCommits()
   for (const { data } of [...scene.reads, ...asked].sort((a, b) => a.index - b.index)) {
     if (data.kind === 'client-polled')
@@ -87,11 +92,11 @@ function offByOne(told: RecordCase, scene: Scene): FoundCause | undefined {
   }
 }
 
-const readBefore = (write: ServiceWrite, { reads }: RecordCase): Fact<'client-polled'> | undefined =>
+const readBefore = (write: ServiceWrite, { reads }: RecordActivity): TracedEvent<'client-polled'> | undefined =>
   reads.findLast(({ index, event }) => index < write.index && event.host === write.event.host)
 
 function deliveredAgain(
-  told: RecordCase,
+  told: RecordActivity,
   first: ServiceWrite,
   second: ServiceWrite,
   scene: Scene,
@@ -124,8 +129,8 @@ function deliveredAgain(
     steps.push(stepAt(commitFact(commit, told.record), text, commit.index, commit.event))
   }
   // A service that seeks may keep its offsets in its database.
-  const seeks = controlsIn(scene).some(({ data }) => data.call === 'seek')
-  if (!onlyBaselineCommits && !seeks && askedCommits(timeline, trace).length === 0) {
+  const seeks = fetchControlCalls(scene).some(({ data }) => data.call === 'seek')
+  if (!onlyBaselineCommits && !seeks && requestedCommits(timeline, trace).length === 0) {
     const { host } = (isOvertaken ? read : again).event
     const text = `No process ever asked to commit an offset, so ${nameOf(host)} read ${told.name} again.`
     return { cause: causeOf('never-commits', text, recordFields(told)), steps }
@@ -133,12 +138,12 @@ function deliveredAgain(
   const why = commit?.error === undefined ? 'before its offset was committed' : `but its commit got ${commit.error}`
   const text = isOvertaken
     ? `${nameOf(again.event.host)} was still processing ${told.name} when Kafka delivered it again, to ` +
-      `${nameOf(read.event.host)}. Both wrote it to ${first.place}.`
-    : `${nameOf(read.event.host)} wrote ${told.name} to ${first.place}, ${why}. Kafka delivered the record again, ` +
+      `${nameOf(read.event.host)}. Both wrote it to ${first.sink}.`
+    : `${nameOf(read.event.host)} wrote ${told.name} to ${first.sink}, ${why}. Kafka delivered the record again, ` +
       `and ${nameOf(again.event.host)} repeated the write.`
   const headers = changedHeaders(first, second, attempts)
   const differ = headers.length === 0 ? '' : ` The two calls have different values in ${headers.join(' and ')}.`
-  const evidence = { ...recordFields(told), place: first.place, ...(headers.length > 0 && { headers }) }
+  const evidence = { ...recordFields(told), place: first.sink, ...(headers.length > 0 && { headers }) }
   const line = outside[0]?.source ? ` (${outside[0].source})` : ''
   const apart = outside.length === 0 ? '' : ` Its commit of the offset${line} is not part of its Kafka transaction.`
   const cause = causeOf('not-idempotent', text + differ + apart, evidence, second.event)
@@ -147,10 +152,14 @@ function deliveredAgain(
 }
 
 /** A Kafka transaction prevents a duplicate only if it contains the offset. */
-function commitOutsideTransaction(read: Fact<'client-polled'>, { record }: RecordCase, scene: Scene): StoryStep[] {
+function commitOutsideTransaction(
+  read: TracedEvent<'client-polled'>,
+  { record }: RecordActivity,
+  scene: Scene,
+): StoryStep[] {
   const { timeline, trace, nameOf } = scene
   const commit = commitAfter(read, record, timeline, trace)
-  const hasTransactions = factsOf('client-transaction', 'transaction', timeline, trace).some(one =>
+  const hasTransactions = observedEvents('client-transaction', 'transaction', timeline, trace).some(one =>
     isSameProcess(one, read),
   )
   if (!hasTransactions || commit?.data.transactionalId !== null) return []
@@ -173,24 +182,19 @@ function changedHeaders(first: ServiceWrite, second: ServiceWrite, attempts: rea
 function retriedWrite(scene: Scene): FoundCause[] {
   const { told, finding, nameOf } = scene
   const { id = told?.id, place } = serviceEvidence(finding)
-  const isInQuestion = told?.isInQuestion ?? ((sink: string) => isSameSink(sink, place ?? ''))
-  const writes = workLog(scene).works.filter(
-    one => mayHaveChanged(one) && one.ids.includes(String(id)) && isInQuestion(one.place),
+  const isInQuestion = told?.isReportedSink ?? ((sink: string) => isSameSink(sink, place ?? ''))
+  const writes = operationLog(scene).operations.filter(
+    one => mayHaveWritten(one) && one.ids.includes(String(id)) && isInQuestion(one.sink),
   )
-  const deliveryOf = ({ during }: Work) => during.find(({ writer }) => writer.id === String(id))
-  const second = writes.find((one, at) => writes.slice(0, at).some(({ step }) => step === one.step))
-  const first = writes.find(({ step }) => step === second?.step)
+  const deliveryOf = ({ deliveries }: ServiceOperation) => deliveries.find(({ input }) => input.id === String(id))
+  const second = writes.find((one, at) => writes.slice(0, at).some(({ signature }) => signature === one.signature))
+  const first = writes.find(({ signature }) => signature === second?.signature)
   const delivery = first && deliveryOf(first)
   if (delivery === undefined || delivery !== deliveryOf(second!) || !first!.isInterrupted) return []
   const { error = null, event } = first!
   const text =
-    `The ${attemptText(first!)} for ${delivery.writer.name} took effect, but ${nameOf(event.host)} got ` +
+    `The ${attemptText(first!)} for ${delivery.input.name} took effect, but ${nameOf(event.host)} got ` +
     `${error ?? 'no response'}. It was repeated.`
-  const cause = causeOf(
-    'retried-write',
-    text,
-    { id: Number(id), ...delivery.record, place: first!.place, error },
-    event,
-  )
+  const cause = causeOf('retried-write', text, { id: Number(id), ...delivery.record, place: first!.sink, error }, event)
   return [claim(cause, accessStep(second!, scene), accessStep(first!, scene))]
 }

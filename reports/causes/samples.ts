@@ -1,9 +1,9 @@
 /** Finds in which order a service writes and commits for the records that it has not lost. */
 import { partitionName } from '../../src/base/partition-name.ts'
-import { askedCommits } from '../story/asked-commits.ts'
+import { requestedCommits } from '../story/requested-commits.ts'
 import type { Attempt } from '../story/attempts.ts'
-import type { RecordCase } from '../story/service-steps.ts'
-import { type Fact, isSameProcess } from '../story/user-facts.ts'
+import type { RecordActivity } from '../story/service-run.ts'
+import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { inputAt, type Scene } from './scene.ts'
 
 /** The order of the write and the offset commit for another record, which shows how the service normally behaves. */
@@ -19,13 +19,13 @@ export interface Sample {
   readonly isPassed: boolean
 }
 
-export const isWanted = ({ isWrite, place }: Attempt, { isInQuestion }: RecordCase): boolean =>
-  isWrite && isInQuestion(place)
+export const isWanted = ({ isWrite, sink }: Attempt, { isReportedSink }: RecordActivity): boolean =>
+  isWrite && isReportedSink(sink)
 
 /** Samples the other records whose first write succeeded. */
-export function samplesBeside(told: RecordCase, scene: Scene): Sample[] {
+export function samplesBeside(told: RecordActivity, scene: Scene): Sample[] {
   const { reads, attempts, timeline, trace } = scene
-  const commits = askedCommits(timeline, trace)
+  const commits = requestedCommits(timeline, trace)
   return reads.flatMap(read =>
     read.data.partitions.flatMap(({ topic, partition, firstOffset, lastOffset }) =>
       Array.from({ length: lastOffset - firstOffset + 1 }, (_, nth) => firstOffset + nth).flatMap(offset => {
@@ -41,7 +41,7 @@ export function samplesBeside(told: RecordCase, scene: Scene): Sample[] {
             one.data.offsets.some(at => at.topic === topic && at.partition === partition && at.offset > offset),
         )
         if (commit === undefined || commit.data.transactionalId !== null) return []
-        const isBefore = ({ index }: Fact<'service-commits'>): boolean => index < write.end!.index
+        const isBefore = ({ index }: TracedEvent<'service-commits'>): boolean => index < write.end!.index
         const isPassed = commits.some(
           one => isBefore(one) && isSameProcess(one, read) && one.index > Math.min(commit.index, write.index),
         )

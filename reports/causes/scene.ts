@@ -3,18 +3,18 @@
  */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { FaultSpan, Timeline } from '../trace/timeline/timeline.ts'
-import type { RecordCase, ServiceRun } from '../story/service-steps.ts'
+import type { RecordActivity, ServiceRun } from '../story/service-run.ts'
 import type { StoryStep } from '../story/story.ts'
-import { type Fact, idsIn } from '../story/user-facts.ts'
+import { type TracedEvent, idsIn } from '../story/observed-events.ts'
 import type { Attempt } from '../story/attempts.ts'
 import type { FirstDifference } from '../story/first-difference.ts'
 import type { AskControl } from './controls.ts'
 
 export interface Scene extends ServiceRun {
   /** The record that the finding is about. It is undefined if the finding names none, or if no service has read it. */
-  readonly told: RecordCase | undefined
+  readonly told: RecordActivity | undefined
   /** The fetches that returned records to the service's processes. */
-  readonly reads: readonly Fact<'client-polled'>[]
+  readonly reads: readonly TracedEvent<'client-polled'>[]
   /** The sends, database statements and HTTP calls of the service's processes. */
   readonly attempts: readonly Attempt[]
   /** The first difference from the reference run. It is undefined if there is no such run, or if the writes match. */
@@ -63,7 +63,7 @@ export const faultsDuring = (from: number, to: number, { faults }: Timeline): re
   faults.filter(fault => fault.from <= to && (fault.to ?? fault.from) >= from)
 
 /** The fields by which a cause names a record. */
-export const recordFields = ({ id, record }: Pick<RecordCase, 'id' | 'record'>): Cause['evidence'] => ({
+export const recordFields = ({ id, record }: Pick<RecordActivity, 'id' | 'record'>): Cause['evidence'] => ({
   id: /^\d+$/.test(id) ? Number(id) : id,
   partition: record.partition,
   offset: record.offset,

@@ -2,14 +2,22 @@
 import type { Cause, CauseCode } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { type Effect, effectsOf, isRequest, isWrite, type UserRequest } from '../chain/effects.ts'
-import { askedCommits } from '../story/asked-commits.ts'
+import { requestedCommits } from '../story/requested-commits.ts'
 import type { Attempt } from '../story/attempts.ts'
-import { findSubject, fitOf, holds, IS_ID, isRowOf, type PartitionOffset, placeNamed } from '../story/find-subject.ts'
-import type { RecordCase, ServiceRun } from '../story/service-steps.ts'
+import {
+  findSubject,
+  matchScore,
+  containsRecord,
+  ID_MATCH,
+  isRowOf,
+  type PartitionOffset,
+  parsePartitionOffset,
+} from '../story/find-subject.ts'
+import type { RecordActivity, ServiceRun } from '../story/service-run.ts'
 import type { ServiceWrite } from '../story/service-writes.ts'
-import { type Copy, copiesOf } from '../story/stored-copies.ts'
-import { isHarness } from '../story/telling-events.ts'
-import { factsOf, isSameProcess, userFacts } from '../story/user-facts.ts'
+import { type StoredCopy, copiesOf } from '../story/stored-copies.ts'
+import { isHarness } from '../story/relevant-events.ts'
+import { observedEvents, isSameProcess, clientActivity } from '../story/observed-events.ts'
 import type { Scene } from './scene.ts'
 
 interface Input {
@@ -20,19 +28,21 @@ interface Input {
 /** Returns undefined unless a script has polled the input that the finding is about. */
 export function scriptScene(run: ServiceRun): Scene | undefined {
   const { finding, timeline, trace } = run
-  const { polls, writes: rows } = userFacts(timeline, trace)
+  const { polls, writes: rows } = clientActivity(timeline, trace)
   const reads = polls.filter(({ data, event }) => data.isFetched !== true && !isHarness(event.host))
   if (reads.length === 0 || finding.anomaly === 'no-progress') return undefined
-  const inputs = (run.inputs ?? []).flatMap(({ id, place }): Input[] => (place ? [{ id: String(id), place }] : []))
+  const inputs = (run.inputs ?? []).flatMap(({ id, record }): Input[] =>
+    record ? [{ id: String(id), place: record }] : [],
+  )
   const inputAt = (partition: string, offset: number): Input | undefined =>
-    inputs.find(({ place }) => place.partition === partition && place.offset === offset)
+    inputs.find(({ place: record }) => record.partition === partition && record.offset === offset)
   const [given] = finding.records ?? []
   const named = given ? { partition: given.key, offset: given.offset } : findSubject(finding, rows, timeline)?.record
   const input = named ? inputAt(named.partition, named.offset) : undefined
-  const own = reads.filter(read => input !== undefined && holds(read, input.place))
+  const own = reads.filter(read => input !== undefined && containsRecord(read, input.place))
   if (input === undefined || own.length === 0) return undefined
 
-  const received = new Map(inputs.map(one => [one, reads.filter(read => holds(read, one.place))]))
+  const received = new Map(inputs.map(one => [one, reads.filter(read => containsRecord(read, one.place))]))
   const idsOf = (request: UserRequest): string[] =>
     inputs
       .filter(one => received.get(one)!.some(read => read.index < request.index && isSameProcess(read, request)))
@@ -44,18 +54,18 @@ export function scriptScene(run: ServiceRun): Scene | undefined {
   const writes = requests
     .filter((one, at) => isWrite(one) && attempts[at]!.ids.includes(input.id))
     .map(one => writeOf(one, copies, run))
-  const told: RecordCase = {
+  const told: RecordActivity = {
     name: `record ${input.id}`,
     id: input.id,
     record: input.place,
     reads: own,
     writes,
-    where: '',
-    elsewhere: [],
-    isInQuestion: () => true,
+    missedSinksText: '',
+    otherWrites: [],
+    isReportedSink: () => true,
     queries: [],
   }
-  return { ...run, told, reads, attempts, textOf: () => undefined, idAt: (...place) => inputAt(...place)?.id }
+  return { ...run, told, reads, attempts, textOf: () => undefined, idAt: (...record) => inputAt(...record)?.id }
 }
 
 const isOfScript = (effect: Effect): effect is UserRequest =>
@@ -66,8 +76,9 @@ const rowOf = ({ given }: UserRequest): string | undefined => /^(?:get|put|delet
 /** The ids of a workload are small numbers, which may also be offsets or amounts. So they count only as ids. */
 function isFor(request: UserRequest, { id, place }: Input, { timeline }: ServiceRun): boolean {
   const row = request.send === undefined ? rowOf(request) : undefined
-  if (row === undefined) return request.send !== undefined && fitOf(request.given.replaceAll("'", ''), id) === IS_ID
-  const named = placeNamed(row, timeline)
+  if (row === undefined)
+    return request.send !== undefined && matchScore(request.given.replaceAll("'", ''), id) === ID_MATCH
+  const named = parsePartitionOffset(row, timeline)
   if (named !== null) return named.partition === place.partition && named.offset === place.offset
   return isRowOf(row, id)
 }
@@ -80,8 +91,8 @@ function attemptOf(request: UserRequest, ids: readonly string[], { timeline }: S
     incarnation,
     kind,
     detail: send === undefined ? given : `to ${send.target}, ${given}`,
-    place: writes.at(-1) ?? '',
-    work: shape,
+    sink: writes.at(-1) ?? '',
+    template: shape,
     contents: [given],
     isWrite: writes.length > 0,
     ids,
@@ -93,16 +104,16 @@ function attemptOf(request: UserRequest, ids: readonly string[], { timeline }: S
   }
 }
 
-function writeOf(request: UserRequest, copies: readonly Copy[], { timeline }: ServiceRun): ServiceWrite {
+function writeOf(request: UserRequest, copies: readonly StoredCopy[], { timeline }: ServiceRun): ServiceWrite {
   const { index, event, shape, given, writes, outcome, send, ended } = request
   // An append that has waited for the transaction coordinator does not lead back to its request, but the result does.
   const end = timeline.events[ended ?? -1]
   const result = end?.code === 'call-ended' ? end.fields.result : ''
-  const returned = copies.find(one => one.fate === 'stored' && result === `${one.partition}: ${one.offset}`)
+  const returned = copies.find(one => one.outcome === 'stored' && result === `${one.partition}: ${one.offset}`)
   const stored = outcome === 'done' ? send?.action?.records[0] : returned
   const what = stored ? `${given} is stored in ${stored.partition} at offset ${stored.offset}` : given
   const text = (name: string, again: string): string => `writes its result for ${name}${again}: ${what}`
-  return { index, event, work: shape, place: writes[0]!, text, isDone: outcome === 'done' || stored !== undefined }
+  return { index, event, template: shape, sink: writes[0]!, text, isDone: outcome === 'done' || stored !== undefined }
 }
 
 /**
@@ -112,9 +123,9 @@ function writeOf(request: UserRequest, copies: readonly Copy[], { timeline }: Se
 export function holdsForScripts({ code }: Cause, { told, attempts, timeline, trace }: Scene): boolean {
   if (!REPEATS.has(code)) return true
   const { id, record } = told!
-  const seeks = factsOf('call-begun', 'call', timeline, trace).some(({ data }) => data.call.startsWith('seek'))
+  const seeks = observedEvents('call-begun', 'call', timeline, trace).some(({ data }) => data.call.startsWith('seek'))
   const looksUp = attempts.some(({ isWrite: writes, ids }) => !writes && ids.includes(id))
-  const isTransactional = askedCommits(timeline, trace).some(
+  const isTransactional = requestedCommits(timeline, trace).some(
     ({ data }) =>
       data.transactionalId !== null &&
       data.offsets.some(one => partitionName(one.topic, one.partition) === record.partition),

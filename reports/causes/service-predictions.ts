@@ -6,68 +6,70 @@ import { type Cause, type CauseCode, losesWork } from '../../checkers/catalogue/
 import { hasSucceeded } from '../story/attempts.ts'
 import { touchesSink } from '../story/row-match.ts'
 import { isDelete, isInsert } from '../story/service-queries.ts'
-import { factsOf, isSameProcess } from '../story/user-facts.ts'
-import { mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
+import { observedEvents, isSameProcess } from '../story/observed-events.ts'
+import { mayHaveWritten, type ServiceOperation, operationLog, soleInputOf } from '../story/operation-log.ts'
 import { isRelayed } from './relays.ts'
 import type { Scene } from './scene.ts'
 
 /** Returns false if the trace or a control run shows otherwise. */
 type Prediction = (evidence: Cause['evidence'], scene: Scene) => boolean
 
-const worksFor = (id: unknown, scene: Scene): Work[] =>
-  workLog(scene).works.filter(({ ids }) => ids.includes(String(id)))
+const worksFor = (id: unknown, scene: Scene): ServiceOperation[] =>
+  operationLog(scene).operations.filter(({ ids }) => ids.includes(String(id)))
 
 /** A lost write was meant to be made. The service did not skip it because of data that another record had written. */
 const wasIntended: Prediction = ({ id }, { difference }) => {
-  const other = difference?.reason?.other
-  const whose = other && writerOf((other.own ?? other.usual)!)
-  if (whose === undefined || difference!.kind !== 'missing' || difference!.reason!.work.isInterrupted) return true
-  return String(id) !== difference!.writer.id || whose.id === difference!.writer.id
+  const other = difference?.reason?.racingWrite
+  const whose = other && soleInputOf((other.own ?? other.reference)!)
+  if (whose === undefined || difference!.kind !== 'missing' || difference!.reason!.operation.isInterrupted) return true
+  return String(id) !== difference!.input.id || whose.id === difference!.input.id
 }
 
 /** After its last error, the service did not pass the record on to a topic that only gets records after errors. */
 const wasDropped: Prediction = ({ id }, scene) => {
   const own = worksFor(id, scene)
-  const [failed, usual] = [own.findLast(one => !hasSucceeded(one)), scene.difference?.comparison.reference.works]
+  const [failed, usual] = [own.findLast(one => !hasSucceeded(one)), scene.difference?.comparison.reference.operations]
   if (failed === undefined || usual === undefined) return true
-  const isHandover = (one: Work): boolean =>
-    one.kind === 'send' && one.effect === 'done' && usual.every(({ place }) => place !== one.place)
+  const isHandover = (one: ServiceOperation): boolean =>
+    one.kind === 'send' && one.effect === 'done' && usual.every(({ sink }) => sink !== one.sink)
   return !own.some(one => one.index > failed.index && isHandover(one))
 }
 
 /** To store the record's id would help. It does not if the service stores it already, and has deleted it too soon. */
 const storesNoId: Prediction = ({ id }, scene) => {
-  const changes = workLog(scene).works.filter(({ query, effect, isWrite }) => query && isWrite && effect === 'done')
+  const changes = operationLog(scene).operations.filter(
+    ({ query, effect, isWrite }) => query && isWrite && effect === 'done',
+  )
   const marks = changes.filter(({ query, ids }) => isInsert(query!.data) && ids.includes(String(id)))
-  return !changes.some(({ query, place, index }) => {
-    const own = isDelete(query!.data) ? marks.filter(mark => mark.place === place) : []
+  return !changes.some(({ query, sink, index }) => {
+    const own = isDelete(query!.data) ? marks.filter(mark => mark.sink === sink) : []
     return own.some(mark => mark.index < index) && own.some(mark => mark.index > index)
   })
 }
 
 /** The copies come from different deliveries, and not from retries within one. */
 const followsEachDelivery: Prediction = ({ id, place }, scene) => {
-  const copies = worksFor(id, scene).filter(one => mayHaveChanged(one) && touchesSink(one, String(place)))
-  return copies.length < 2 || new Set(copies.flatMap(({ during }) => during)).size !== 1
+  const copies = worksFor(id, scene).filter(one => mayHaveWritten(one) && touchesSink(one, String(place)))
+  return copies.length < 2 || new Set(copies.flatMap(({ deliveries }) => deliveries)).size !== 1
 }
 
 /** The earlier record was still in its handler. It was not put aside for a retry, nor left to a relay. */
 const wereBothInWork: Prediction = ({ id, laterId }, scene) => {
   const [own, [later]] = [worksFor(id, scene), worksFor(laterId, scene)]
-  const hasFailedBefore = (one: Work): boolean =>
+  const hasFailedBefore = (one: ServiceOperation): boolean =>
     one.error !== undefined &&
     later !== undefined &&
     isSameProcess(one, later) &&
     one.end!.event.time < later.event.time
-  const isHandedOver = workLog(scene)
-    .deliveries.filter(({ writer, start }) => writer.id === String(id) && later && isSameProcess(start, later))
+  const isHandedOver = operationLog(scene)
+    .deliveries.filter(({ input, start }) => input.id === String(id) && later && isSameProcess(start, later))
     .some((one, _, [first]) => one.route !== first!.route)
   return !own.some(hasFailedBefore) && !isHandedOver && !isRelayed(String(id), scene)
 }
 
 /** The state of a process causes the stall. If a row, a host or the code did so, new processes would stall too. */
 export function endsWithRestart({ reads, attempts, timeline, trace, control }: Scene): boolean {
-  const joins = factsOf('service-joins', 'call', timeline, trace)
+  const joins = observedEvents('service-joins', 'call', timeline, trace)
   const hosts = [...new Set([...reads, ...attempts, ...joins].map(({ event }) => event.host))]
   return control?.({ kind: 'restart', hosts })?.hasStalled !== true
 }

@@ -22,7 +22,7 @@ import { holds, isDirect, isReadBy, isSameWrite, type Trail, type TrailLink } fr
 import { hasValues, valuesOf } from '../chain/values.ts'
 import { commitAfter } from '../story/service-commits.ts'
 import { isDelete, verbOf } from '../story/service-queries.ts'
-import { factsOf, isSameProcess } from '../story/user-facts.ts'
+import { observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { lockOf } from './lost-lock.ts'
 import { about, clientOf, decidingWrites, directWrites, isOk, lineOf, type Shape, type Suspicion } from './suspicion.ts'
 
@@ -208,7 +208,9 @@ export const committedUndone: Shape = ({ writers, readers }, run) =>
     const isStored = readers.every(reader => reader.links.some(({ effect }) => effect.kind === 'statement'))
     if (commit === undefined || !(commit.isConfirmed || commit.isStored) || readers.length === 0 || !isStored) return []
     const write = handled.findLast(({ effect }) => isWrite(effect))?.effect as UserRequest | undefined
-    const stop = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(one => isSameProcess(one, fetch))
+    const stop = observedEvents('process-stopped', 'stopped', run.timeline, run.trace).find(one =>
+      isSameProcess(one, fetch),
+    )
     if (write === undefined && (stop === undefined || stop.index > operationOf(readers.at(-1)!).begin.index)) return []
     // A consumer that has gone on to store later records has left this one out, which no order of commits explains.
     const later = effectsOf(run).filter(one => one.index > commit.index && isSameProcess(one, fetch))
@@ -253,7 +255,9 @@ export const finishedUndone: Shape = ({ writers, readers }, run) =>
     // The statement that takes a job may only lease it, and the lease may still have been running at the last read.
     const { data } = last.work.query
     if (last === taken.effect && !isDelete(data) && !verbOf(data).includes('POP')) return []
-    const stop = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(one => isSameProcess(one, last))
+    const stop = observedEvents('process-stopped', 'stopped', run.timeline, run.trace).find(one =>
+      isSameProcess(one, last),
+    )
     const isStopped = readers.some(reader => (stop?.index ?? Infinity) < operationOf(reader).until)
     const isAlive = effectsOf(run).some(one => isSameProcess(one, last) && one.index > last.index && isDone(one))
     if (result === undefined && (!isStopped || isAlive || last !== taken.effect)) return []

@@ -4,8 +4,8 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import { msToUs } from '../../src/base/time.ts'
 import { duration } from '../../src/base/words.ts'
 import { valueAt } from '../trace/timeline/track.ts'
-import { isOfDuplicate } from '../story/finding-fields.ts'
-import { type Fact, factsOf, isSameProcess, requestsOf } from '../story/user-facts.ts'
+import { reportsDuplicate } from '../story/finding-fields.ts'
+import { type TracedEvent, observedEvents, isSameProcess, requestTimes } from '../story/observed-events.ts'
 import { type Detector, type FoundCause, recordBefore, type Scene } from './scene.ts'
 import { decisiveAt } from './stands.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
@@ -18,8 +18,8 @@ const SLOWING = /^http-error$/
 export const slowHandler: Detector = scene => {
   const { finding, told, timeline, trace } = scene
   const isStall = finding.anomaly === 'no-progress'
-  if (!isStall && !(told !== undefined && told.reads.length > 1 && isOfDuplicate(finding))) return []
-  const refusals = factsOf('service-refused', 'retry', timeline, trace).filter(
+  if (!isStall && !(told !== undefined && told.reads.length > 1 && reportsDuplicate(finding))) return []
+  const refusals = observedEvents('service-refused', 'retry', timeline, trace).filter(
     ({ data }) => data.error === 'UNKNOWN_MEMBER_ID',
   )
   const found = refusals.flatMap(refusal => silenceBefore(refusal, told?.reads ?? scene.reads, scene) ?? [])
@@ -34,17 +34,17 @@ export const slowHandler: Detector = scene => {
 }
 
 function silenceBefore(
-  refusal: Fact<'service-refused'>,
-  reads: readonly Fact<'client-polled'>[],
+  refusal: TracedEvent<'service-refused'>,
+  reads: readonly TracedEvent<'client-polled'>[],
   { timeline, trace, nameOf, attempts }: Scene,
 ): FoundCause | undefined {
   const { host, time } = refusal.event
-  const join = factsOf('service-joins', 'call', timeline, trace).findLast(
+  const join = observedEvents('service-joins', 'call', timeline, trace).findLast(
     one => one.index < refusal.index && isSameProcess(one, refusal),
   )
   if (join === undefined) return undefined
   const { groupId, sessionTimeoutMs } = join.data
-  const [from, to] = requestsOf(host, RENEWING, timeline)
+  const [from, to] = requestTimes(host, RENEWING, timeline)
     .filter(at => at < time)
     .slice(-2)
   if (from === undefined || to === undefined || to - from < msToUs(sessionTimeoutMs)) return undefined

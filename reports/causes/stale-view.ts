@@ -1,8 +1,8 @@
 /** Detects an instance that responded to an API call from a local view that lagged behind the log. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { CallEvidence } from '../../checkers/evidence/of-services.ts'
-import { endAt, positionsAt, responseTo } from '../story/call-steps.ts'
-import type { ServiceRun } from '../story/service-steps.ts'
+import { readableEndAt, positionsAt, responseTo } from '../story/api-call-steps.ts'
+import type { ServiceRun } from '../story/service-run.ts'
 import { stepAt } from '../story/story.ts'
 import { decisive, type FoundCause } from './scene.ts'
 
@@ -14,7 +14,8 @@ export function staleView({ impossible, against }: CallEvidence, run: ServiceRun
   if (response === undefined || earlier.length === 0) return []
   const time = Math.max(...earlier.map(({ event }) => event.time))
   const lag = positionsAt(response, run).find(
-    ({ partition, position, goesOn }) => goesOn && position < endAt(partition, time, run.timeline),
+    ({ partition, position, wouldContinue }) =>
+      wouldContinue && position < readableEndAt(partition, time, run.timeline),
   )
   if (lag === undefined) return []
   const { partition, position } = lag

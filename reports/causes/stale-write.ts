@@ -2,13 +2,13 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { tokensOf } from '../story/compare-runs.ts'
-import type { WriterDelivery } from '../story/deliveries.ts'
-import { rowCase } from '../story/row-case.ts'
+import type { InputDelivery } from '../story/deliveries.ts'
+import { rowActivity } from '../story/row-activity.ts'
 import { setsActualValue } from '../story/row-match.ts'
 import { accessStep, deliverySteps } from '../story/state-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
-import { isSameProcess } from '../story/user-facts.ts'
-import { mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
+import { isSameProcess } from '../story/observed-events.ts'
+import { mayHaveWritten, type ServiceOperation, operationLog, soleInputOf } from '../story/operation-log.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 
@@ -16,17 +16,17 @@ export const staleWrite: Detector = scene => {
   const { finding, nameOf } = scene
   const state = stateEvidenceOf(finding)
   if (state?.difference !== 'changed') return []
-  const log = workLog(scene)
-  const writes = rowCase(state, log).accesses.filter(mayHaveChanged)
+  const log = operationLog(scene)
+  const writes = rowActivity(state, log).accesses.filter(mayHaveWritten)
   // A write that was still pending when the last one began may have taken effect after it. The row's value decides.
-  const last = writes.findLast(one => one.settled >= writes.at(-1)!.index && setsActualValue(one, state))
+  const last = writes.findLast(one => one.settledIndex >= writes.at(-1)!.index && setsActualValue(one, state))
   if (last === undefined) return []
   const changes = attributedByValues(
-    writes.filter(({ step }) => step === last.step),
+    writes.filter(({ signature }) => signature === last.signature),
     scene,
   )
   // The first delivery has the record's place in the input, also if it has gone through a retry topic since.
-  const firstDelivery = (write: Work) => log.deliveries.find(({ writer }) => writer === writerOf(write))
+  const firstDelivery = (write: ServiceOperation) => log.deliveries.find(({ input }) => input === soleInputOf(write))
   const stale = changes.find(({ index }) => index === last.index)!
   const own = firstDelivery(stale)
   if (own?.record === undefined) return []
@@ -40,36 +40,36 @@ export const staleWrite: Detector = scene => {
   const other = newer && firstDelivery(newer)
   if (newer === undefined || other?.record === undefined) return []
   // If another statement has changed the row since, the newer record's value may have been lost there.
-  const isOtherChange = (one: Work): boolean =>
-    one.step !== stale.step && one.effect === 'done' && !setsActualValue(one, state)
+  const isOtherChange = (one: ServiceOperation): boolean =>
+    one.signature !== stale.signature && one.effect === 'done' && !setsActualValue(one, state)
   if (writes.some(one => one.index > newer.index && isOtherChange(one))) return []
   // A comparison of versions would not repair a value that the service has computed, such as a total.
   if (!setsActualValue({ ...stale, contents: [contentOf(own, scene)] }, state)) return []
   const text =
-    `${nameOf(newer.event.host)} wrote ${other.writer.name}, from offset ${other.record.offset} of ${partition}, to ` +
-    `${state.place}. Then ${nameOf(stale.event.host)} overwrote it with the older ${own.writer.name}, from offset ` +
+    `${nameOf(newer.event.host)} wrote ${other.input.name}, from offset ${other.record.offset} of ${partition}, to ` +
+    `${state.place}. Then ${nameOf(stale.event.host)} overwrote it with the older ${own.input.name}, from offset ` +
     `${offset}.`
-  const ids = { id: Number(own.writer.id), laterId: Number(other.writer.id) }
+  const ids = { id: Number(own.input.id), laterId: Number(other.input.id) }
   const cause = causeOf('stale-write', text, { ...ids, partition, offset, place: state.place }, stale.event)
-  const reads = [...new Set([own, ...stale.during, ...newer.during])].map(one => deliverySteps(one, scene)[0])
+  const reads = [...new Set([own, ...stale.deliveries, ...newer.deliveries])].map(one => deliverySteps(one, scene)[0])
   const completion = stale.index < newer.index ? completionStep(stale, scene) : undefined
   return [claim(cause, accessStep(stale, scene), accessStep(newer, scene), completion, ...reads)]
 }
 
 /** A database executes the statements of one connection in order, also if they are committed together. */
-const followsOnConnection = (later: Work, earlier: Work): boolean =>
+const followsOnConnection = (later: ServiceOperation, earlier: ServiceOperation): boolean =>
   later.index > earlier.index &&
   later.query !== undefined &&
   later.query.data.connection === earlier.query?.data.connection &&
   isSameProcess(later, earlier)
 
 /** A story shows a write when it is sent, so a delayed write needs a second step after the write that it replaced. */
-function completionStep(write: Work, { timeline, nameOf }: Scene): StoryStep {
-  const text = `The write of ${nameOf(write.event.host)} for ${writerOf(write)!.name} completes only now.`
-  return stepAt({ code: 'cause' }, text, write.settled, timeline.events[write.settled]!)
+function completionStep(write: ServiceOperation, { timeline, nameOf }: Scene): StoryStep {
+  const text = `The write of ${nameOf(write.event.host)} for ${soleInputOf(write)!.name} completes only now.`
+  return stepAt({ code: 'cause' }, text, write.settledIndex, timeline.events[write.settledIndex]!)
 }
 
-const contentOf = ({ record }: WriterDelivery, { timeline }: Scene): string =>
+const contentOf = ({ record }: InputDelivery, { timeline }: Scene): string =>
   (record && timeline.partitions[record.partition]?.records[record.offset]) ?? ''
 
 const valuesOf = (text: string): ReadonlySet<string> => new Set(tokensOf(text.replace(/[:=]/g, ' ')))
@@ -78,14 +78,14 @@ const valuesOf = (text: string): ReadonlySet<string> => new Set(tokensOf(text.re
  * Attributes the executions of one statement to single records of their batches. Updates of one entity often have no
  * record id, so a write belongs to the only record that has all the values which the write shares with the batch.
  */
-function attributedByValues(writes: readonly Work[], scene: Scene): Work[] {
+function attributedByValues(writes: readonly ServiceOperation[], scene: Scene): ServiceOperation[] {
   const written = writes.map(({ contents }) => valuesOf(contents.join(' ')))
   // A constant of the statement may equal a value of some record by coincidence.
   const constants = new Set([...written[0]!].filter(value => written.every(values => values.has(value))))
   return writes.map((write, nth) => {
-    const inputs = write.during.map(one => valuesOf(contentOf(one, scene)))
+    const inputs = write.deliveries.map(one => valuesOf(contentOf(one, scene)))
     const copied = [...written[nth]!].filter(value => !constants.has(value) && inputs.some(one => one.has(value)))
-    const during = write.during.filter((_, at) => copied.every(value => inputs[at]!.has(value)))
-    return during.length === 1 ? { ...write, during } : write
+    const deliveries = write.deliveries.filter((_, at) => copied.every(value => inputs[at]!.has(value)))
+    return deliveries.length === 1 ? { ...write, deliveries } : write
   })
 }

@@ -7,9 +7,15 @@ import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { msToUs } from '../../src/base/time.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { hasSucceeded } from '../story/attempts.ts'
-import { holds } from '../story/find-subject.ts'
+import { containsRecord } from '../story/find-subject.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
-import { type Act, type Fact, factsOf, isSameProcess, requestsOf } from '../story/user-facts.ts'
+import {
+  type EventOfProcess,
+  type TracedEvent,
+  observedEvents,
+  isSameProcess,
+  requestTimes,
+} from '../story/observed-events.ts'
 import { idAt, recordFrom, type Scene } from './scene.ts'
 import type { Failure } from './thrown-errors.ts'
 
@@ -18,7 +24,7 @@ export interface Stand {
   readonly partition: string
   readonly offset: number
   readonly id: string | undefined
-  readonly reads: readonly Fact<'client-polled'>[]
+  readonly reads: readonly TracedEvent<'client-polled'>[]
 }
 
 /** An operation that has waited longer than this at the end of the run counts as hung rather than slow. */
@@ -37,7 +43,7 @@ export function standOf(partition: string, unread: number, failures: readonly Fa
     partition,
     offset,
     id: idAt(partition, offset, timeline),
-    reads: scene.reads.filter(read => holds(read, { partition, offset })),
+    reads: scene.reads.filter(read => containsRecord(read, { partition, offset })),
   })
   const committed = Object.values(timeline.groups).flatMap(
     group => group.committed[partition]?.at(-1)?.[1]?.offset ?? [],
@@ -72,13 +78,17 @@ export const fieldsOf = ({ partition, offset, id }: Stand): Cause['evidence'] =>
   offset,
 })
 
-export const decisiveAt = (text: string, { index, event }: Pick<Act, 'index' | 'event'>): StoryStep => ({
+export const decisiveAt = (text: string, { index, event }: Pick<EventOfProcess, 'index' | 'event'>): StoryStep => ({
   ...stepAt({ code: 'cause' }, text, index, event),
   isDecisive: true,
 })
 
 /** Returns a step for the last time that the process of `act` read the record before `act`. */
-export function readStep({ partition, offset, id, reads }: Stand, act: Act, { nameOf, timeline }: Scene): StoryStep[] {
+export function readStep(
+  { partition, offset, id, reads }: Stand,
+  act: EventOfProcess,
+  { nameOf, timeline }: Scene,
+): StoryStep[] {
   const read = reads.findLast(one => one.index <= act.index && isSameProcess(one, act))
   if (read === undefined) return []
   const content = timeline.partitions[partition]?.records[offset]
@@ -88,21 +98,21 @@ export function readStep({ partition, offset, id, reads }: Stand, act: Act, { na
 }
 
 /** Returns when the process stopped, or the end of the run if it never did. */
-export const endOf = (act: Act, { timeline, trace }: Scene): number =>
-  factsOf('process-stopped', 'stopped', timeline, trace).find(
+export const endOf = (act: EventOfProcess, { timeline, trace }: Scene): number =>
+  observedEvents('process-stopped', 'stopped', timeline, trace).find(
     ({ index, event }) => index > act.index && event.host === act.event.host,
   )?.event.time ?? timeline.end
 
 /** When the process sent its last request as a consumer, if that was long before its end. */
-export function silentSince(act: Act, scene: Scene): number | undefined {
+export function silentSince(act: EventOfProcess, scene: Scene): number | undefined {
   const end = endOf(act, scene)
   const { stall } = serviceEvidence(scene.finding)
   // A run of real processes waits for a shorter time, and has already seen no request in the second half of that wait.
   const half = stall?.evidence === 'stopped-fetching' ? msToUs(stall.waitedMs) / 2 : Infinity
   const until = end - Math.min(SHUTDOWN_US, half / 2)
-  const last = requestsOf(act.event.host, CONSUMING, scene.timeline).findLast(at => at < until)
+  const last = requestTimes(act.event.host, CONSUMING, scene.timeline).findLast(at => at < until)
   return last !== undefined && last < until - Math.min(NEVER_US, half / 2) ? last : undefined
 }
 
-export const hasStoppedAt = (act: Act, scene: Scene): boolean =>
+export const hasStoppedAt = (act: EventOfProcess, scene: Scene): boolean =>
   Math.abs((silentSince(act, scene) ?? Infinity) - act.event.time) < SHUTDOWN_US

@@ -7,59 +7,59 @@ import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { ChangedValue } from '../../checkers/sinks.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
 import { isChangelog } from '../../src/base/streams-topics.ts'
-import type { WriterDelivery } from '../story/deliveries.ts'
+import type { InputDelivery } from '../story/deliveries.ts'
 import { accessStep, deliverySteps } from '../story/state-steps.ts'
-import { factsOf, isSameProcess } from '../story/user-facts.ts'
-import { type Work, type WorkLog, workLog } from '../story/work-log.ts'
+import { observedEvents, isSameProcess } from '../story/observed-events.ts'
+import { type ServiceOperation, type ServiceLog, operationLog } from '../story/operation-log.ts'
 import { decisive, type Detector, type Scene } from './scene.ts'
 
 /** A record that has reached a store a second time. */
 interface Reprocessing {
   /** The delivery that was not committed, and the one that repeated it. */
-  readonly deliveries: readonly [WriterDelivery, WriterDelivery]
+  readonly deliveries: readonly [InputDelivery, InputDelivery]
   /** The records that the two deliveries sent to the repartition topic or to the changelog. */
-  readonly sends: readonly [Work, Work]
+  readonly sends: readonly [ServiceOperation, ServiceOperation]
   /** The record of the changelog that followed the second delivery. */
-  readonly update: Work
+  readonly update: ServiceOperation
 }
 
 /** The sinks of the run that are changelogs of Kafka Streams. */
 export function changelogsIn(scene: Scene): readonly string[] {
-  const groups = factsOf('service-joins', 'call', scene.timeline, scene.trace).map(({ data }) => data.groupId)
-  const topics = new Set(workLog(scene).works.flatMap(({ kind, place }) => (kind === 'send' ? place : [])))
+  const groups = observedEvents('service-joins', 'call', scene.timeline, scene.trace).map(({ data }) => data.groupId)
+  const topics = new Set(operationLog(scene).operations.flatMap(({ kind, sink }) => (kind === 'send' ? sink : [])))
   return [...topics].filter(sink => isChangelog(parseSink(sink).name, groups))
 }
 
 /** @param hasKey whether a record, given as text, has the key of the wrong result */
 export function findReprocessing(
-  { deliveries, works }: WorkLog,
+  { deliveries, operations }: ServiceLog,
   changelogs: readonly string[],
-  textOf: (delivery: WriterDelivery) => string,
+  textOf: (delivery: InputDelivery) => string,
   hasKey: (text: string) => boolean,
 ): Reprocessing | undefined {
-  const stored = works.filter(({ kind, effect }) => kind === 'send' && effect === 'done')
-  const updates = stored.filter(({ place, contents }) => changelogs.includes(place) && contents.some(hasKey))
-  const updatesAfter = ({ start }: WriterDelivery) =>
+  const stored = operations.filter(({ kind, effect }) => kind === 'send' && effect === 'done')
+  const updates = stored.filter(({ sink, contents }) => changelogs.includes(sink) && contents.some(hasKey))
+  const updatesAfter = ({ start }: InputDelivery) =>
     updates.filter(one => one.index > start.index && isSameProcess(one, start))
   for (const again of deliveries) {
-    const { previous: first, writer, record } = again
+    const { previous: first, input, record } = again
     const [update] = updatesAfter(again)
     if (first === undefined || update === undefined || !hasKey(textOf(again))) continue
     if (first.record?.offset === record?.offset) {
       const before = updatesAfter(first).filter(({ index }) => index < again.start.index)
       for (const later of updatesAfter(again)) {
-        const earlier = before.findLast(({ place }) => place === later.place)
+        const earlier = before.findLast(({ sink }) => sink === later.sink)
         if (earlier !== undefined) return { deliveries: [first, again], sends: [earlier, later], update: later }
       }
       continue
     }
     // The topic holds the record twice. That is reprocessing only if two deliveries of the input have each sent it.
     const topic = record!.partition.slice(0, record!.partition.lastIndexOf('-'))
-    const sends = stored.filter(({ place, ids }) => parseSink(place).name === topic && ids.includes(writer.id))
-    const inputOf = (send: Work) =>
+    const sends = stored.filter(({ sink, ids }) => parseSink(sink).name === topic && ids.includes(input.id))
+    const inputOf = (send: ServiceOperation) =>
       deliveries.findLast(
         ({ start, ...one }) =>
-          one.writer === writer && one.route !== again.route && start.index < send.index && isSameProcess(start, send),
+          one.input === input && one.route !== again.route && start.index < send.index && isSameProcess(start, send),
       )
     const [one, other] = sends.map(inputOf)
     if (one && other && one !== other && one.record?.offset === other.record?.offset)
@@ -81,26 +81,26 @@ export function hasGrown(values: readonly ChangedValue[]): boolean {
 }
 
 const hasTransactions = ({ timeline, trace }: Scene): boolean =>
-  factsOf('client-transaction', 'transaction', timeline, trace).length > 0
+  observedEvents('client-transaction', 'transaction', timeline, trace).length > 0
 
 export const storeUpdatedTwice: Detector = scene => {
   const { finding, timeline, nameOf, isReal } = scene
   const { place, difference, row, values } = stateEvidenceOf(finding)!
   if (isReal !== true || difference !== 'changed' || !hasGrown(values) || hasTransactions(scene)) return []
   if (parseSink(place).kind !== 'topic') return []
-  const textOf = ({ record }: WriterDelivery): string =>
+  const textOf = ({ record }: InputDelivery): string =>
     (record && timeline.partitions[record.partition]?.records[record.offset]) ?? ''
   const hasKey = (text: string): boolean => row['key'] === undefined || text.startsWith(`${row['key']}: `)
-  const found = findReprocessing(workLog(scene), changelogsIn(scene), textOf, hasKey)
+  const found = findReprocessing(operationLog(scene), changelogsIn(scene), textOf, hasKey)
   if (found === undefined) return []
   const { deliveries, sends, update } = found
-  const [{ writer, record }] = deliveries
+  const [{ input, record }] = deliveries
   const [first, second] = sends.map(({ event }) => nameOf(event.host))
   const text =
     sends[1] === update
-      ? `${first} read ${writer.name} and wrote its state to the changelog, outside a transaction. Kafka delivered ` +
+      ? `${first} read ${input.name} and wrote its state to the changelog, outside a transaction. Kafka delivered ` +
         `the record again, and ${second} updated that state a second time.`
-      : `Kafka delivered ${writer.name} twice, and each delivery sent it to ${sends[0].place}, outside a ` +
+      : `Kafka delivered ${input.name} twice, and each delivery sent it to ${sends[0].sink}, outside a ` +
         `transaction. ${nameOf(update.event.host)} read the second copy too, and updated its state store.`
   const steps = [
     ...deliveries.flatMap(one => deliverySteps(one, scene)),
@@ -108,5 +108,5 @@ export const storeUpdatedTwice: Detector = scene => {
     decisive(accessStep(sends[1], scene)),
     ...(sends[1] === update ? [] : [accessStep(update, scene)]),
   ]
-  return [{ cause: causeOf('store-updated-twice', text, { id: Number(writer.id), ...record, place }), steps }]
+  return [{ cause: causeOf('store-updated-twice', text, { id: Number(input.id), ...record, place }), steps }]
 }

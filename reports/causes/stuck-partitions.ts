@@ -14,9 +14,9 @@ import { touchesSink } from '../story/row-match.ts'
 import { loggedErrors } from '../story/service-failures.ts'
 import { holdsLock } from '../story/service-queries.ts'
 import { accessStep } from '../story/state-steps.ts'
-import { stepAt, untimed } from '../story/story.ts'
-import { type Act, factsOf, isSameProcess, requestsOf } from '../story/user-facts.ts'
-import { type Work, workLog } from '../story/work-log.ts'
+import { stepAt, untimedStep } from '../story/story.ts'
+import { type EventOfProcess, observedEvents, isSameProcess, requestTimes } from '../story/observed-events.ts'
+import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
 import { neverResumed } from './fetch-controls.ts'
 import { lateStart } from './late-start.ts'
 import { gaveUpOnCoordinator } from './lost-coordinator.ts'
@@ -63,7 +63,7 @@ function ofPartitions(
 /** Blames the consumer. The record was never fetched, so no handler can be blocked on it. */
 function notFetching(stand: Stand): FoundCause {
   const text = `${standsText(stand)}. The process runs, but its consumer sends no fetch or heartbeat.`
-  const step = { ...untimed({ code: 'cause' }, text), isDecisive: true } as const
+  const step = { ...untimedStep({ code: 'cause' }, text), isDecisive: true } as const
   return { cause: causeOf('consumer-stopped', text, fieldsOf(stand)), steps: [step] }
 }
 
@@ -76,7 +76,7 @@ function standing(stand: Stand, stall: Stall | undefined, scene: Scene): FoundCa
       ? ' Its batch outlasts `max.poll.interval.ms` or the session each time. Take fewer records at once.'
       : ''
   const [read] = stand.reads.slice(-1).flatMap(last => readStep(stand, last, scene))
-  const step = read ?? untimed({ code: 'cause' }, `${standsText(stand)}, which no instance fetches.`)
+  const step = read ?? untimedStep({ code: 'cause' }, `${standsText(stand)}, which no instance fetches.`)
   return {
     cause: causeOf('stuck-partition', `${standsText(stand)}.${batch}${point}${error}`, fieldsOf(stand)),
     steps: [{ ...step, isDecisive: true }],
@@ -93,18 +93,18 @@ function refusedStep({ id, isRequest, refusal, waitedMs }: Stall, scene: Scene):
       : `The service has refused ${isRequest ? 'request' : 'record'} ${id}. After ${timeSpan(waitedMs)} without ` +
         `faults (\`recoveryMs\`), new ones still end with ${refusal}.`
   const exchange = (['service-requested', 'service-responded'] as const).flatMap(
-    kind => factsOf(kind, 'call', timeline, trace).findLast(({ data }) => data.id === id) ?? [],
+    kind => observedEvents(kind, 'call', timeline, trace).findLast(({ data }) => data.id === id) ?? [],
   )
   const acts = isRequest ? exchange : attempts.filter(({ ids, isWrite }) => isWrite && ids.includes(`${id}`)).slice(-1)
   const steps = acts.map(({ index, event }) =>
     stepAt({ code: 'cause' }, `${nameOf(event.host)} ${event.text}.`, index, event),
   )
-  const decisive = { ...(steps.pop() ?? untimed({ code: 'cause' }, text)), isDecisive: true } as const
+  const decisive = { ...(steps.pop() ?? untimedStep({ code: 'cause' }, text)), isDecisive: true } as const
   return [{ cause: causeOf(isRequest ? 'server-unavailable' : 'error-repeats', text, {}), steps: [...steps, decisive] }]
 }
 
 function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Failure[], scene: Scene): FoundCause[] {
-  const attempts = workLog(scene).works
+  const attempts = operationLog(scene).operations
   const waiting = attempts.findLast(one => {
     if (one.end !== undefined || one.kind === 'send') return false
     const read = scene.reads.findLast(other => other.index < one.index && isSameProcess(other, one))
@@ -113,7 +113,7 @@ function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Fail
         ? one.ids.includes(stand.id ?? '')
         : stands.find(other => read !== undefined && other.reads.includes(read)) === stand
     if (!isOwn) return false
-    const isLater = (other: Act): boolean => other.index > one.index && isSameProcess(other, one)
+    const isLater = (other: EventOfProcess): boolean => other.index > one.index && isSameProcess(other, one)
     // A process that had given up on this operation would have thrown, retried it or fetched the record again.
     const hasGoneOn =
       failures.some(other => other.how === 'throws' && isLater(other)) ||
@@ -142,7 +142,7 @@ function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Fail
  * A timeout is the fix only if a fault may have dropped the request or its response. Otherwise it would hide why the
  * request waits. A connection may have been dead ever since its last response.
  */
-function mayBeLost(waiting: Work, { attempts, timeline }: Scene): boolean {
+function mayBeLost(waiting: ServiceOperation, { attempts, timeline }: Scene): boolean {
   if (waiting.isInjected) return true
   const { host, time } = waiting.event
   const connection = waiting.query?.data.connection
@@ -162,25 +162,25 @@ const OPEN_TRANSACTION_FIX =
   'own connection. A timeout would not release its locks.'
 
 /** Finds a write or a locking read of the same table, in a transaction that a running process has left open. */
-function lockHolder(waiting: Work, scene: Scene): Work | undefined {
-  const isLeftOpen = ({ transaction }: Work): boolean =>
+function lockHolder(waiting: ServiceOperation, scene: Scene): ServiceOperation | undefined {
+  const isLeftOpen = ({ transaction }: ServiceOperation): boolean =>
     transaction !== waiting.transaction && transaction?.queries.at(-1)!.end?.data.isOpen === true
   const { time } = waiting.event
   if (waiting.isInjected || faultsDuring(time, time, scene.timeline).length > 0) return undefined
-  return workLog(scene).works.findLast(
+  return operationLog(scene).operations.findLast(
     one =>
       one.index < waiting.index &&
       isLeftOpen(one) &&
       endOf(one, scene) - time > NEVER_US &&
       (one.isWrite
-        ? touchesSink(waiting, one.place)
-        : holdsLock(one.query!) && (one.step === waiting.step || touchesSink(one, waiting.place))),
+        ? touchesSink(waiting, one.sink)
+        : holdsLock(one.query!) && (one.signature === waiting.signature || touchesSink(one, waiting.sink))),
   )
 }
 
 function failingProcess(failures: readonly Failure[], scene: Scene): FoundCause[] {
   const { failedPrograms = [], stall } = serviceEvidence(scene.finding)
-  const ofFailed = ({ event }: Act): boolean =>
+  const ofFailed = ({ event }: EventOfProcess): boolean =>
     stall?.evidence === 'exits' ||
     failedPrograms.some(name => scene.nameOf(event.host) === withProgram(event.host, name))
   const end = failures.findLast(one => one.how === 'ends with' && ofFailed(one))
@@ -197,16 +197,19 @@ function failingProcess(failures: readonly Failure[], scene: Scene): FoundCause[
  */
 function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause[] {
   const { timeline, trace } = scene
-  const join = factsOf('service-joins', 'call', timeline, trace).findLast(one => silentSince(one, scene) !== undefined)
+  const join = observedEvents('service-joins', 'call', timeline, trace).findLast(
+    one => silentSince(one, scene) !== undefined,
+  )
   if (join === undefined) return []
   const time = silentSince(join, scene)!
-  const isThen = (one: Act): boolean => isSameProcess(one, join) && Math.abs(one.event.time - time) < SHUTDOWN_US
-  const refused = factsOf('service-refused', 'retry', timeline, trace)
+  const isThen = (one: EventOfProcess): boolean =>
+    isSameProcess(one, join) && Math.abs(one.event.time - time) < SHUTDOWN_US
+  const refused = observedEvents('service-refused', 'retry', timeline, trace)
     .filter(({ data }) => data.request.startsWith(COMMIT_REQUEST))
     .map(({ data, ...act }) => ({ ...act, error: data.error, source: null }))
   const logged = loggedErrors(scene).map(one => ({ ...one, source: null }))
   const signs = [...refused, ...logged, ...failures.filter(({ how }) => how === 'throws')].filter(isThen)
-  const leaves = requestsOf(join.event.host, /^LeaveGroup$/, timeline)
+  const leaves = requestTimes(join.event.host, /^LeaveGroup$/, timeline)
   const hasLeft = leaves.includes(time)
   // Errors after the first LeaveGroup request come from the shutdown, so they did not cause it.
   const leftAt = leaves.find(at => at > join.event.time && at <= time) ?? Infinity
@@ -217,14 +220,15 @@ function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause
   // A consumer that has fetched again since the error is alive, and its handler waits.
   const hasResumed = sign !== undefined && scene.reads.some(one => one.index > sign.index && isSameProcess(one, join))
   // So is one whose handler has caught the error itself. A client that stops in the simulation says so, or leaves.
-  const isOfClient = scene.isReal === true || [...refused, ...logged.filter(one => one.isOfClient)].some(isThen)
-  if (!hasLeft && (sign === undefined || hasResumed || !isOfClient)) return []
+  const isFromKafkaClient =
+    scene.isReal === true || [...refused, ...logged.filter(one => one.isFromKafkaClient)].some(isThen)
+  if (!hasLeft && (sign === undefined || hasResumed || !isFromKafkaClient)) return []
   const [who, after] = [scene.nameOf(join.event.host), sign === undefined ? '' : `, after ${sign.error}`]
   const text = `The consumer of ${who} stopped for ever${after}. The process went on without it.`
   const stops = `The consumer of ${who} stops, and never fetches again${after}.`
   const step = sign
     ? decisiveAt(stops, sign)
-    : { ...untimed({ code: 'cause' }, stops), time, isDecisive: true as const }
+    : { ...untimedStep({ code: 'cause' }, stops), time, isDecisive: true as const }
   const evidence = { group: join.data.groupId, error: sign?.error ?? null }
   return [{ cause: causeOf('consumer-stopped', text, evidence, sign?.source), steps: [step] }]
 }

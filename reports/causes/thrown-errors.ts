@@ -6,10 +6,10 @@ import { CLEAN_EXIT } from '../../src/base/exit-reason.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
 import { loggedErrors } from '../story/service-failures.ts'
-import { factsOf, type Act, isSameProcess } from '../story/user-facts.ts'
+import { observedEvents, type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 import type { Scene } from './scene.ts'
 
-export interface Failure extends Act {
+export interface Failure extends EventOfProcess {
   /** A text such as `SyntaxError: Unexpected token` or `exit code 1`. */
   readonly error: string
   readonly how: 'throws' | 'logs' | 'ends with'
@@ -39,9 +39,9 @@ function placeIn(logged: string): PartitionOffset | undefined {
 
 /** Returns the failures in chronological order. */
 export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
-  const written = factsOf('service-wrote', 'note', timeline, trace)
+  const written = observedEvents('service-wrote', 'note', timeline, trace)
   const lines = written.filter(({ data }) => PLACE.test(data.line))
-  const thrown = factsOf('service-threw', 'note', timeline, trace).map(({ data, ...act }): Failure => {
+  const thrown = observedEvents('service-threw', 'note', timeline, trace).map(({ data, ...act }): Failure => {
     const logged = lines.find(
       one => one.index > act.index && one.event.time === act.event.time && isSameProcess(one, act),
     )
@@ -50,9 +50,9 @@ export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
   // NestJS passes kafkajs a plain object some time after the exception, and may never read the exception's stack. Such
   // failures are reconstructed from the log.
   const unseen = lines.flatMap(({ data, ...act }, nth): Failure[] => {
-    const isBefore = (one: Act): boolean => one.index < act.index && isSameProcess(one, act)
+    const isBefore = (one: EventOfProcess): boolean => one.index < act.index && isSameProcess(one, act)
     const since = lines.findLast((one, at) => at < nth && isSameProcess(one, act))?.index ?? -1
-    const isJustBefore = (one: Act): boolean =>
+    const isJustBefore = (one: EventOfProcess): boolean =>
       isBefore(one) && one.index > since && act.event.time - one.event.time < JUST_BEFORE_US
     const exception = thrown.findLast(isJustBefore)
     const place = placeIn(data.line)
@@ -66,7 +66,7 @@ export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
     const source = exception?.source ?? attempts.findLast(isJustBefore)?.event.source ?? null
     return error === undefined ? [] : [{ ...act, error, how: 'throws', source, place }]
   })
-  const ends = factsOf('process-stopped', 'stopped', timeline, trace)
+  const ends = observedEvents('process-stopped', 'stopped', timeline, trace)
     .filter(({ data }) => data.how === 'halt' && data.reason !== CLEAN_EXIT)
     .map(({ data, ...act }): Failure => ({
       ...act,
@@ -77,7 +77,7 @@ export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
     }))
   // Where exceptions cannot be observed, as in languages other than JavaScript, the log is the only evidence.
   const logged = loggedErrors({ timeline, trace })
-    .filter(one => !one.isOfClient && ![...thrown, ...unseen].some(other => isSameProcess(one, other)))
+    .filter(one => !one.isFromKafkaClient && ![...thrown, ...unseen].some(other => isSameProcess(one, other)))
     .map((one): Failure => ({ ...one, how: 'logs', source: one.event.source, place: undefined }))
   return [...thrown, ...unseen, ...logged, ...ends].sort((a, b) => a.index - b.index)
 }

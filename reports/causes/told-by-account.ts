@@ -4,7 +4,7 @@ import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { AccountEvidence } from '../../checkers/evidence/of-services.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
-import { factsOf } from '../story/user-facts.ts'
+import { observedEvents } from '../story/observed-events.ts'
 import { decisive, type Detector, type Scene } from './scene.ts'
 
 export const accountCause = ({ cause, text, source, fix }: AccountEvidence, evidence: Cause['evidence']): Cause => ({
@@ -16,7 +16,7 @@ export const accountCause = ({ cause, text, source, fix }: AccountEvidence, evid
 export function accountSteps({ cause, host, time }: AccountEvidence, { timeline, trace, nameOf }: Scene): StoryStep[] {
   const isCommit = cause === 'commit-omits-partition'
   if (!isCommit && cause !== 'new-group-id') return []
-  const act = factsOf(isCommit ? 'service-commits' : 'service-joins', 'call', timeline, trace).findLast(
+  const act = observedEvents(isCommit ? 'service-commits' : 'service-joins', 'call', timeline, trace).findLast(
     ({ event }) => event.host === host && event.time <= time,
   )
   if (act === undefined) return []

@@ -6,13 +6,13 @@ import { EPOCH_MS, msToUs } from '../../src/base/time.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import { attemptText } from '../story/attempts.ts'
-import { holds } from '../story/find-subject.ts'
+import { containsRecord } from '../story/find-subject.ts'
 import { touchesSink } from '../story/row-match.ts'
 import { accessStep, deliverySteps } from '../story/state-steps.ts'
 import { stepAt } from '../story/story.ts'
-import { isHarness } from '../story/telling-events.ts'
-import { factsOf } from '../story/user-facts.ts'
-import { mayHaveChanged, workLog } from '../story/work-log.ts'
+import { isHarness } from '../story/relevant-events.ts'
+import { observedEvents } from '../story/observed-events.ts'
+import { mayHaveWritten, operationLog } from '../story/operation-log.ts'
 import { accountCause } from './told-by-account.ts'
 import { lateStart } from './late-start.ts'
 import { decisive, type Detector, idAt, recordFrom } from './scene.ts'
@@ -23,7 +23,7 @@ export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
   const { host, partition, offset, rounds, committed } = livelock
   const record = { partition, offset: recordFrom(partition, offset, timeline) }
   const id = idAt(partition, record.offset, timeline)
-  const fetches = reads.filter(read => read.event.host === host && holds(read, record))
+  const fetches = reads.filter(read => read.event.host === host && containsRecord(read, record))
   const [first, last] = [fetches[0], fetches.at(-1)]
   if (first === undefined || last === undefined) return []
   const although = committed === null ? '' : `, although it had committed offset ${committed}`
@@ -45,7 +45,7 @@ export const beganAtEnd: Detector = scene => {
     return lateStart({ id, partition: name, offset }, scene)
   if (finding.anomaly !== 'skipped-by-new-group' || beganAt === undefined || account === undefined) return []
   const start =
-    factsOf('client-position-reset', 'polled', timeline, trace).find(
+    observedEvents('client-position-reset', 'polled', timeline, trace).find(
       ({ data, event }) =>
         partitionName(data.topic, data.partition) === name && data.to === beganAt && !isHarness(event.host),
     ) ?? reads.find(({ data }) => data.partitions.some(one => partitionName(one.topic, one.partition) === name))
@@ -63,8 +63,8 @@ export const oldTimestamp: Detector = scene => {
   const text =
     `The service wrote to ${expired.partition} with timestamps up to ${new Date(expired.timestamp).toISOString()}. ` +
     `Retention counts from the timestamp, and retention.ms is ${expired.retentionMs}.`
-  const send = workLog(scene).works.find(
-    one => one.ids.includes(String(id)) && one.place === sinkName('topic', expired.partition.replace(/-\d+$/, '')),
+  const send = operationLog(scene).operations.find(
+    one => one.ids.includes(String(id)) && one.sink === sinkName('topic', expired.partition.replace(/-\d+$/, '')),
   )
   const index = timeline.events.findIndex(
     ({ kind, about }, at) => at > (send?.index ?? 0) && kind === 'retention' && about.includes(expired.partition),
@@ -88,9 +88,11 @@ export const repeatedInput: Detector = scene => {
     operator: `An operator reset the group to an offset before record ${id}`,
   }[repeatedBy]
   const text = `${repeat}, and the service repeated its write to ${place}.`
-  const { deliveries, works } = workLog(scene)
-  const own = deliveries.filter(({ writer }) => writer.id === String(id))
-  const writes = works.filter(one => mayHaveChanged(one) && one.ids.includes(String(id)) && touchesSink(one, place!))
+  const { deliveries, operations } = operationLog(scene)
+  const own = deliveries.filter(({ input }) => input.id === String(id))
+  const writes = operations.filter(
+    one => mayHaveWritten(one) && one.ids.includes(String(id)) && touchesSink(one, place!),
+  )
   const steps = [
     ...ends(own).map(one => deliverySteps(one, scene)[0]!),
     ...ends(writes).map(one => accessStep(one, scene)),
@@ -117,7 +119,7 @@ export const overtakingStep: Detector = ({ finding, reads, nameOf }) => {
   const own = { id: id!, partition: partitionName(topic!, Number(partition)), offset: offset! }
   const earlier = { ...overtaken, partition: partitionName(overtaken.topic, overtaken.partition) }
   const steps = [own, earlier].flatMap(record => {
-    const read = reads.find(one => holds(one, record))
+    const read = reads.find(one => containsRecord(one, record))
     if (read === undefined) return []
     const role = record === own ? `before record ${earlier.id} is done` : `the earlier step of the same entity`
     const text = `${nameOf(read.event.host)} fetches record ${record.id} from ${record.partition}, ${role}.`
@@ -133,7 +135,9 @@ export const overtakingStep: Detector = ({ finding, reads, nameOf }) => {
 export const outputWithoutKey: Detector = scene => {
   const { id, later, place, outputPartitions } = builtInEvidence(scene.finding)
   if (outputPartitions === undefined) return []
-  const send = workLog(scene).works.find(one => one.ids.includes(String(later!.id)) && touchesSink(one, place!))
+  const send = operationLog(scene).operations.find(
+    one => one.ids.includes(String(later!.id)) && touchesSink(one, place!),
+  )
   const text = `The service sends to ${place} without a key, so the records of one key are spread over its partitions.`
   const evidence = { id: id!, laterId: later!.id, place: place!, outputPartitions }
   return [{ cause: causeOf('output-without-key', text, evidence, send?.event.source), steps: [] }]

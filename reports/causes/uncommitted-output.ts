@@ -2,14 +2,14 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { builtInEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { attemptText } from '../story/attempts.ts'
-import { isOfDuplicate } from '../story/finding-fields.ts'
+import { reportsDuplicate } from '../story/finding-fields.ts'
 import { attemptsOnRow, touchesSink } from '../story/row-match.ts'
-import { changesNothing, isChange, isCommit } from '../story/service-queries.ts'
-import { howEnded } from '../story/service-steps.ts'
+import { changesNothing, isWriteStatement, isCommit } from '../story/service-queries.ts'
+import { howEnded } from '../story/service-run.ts'
 import { accessStep, deliverySteps } from '../story/state-steps.ts'
-import { stepAt, type StoryStep, untimed } from '../story/story.ts'
-import { factsOf, isSameProcess } from '../story/user-facts.ts'
-import { mayHaveChanged, type Work, workLog } from '../story/work-log.ts'
+import { stepAt, type StoryStep, untimedStep } from '../story/story.ts'
+import { observedEvents, isSameProcess } from '../story/observed-events.ts'
+import { mayHaveWritten, type ServiceOperation, operationLog } from '../story/operation-log.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 
@@ -21,27 +21,27 @@ const EQUAL_REPEATS = {
 export const uncommittedOutput: Detector = scene => {
   const outputs = outputsInQuestion(scene)
   for (const output of outputs) {
-    const again = outputs.find(one => one.index > output.index && one.place === output.place)
+    const again = outputs.find(one => one.index > output.index && one.sink === output.sink)
     // The rollback of the last copy explains no duplicate.
     if (again === undefined && outputs.length > 1) continue
     // An idempotency key is enough for a call that is repeated with the same content.
     if (output.kind === 'call' && again?.contents.join() === output.contents.join()) continue
-    const write = workLog(scene).works.find(one => isOpenDuring(one, output) && isRolledBack(one, scene))
+    const write = operationLog(scene).operations.find(one => isOpenDuring(one, output) && isRolledBack(one, scene))
     if (write === undefined) continue
-    const delivery = output.during.find(one => write.during.includes(one))!
+    const delivery = output.deliveries.find(one => write.deliveries.includes(one))!
     const text =
-      `${scene.nameOf(output.event.host)} made its ${attemptText(output)} for ${delivery.writer.name} inside a ` +
-      `database transaction that was never committed. Its write to ${write.place} was rolled back, but the ` +
+      `${scene.nameOf(output.event.host)} made its ${attemptText(output)} for ${delivery.input.name} inside a ` +
+      `database transaction that was never committed. Its write to ${write.sink} was rolled back, but the ` +
       'output stays.'
     const evidence = {
-      id: Number(delivery.writer.id),
+      id: Number(delivery.input.id),
       ...delivery.record,
-      place: output.place,
-      rolledBack: write.place,
+      place: output.sink,
+      rolledBack: write.sink,
     }
     const cause = causeOf('output-before-commit', text, evidence, output.event)
     const fix = `${cause.fix} ${output.kind === 'send' ? EQUAL_REPEATS.send : EQUAL_REPEATS.call}`
-    const redelivery = again?.during.find(({ writer }) => writer === delivery.writer)
+    const redelivery = again?.deliveries.find(({ input }) => input === delivery.input)
     const reads = [...new Set([delivery, redelivery])].map(one => one && deliverySteps(one, scene)[0])
     const writes = [write, again].map(one => one && accessStep(one, scene))
     return [claim({ ...cause, fix }, accessStep(output, scene), rollbackStep(write, scene), ...writes, ...reads)]
@@ -50,15 +50,15 @@ export const uncommittedOutput: Detector = scene => {
 }
 
 /** Returns the sends and calls that the finding reports as repeated, unexpected or different from a row. */
-function outputsInQuestion(scene: Scene): Work[] {
+function outputsInQuestion(scene: Scene): ServiceOperation[] {
   const { finding, told } = scene
   const { id = told?.id, place, limit } = builtInEvidence(finding)
-  const outputs = workLog(scene).works.filter(
-    one => one.kind !== 'statement' && mayHaveChanged(one) && (place === undefined || touchesSink(one, place)),
+  const outputs = operationLog(scene).operations.filter(
+    one => one.kind !== 'statement' && mayHaveWritten(one) && (place === undefined || touchesSink(one, place)),
   )
   const state = stateEvidenceOf(finding)
   if (state !== undefined) return state.difference === 'missing' ? [] : attemptsOnRow(outputs, state)
-  const isReported = isOfDuplicate(finding) || limit === 'mismatchedValues'
+  const isReported = reportsDuplicate(finding) || limit === 'mismatchedValues'
   return isReported ? outputs.filter(({ ids }) => ids.includes(String(id))) : []
 }
 
@@ -66,12 +66,12 @@ function outputsInQuestion(scene: Scene): Work[] {
  * Whether the write is for the same input as the output, and its transaction was open when the output was sent. The
  * write itself may come later, because an ORM flushes just before the commit.
  */
-function isOpenDuring(write: Work, output: Work): boolean {
-  const { transaction, isWrite, during } = write
+function isOpenDuring(write: ServiceOperation, output: ServiceOperation): boolean {
+  const { transaction, isWrite, deliveries } = write
   if (
     !isWrite ||
     transaction === undefined ||
-    !during.some(one => output.during.includes(one) && one.until > output.index)
+    !deliveries.some(one => output.deliveries.includes(one) && one.endIndex > output.index)
   )
     return false
   const { queries } = transaction
@@ -84,7 +84,7 @@ function isOpenDuring(write: Work, output: Work): boolean {
   return !output.ids.some(isFound) && (write.ids.length > 0 || output.ids.length === 0 || write.index < output.index)
 }
 
-function isRolledBack(write: Work, scene: Scene): boolean {
+function isRolledBack(write: ServiceOperation, scene: Scene): boolean {
   const last = write.transaction!.queries.at(-1)!
   if (changesNothing(write.query!)) return false
   if (!isCommit(last)) return write.effect === 'none'
@@ -98,8 +98,8 @@ function isRolledBack(write: Work, scene: Scene): boolean {
   )
   const { host, time } = last.event
   const restart = timeline.events.find(one => one.time > time && one.host === host && one.kind === 'started')
-  const retry = workLog(scene).works.find(
-    one => one.index > last.index && one.step === write.step && one.ids.join() === write.ids.join(),
+  const retry = operationLog(scene).operations.find(
+    one => one.index > last.index && one.signature === write.signature && one.ids.join() === write.ids.join(),
   )
   // A retry that finds the row shows that a delayed COMMIT has arrived after all.
   if (retry !== undefined && (retry.error !== undefined || changesNothing(retry.query!))) return false
@@ -107,12 +107,12 @@ function isRolledBack(write: Work, scene: Scene): boolean {
   return commits.length > 0 && !commits.some(one => one.client === host && one.time >= time && one.time < until)
 }
 
-function rollbackStep(write: Work, { timeline, trace, nameOf }: Scene): StoryStep {
+function rollbackStep(write: ServiceOperation, { timeline, trace, nameOf }: Scene): StoryStep {
   const { number, queries } = write.transaction!
   const [who, last] = [nameOf(write.event.host), queries.at(-1)!]
   const fact = { code: 'transaction-ended' } as const
   // A savepoint has recovered from an error that a successful write follows.
-  const lastWrite = queries.findLastIndex(({ data, end }) => isChange(data) && end?.data.error === null)
+  const lastWrite = queries.findLastIndex(({ data, end }) => isWriteStatement(data) && end?.data.error === null)
   const failed = queries.slice(lastWrite + 1).find(one => typeof one.end?.data.error === 'string')?.end
   if (failed !== undefined)
     return stepAt(
@@ -123,8 +123,8 @@ function rollbackStep(write: Work, { timeline, trace, nameOf }: Scene): StorySte
     )
   if (last.end?.data.isOpen === false)
     return stepAt(fact, `${who} rolls transaction ${number} back.`, last.index, last.event)
-  const end = factsOf('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, write))
-  const hasGoneOn = factsOf('service-queried', 'database', timeline, trace).find(
+  const end = observedEvents('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, write))
+  const hasGoneOn = observedEvents('service-queried', 'database', timeline, trace).find(
     one => one.index > last.index && isSameProcess(one, write),
   )
   if (end !== undefined && hasGoneOn === undefined)
@@ -134,5 +134,5 @@ function rollbackStep(write: Work, { timeline, trace, nameOf }: Scene): StorySte
       end.index,
       end.event,
     )
-  return untimed(fact, `${who} never commits transaction ${number}, so the database rolls it back.`)
+  return untimedStep(fact, `${who} never commits transaction ${number}, so the database rolls it back.`)
 }

@@ -5,8 +5,8 @@ import { parseSink } from '../../src/base/sink-name.ts'
 import { listed } from '../../src/base/words.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { shownTime } from '../page/shown-time.ts'
-import { stepAt, type StoryStep, untimed } from '../story/story.ts'
-import { type Fact, factsOf } from '../story/user-facts.ts'
+import { stepAt, type StoryStep, untimedStep } from '../story/story.ts'
+import { type TracedEvent, observedEvents } from '../story/observed-events.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 import { endsWithRestart } from './service-predictions.ts'
 
@@ -15,7 +15,7 @@ interface Subscription {
   readonly topics: readonly string[]
   readonly hosts: ReadonlySet<string>
   /** The first time that a process joined the group. */
-  readonly join: Fact<'service-joins'>
+  readonly join: TracedEvent<'service-joins'>
 }
 
 /** Matches a regular expression literal that contains a word, and captures its pattern. */
@@ -24,7 +24,7 @@ const PATTERNS = /(?<=[=(,[:]\s*)\/((?=[^/\n]*[a-z]{3})(?:[^/\\\n]|\\.)+)\/[a-z]
 export const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
 function subscriptions({ timeline, trace }: Scene): Subscription[] {
-  const joins = factsOf('service-joins', 'call', timeline, trace)
+  const joins = observedEvents('service-joins', 'call', timeline, trace)
   return Object.entries(timeline.groups).flatMap(([group, { members }]) => {
     const own = joins.filter(({ data }) => data.groupId === group)
     const partitions = Object.values(members).flatMap(({ assigned }) =>
@@ -45,7 +45,7 @@ const isUnread = (topic: string, all: readonly Subscription[], { reads }: Scene)
 
 /** @param unread the partitions whose next record the service has never fetched */
 export function differingSubscriptions(unread: readonly string[], scene: Scene): FoundCause[] {
-  const joins = factsOf('service-joins', 'call', scene.timeline, scene.trace)
+  const joins = observedEvents('service-joins', 'call', scene.timeline, scene.trace)
   for (const [group, own] of groupBy(joins, ({ data }) => data.groupId)) {
     const all = [...new Map(own.map(({ data: { topics = [] } }) => [topics.join(), topics])).values()]
     // The subscription of one member grows when its pattern matches a further topic.
@@ -62,7 +62,7 @@ export function differingSubscriptions(unread: readonly string[], scene: Scene):
 }
 
 /** Returns a step for each join, and marks the last one as the decisive step. */
-const joinSteps = (joins: readonly Fact<'service-joins'>[], { nameOf }: Scene): StoryStep[] =>
+const joinSteps = (joins: readonly TracedEvent<'service-joins'>[], { nameOf }: Scene): StoryStep[] =>
   joins.map(({ index, event, data: { groupId, topics = [] } }) => {
     const text = `${nameOf(event.host)} joins group ${groupId}${topics.length > 0 ? ` for ${listed(topics)}` : ''}.`
     const isLast = joins.every(other => other.index <= index)
@@ -78,7 +78,7 @@ export function unreadFeed(topic: string, scene: Scene): FoundCause | undefined 
   // A pattern finds the topic when it is matched again. A missing or misspelt name does not.
   if (earlier.length > 0 && endsWithRestart(scene))
     return younger(topic, earlier.find(one => matches(topic, one, scene)) ?? earlier[0]!, scene)
-  const joins = factsOf('service-joins', 'call', scene.timeline, scene.trace)
+  const joins = observedEvents('service-joins', 'call', scene.timeline, scene.trace)
   if (joins.some(({ data }) => data.topics?.includes(topic) === true)) return undefined
   const read = [...new Set(working.flatMap(({ topics }) => topics))]
   const text = `No member of any group subscribed to ${topic}. The services read only ${listed(read)}.`
@@ -97,8 +97,8 @@ export const unreadResult: Detector = scene => {
   const { told, finding, timeline } = scene
   if (told === undefined || finding.anomaly !== 'never-handled') return []
   const all = subscriptions(scene)
-  for (const { place, isDone } of [...told.writes, ...told.elsewhere]) {
-    const { kind, name: topic } = parseSink(place)
+  for (const { sink, isDone } of [...told.writes, ...told.otherWrites]) {
+    const { kind, name: topic } = parseSink(sink)
     if (!isDone || kind !== 'topic' || !isUnread(topic, all, scene)) continue
     const reader = all.find(one => one.join.event.time < createdAt(topic, timeline) && matches(topic, one, scene))
     if (reader !== undefined) return [younger(topic, reader, scene)]
@@ -135,8 +135,8 @@ function younger(topic: string, { group, topics, join }: Subscription, scene: Sc
     cause: causeOf('topic-after-subscription', text, { topic, group, subscribed: [...topics] }),
     steps: [
       ...joinSteps([join], scene),
-      { ...untimed({ code: 'cause' }, `Topic ${topic} is created.`), time },
-      untimed({ code: 'cause' }, `No member of group ${group} ever subscribes to ${topic}.`),
+      { ...untimedStep({ code: 'cause' }, `Topic ${topic} is created.`), time },
+      untimedStep({ code: 'cause' }, `No member of group ${group} ever subscribes to ${topic}.`),
     ],
   }
 }

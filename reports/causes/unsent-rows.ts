@@ -7,8 +7,8 @@ import { idsFound } from '../chain/input-trails.ts'
 import { attemptText, hasSucceeded } from '../story/attempts.ts'
 import { rowsChanged } from '../story/service-queries.ts'
 import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
-import { isSameProcess, processOf } from '../story/user-facts.ts'
-import { type Work, workLog } from '../story/work-log.ts'
+import { isSameProcess, processOf } from '../story/observed-events.ts'
+import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
 import { quoted } from './difference-text.ts'
 import { type Outbox, outboxOf, runsOf } from './outbox.ts'
 import { endOfProcess } from './process-ends.ts'
@@ -17,17 +17,17 @@ import { usualLine } from './relays.ts'
 import type { Detector } from './scene.ts'
 
 /** A statement with a list of ids is the same for a batch of any size. */
-const kindOf = ({ step }: Work): string => step.replace(/\?(?:\s*,\s*\?)+/g, '?')
+const kindOf = ({ signature }: ServiceOperation): string => signature.replace(/\?(?:\s*,\s*\?)+/g, '?')
 
-const textOf = ({ uncut, contents }: Work): string => uncut ?? contents[0]!
+const textOf = ({ uncut, contents }: ServiceOperation): string => uncut ?? contents[0]!
 
-const areAlike = (works: readonly Work[], keyOf: (work: Work) => string): boolean =>
+const areAlike = (works: readonly ServiceOperation[], keyOf: (work: ServiceOperation) => string): boolean =>
   new Set(works.map(keyOf)).size === 1
 
 /** Counts the sends to every sink, because a row need not contain an id. One call may hold several rows. */
-function countSent(works: readonly Work[], skipsRepeats: boolean): number {
+function countSent(works: readonly ServiceOperation[], skipsRepeats: boolean): number {
   const done = works.filter(one => one.isWrite && one.query === undefined && hasSucceeded(one))
-  const records = done.flatMap(({ place, contents }) => contents.map(content => `${place} ${content}`))
+  const records = done.flatMap(({ sink, contents }) => contents.map(content => `${sink} ${content}`))
   return Math.max(new Set(done.flatMap(({ ids }) => ids)).size, skipsRepeats ? new Set(records).size : records.length)
 }
 
@@ -37,7 +37,12 @@ function countSent(works: readonly Work[], skipsRepeats: boolean): number {
  * @param isBlind whether the mark is always the same statement, as with `WHERE NOT sent`. It then also marks the rows
  * that other processes have sent, and marks a row once however often it was sent.
  */
-function isSurplus(mark: Work, isBlind: boolean, works: readonly Work[], { id, isRead, isChange }: Outbox): boolean {
+function isSurplus(
+  mark: ServiceOperation,
+  isBlind: boolean,
+  works: readonly ServiceOperation[],
+  { id, isRead, isChange }: Outbox,
+): boolean {
   const relays = new Set((isBlind ? works.filter(isRead) : [mark]).map(processOf))
   const own = works.filter(one => relays.has(processOf(one)))
   const exceeds = (marksUntil: number, sendsUntil: number): boolean => {
@@ -51,14 +56,18 @@ function isSurplus(mark: Work, isBlind: boolean, works: readonly Work[], { id, i
 }
 
 /** @param send the last try to send the row */
-function findMark(outbox: Outbox, send: Work | undefined, runs: readonly (readonly Work[])[]): Work | undefined {
+function findMark(
+  outbox: Outbox,
+  send: ServiceOperation | undefined,
+  runs: readonly (readonly ServiceOperation[])[],
+): ServiceOperation | undefined {
   const { id, row, isRead, isChange } = outbox
   const [works, changes] = [runs[0]!, runs.flat().filter(isChange)]
   // A cursor, a lease or a cleanup job can remove a row too, and the trace does not show which of them did.
   if (!areAlike(runs.flat().filter(isRead), textOf) || !areAlike(changes, kindOf)) return undefined
   const reads = works.filter(isRead)
-  const emptyAfter = ({ settled }: Work): Work | undefined =>
-    reads.find(read => read.index > settled && hasSucceeded(read) && idsFound(read).length === 0)
+  const emptyAfter = ({ settledIndex }: ServiceOperation): ServiceOperation | undefined =>
+    reads.find(read => read.index > settledIndex && hasSucceeded(read) && idsFound(read).length === 0)
   // The trace keeps only the first rows of a result, so a send may be the only sign that the row was read.
   const taken =
     reads.findLast(read => idsFound(read).includes(id)) ??
@@ -81,36 +90,36 @@ function findMark(outbox: Outbox, send: Work | undefined, runs: readonly (readon
 export const markedWithoutSend: Detector = scene => {
   const outbox = outboxOf(scene)
   if (outbox === undefined) return []
-  const [{ id, row, places, isRead }, { works }] = [outbox, workLog(scene)]
-  const sends = works.filter(one => one.isWrite && places.includes(one.place) && one.ids.includes(id))
+  const [{ id, row, places, isRead }, { operations }] = [outbox, operationLog(scene)]
+  const sends = operations.filter(one => one.isWrite && places.includes(one.sink) && one.ids.includes(id))
   const mark = sends.some(hasSucceeded) ? undefined : findMark(outbox, sends.at(-1), runsOf(scene))
   if (mark === undefined) return []
-  const name = row.during.find(({ writer }) => writer.id === id)?.writer.name ?? id
-  const reads = works.filter(one => isRead(one) && isSameProcess(one, mark))
+  const name = row.deliveries.find(({ input }) => input.id === id)?.input.name ?? id
+  const reads = operations.filter(one => isRead(one) && isSameProcess(one, mark))
   const read = reads.findLast(({ index }) => index <= mark.index)
   const send = sends.findLast(one => isSameProcess(one, mark))
   const end = read === reads.at(-1) ? endOfProcess(mark, scene) : undefined
   const how =
     send === undefined
       ? 'without having sent that row'
-      : send.error !== undefined && send.settled < mark.index
+      : send.error !== undefined && send.settledIndex < mark.index
         ? `although its ${attemptText(send)} had got ${send.error}`
         : `before its ${attemptText(send)} had succeeded`
   const text =
-    `The row for ${name} was stored in ${mark.place}. ${scene.nameOf(mark.event.host)} ran ` +
+    `The row for ${name} was stored in ${mark.sink}. ${scene.nameOf(mark.event.host)} ran ` +
     `${quoted(mark.contents[0]!)} ${how}.${end ? ` Then it ${end.text}.` : ''} ` +
     'The relay never came back to the row.'
-  const line = usualLine(mark, works)
+  const line = usualLine(mark, operations)
   // A relay works for none of the records that its process happens to handle at that time.
-  const relayStep = (work: Work) => accessStep({ ...work, during: [] }, scene)
+  const relayStep = (work: ServiceOperation) => accessStep({ ...work, deliveries: [] }, scene)
   return [
     claim(
-      causeOf('marked-without-send', text, { id: Number(id), place: mark.place }, line),
+      causeOf('marked-without-send', text, { id: Number(id), place: mark.sink }, line),
       { ...relayStep(mark), source: line.source },
       read && relayStep(read),
       ...[row, send].map(one => one && accessStep(one, scene)),
       // The response to the COMMIT may arrive after a mark that has seen the row.
-      ...(row.settled < mark.index ? transactionEndSteps(row, scene) : []),
+      ...(row.settledIndex < mark.index ? transactionEndSteps(row, scene) : []),
       end && endStep(end, name, scene),
     ),
   ]

@@ -5,66 +5,74 @@
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { type StateEvidence, WRONG_STATE } from '../../checkers/sinks.ts'
 import { type Attempt, attemptText, hasSucceeded } from '../story/attempts.ts'
-import { holds } from '../story/find-subject.ts'
+import { containsRecord } from '../story/find-subject.ts'
 import { isBaselineError } from '../story/finding-fields.ts'
-import type { WriterDelivery, WritingStep } from '../story/deliveries.ts'
-import { type RowCase, rowCase } from '../story/row-case.ts'
-import { mayBeOf, mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
+import type { InputDelivery, ServiceInput } from '../story/deliveries.ts'
+import { type RowActivity, rowActivity } from '../story/row-activity.ts'
+import {
+  mayBelongTo,
+  mayHaveWritten,
+  type ServiceOperation,
+  operationLog,
+  soleInputOf,
+} from '../story/operation-log.ts'
 import { isInSink, setsActualValue } from '../story/row-match.ts'
-import { recordCase } from '../story/service-steps.ts'
-import { accessStep, commitOf, deliverySteps, failedStep, writerSteps } from '../story/state-steps.ts'
-import { type Fact, isSameProcess } from '../story/user-facts.ts'
+import { recordActivity } from '../story/service-run.ts'
+import { accessStep, commitOf, deliverySteps, failedStep, inputAccessSteps } from '../story/state-steps.ts'
+import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { lostWork } from './lost-work.ts'
 import { metMark } from './met-mark.ts'
 import { checkThenInsert, lostUpdate, staleCache } from './races.ts'
 import { decisive, type FoundCause, type Scene } from './scene.ts'
 
-type WriterDetector = (writer: WritingStep, row: RowCase, scene: Scene) => FoundCause | FoundCause[] | undefined
+type WriterDetector = (writer: ServiceInput, row: RowActivity, scene: Scene) => FoundCause | FoundCause[] | undefined
 
 export function stateCauses(evidence: StateEvidence, scene: Scene): readonly FoundCause[] {
-  const row = rowCase(evidence, workLog(scene))
+  const row = rowActivity(evidence, operationLog(scene))
   const ofWriters = [usedFallback, appliedTwice, leftUnfinished, lostWrite].flatMap(detect =>
-    row.writers.flatMap(writer => detect(writer, row, scene) ?? []),
+    row.inputs.flatMap(writer => detect(writer, row, scene) ?? []),
   )
   return [...[lostUpdate, staleCache, checkThenInsert].flatMap(detect => detect(row, scene) ?? []), ...ofWriters]
 }
 
-const recordOf = (writer: WritingStep, { deliveries }: RowCase) => deliveries.find(one => one.writer === writer)?.record
+const recordOf = (writer: ServiceInput, { deliveries }: RowActivity) =>
+  deliveries.find(one => one.input === writer)?.record
 
-const fieldsOf = (writer: WritingStep, row: RowCase): Cause['evidence'] => ({
+const fieldsOf = (writer: ServiceInput, row: RowActivity): Cause['evidence'] => ({
   id: Number(writer.id),
   ...recordOf(writer, row),
   place: row.evidence.place,
 })
 
-const deliveryOf = ({ during }: Work, writer: WritingStep): WriterDelivery => during.find(one => one.writer === writer)!
+const deliveryOf = ({ deliveries }: ServiceOperation, writer: ServiceInput): InputDelivery =>
+  deliveries.find(one => one.input === writer)!
 
 /** Failures for other records, and errors that the baseline has too, explain nothing. */
-const failuresIn = ({ writer, start, until }: WriterDelivery, { attempts, finding }: Scene): Attempt[] =>
+const failuresIn = ({ input, start, endIndex }: InputDelivery, { attempts, finding }: Scene): Attempt[] =>
   attempts.filter(
     one =>
       one.index > start.index &&
-      one.index < until &&
+      one.index < endIndex &&
       isSameProcess(one, start) &&
       !hasSucceeded(one) &&
       !isBaselineError(finding, one) &&
-      (one.ids.length === 0 || one.ids.includes(writer.id)),
+      (one.ids.length === 0 || one.ids.includes(input.id)),
   )
 
 /** A lookup failed, and the next thing that the process wrote to the sink was the wrong value. */
 const usedFallback: WriterDetector = (writer, row, scene) => {
-  const { evidence, accesses, ofSink } = row
-  const write = accesses.findLast(mayHaveChanged)
-  if (write === undefined || writerOf(write) !== writer || !setsActualValue(write, evidence)) return undefined
+  const { evidence, accesses, sinkAccesses } = row
+  const write = accesses.findLast(mayHaveWritten)
+  if (write === undefined || soleInputOf(write) !== writer || !setsActualValue(write, evidence)) return undefined
   const delivery = deliveryOf(write, writer)
   const failed = failuresIn(delivery, scene).findLast(
-    one => one.index < write.index && one.isInjected && !isInSink(one.place, evidence.place),
+    one => one.index < write.index && one.isInjected && !isInSink(one.sink, evidence.place),
   )
   if (failed === undefined) return undefined
   const isBetween = (one: Attempt): boolean =>
     one.index > failed.index && one.index < write.index && isSameProcess(one, write)
   const isRetried = scene.attempts.some(one => isBetween(one) && one.detail === failed.detail && hasSucceeded(one))
-  if (isRetried || ofSink.some(one => one.isWrite && isBetween(one))) return undefined
+  if (isRetried || sinkAccesses.some(one => one.isWrite && isBetween(one))) return undefined
   const { error = null } = failed
   const text =
     `${scene.nameOf(write.event.host)} got ${error ?? 'no response'} from its ${attemptText(failed)}. ` +
@@ -81,24 +89,27 @@ const usedFallback: WriterDetector = (writer, row, scene) => {
 }
 
 /** Returns the pairs of writes that may have applied the same input twice. */
-function repetitions(writer: WritingStep, { evidence, accesses, writers }: RowCase): (readonly [Work, Work])[] {
-  const changes = accesses.filter(mayHaveChanged)
-  const isRepeated = (first: Work, second: Work): boolean => {
-    if (first.work !== second.work) return false
+function repetitions(
+  writer: ServiceInput,
+  { evidence, accesses, inputs }: RowActivity,
+): (readonly [ServiceOperation, ServiceOperation])[] {
+  const changes = accesses.filter(mayHaveWritten)
+  const isRepeated = (first: ServiceOperation, second: ServiceOperation): boolean => {
+    if (first.template !== second.template) return false
     const isEqual = first.contents.join() === second.contents.join()
     // Setting the same value again changes nothing.
     if (isEqual && setsActualValue(second, evidence)) return false
-    if (writerOf(first) === writer && writerOf(second) === writer) return true
+    if (soleInputOf(first) === writer && soleInputOf(second) === writer) return true
     // Identical writes may belong to different inputs, unless there are more writes than inputs.
-    return isEqual && changes.filter(({ work }) => work === first.work).length > writers.length
+    return isEqual && changes.filter(({ template }) => template === first.template).length > inputs.length
   }
-  const own = changes.filter(one => mayBeOf(one, writer))
+  const own = changes.filter(one => mayBelongTo(one, writer))
   const pairs = own.flatMap((second, at) =>
     own.slice(0, at).flatMap(first => (isRepeated(first, second) ? [[first, second] as const] : [])),
   )
   // Assume that a write without a response took effect only if the confirmed writes cannot explain the surplus.
-  const isExplained = ({ work }: Work): boolean =>
-    changes.filter(one => one.work === work && one.effect === 'done').length > writers.length
+  const isExplained = ({ template }: ServiceOperation): boolean =>
+    changes.filter(one => one.template === template && one.effect === 'done').length > inputs.length
   return pairs.filter(pair => pair.every(({ effect }) => effect === 'done') || !isExplained(pair[0]))
 }
 
@@ -111,7 +122,7 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
     // After a confirmed commit, something else must have rewound the consumer.
     if (isRetry ? first.effect === 'done' : commitOf(delivery, scene)?.isConfirmed === true) continue
     const name =
-      writerOf(first) === writer || writerOf(second) === writer ? writer.name : `the batch with ${writer.name}`
+      soleInputOf(first) === writer || soleInputOf(second) === writer ? writer.name : `the batch with ${writer.name}`
     const text =
       `${scene.nameOf(first.event.host)} wrote to ${place} for ${name}, but ` +
       (isRetry
@@ -132,18 +143,21 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
 }
 
 /** Detects an interrupted attempt that left a partial row, so that the last attempt found it and skipped a write. */
-const leftUnfinished: WriterDetector = (writer, { evidence, accesses, ofSink, deliveries }, scene) => {
-  const last = deliveries.findLast(one => one.writer === writer)
+const leftUnfinished: WriterDetector = (writer, { evidence, accesses, sinkAccesses, deliveries }, scene) => {
+  const last = deliveries.findLast(one => one.input === writer)
   if (evidence.difference !== 'changed' || last?.record === undefined) return undefined
-  const done = new Set(accesses.filter(one => mayBeOf(one, writer) && mayHaveChanged(one)).map(({ step }) => step))
-  const isLacking = (one: Work): boolean => one.isWrite && isInSink(one.place, evidence.place) && !done.has(one.step)
+  const done = new Set(
+    accesses.filter(one => mayBelongTo(one, writer) && mayHaveWritten(one)).map(({ signature }) => signature),
+  )
+  const isLacking = (one: ServiceOperation): boolean =>
+    one.isWrite && isInSink(one.sink, evidence.place) && !done.has(one.signature)
   // If no further write is normally made, the first attempt was complete, and simply wrote a wrong value.
-  const usual = scene.difference?.comparison.workFor(writer.id, true) ?? ofSink
-  const isComparable = usual !== ofSink || ofSink.length > accesses.length
+  const usual = scene.difference?.comparison.operationsFor(writer.id, true) ?? sinkAccesses
+  const isComparable = usual !== sinkAccesses || sinkAccesses.length > accesses.length
   if (isComparable && !usual.some(isLacking)) return undefined
   const commit = commitOf(last, scene)
   if (commit === undefined) return undefined
-  const skipped = { told: { ...writer, record: last.record }, read: last.start as Fact<'client-polled'>, commit }
+  const skipped = { told: { ...writer, record: last.record }, read: last.start as TracedEvent<'client-polled'>, commit }
   return metMark(skipped, isLacking, scene)
 }
 
@@ -155,32 +169,32 @@ const lostWrite: WriterDetector = (writer, row, scene) => {
   const { place, difference, drift } = row.evidence
   if (record === undefined || drift === 'surplus' || (difference !== 'missing' && difference !== 'changed'))
     return undefined
-  const writes = row.accesses.filter(one => one.isWrite && (mayBeOf(one, writer) || one.during.length === 0))
+  const writes = row.accesses.filter(one => one.isWrite && (mayBelongTo(one, writer) || one.deliveries.length === 0))
   const failed = writes.filter(
     write =>
-      (row.writers.length === 1 || writerOf(write) === writer) &&
+      (row.inputs.length === 1 || soleInputOf(write) === writer) &&
       write.isInterrupted &&
-      !writes.some(({ work, isInterrupted }) => work === write.work && !isInterrupted),
+      !writes.some(({ template, isInterrupted }) => template === write.template && !isInterrupted),
   )
   // If no statement names the row, any input may have changed it indirectly, for example through a trigger.
   const isSkipped =
-    writes.length === 0 && (row.accesses.some(mayHaveChanged) ? drift === 'deficit' : difference === 'missing')
+    writes.length === 0 && (row.accesses.some(mayHaveWritten) ? drift === 'deficit' : difference === 'missing')
   if (failed.length === 0 && !isSkipped) return undefined
   const attempts = scene.attempts.flatMap(one => {
-    if (!one.isWrite || !isInSink(one.place, place)) return [one]
+    if (!one.isWrite || !isInSink(one.sink, place)) return [one]
     if (failed.some(({ index }) => index === one.index)) return [{ ...one, ids: [id] }]
     return one.ids.includes(id) ? [] : [one]
   })
   const finding = { ...scene.finding, anomaly: WRONG_STATE, evidence: { ...row.evidence, missed: [place] } }
-  const reads = scene.reads.filter(read => holds(read, record))
+  const reads = scene.reads.filter(read => containsRecord(read, record))
   const told = {
-    ...recordCase({ id, name, row: null, record }, record, reads, { ...scene, finding }),
+    ...recordActivity({ id, name, row: null, record }, record, reads, { ...scene, finding }),
     writes: [],
-    isInQuestion: (other: string) => isInSink(other, place),
+    isReportedSink: (other: string) => isInSink(other, place),
   }
-  const late = failed.filter(({ during }) => during.length === 0).slice(-1)
+  const late = failed.filter(({ deliveries }) => deliveries.length === 0).slice(-1)
   return lostWork({ ...scene, finding, attempts, told }).map(({ cause, steps }) => {
-    const around = [...writerSteps(writer, row, scene), ...late.map(one => accessStep(one, scene))]
+    const around = [...inputAccessSteps(writer, row, scene), ...late.map(one => accessStep(one, scene))]
     return { cause, steps: [...steps, ...around.filter(({ event }) => !steps.some(one => one.event === event))] }
   })
 }

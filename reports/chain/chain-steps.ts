@@ -5,9 +5,9 @@ import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { offsets } from '../trace/words/phrases.ts'
 import { lastCopyStep } from '../story/leader-appends.ts'
 import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
-import type { ServiceRun } from '../story/service-steps.ts'
+import type { ServiceRun } from '../story/service-run.ts'
 import type { StoryStep } from '../story/story.ts'
-import { isSameProcess, processOf } from '../story/user-facts.ts'
+import { isSameProcess, processOf } from '../story/observed-events.ts'
 import type { EffectChain, ChosenLink } from './chain.ts'
 import { type Clause, clauseAt, withSentence } from './clause.ts'
 import { type Fetch, isAcknowledged, isLate, isSentAgain, isWrite, LATE_US, type UserRequest } from './effects.ts'
@@ -150,7 +150,7 @@ function requestClauses(
   const but = isUnstored ? `, but ${request.error ? `gets ${request.error}` : 'no broker stores it'}` : ''
   const ran = chain.trails[0]?.origin.operation && run.timeline.events[request.ran ?? -1]
   const text = `${verb}${but}${times}.${ran ? serverText(request, ran) : ''}`
-  const names = trail === undefined ? (request.work?.during ?? []).map(({ writer }) => writer.name) : []
+  const names = trail === undefined ? (request.work?.deliveries ?? []).map(({ input }) => input.name) : []
   const whose =
     names.length === 1
       ? `For ${names[0]}, `

@@ -4,8 +4,8 @@
  */
 import type { Json } from '../../src/history/operation.ts'
 import { commitAfter } from '../story/service-commits.ts'
-import type { ServiceRun } from '../story/service-steps.ts'
-import { type Act, isSameProcess } from '../story/user-facts.ts'
+import type { ServiceRun } from '../story/service-run.ts'
+import { type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 import { type Effect, effectsOf, isAcknowledged, isOfSession, isRequest, isWrite, mayHaveWritten } from './effects.ts'
 import { appendedBy, isMistakenForDuplicate } from './sends.ts'
 import { isDirect, type Origin, type TrailLink, type Trail } from './trails.ts'
@@ -69,7 +69,7 @@ export function chainOf(
 const makerOf = (effect: Effect, { trails }: FindingQuestion): Trail | undefined =>
   trails.find(({ links }) => links.some(link => link.effect === effect && isDirect(link)))
 
-export const isInProcessOf = ({ origin: { operation } }: Trail, act: Act): boolean =>
+export const isInProcessOf = ({ origin: { operation } }: Trail, act: EventOfProcess): boolean =>
   operation !== undefined && isSameProcess(operation.begin, act)
 
 const overlap = (one: Origin, other: Origin): boolean =>

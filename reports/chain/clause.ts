@@ -1,6 +1,6 @@
 /** Defines the parts from which the steps of a chain's story are joined. */
 import { stepAt, type StoryFact, type StoryStep } from '../story/story.ts'
-import type { Act } from '../story/user-facts.ts'
+import type { EventOfProcess } from '../story/observed-events.ts'
 import type { Effect } from './effects.ts'
 import type { Trail } from './trails.ts'
 
@@ -17,7 +17,11 @@ export interface Clause {
   joinedTo?(previous: Clause): StoryStep | undefined
 }
 
-export const clauseAt = (fact: StoryFact, text: string, { index, event }: Pick<Act, 'index' | 'event'>): Clause => ({
+export const clauseAt = (
+  fact: StoryFact,
+  text: string,
+  { index, event }: Pick<EventOfProcess, 'index' | 'event'>,
+): Clause => ({
   step: stepAt(fact, text, index, event),
   at: index,
 })

@@ -4,15 +4,15 @@ import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { duration } from '../../src/base/words.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { groupLeftIn } from '../trace/timeline/event-codes.ts'
-import type { WriterDelivery } from '../story/deliveries.ts'
+import type { InputDelivery } from '../story/deliveries.ts'
 import { withDeploys } from '../story/deploy-steps.ts'
-import { isOfMissingResult } from '../story/finding-fields.ts'
+import { reportsMissingResult } from '../story/finding-fields.ts'
 import { loggedErrors, resetsBetween } from '../story/service-failures.ts'
 import { queriesFor } from '../story/service-queries.ts'
-import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-steps.ts'
+import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-run.ts'
 import { commitOf, transactionEndSteps } from '../story/state-steps.ts'
-import { type StoryStep, untimed } from '../story/story.ts'
-import { type Act, factsOf, idsIn, isSameProcess } from '../story/user-facts.ts'
+import { type StoryStep, untimedStep } from '../story/story.ts'
+import { type EventOfProcess, observedEvents, idsIn, isSameProcess } from '../story/observed-events.ts'
 import { chainSteps } from './chain-steps.ts'
 import type { EffectChain } from './chain.ts'
 import { type Clause, clauseAt } from './clause.ts'
@@ -41,7 +41,7 @@ export function inputSteps(chain: EffectChain, run: ServiceRun): StoryStep[] {
   )
   const where = sinksText(run)
   const conclusions = missing.map(({ origin }) =>
-    untimed({ code: 'not-written' }, `No process stores a result${where} for ${origin.name}.`),
+    untimedStep({ code: 'not-written' }, `No process stores a result${where} for ${origin.name}.`),
   )
   return withDeploys([...steps, ...conclusions], run)
 }
@@ -53,31 +53,33 @@ function sinksText({ finding }: ServiceRun): string {
 
 /** Only the built-in check is known to report a loss. A user's own check may mean something else. */
 const lacksResult = ({ links }: Trail, run: ServiceRun): boolean =>
-  isOfMissingResult(run.finding) &&
+  reportsMissingResult(run.finding) &&
   serviceEvidence(run.finding).overtaken === undefined &&
   !links.some(({ effect }) => isWrite(effect) && effect.outcome === 'done' && isInQuestion(effect, run))
 
-const eventClause = (code: 'request' | 'logged', act: Act, { nameOf }: ServiceRun): Clause =>
+const eventClause = (code: 'request' | 'logged', act: EventOfProcess, { nameOf }: ServiceRun): Clause =>
   clauseAt({ code }, `${nameOf(act.event.host)} ${act.event.text.replace(/\.$/, '')}.`, act)
 
 /** Shows an HTTP request of the trial, and the response to it. */
 const exchangeClauses = ({ origin }: Trail, run: ServiceRun): Clause[] =>
   (['service-requested', 'service-responded'] as const)
-    .flatMap(kind => factsOf(kind, 'call', run.timeline, run.trace))
+    .flatMap(kind => observedEvents(kind, 'call', run.timeline, run.trace))
     .filter(({ data }) => String(data.id) === origin.values[0])
     .map(act => eventClause('request', act, run))
 
 /** Shows the lines that name the input. A refused connection leaves no request, so a loss also has the first error. */
 function logClauses({ origin, links }: Trail, isMissing: boolean, run: ServiceRun): Clause[] {
   const [id, last] = [origin.values[0]!, origin.deliveries?.at(-1)]
-  const named = factsOf('service-wrote', 'note', run.timeline, run.trace).filter(({ data }) => hasName(data.line, id))
+  const named = observedEvents('service-wrote', 'note', run.timeline, run.trace).filter(({ data }) =>
+    hasName(data.line, id),
+  )
   const hasFailed = links.some(({ effect }) => isRequest(effect) && effect.error !== undefined)
   const error = loggedErrors(run).find(
     one =>
       isMissing &&
       !hasFailed &&
       last &&
-      !one.isOfClient &&
+      !one.isFromKafkaClient &&
       isAfter(last, one, run) &&
       idsIn(one.data.line).length === 0,
   )
@@ -85,14 +87,14 @@ function logClauses({ origin, links }: Trail, isMissing: boolean, run: ServiceRu
 }
 
 /** Whether the process acted during the delivery, or directly after it. */
-const isAfter = ({ start, until }: WriterDelivery, act: Act, { timeline }: ServiceRun): boolean =>
+const isAfter = ({ start, endIndex }: InputDelivery, act: EventOfProcess, { timeline }: ServiceRun): boolean =>
   act.index > start.index &&
   isSameProcess(act, start) &&
-  act.event.time < (timeline.events[until]?.time ?? Infinity) + SOON_US
+  act.event.time < (timeline.events[endIndex]?.time ?? Infinity) + SOON_US
 
 /** A process that is removed from its group while it runs goes on with records that another process now gets. */
 function removalClauses({ origin }: Trail, { links }: EffectChain, { timeline, trace, nameOf }: ServiceRun): Clause[] {
-  const stops = factsOf('process-stopped', 'stopped', timeline, trace)
+  const stops = observedEvents('process-stopped', 'stopped', timeline, trace)
   const last = links.at(-1)?.effect.index ?? 0
   return (origin.deliveries ?? []).slice(0, 1).flatMap(({ start, record }) => {
     const { host } = start.event
@@ -123,7 +125,7 @@ function endClauses({ origin, links }: Trail, chain: EffectChain, run: ServiceRu
   const { timeline, trace, nameOf } = run
   const last = origin.deliveries?.at(-1)
   const stop =
-    last && factsOf('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, last.start))
+    last && observedEvents('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, last.start))
   if (last === undefined || stop === undefined) return []
   // Another process has taken the work over, as a relay does with a row of an outbox.
   const isTakenOver = ({ effect, after }: TrailLink): boolean =>
@@ -139,7 +141,7 @@ function endClauses({ origin, links }: Trail, chain: EffectChain, run: ServiceRu
   if (isLast && (isBegun || commit === undefined || resetsBetween(last.start, commit, timeline).length > 0)) return []
   const waited = stop.event.time - last.start.event.time
   const how = isLast ? 'is stopped at the end of the trial' : howEnded(stop.event, trace)
-  const response = timeline.events[last.until]
+  const response = timeline.events[last.endIndex]
   const after =
     response?.code === 'service-responded'
       ? ` after the ${response.fields.status},`

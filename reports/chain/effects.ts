@@ -7,13 +7,13 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import { hostOf, isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import { isControl, isInsert, isRelativeChange, placesOf, readsFrom } from '../story/service-queries.ts'
-import { isHarness } from '../story/telling-events.ts'
-import { type Act, factsOf } from '../story/user-facts.ts'
-import { type LoggedRun, type Work, workLog } from '../story/work-log.ts'
+import { isControl, isInsert, isRelativeChange, sinksOf, readsFrom } from '../story/service-queries.ts'
+import { isHarness } from '../story/relevant-events.ts'
+import { type EventOfProcess, observedEvents } from '../story/observed-events.ts'
+import { type ObservedRun, type ServiceOperation, operationLog } from '../story/operation-log.ts'
 import { type Send, sendsIn } from './sends.ts'
 
-export interface UserRequest extends Act {
+export interface UserRequest extends EventOfProcess {
   readonly kind: 'send' | 'statement' | 'call'
   /** It is the same whenever one line of code makes this request, whatever the values. */
   readonly shape: string
@@ -35,12 +35,12 @@ export interface UserRequest extends Act {
   /** Whether it changed a sink. `unknown` means that the trace does not show it. */
   readonly outcome: 'done' | 'none' | 'unknown'
   /** Absent for the clients of `defineWorkload`, which call the trial's own producer and database. */
-  readonly work?: Work
+  readonly work?: ServiceOperation
   readonly send?: Send
 }
 
 /** The records of one partition that a response brought to a process. */
-export interface Fetch extends Act {
+export interface Fetch extends EventOfProcess {
   readonly kind: 'fetch'
   readonly partition: string
   readonly firstOffset: number
@@ -70,9 +70,9 @@ export const isOfSession = ({ work }: UserRequest): boolean => work?.query !== u
 const cache = new WeakMap<Timeline, readonly Effect[]>()
 
 /** Returns the effects in chronological order. */
-export function effectsOf(run: LoggedRun): readonly Effect[] {
+export function effectsOf(run: ObservedRun): readonly Effect[] {
   if (!cache.has(run.timeline)) {
-    const others = workLog(run).works.filter(({ kind }) => kind !== 'send')
+    const others = operationLog(run).operations.filter(({ kind }) => kind !== 'send')
     const executions = executionsOf(others, run)
     const requests = others.map(work => ({ ...ofWork(work), ran: executions.get(work) }))
     const all = [...sendsIn(run), ...requests, ...rowAccessesIn(run), ...fetchesIn(run)]
@@ -84,7 +84,7 @@ export function effectsOf(run: LoggedRun): readonly Effect[] {
   return cache.get(run.timeline)!
 }
 
-export const isSentAgain = ({ index, send }: UserRequest, run: LoggedRun): boolean =>
+export const isSentAgain = ({ index, send }: UserRequest, run: ObservedRun): boolean =>
   effectsOf(run).some(
     one => one.index > index && one.kind === 'send' && one.send!.records.some(text => send!.records.includes(text)),
   )
@@ -94,35 +94,39 @@ const COMPARED_CHARACTERS = 100
 const keyOf = (host: string, sql: string): string => `${host} ${sql.replace(/\W/g, '').slice(0, COMPARED_CHARACTERS)}`
 
 /** Pairs each statement that a server has run with the last equal one that its client was waiting for. */
-function executionsOf(works: readonly Work[], { timeline, trace }: LoggedRun): ReadonlyMap<Work, number> {
+function executionsOf(
+  works: readonly ServiceOperation[],
+  { timeline, trace }: ObservedRun,
+): ReadonlyMap<ServiceOperation, number> {
   const sent = groupBy(works, ({ event, contents }) => keyOf(event.host, contents[0] ?? ''))
-  const executions = new Map<Work, number>()
-  for (const { index, data } of factsOf('database-statement', 'database', timeline, trace)) {
-    const isOpen = (work: Work) => work.index < index && index < (work.end?.index ?? Infinity) && !executions.has(work)
+  const executions = new Map<ServiceOperation, number>()
+  for (const { index, data } of observedEvents('database-statement', 'database', timeline, trace)) {
+    const isOpen = (work: ServiceOperation) =>
+      work.index < index && index < (work.end?.index ?? Infinity) && !executions.has(work)
     const work = sent.get(keyOf(data.client, data.sql))?.findLast(isOpen)
     if (work !== undefined) executions.set(work, index)
   }
   return executions
 }
 
-function ofWork(work: Work): UserRequest {
-  const { index, event, incarnation, kind, query, place, error, settled } = work
-  const writes = !work.isWrite ? [] : query === undefined ? [hostOf(place)] : placesOf(query.data)
+function ofWork(work: ServiceOperation): UserRequest {
+  const { index, event, incarnation, kind, query, sink, error, settledIndex } = work
+  const writes = !work.isWrite ? [] : query === undefined ? [hostOf(sink)] : sinksOf(query.data)
   return {
     index,
     event,
     incarnation,
     kind,
-    shape: `${event.source} ${work.step}`,
+    shape: `${event.source} ${work.signature}`,
     given: work.uncut ?? work.contents.join(' '),
     got: query?.end?.data.uncut ?? work.result ?? '',
     writes,
-    reads: sink =>
+    reads: other =>
       query === undefined
-        ? hostOf(place) === sink
-        : readsFrom(query.data, sink) || writes.some(own => isSameSink(own, sink)),
+        ? hostOf(sink) === other
+        : readsFrom(query.data, other) || writes.some(own => isSameSink(own, other)),
     ended: work.end?.index,
-    settled,
+    settled: settledIndex,
     error,
     outcome: work.isWrite ? work.effect : 'none',
     work,
@@ -130,8 +134,8 @@ function ofWork(work: Work): UserRequest {
 }
 
 /** Lists the reads and writes of `context.transaction` and `context.sql`. Each of their transactions is atomic. */
-function rowAccessesIn({ timeline, trace }: LoggedRun): UserRequest[] {
-  const access = ({ index, event, incarnation }: Act, source: string | null, given: string, got: string) =>
+function rowAccessesIn({ timeline, trace }: ObservedRun): UserRequest[] {
+  const access = ({ index, event, incarnation }: EventOfProcess, source: string | null, given: string, got: string) =>
     ({
       index,
       event: { ...event, source },
@@ -145,8 +149,8 @@ function rowAccessesIn({ timeline, trace }: LoggedRun): UserRequest[] {
       error: undefined,
     }) as const
   // The key of a row in `context.sql` begins with its table.
-  const sinksOf = (key: string): string[] => [sinkName('key', key), sinkName('table', key.split('/')[0]!)]
-  const reads = factsOf('database-read', 'database', timeline, trace).flatMap(fact => [
+  const sinksOfKey = (key: string): string[] => [sinkName('key', key), sinkName('table', key.split('/')[0]!)]
+  const reads = observedEvents('database-read', 'database', timeline, trace).flatMap(fact => [
     ...fact.data.rows.map(({ key, value, source }): UserRequest => {
       const isOfRow = (sink: string): boolean => sink === sinkName('key', key)
       return { ...access(fact, source, `get ${key}`, value ?? 'no row'), writes: [], reads: isOfRow, outcome: 'none' }
@@ -161,7 +165,7 @@ function rowAccessesIn({ timeline, trace }: LoggedRun): UserRequest[] {
       }
     }),
   ])
-  const writes = factsOf('database-written', 'database', timeline, trace).flatMap(fact =>
+  const writes = observedEvents('database-written', 'database', timeline, trace).flatMap(fact =>
     fact.data.rows.map(({ key, value, previous, source }): UserRequest => ({
       ...access(
         fact,
@@ -169,7 +173,7 @@ function rowAccessesIn({ timeline, trace }: LoggedRun): UserRequest[] {
         value === null ? `delete ${key}` : `put ${key} = ${value}`,
         `was ${previous ?? 'no row'}`,
       ),
-      writes: sinksOf(key),
+      writes: sinksOfKey(key),
       reads: () => false,
       outcome: 'done',
     })),
@@ -177,8 +181,8 @@ function rowAccessesIn({ timeline, trace }: LoggedRun): UserRequest[] {
   return [...reads, ...writes]
 }
 
-const fetchesIn = ({ timeline, trace }: LoggedRun): Fetch[] =>
-  factsOf('client-polled', 'polled', timeline, trace)
+const fetchesIn = ({ timeline, trace }: ObservedRun): Fetch[] =>
+  observedEvents('client-polled', 'polled', timeline, trace)
     .filter(({ event }) => !isHarness(event.host))
     .flatMap(({ data, ...act }) =>
       data.partitions.map(({ topic, partition, firstOffset, lastOffset }): Fetch => ({

@@ -1,8 +1,8 @@
 /** Finds the faults that have touched a chain, and the ends of its processes. */
 import { faultBegunIn } from '../trace/timeline/event-codes.ts'
 import type { FaultSpan } from '../trace/timeline/timeline.ts'
-import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-steps.ts'
-import { factsOf, processOf } from '../story/user-facts.ts'
+import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-run.ts'
+import { observedEvents, processOf } from '../story/observed-events.ts'
 import type { EffectChain } from './chain.ts'
 import { type Clause, clauseAt } from './clause.ts'
 import { isAcknowledged, isLate, isRequest } from './effects.ts'
@@ -61,7 +61,7 @@ export function endClauses(clauses: readonly Clause[], run: ServiceRun): Clause[
     .map(event => ({ event, incarnation: event.incarnation }))
   const processes = new Set(acts.map(processOf))
   const last = Math.max(...clauses.map(({ at }) => at))
-  return factsOf('process-stopped', 'stopped', timeline, trace).flatMap(stop => {
+  return observedEvents('process-stopped', 'stopped', timeline, trace).flatMap(stop => {
     const { host, time } = stop.event
     if (!host.startsWith('client') || !processes.has(processOf(stop))) return []
     if (stop.index > last || isEndOfTrial(stop.index, run) || clauses.some(({ at }) => at === stop.index)) return []

@@ -1,33 +1,33 @@
 /** Follows the records and HTTP requests that the trial has sent to a service. */
-import type { ServiceRun } from '../story/service-steps.ts'
-import { idsIn } from '../story/user-facts.ts'
-import { type Work, workLog } from '../story/work-log.ts'
+import type { ServiceRun } from '../story/service-run.ts'
+import { idsIn } from '../story/observed-events.ts'
+import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
 import { effectsOf, type UserRequest } from './effects.ts'
 import { type Origin, type Trail, trailsOf } from './trails.ts'
 
-export const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
+export const idsFound = ({ result = '' }: ServiceOperation): readonly string[] => idsIn(result)
 
 /** Unlike a handler, a relay or a timer also runs while no record is being processed. */
-export const stepsOfTimers = (works: readonly Work[]): ReadonlySet<string> =>
-  new Set(works.filter(({ during }) => during.length === 0).map(({ step }) => step))
+export const stepsOfTimers = (works: readonly ServiceOperation[]): ReadonlySet<string> =>
+  new Set(works.filter(({ deliveries }) => deliveries.length === 0).map(({ signature }) => signature))
 
 /** Returns a trail for each of these ids that a process has received or used. */
 export function inputTrails(ids: readonly string[], run: ServiceRun): readonly Trail[] {
-  const { deliveries, works } = workLog(run)
-  const timers = stepsOfTimers(works)
+  const { deliveries, operations } = operationLog(run)
+  const timers = stepsOfTimers(operations)
   const origins = ids.flatMap((id): Origin[] => {
-    const own = deliveries.filter(({ writer }) => writer.id === id)
+    const own = deliveries.filter(({ input }) => input.id === id)
     const owns = ({ work }: UserRequest): boolean => {
       if (work === undefined) return false
-      const isDuring = work.during.some(one => own.includes(one))
+      const isDuring = work.deliveries.some(one => own.includes(one))
       // A later record may name this one, as a payment names its order.
-      if (work.ids.length > 0) return work.ids.includes(id) && (isDuring || work.during.length === 0)
+      if (work.ids.length > 0) return work.ids.includes(id) && (isDuring || work.deliveries.length === 0)
       if (idsFound(work).length > 0) return work.isWrite && idsFound(work).includes(id)
       // If records overlap, a request without an id may be for any of them. It matters only if it went wrong.
-      return isDuring && !timers.has(work.step) && (work.during.length === 1 || work.isInterrupted)
+      return isDuring && !timers.has(work.signature) && (work.deliveries.length === 1 || work.isInterrupted)
     }
-    const since = (own[0]?.start ?? works.find(one => one.ids.includes(id)))?.index
-    const name = own[0]?.writer.name ?? `record ${id}`
+    const since = (own[0]?.start ?? operations.find(one => one.ids.includes(id)))?.index
+    const name = own[0]?.input.name ?? `record ${id}`
     return since === undefined ? [] : [{ name, values: [id], since, deliveries: own, owns }]
   })
   return trailsOf(origins, effectsOf(run))

@@ -5,7 +5,7 @@ import { duration, listed } from '../../src/base/words.ts'
 import { withCycleRetold } from '../history/cycle-story.ts'
 import { attemptText } from '../story/attempts.ts'
 import { checkerSteps } from '../story/checker-steps.ts'
-import { type StoryStep, untimed } from '../story/story.ts'
+import { type StoryStep, untimedStep } from '../story/story.ts'
 import type { EffectChain } from './chain.ts'
 import { chainSteps } from './chain-steps.ts'
 import { type Clause, clauseAt, withSentence } from './clause.ts'
@@ -145,6 +145,6 @@ function waitSteps(stuck: Trail | undefined, run: SuiteRun): StoryStep[] {
     pending === undefined
       ? `${who} has no send, statement or call in progress`
       : `${who} has waited ${waited} for the response to its ${pending.work ? attemptText(pending.work) : pending.kind}`
-  const step = untimed({ code: 'waiting' }, `${stuck.origin.name} never ends. ${state}.`)
+  const step = untimedStep({ code: 'waiting' }, `${stuck.origin.name} never ends. ${state}.`)
   return [{ ...step, source: pending?.event.source ?? null }]
 }

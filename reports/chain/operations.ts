@@ -4,24 +4,24 @@ import type { Json, Operation } from '../../src/history/operation.ts'
 import { shownWithin } from '../trace/words/phrases.ts'
 import { valueText } from '../page/value-text.ts'
 import type { FindingRun } from '../story/checker-steps.ts'
-import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type EventOfProcess, observedEvents, isSameProcess } from '../story/observed-events.ts'
 
 export interface SuiteOperation {
   readonly invoked: Operation
   /** Undefined if the operation never ended, or if its process died. */
   readonly completed: Operation | undefined
-  readonly begin: Act
+  readonly begin: EventOfProcess
   /** The event of its completion. */
-  readonly end: Act | undefined
+  readonly end: EventOfProcess | undefined
   /** The index of the event from which on it no longer runs: its completion, or the end of its process. */
   readonly until: number
 }
 
 /** Returns the operations in the order of their invocations. */
 export function operationsIn({ timeline, trace, history }: FindingRun): SuiteOperation[] {
-  const recorded = factsOf('operation-recorded', 'call', timeline, trace)
+  const recorded = observedEvents('operation-recorded', 'call', timeline, trace)
   const ends = new Map(recorded.flatMap(one => (one.data.type === 'invoke' ? [] : [[one.data.invocation, one]])))
-  const stops = factsOf('process-stopped', 'stopped', timeline, trace)
+  const stops = observedEvents('process-stopped', 'stopped', timeline, trace)
   return recorded.flatMap(begin => {
     const invoked = history[begin.data.invocation]
     if (begin.data.type !== 'invoke' || invoked === undefined) return []

@@ -1,13 +1,13 @@
 /** Finds the requests for whose responses a process is still waiting when its trial gives up. */
-import type { ServiceRun } from '../story/service-steps.ts'
-import { type Act, isSameProcess } from '../story/user-facts.ts'
+import type { ServiceRun } from '../story/service-run.ts'
+import { type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 import { effectsOf, isRequest, type UserRequest } from './effects.ts'
 
 /**
  * A client that has given up on a request sends no message to say so. But it closes the connection, and the requests
  * on one connection are answered in order. So a request counts as abandoned once a later one of its kind has succeeded.
  */
-export function pendingRequests(process: Act, run: ServiceRun): UserRequest[] {
+export function pendingRequests(process: EventOfProcess, run: ServiceRun): UserRequest[] {
   const own = effectsOf(run).filter((one): one is UserRequest => isRequest(one) && isSameProcess(one, process))
   return own.filter(request => {
     if (request.ended !== undefined || request.send?.action?.acks === 0) return false

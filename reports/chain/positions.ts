@@ -2,14 +2,14 @@
 import { partitionName } from '../../src/base/partition-name.ts'
 import { msToUs } from '../../src/base/time.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
-import type { ServiceRun } from '../story/service-steps.ts'
-import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
+import type { ServiceRun } from '../story/service-run.ts'
+import { type EventOfProcess, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { isInProcessOf } from './chain.ts'
 import { type Effect, effectsOf, type Fetch } from './effects.ts'
 import { holds, isStoredFor, recordsOf, type Trail } from './trails.ts'
 
 /** A process began to read a partition after a record of the chain. */
-export interface LateStart extends Act {
+export interface LateStart extends EventOfProcess {
   readonly record: PartitionOffset
   /** The send that appended the record. */
   readonly write: Effect
@@ -25,7 +25,7 @@ export const fetchesOf = (reader: Trail, partition: string, run: ServiceRun): Fe
 
 /** A client drops the records that arrive after it has lost their partition. */
 export const isDiscarded = (fetch: Fetch, { timeline, trace }: ServiceRun): boolean =>
-  (factsOf('client-rebalance', 'group', timeline, trace).findLast(
+  (observedEvents('client-rebalance', 'group', timeline, trace).findLast(
     one => one.index < fetch.index && isSameProcess(one, fetch) && one.event.about.includes(fetch.partition),
   )?.data.change ?? 'assigned') !== 'assigned'
 
@@ -34,12 +34,12 @@ const HEARTBEAT_US = msToUs(100)
 
 /** Whether the process learned right after this fetch that it had lost the partition, and had not tried to commit. */
 function isLostAtOnce(fetch: Fetch, { timeline, trace }: ServiceRun): boolean {
-  const isNext = (one: Act): boolean => one.index > fetch.index && isSameProcess(one, fetch)
-  const next = factsOf('client-rebalance', 'group', timeline, trace).find(
+  const isNext = (one: EventOfProcess): boolean => one.index > fetch.index && isSameProcess(one, fetch)
+  const next = observedEvents('client-rebalance', 'group', timeline, trace).find(
     one => isNext(one) && one.event.about.includes(fetch.partition),
   )
   if (next?.data.change !== 'lost' || next.event.time - fetch.event.time > HEARTBEAT_US) return false
-  return !factsOf('service-commits', 'call', timeline, trace).some(
+  return !observedEvents('service-commits', 'call', timeline, trace).some(
     one => isNext(one) && one.index < next.index && one.data.groupId === next.data.groupId,
   )
 }
@@ -58,7 +58,7 @@ export function lateStartOf(reader: Trail, writer: Trail, run: ServiceRun): Late
   const { timeline, trace } = run
   const { until } = reader.origin.operation!
   const starts = [
-    ...factsOf('client-position-reset', 'polled', timeline, trace)
+    ...observedEvents('client-position-reset', 'polled', timeline, trace)
       .filter(({ data }) => data.reason === 'initial')
       .map(({ data, ...act }) => ({
         ...act,
@@ -66,7 +66,7 @@ export function lateStartOf(reader: Trail, writer: Trail, run: ServiceRun): Late
         offset: data.to,
         line: data.source,
       })),
-    ...factsOf('service-begins-at-end', 'note', timeline, trace).map(({ data, ...act }) => ({
+    ...observedEvents('service-begins-at-end', 'note', timeline, trace).map(({ data, ...act }) => ({
       ...act,
       ...data,
       line: undefined,

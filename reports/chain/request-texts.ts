@@ -38,7 +38,7 @@ export function requestText(request: UserRequest, value: string | undefined): st
   }
   if (request.kind === 'call') {
     const [url = '', body = ''] = given.split(/ (.*)/s, 2)
-    const call = `calls ${work!.work} ${shown(`${shownUrl(url)} ${withoutCredentials(body)}`)}`
+    const call = `calls ${work!.template} ${shown(`${shownUrl(url)} ${withoutCredentials(body)}`)}`
     return work!.result === undefined || request.error !== undefined
       ? `${call}, but gets ${request.error ?? 'no response'}`
       : `${call} → ${shown(got)}`

@@ -5,9 +5,9 @@ import { sinkName } from '../../src/base/sink-name.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { hasSucceeded } from '../story/attempts.ts'
 import { type AppendedRecord, leaderAppends, topicOf } from '../story/leader-appends.ts'
-import { fateOfAppend } from '../story/stored-copies.ts'
-import { type Act, type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
-import { type LoggedRun, workLog } from '../story/work-log.ts'
+import { outcomeOfAppend } from '../story/stored-copies.ts'
+import { type EventOfProcess, type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
+import { type ObservedRun, operationLog } from '../story/operation-log.ts'
 import type { UserRequest } from './effects.ts'
 
 /** What a leader did with a batch. */
@@ -34,18 +34,18 @@ export interface Send {
   /** Set if the trace proves that the client library repeated the request within one call of the user's code. */
   readonly retriedBy?: string
   /** The exception with which the call of the user's code ended, if this was its last request and had no success. */
-  readonly thrown?: Fact<'service-send-threw'>
+  readonly thrown?: TracedEvent<'service-send-threw'>
 }
 
 /** The text of a call shows at least this many letters and digits of a long record. */
 const COMPARED = 24
 
-export function sendsIn(run: LoggedRun): UserRequest[] {
+export function sendsIn(run: ObservedRun): UserRequest[] {
   const actions = groupBy(brokerActions(run), ({ client }) => client)
   return [...sendsOfServices(run, actions), ...sendsOfScripts(run, actions)]
 }
 
-function brokerActions({ timeline, trace }: LoggedRun): BrokerAction[] {
+function brokerActions({ timeline, trace }: ObservedRun): BrokerAction[] {
   const { events, messages } = timeline
   const batches = groupBy(leaderAppends(timeline), ({ partition, batch }) => `${partition} ${batch.firstOffset}`)
   return events.flatMap((event, index): BrokerAction[] => {
@@ -61,7 +61,7 @@ function brokerActions({ timeline, trace }: LoggedRun): BrokerAction[] {
     const request = trace.at(row)
     if (records.length === 0 || request.type !== 'frame') return []
     const { acks } = request.frame.body as { readonly acks: number }
-    const kept = fateOfAppend(records[0]!, timeline)
+    const kept = outcomeOfAppend(records[0]!, timeline)
     const fate = fields.kind === 'duplicate-batch' ? 'duplicate' : kept
     return [{ index, event, partition, client: request.from, row, acks, records, fate }]
   })
@@ -69,15 +69,15 @@ function brokerActions({ timeline, trace }: LoggedRun): BrokerAction[] {
 
 type ActionsByHost = ReadonlyMap<string, readonly BrokerAction[]>
 
-function sendsOfServices(run: LoggedRun, actions: ActionsByHost): UserRequest[] {
+function sendsOfServices(run: ObservedRun, actions: ActionsByHost): UserRequest[] {
   const { timeline, trace } = run
-  const works = groupBy(workLog(run).works, ({ index }) => index)
+  const works = groupBy(operationLog(run).operations, ({ index }) => index)
   const retries = [
-    ...factsOf('service-retries-send', 'retry', timeline, trace).map(one => ({ ...one, by: one.data.software })),
-    ...factsOf('client-retry', 'retry', timeline, trace).map(one => ({ ...one, by: 'The client library' })),
+    ...observedEvents('service-retries-send', 'retry', timeline, trace).map(one => ({ ...one, by: one.data.software })),
+    ...observedEvents('client-retry', 'retry', timeline, trace).map(one => ({ ...one, by: 'The client library' })),
   ]
-  const exceptions = factsOf('service-send-threw', 'retry', timeline, trace)
-  const sent = factsOf('service-sent', 'call', timeline, trace).flatMap(({ data, ...act }) =>
+  const exceptions = observedEvents('service-send-threw', 'retry', timeline, trace)
+  const sent = observedEvents('service-sent', 'call', timeline, trace).flatMap(({ data, ...act }) =>
     data.batches.map(({ topic, partition, records }, nth) => ({
       ...act,
       target: partitionName(topic, partition),
@@ -106,16 +106,16 @@ function sendsOfServices(run: LoggedRun, actions: ActionsByHost): UserRequest[] 
       const send = { target, records, action, ...(retry && { retriedBy: retry.by }), ...(thrown && { thrown }) }
       // An error names no request, so one that comes after the next send to the partition is taken to be of that send.
       const end = work.error === undefined || work.end!.event.row < until ? work.end : undefined
-      return { ...requestOf(act, send, work.place), ended: end?.index, error: end && work.error, work }
+      return { ...requestOf(act, send, work.sink), ended: end?.index, error: end && work.error, work }
     }),
   )
 }
 
 /** A workload's producer batches the records of several calls, so each record is matched to its call by its text. */
-function sendsOfScripts({ timeline, trace }: LoggedRun, actions: ActionsByHost): UserRequest[] {
+function sendsOfScripts({ timeline, trace }: ObservedRun, actions: ActionsByHost): UserRequest[] {
   const lettersOf = (text: string): string => text.replace(/[^\p{L}\p{N}]/gu, '').slice(0, COMPARED)
-  const ends = (['call', 'failed'] as const).flatMap(kind => factsOf('call-ended', kind, timeline, trace))
-  const calls = factsOf('call-begun', 'call', timeline, trace)
+  const ends = (['call', 'failed'] as const).flatMap(kind => observedEvents('call-ended', kind, timeline, trace))
+  const calls = observedEvents('call-begun', 'call', timeline, trace)
     .filter(({ data }) => data.call === 'send')
     .map(({ data: { id, given }, ...act }) => {
       const [, target = '', text = ''] = /^(\S+), (.*)$/s.exec(given) ?? []
@@ -150,7 +150,7 @@ function sendsOfScripts({ timeline, trace }: LoggedRun, actions: ActionsByHost):
   })
 }
 
-function requestOf(act: Act, send: Send, sink: string): Omit<UserRequest, 'ended' | 'error'> {
+function requestOf(act: EventOfProcess, send: Send, sink: string): Omit<UserRequest, 'ended' | 'error'> {
   const { action, records } = send
   return {
     ...act,

@@ -4,12 +4,12 @@ import { builtInEvidence, serviceEvidence, stateEvidenceOf } from '../../checker
 import { hasName } from '../trace/timeline/causes.ts'
 import { findSubject } from '../story/find-subject.ts'
 import { followedIds, MAX_INPUTS } from '../story/input-steps.ts'
-import { isAboutId, isBaselineError, isOfMissingResult } from '../story/finding-fields.ts'
-import { rowCase } from '../story/row-case.ts'
+import { isAboutId, isBaselineError, reportsMissingResult } from '../story/finding-fields.ts'
+import { rowActivity } from '../story/row-activity.ts'
 import { touchesSink } from '../story/row-match.ts'
-import type { ServiceRun } from '../story/service-steps.ts'
-import { isSameProcess } from '../story/user-facts.ts'
-import { mayHaveChanged, workLog } from '../story/work-log.ts'
+import type { ServiceRun } from '../story/service-run.ts'
+import { isSameProcess } from '../story/observed-events.ts'
+import { mayHaveWritten, operationLog } from '../story/operation-log.ts'
 import type { FindingQuestion } from './chain.ts'
 import { type Effect, effectsOf, isAcknowledged, isRequest, isWrite, type UserRequest } from './effects.ts'
 import { idsFound, inputTrails, stepsOfTimers } from './input-trails.ts'
@@ -48,27 +48,27 @@ export function serviceQuestion(run: InputRun): FindingQuestion | undefined {
     if (writes && isInQuestion(effect, run)) return true
     if (isExplained) return false
     // A write to another sink may be the mark that made the service skip the input.
-    if (writes && (isOfMissingResult(finding) || !finding.isBuiltIn)) return true
+    if (writes && (reportsMissingResult(finding) || !finding.isBuiltIn)) return true
     return (
       read.has(link) ||
       link.write !== undefined ||
       (!writes && (hasName(effect.given, origin.values[0]!) || isInQuestion(effect, run)))
     )
   }
-  const passing = isExplained || !isOfMissingResult(finding) ? [] : trails.flatMap(trail => passingReads(trail, run))
+  const passing = isExplained || !reportsMissingResult(finding) ? [] : trails.flatMap(trail => passingReads(trail, run))
   return { trails, named: trails, readers: [], writers: [], isStall: false, isRelevant, others: [...ofRow, ...passing] }
 }
 
 function idsInQuestion(run: InputRun): readonly string[] {
   const { finding, cause, timeline, inputs = [] } = run
-  const { deliveries } = workLog(run)
+  const { deliveries } = operationLog(run)
   const followed = followedIds(finding, cause)
   const state = stateEvidenceOf(finding)
   if (followed.length > 0) return followed
   if (state !== undefined) return state.writers.slice(-1).map(({ id }) => String(id))
 
-  const idsOf = (some: typeof deliveries): string[] => [...new Set(some.map(({ writer }) => writer.id))]
-  const requests = idsOf(deliveries.filter(({ record, writer }) => !record && isAboutId(finding, Number(writer.id))))
+  const idsOf = (some: typeof deliveries): string[] => [...new Set(some.map(({ input }) => input.id))]
+  const requests = idsOf(deliveries.filter(({ record, input }) => !record && isAboutId(finding, Number(input.id))))
   if (requests.length > 0) return requests.slice(0, 1)
   const subject = findSubject(finding, [], timeline)?.record
   const places = subject ? [{ key: subject.partition, offset: subject.offset }] : (finding.records ?? [])
@@ -85,26 +85,26 @@ function idsInQuestion(run: InputRun): readonly string[] {
 function rowEffects(run: ServiceRun): UserRequest[] {
   const evidence = stateEvidenceOf(run.finding)
   if (evidence === undefined) return []
-  const { accesses } = rowCase(evidence, workLog(run))
-  const writes = accesses.filter(mayHaveChanged).slice(-MAX_ROW_WRITES)
+  const { accesses } = rowActivity(evidence, operationLog(run))
+  const writes = accesses.filter(mayHaveWritten).slice(-MAX_ROW_WRITES)
   const last = writes.at(-1)
   const read = last && accesses.findLast(one => !one.isWrite && one.index < last.index && isSameProcess(one, last))
   const wanted = [...writes, ...(read && evidence.difference === 'changed' ? [read] : [])]
   return effectsOf(run)
     .filter(isRequest)
-    .filter(({ work }) => wanted.some(({ index, place }) => index === work?.index && place === work.place))
+    .filter(({ work }) => wanted.some(({ index, sink }) => index === work?.index && sink === work.sink))
 }
 
 /** A row that no relay ever got leads to the first poll that returned other rows, and the first that could see it. */
 function passingReads({ links }: Trail, run: ServiceRun): UserRequest[] {
-  const timers = stepsOfTimers(workLog(run).works)
+  const timers = stepsOfTimers(operationLog(run).operations)
   const stored = links.find(({ effect }) => isWrite(effect) && effect.outcome === 'done' && effect.kind === 'statement')
   if (stored === undefined || links.some(({ write }) => write === stored)) return []
   const { index, settled, writes } = stored.effect as UserRequest
   const polls = effectsOf(run)
     .filter(isRequest)
     .filter(one => isAcknowledged(one) && one.ended! > index && writes.some(one.reads))
-    .filter(({ work }) => work !== undefined && work.ids.length === 0 && timers.has(work.step))
+    .filter(({ work }) => work !== undefined && work.ids.length === 0 && timers.has(work.signature))
     // A relay may claim its rows with UPDATE ... RETURNING.
     .filter(({ work }) => !work!.isWrite || idsFound(work!).length > 0)
   const passing = polls.find(({ work }) => idsFound(work!).length > 0)

@@ -1,7 +1,7 @@
 /** Recognizes a send that has timed out. No client reports that on the wire, so we infer it from its actions. */
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
-import type { ServiceRun } from '../story/service-steps.ts'
-import { isSameProcess } from '../story/user-facts.ts'
+import type { ServiceRun } from '../story/service-run.ts'
+import { isSameProcess } from '../story/observed-events.ts'
 import { effectsOf, isRequest, LATE_US, type UserRequest } from './effects.ts'
 import { isSameWrite } from './trails.ts'
 

@@ -6,9 +6,9 @@
  * request was made during the operation, or it carries a value that its process has got from the trail.
  */
 import { isSameSink } from '../../src/base/sink-name.ts'
-import type { WriterDelivery } from '../story/deliveries.ts'
+import type { InputDelivery } from '../story/deliveries.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
-import { processOf } from '../story/user-facts.ts'
+import { processOf } from '../story/observed-events.ts'
 import {
   type Effect,
   type Fetch,
@@ -31,7 +31,7 @@ export interface Origin {
   readonly since: number
   readonly operation?: SuiteOperation
   /** For an input, each time that a process has received it. */
-  readonly deliveries?: readonly WriterDelivery[]
+  readonly deliveries?: readonly InputDelivery[]
   /** For an input, whether this request was made for it. */
   owns?(request: UserRequest): boolean
 }

@@ -8,9 +8,9 @@ import { hasName } from '../trace/timeline/causes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { messageOf } from '../../src/base/log-message.ts'
 import { callsIn } from '../story/attempts.ts'
-import { type StatementEffect, effectOf, isChange, queriesIn } from '../story/service-queries.ts'
+import { type StatementEffect, effectOf, isWriteStatement, queriesIn } from '../story/service-queries.ts'
 import type { SentInput } from '../story/input-steps.ts'
-import { factsOf, idsIn } from '../story/user-facts.ts'
+import { observedEvents, idsIn } from '../story/observed-events.ts'
 import type { OutputLine, PageOperation, PageOutput, UserPart } from './page-data.ts'
 
 /** If a list is longer than this, the lines closest in time to the failure are kept. */
@@ -32,7 +32,7 @@ type Lists = Required<Pick<UserPart, 'log' | 'rows' | 'calls'>>
 
 export const userOutput = (timeline: Timeline, trace: ColumnarTrace, focus: Focus): Lists => ({
   log: nearest(
-    factsOf('service-wrote', 'note', timeline, trace).map(({ event, data }) =>
+    observedEvents('service-wrote', 'note', timeline, trace).map(({ event, data }) =>
       lineOf(event, messageOf(data.line), focus),
     ),
     focus,
@@ -74,8 +74,8 @@ function lineOf({ time, host }: Pick<OutputLine, 'time' | 'host'>, text: string,
  */
 function databaseLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): PageOutput {
   const queries = queriesIn(timeline, trace)
-  const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
-  const wanted = queries.filter(({ data }) => isChange(data) || idsIn(data.sql).length > 0)
+  const losses = observedEvents('machine-crash-loss', 'stopped', timeline, trace)
+  const wanted = queries.filter(({ data }) => isWriteStatement(data) || idsIn(data.sql).length > 0)
   // Finding the end of a transaction is slow, so it is done only for the lines that are kept.
   const { lines, omitted } = nearest(
     wanted.map(query => ({ time: query.event.time, query })),
@@ -83,7 +83,7 @@ function databaseLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): 
   )
   const ofServices = lines.map(({ query }): OutputLine => {
     const { event, data, end } = query
-    if (!isChange(data)) {
+    if (!isWriteStatement(data)) {
       const { result = '', error = null } = end?.data ?? {}
       return { ...lineOf(event, result === '' ? data.sql : `${data.sql} → ${result}`, focus), failure: error ?? '' }
     }
@@ -91,7 +91,7 @@ function databaseLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): 
     const line = lineOf(event, rowText(data.sql), focus)
     return { ...line, failure: failureOf(effect), endedAt: effect.last.end?.event.time ?? line.time }
   })
-  const ofScripts = factsOf('database-written', 'database', timeline, trace).flatMap(({ event, data }) =>
+  const ofScripts = observedEvents('database-written', 'database', timeline, trace).flatMap(({ event, data }) =>
     data.rows.map(({ key, previous, value }) =>
       lineOf(event, `${key}: ${previous === null ? '' : `${previous} → `}${value ?? 'deleted'}`, focus),
     ),
@@ -112,15 +112,17 @@ function httpLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): Outp
     isOfRecord: line.isOfRecord || hasName(body, focus.id),
   })
   const errors = new Map(callsIn(timeline, trace).map(({ index, error }) => [index, error]))
-  const made = factsOf('service-called', 'call', timeline, trace).map(({ index, event, data }) => {
+  const made = observedEvents('service-called', 'call', timeline, trace).map(({ index, event, data }) => {
     const { method, url, status = 200, response } = data
     const line = lineOf(event, `${method} ${url} → ${status ?? 'no response'}`, focus)
     // This is the status that the server sent. A fault may have kept it from reaching the service.
     const failure = (status ?? 0) >= 300 ? '' : (errors.get(index) ?? '')
     return withDetails({ ...line, failure }, data, response)
   })
-  const responses = new Map(factsOf('service-responded', 'call', timeline, trace).map(({ data }) => [data.id, data]))
-  const got = factsOf('service-requested', 'call', timeline, trace).map(({ event, data }) => {
+  const responses = new Map(
+    observedEvents('service-responded', 'call', timeline, trace).map(({ data }) => [data.id, data]),
+  )
+  const got = observedEvents('service-requested', 'call', timeline, trace).map(({ event, data }) => {
     const { status = 'no response', response } = responses.get(data.id) ?? {}
     const text = `gets request ${data.id}: ${data.method} ${data.path} → ${status}`
     return withDetails(lineOf(event, text, focus), data, response)

@@ -19,7 +19,7 @@ export function addedPartitionSteps({ partition }: PartitionOffset, { partitions
   return [
     {
       step: { code: 'partition-added', text, time, event, operation: null, source: null, isAdded: true },
-      worth: WORTH,
+      priority: WORTH,
     },
   ]
 }

@@ -6,18 +6,18 @@ import { sendRequest } from '../../src/simulator/api/observations/service.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { shownWithin } from '../trace/words/phrases.ts'
-import { isChange, placeOf, queriesIn, type Query, restOfTransaction, workOf } from './service-queries.ts'
-import { factsOf, type Act, idsIn, isSameProcess } from './user-facts.ts'
+import { isWriteStatement, sinkOf, queriesIn, type Query, restOfTransaction, templateOf } from './service-queries.ts'
+import { observedEvents, type EventOfProcess, idsIn, isSameProcess } from './observed-events.ts'
 import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
-export interface Attempt extends Act {
+export interface Attempt extends EventOfProcess {
   readonly kind: 'send' | 'statement' | 'call'
   /** What follows the kind in a sentence: `to bills`, `POST https://example.com/bills`, or the statement. */
   readonly detail: string
   /** The topic, table or endpoint. It is the same for attempts that do the same work for different records. */
-  readonly place: string
+  readonly sink: string
   /** Distinguishes the kinds of access to one sink. For a statement, it is the text without its values. */
-  readonly work: string
+  readonly template: string
   /** The statement, the URL with the body, or each record of a send. */
   readonly contents: readonly string[]
   /** More of the statement or call, if `contents` cuts it off. */
@@ -27,7 +27,7 @@ export interface Attempt extends Act {
   /** The record ids that occur in its contents or headers. */
   readonly ids: readonly string[]
   /** The response, if there was one. */
-  readonly end: Pick<Act, 'index' | 'event'> | undefined
+  readonly end: Pick<EventOfProcess, 'index' | 'event'> | undefined
   /** The content of a successful response, such as the first rows. */
   readonly result: string | undefined
   /** The request headers. Only HTTP calls have them. */
@@ -57,23 +57,23 @@ export const attemptsIn = (timeline: Timeline, trace: ColumnarTrace): Attempt[] 
   )
 
 function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
-  const stored = factsOf('service-stored', 'call', timeline, trace)
-  const refusals = factsOf('service-refused', 'retry', timeline, trace)
-  return factsOf('service-sent', 'call', timeline, trace).flatMap(({ data: { id, batches }, ...send }) =>
+  const stored = observedEvents('service-stored', 'call', timeline, trace)
+  const refusals = observedEvents('service-refused', 'retry', timeline, trace)
+  return observedEvents('service-sent', 'call', timeline, trace).flatMap(({ data: { id, batches }, ...send }) =>
     batches.map(({ topic, partition, records }): Attempt => {
-      const isAfter = (one: Act): boolean => one.index > send.index && isSameProcess(one, send)
+      const isAfter = (one: EventOfProcess): boolean => one.index > send.index && isSameProcess(one, send)
       const success = stored.find(
         one => one.data.id === id && one.data.topic === topic && one.data.partition === partition && isAfter(one),
       )
       const request = sendRequest(partitionName(topic, partition))
       const refusal = success ? undefined : refusals.find(one => one.data.request === request && isAfter(one))
-      const [detail, place, ids] = [`to ${topic}`, sinkName('topic', topic), idsIn(records.join(' '))]
+      const [detail, sink, ids] = [`to ${topic}`, sinkName('topic', topic), idsIn(records.join(' '))]
       return {
         ...send,
         kind: 'send',
         detail,
-        place,
-        work: place,
+        sink,
+        template: sink,
         contents: records,
         isRefused: false,
         isInjected: false,
@@ -88,7 +88,7 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
 }
 
 function statementsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
-  const hits = factsOf('dependency-failed', 'failed', timeline, trace)
+  const hits = observedEvents('dependency-failed', 'failed', timeline, trace)
   return queriesIn(timeline, trace).map(query => {
     const { data, end, ...act } = query
     const error = end?.data.error ?? undefined
@@ -96,12 +96,12 @@ function statementsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       ...act,
       kind: 'statement',
       detail: shownWithin(data.sql, LONGEST),
-      place: placeOf(data),
-      work: workOf(data),
+      sink: sinkOf(data),
+      template: templateOf(data),
       contents: [data.sql],
       uncut: data.uncut,
       query,
-      isWrite: isChange(data),
+      isWrite: isWriteStatement(data),
       ids: idsIn(data.uncut ?? data.sql),
       end,
       result: error === undefined ? end?.data.result : undefined,
@@ -130,14 +130,18 @@ export function withTransactionEnd(attempt: Attempt, queries: readonly Query[]):
 
 /** An error is not fatal if a later write in the same transaction succeeds. */
 const isFatal = (failed: Query, transaction: readonly Query[]): boolean =>
-  !transaction.some(({ index, data, end }) => index > failed.index && isChange(data) && end?.data.error === null)
+  !transaction.some(
+    ({ index, data, end }) => index > failed.index && isWriteStatement(data) && end?.data.error === null,
+  )
 
 /** Lists the HTTP calls. A stubbed endpoint responds immediately, unless a fault hits the call. */
 export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
-  const hits = factsOf('dependency-failed', 'failed', timeline, trace).filter(({ data }) => data.operation === 'call')
-  const calls = factsOf('service-called', 'call', timeline, trace)
+  const hits = observedEvents('dependency-failed', 'failed', timeline, trace).filter(
+    ({ data }) => data.operation === 'call',
+  )
+  const calls = observedEvents('service-called', 'call', timeline, trace)
   // A call to another program of the trial takes time, so it is traced twice: when it starts and when it returns.
-  const pending = factsOf('service-awaits-call', 'call', timeline, trace).filter(
+  const pending = observedEvents('service-awaits-call', 'call', timeline, trace).filter(
     one => !calls.some(call => call.index > one.index && call.data.url === one.data.url && isSameProcess(call, one)),
   )
   return [...calls, ...pending].map(({ data: given, ...call }, nth) => {
@@ -161,14 +165,14 @@ export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
     )
     const injected = hit?.data.error
     const isAnswered = injected !== 'no-response' && nth < calls.length
-    const place = `${method} ${url.replace(/\?.*/s, '').replace(RECORD_IDS, '{id}')}`
+    const sink = `${method} ${url.replace(/\?.*/s, '').replace(RECORD_IDS, '{id}')}`
     return {
       ...call,
       event: { ...call.event, source: call.event.source ?? hit?.event.source ?? null },
       kind: 'call',
       detail: `${method} ${shownWithin(shownUrl(url), LONGEST)}`,
-      place,
-      work: method,
+      sink,
+      template: method,
       contents: [`${url} ${body}`.trim()],
       uncut: uncut && `${url} ${uncut}`,
       isRefused: (status ?? 0) >= 300 || injected === 'reset-before' || injected === 'response',

@@ -7,13 +7,13 @@ import type { StoryStep } from './story.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
 /** Returns whether the step is a commit that rewound the group to the record or before it. */
-export const goesBack = ({ code }: StoryStep): boolean => code === 'committed-back'
+export const isRewind = ({ code }: StoryStep): boolean => code === 'committed-back'
 
 /** Assigns priorities to commit steps. `isWritten` says that the story also shows the write of the record's row. */
 export function rankCommits(steps: readonly StoryStep[], isWritten: boolean): RankedStep[] {
   // A rewinding commit ranks highest, because it is the reason why the record is processed again.
-  const ordinary = isWritten && !steps.some(goesBack) ? 3 : 8
-  return steps.map(step => ({ step, worth: goesBack(step) ? 9 : ordinary }))
+  const ordinary = isWritten && !steps.some(isRewind) ? 3 : 8
+  return steps.map(step => ({ step, priority: isRewind(step) ? 9 : ordinary }))
 }
 
 /** Returns each group's first commit past the record, and the first later commit that rewound to it or before it. */

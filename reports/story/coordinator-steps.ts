@@ -20,7 +20,7 @@ export function coordinatorSteps(given: readonly StoryStep[], timeline: Timeline
     const isRefused = step.code === 'commit-failed' && step.error.startsWith('REBALANCE_IN_PROGRESS')
     return isRefused ? rebalanceSteps(step.client, event, timeline) : []
   })
-  return steps.map(step => ({ step, worth: step.code === 'rebalance' ? REBALANCE_WORTH : EXPIRY_WORTH }))
+  return steps.map(step => ({ step, priority: step.code === 'rebalance' ? REBALANCE_WORTH : EXPIRY_WORTH }))
 }
 
 /** The last removal of offsets that had been committed for the partition. */

@@ -6,7 +6,7 @@ import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
-import { isHarness } from './telling-events.ts'
+import { isHarness } from './relevant-events.ts'
 
 /** The kinds of step that can do the damage. Reads, commits and log lines usually only give context. */
 const HARMS: ReadonlySet<StoryStep['code']> = new Set([
@@ -29,7 +29,7 @@ const isRepeat = (step: StoryStep): boolean => 'isRepeat' in step && step.isRepe
 interface Run {
   readonly timeline: Timeline
   readonly history: readonly Operation[]
-  readonly isOfUser: boolean
+  readonly isUserFinding: boolean
   readonly cause?: Cause | undefined
 }
 
@@ -47,7 +47,7 @@ function stepOfCause({ source, evidence }: Cause, steps: readonly StoryStep[]): 
 
 export function withDecisiveStep(
   steps: readonly StoryStep[],
-  { timeline, history, isOfUser, cause }: Run,
+  { timeline, history, isUserFinding, cause }: Run,
 ): StoryStep[] {
   if (steps.some(({ isDecisive }) => isDecisive)) return [...steps]
   const readFrom = history.find(operation => operation['drain'] === true)?.time ?? Infinity
@@ -62,7 +62,7 @@ export function withDecisiveStep(
   const decisive =
     (cause && stepOfCause(cause, earlier)) ??
     earlier.find(({ code }) => code === 'waiting' && !earlier.some(step => step.code === 'cause')) ??
-    (isOfUser ? (earlier.findLast(isHarm) ?? earlier.findLast(isRepeat)) : undefined) ??
+    (isUserFinding ? (earlier.findLast(isHarm) ?? earlier.findLast(isRepeat)) : undefined) ??
     earlier.findLast(({ code }) => code !== 'event' && code !== 'fault' && code !== 'sent') ??
     timed.at(-1)
   return steps.map(step => (step === decisive ? { ...step, isDecisive: true } : step))

@@ -2,45 +2,45 @@
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { PartitionOffset } from './find-subject.ts'
-import { isHarness } from './telling-events.ts'
-import { type Fact, factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
-import type { LoggedRun } from './work-log.ts'
+import { isHarness } from './relevant-events.ts'
+import { type TracedEvent, observedEvents, idsIn, isSameProcess, processOf } from './observed-events.ts'
+import type { ObservedRun } from './operation-log.ts'
 
-export interface WritingStep {
+export interface ServiceInput {
   readonly id: string
   /** A name such as `record 1000017` or `request 1000017`. */
   readonly name: string
 }
 
 /** The period during which one process was handling a record or a request. */
-export interface WriterDelivery {
-  readonly writer: WritingStep
+export interface InputDelivery {
+  readonly input: ServiceInput
   /** The record's partition and offset, or undefined for an HTTP request. */
   readonly record: PartitionOffset | undefined
   /** The input's own id, followed by all ids in its contents. */
   readonly ids: readonly string[]
   /** Identifies the topic and the consuming program, because a downstream program may get a record with the same id. */
   readonly route: string
-  readonly start: Fact<'client-polled'> | Fact<'service-requested'>
+  readonly start: TracedEvent<'client-polled'> | TracedEvent<'service-requested'>
   /** The index of the event that ends the delivery: its commit, its response, or a redelivery to the same process. */
-  readonly until: number
+  readonly endIndex: number
   /** The previous delivery of this id on the same route. */
-  readonly previous: WriterDelivery | undefined
+  readonly previous: InputDelivery | undefined
 }
 
-type Start = Pick<WriterDelivery, 'record' | 'ids' | 'start'> & { readonly id: string; readonly source: string }
+type Start = Pick<InputDelivery, 'record' | 'ids' | 'start'> & { readonly id: string; readonly source: string }
 
 /** Returns the deliveries in chronological order. */
-export function deliveriesIn(run: LoggedRun): WriterDelivery[] {
+export function deliveriesIn(run: ObservedRun): InputDelivery[] {
   const { timeline, trace, programs } = run
   const starts = startsIn(run)
   const byId = groupBy(starts, ({ id }) => id)
-  const commits = groupBy(factsOf('service-commits', 'call', timeline, trace), processOf)
-  const responses = groupBy(factsOf('service-responded', 'call', timeline, trace), ({ data }) => String(data.id))
-  const writers = new Map<string, WritingStep>()
-  const latest = new Map<string, WriterDelivery>()
+  const commits = groupBy(observedEvents('service-commits', 'call', timeline, trace), processOf)
+  const responses = groupBy(observedEvents('service-responded', 'call', timeline, trace), ({ data }) => String(data.id))
+  const writers = new Map<string, ServiceInput>()
+  const latest = new Map<string, InputDelivery>()
   return starts.map(({ id, source, record, ids, start }) => {
-    const isLater = (one: Start['start'] | Fact<'service-responded'>) =>
+    const isLater = (one: Start['start'] | TracedEvent<'service-responded'>) =>
       one.index > start.index && isSameProcess(one, start)
     const isPassed = (at: { topic: string; partition: number; offset: number }): boolean =>
       at.offset > record!.offset && partitionName(at.topic, at.partition) === record!.partition
@@ -51,16 +51,24 @@ export function deliveriesIn(run: LoggedRun): WriterDelivery[] {
     const writer = writers.get(id) ?? { id, name: `${record ? 'record' : 'request'} ${id}` }
     const route = `${source} ${programs?.get(start.event.host) ?? ''}`
     const until = Math.min(end?.index ?? Infinity, again?.start.index ?? Infinity)
-    const delivery = { writer, record, ids, route, start, until, previous: latest.get(`${id} ${route}`) }
+    const delivery = {
+      input: writer,
+      record,
+      ids,
+      route,
+      start,
+      endIndex: until,
+      previous: latest.get(`${id} ${route}`),
+    }
     writers.set(id, writer)
     latest.set(`${id} ${route}`, delivery)
     return delivery
   })
 }
 
-function startsIn({ timeline, trace, inputs = [] }: LoggedRun): Start[] {
-  const sent = new Map(inputs.map(({ id, place }) => [`${place?.partition} ${place?.offset}`, String(id)]))
-  const records = factsOf('client-polled', 'polled', timeline, trace)
+function startsIn({ timeline, trace, inputs = [] }: ObservedRun): Start[] {
+  const sent = new Map(inputs.map(({ id, record: place }) => [`${place?.partition} ${place?.offset}`, String(id)]))
+  const records = observedEvents('client-polled', 'polled', timeline, trace)
     .filter(({ data, event }) => data.isFetched === true && !isHarness(event.host))
     .flatMap(start =>
       start.data.partitions.flatMap(({ topic, partition: number, firstOffset, lastOffset }) =>
@@ -73,7 +81,7 @@ function startsIn({ timeline, trace, inputs = [] }: LoggedRun): Start[] {
         }).flat(),
       ),
     )
-  const requests = factsOf('service-requested', 'call', timeline, trace).map((start): Start => {
+  const requests = observedEvents('service-requested', 'call', timeline, trace).map((start): Start => {
     const { id, path, body, headers = [] } = start.data
     const ids = [String(id), ...idsIn([path, body, ...headers].join(' '))]
     return { id: String(id), source: '', record: undefined, ids, start }

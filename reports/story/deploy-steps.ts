@@ -2,9 +2,9 @@
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { exitText } from '../trace/words/deploys.ts'
-import type { ServiceRun } from './service-steps.ts'
+import type { ServiceRun } from './service-run.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { type Act, factsOf, processOf } from './user-facts.ts'
+import { type EventOfProcess, observedEvents, processOf } from './observed-events.ts'
 
 const GRACE_PERIOD = '`gracePeriodMs` says how long it may take.'
 
@@ -21,12 +21,12 @@ export function endInDeploy(stop: TimelineEvent, trace: ColumnarTrace, verb?: st
 
 /** Adds the deploy's steps for each process whose exit, or whose activity after SIGTERM, is already in the story. */
 export function withDeploys(story: readonly StoryStep[], { timeline, trace, nameOf }: ServiceRun): StoryStep[] {
-  const signals = factsOf('service-signalled', 'note', timeline, trace)
-  const stops = factsOf('process-stopped', 'stopped', timeline, trace)
-  const told = ({ index, event }: Act, hint = ''): StoryStep =>
+  const signals = observedEvents('service-signalled', 'note', timeline, trace)
+  const stops = observedEvents('process-stopped', 'stopped', timeline, trace)
+  const told = ({ index, event }: EventOfProcess, hint = ''): StoryStep =>
     stepAt({ code: 'deploy' }, `${nameOf(event.host)} ${event.text}. ${hint}`.trim(), index, event)
   let steps = [...story]
-  for (const exit of factsOf('service-exited', 'note', timeline, trace)) {
+  for (const exit of observedEvents('service-exited', 'note', timeline, trace)) {
     const own = signals.filter(signal => processOf(signal) === processOf(exit))
     const end = stops.find(stop => processOf(stop) === processOf(exit))?.index ?? exit.index
     const isInShutdown = ({ event }: StoryStep): boolean =>

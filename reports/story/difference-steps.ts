@@ -4,51 +4,58 @@
  */
 import { shownWithin } from '../trace/words/phrases.ts'
 import { attemptText, hasSucceeded } from './attempts.ts'
-import { isSurelyOf } from './compare-runs.ts'
+import { surelyBelongsTo } from './compare-runs.ts'
 import type { FirstDifference, DeletedRecord } from './first-difference.ts'
 import { injectedErrorSteps } from './service-failures.ts'
 import { isControl } from './service-queries.ts'
-import type { ServiceRun } from './service-steps.ts'
+import type { ServiceRun } from './service-run.ts'
 import { accessStep, deliverySteps, transactionEndSteps } from './state-steps.ts'
-import { type StoryStep, untimed } from './story.ts'
-import { mayHaveChanged, type Work, workLog } from './work-log.ts'
-import { isSameProcess } from './user-facts.ts'
+import { type StoryStep, untimedStep } from './story.ts'
+import { mayHaveWritten, type ServiceOperation, operationLog } from './operation-log.ts'
+import { isSameProcess } from './observed-events.ts'
 
 const LONGEST = 200
 const MAX_STEPS = 10
 
-const isRead = ({ isWrite, query }: Work): boolean => !isWrite && !(query && isControl(query.data))
+const isRead = ({ isWrite, query }: ServiceOperation): boolean => !isWrite && !(query && isControl(query.data))
 
-const stepsFor = (works: readonly (Work | undefined)[], run: ServiceRun): StoryStep[] =>
+const stepsFor = (works: readonly (ServiceOperation | undefined)[], run: ServiceRun): StoryStep[] =>
   works.flatMap(one => (one ? accessStep(one, run) : []))
 
-const decisiveSteps = (work: Work | undefined, run: ServiceRun): StoryStep[] =>
+const decisiveSteps = (work: ServiceOperation | undefined, run: ServiceRun): StoryStep[] =>
   stepsFor([work], run).map(step => ({ ...step, isDecisive: true }))
 
 /** Returns the most important steps first, because a story has limited room. */
-export function differenceSteps(difference: FirstDifference, decisive: Work | undefined, run: ServiceRun): StoryStep[] {
-  const { kind, writer, delivery, write, counterpart, reason, overwritten, comparison } = difference
-  const { works, deliveries } = workLog(run)
-  const other = reason?.other?.own
-  const isConcurrent = other !== undefined && !reason!.other!.isSeen
-  const sameRead = works.findLast(
-    one => isConcurrent && one.step === reason!.work.step && one.during.some(it => other.during.includes(it)),
+export function differenceSteps(
+  difference: FirstDifference,
+  decisive: ServiceOperation | undefined,
+  run: ServiceRun,
+): StoryStep[] {
+  const { kind, input, delivery, write, counterpart, reason, overwritten, comparison } = difference
+  const { operations, deliveries } = operationLog(run)
+  const other = reason?.racingWrite?.own
+  const isConcurrent = other !== undefined && !reason!.racingWrite!.isVisible
+  const sameRead = operations.findLast(
+    one =>
+      isConcurrent &&
+      one.signature === reason!.operation.signature &&
+      one.deliveries.some(it => other.deliveries.includes(it)),
   )
-  const own = comparison.workFor(writer.id).filter(one => kind !== 'missing' || isSurelyOf(one, writer.id))
+  const own = comparison.operationsFor(input.id).filter(one => kind !== 'missing' || surelyBelongsTo(one, input.id))
   // If the wrong value came from the process's memory, its previous write of this kind shows where it originated.
-  const ownEarlier = works.findLast(
+  const ownEarlier = operations.findLast(
     one =>
       kind === 'changed' &&
       !reason &&
       one.index < write.index &&
-      one.step === write.step &&
+      one.signature === write.signature &&
       isSameProcess(one, write) &&
-      mayHaveChanged(one),
+      mayHaveWritten(one),
   )
   const repeated = deliveries.find(({ start, previous }) => start === delivery?.start && previous)
   // A write that was never committed is explained by the statement at which its transaction broke off.
   const interruption =
-    decisive?.transaction && works.find(one => one.transaction === decisive.transaction && !hasSucceeded(one))
+    decisive?.transaction && operations.find(one => one.transaction === decisive.transaction && !hasSucceeded(one))
   const steps = [
     ...decisiveSteps(decisive, run),
     ...(kind === 'missing' ? [missingStep(difference)] : stepsFor([write], run)),
@@ -59,23 +66,23 @@ export function differenceSteps(difference: FirstDifference, decisive: Work | un
       .flatMap(one => (one ? deliverySteps(one, run) : []))
       .filter(({ code }) => code !== 'committed' || kind === 'missing'),
     ...(kind === 'missing' && delivery && !decisive ? injectedErrorSteps(delivery, run) : []),
-    ...stepsFor(own.filter(one => mayHaveChanged(one) && one.index <= difference.index).slice(-3), run),
-    ...stepsFor([reason?.work ?? own.findLast(one => isRead(one) && one.index <= difference.index)], run),
+    ...stepsFor(own.filter(one => mayHaveWritten(one) && one.index <= difference.index).slice(-3), run),
+    ...stepsFor([reason?.operation ?? own.findLast(one => isRead(one) && one.index <= difference.index)], run),
   ]
   return steps.filter(({ event }, at) => steps.findIndex(one => one.event === event) === at).slice(0, MAX_STEPS)
 }
 
-function missingStep({ writer, write }: FirstDifference): StoryStep {
+function missingStep({ input, write }: FirstDifference): StoryStep {
   const what = write.query ? shownWithin(write.contents[0]!, LONGEST) : `the ${attemptText(write)}`
-  const step = untimed({ code: 'not-written' }, `Only the reference run has this write for ${writer.name}: ${what}.`)
+  const step = untimedStep({ code: 'not-written' }, `Only the reference run has this write for ${input.name}: ${what}.`)
   return { ...step, source: write.event.source }
 }
 
 export function removalSteps({ stored, removal }: DeletedRecord, run: ServiceRun): StoryStep[] {
-  const isTogether = ({ transaction }: Work): boolean =>
+  const isTogether = ({ transaction }: ServiceOperation): boolean =>
     transaction !== undefined && transaction === removal.transaction
-  const read = workLog(run).works.findLast(one => isRead(one) && isTogether(one) && one.index < removal.index)
-  const failed = workLog(run).works.findLast(
+  const read = operationLog(run).operations.findLast(one => isRead(one) && isTogether(one) && one.index < removal.index)
+  const failed = operationLog(run).operations.findLast(
     one => one.isWrite && one.isInterrupted && one.ids.includes(stored.ids[0]!),
   )
   return [...decisiveSteps(removal, run), ...stepsFor([stored, read, failed], run), ...transactionEndSteps(stored, run)]

@@ -39,5 +39,5 @@ export function eventAt({ events }: Timeline, time: number, { kind, partition, h
  * offsets that were committed before it, and how groups divided their partitions, were about other records. Earlier
  * events of brokers may still have led to the failure.
  */
-export const isBefore = ({ host, kind, time }: TimelineEvent, since: number): boolean =>
+export const predatesRecord = ({ host, kind, time }: TimelineEvent, since: number): boolean =>
   time < since && (host.startsWith('client') || kind === 'committed-offset' || kind === 'group')

@@ -5,24 +5,24 @@ import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
 import { beginningOf, lastWhere } from '../trace/timeline/causes.ts'
 import { chainTo } from '../trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
-import { isNews, stepAt, type StoryStep } from './story.ts'
-import { factsOf } from './user-facts.ts'
+import { isNotCoveredBy, stepAt, type StoryStep } from './story.ts'
+import { observedEvents } from './observed-events.ts'
 import { violationOf } from './violation.ts'
-import { type BrokenRun, whatBroke } from './what-broke.ts'
+import { type RunWithStory, whatBroke } from './what-broke.ts'
 
 /** Up to this many faults are all shown, because the run may be the replay of a shrunk plan. */
 const FEW_FAULTS = 3
 const SOON_US = 1_000_000
 
 /** Its `story` has the steps that were found so far. */
-export type FaultyRun = BrokenRun & { readonly isMinimal?: boolean }
+export type FaultStepsRun = RunWithStory & { readonly isMinimal?: boolean }
 
 /** The steps for those faults of the failure that the story lacks. */
-export function faultSteps(finding: Finding, run: FaultyRun): StoryStep[] {
+export function faultSteps(finding: Finding, run: FaultStepsRun): StoryStep[] {
   const { timeline, story } = run
   // A fault after a monitor's finding cannot have caused it.
   const until = violationOf(finding)?.time ?? Infinity
-  const choices = run.isMinimal === true ? choiceSteps([], 0, until, timeline).filter(isNews(story)) : []
+  const choices = run.isMinimal === true ? randomFaultSteps([], 0, until, timeline).filter(isNotCoveredBy(story)) : []
   const faults = neededFaults(finding, until, run).flatMap(index => {
     const event = timeline.events[index]!
     if (story.some(step => tellsFault(step, event, timeline))) return []
@@ -36,7 +36,7 @@ export function faultSteps(finding: Finding, run: FaultyRun): StoryStep[] {
  * Chooses the faults to show. Faults that caused an error in the story have priority. Then come the last faults in the
  * causal chain of the failure or, if there are none, those that hit a client around one of its steps.
  */
-function neededFaults(finding: Finding, until: number, run: FaultyRun): number[] {
+function neededFaults(finding: Finding, until: number, run: FaultStepsRun): number[] {
   const { timeline, story } = run
   const { events, faults } = timeline
   const all = events.flatMap(({ code, kind, time }, index) =>
@@ -65,10 +65,10 @@ function neededFaults(finding: Finding, until: number, run: FaultyRun): number[]
  * Finds the faults that were active when a client got an injected error at a step of the story. They need their own
  * search, because a database fault names no client, and no Kafka message leads back to it.
  */
-function faultsBehindErrors({ timeline, trace, story }: FaultyRun): number[] {
+function faultsBehindErrors({ timeline, trace, story }: FaultStepsRun): number[] {
   const { events, faults } = timeline
   const told = story.flatMap(({ event }) => (event === null || events[event]!.kind === 'fault' ? [] : event))
-  const hits = factsOf('dependency-failed', 'failed', timeline, trace).filter(({ index, data }) => {
+  const hits = observedEvents('dependency-failed', 'failed', timeline, trace).filter(({ index, data }) => {
     // A step refers to the start of its operation, which is the client's last event before the error.
     const last = lastWhere(events, index, ({ host, kind }) => host === data.client && kind !== 'fault')
     return told.includes(index) || told.includes(last)
@@ -97,7 +97,12 @@ function tellsFault(step: StoryStep, fault: TimelineEvent, { events }: Timeline)
  * Returns steps for random events, such as broken connections, up to the time `to`. If the run has many, it keeps only
  * the first few since `from` that involve all of these hosts.
  */
-export function choiceSteps(hosts: readonly string[], from: number, to: number, { events }: Timeline): StoryStep[] {
+export function randomFaultSteps(
+  hosts: readonly string[],
+  from: number,
+  to: number,
+  { events }: Timeline,
+): StoryStep[] {
   const all = events.flatMap((event, index) => (event.code === 'random-choice' ? [{ event, index }] : []))
   const isNear = ({ time, involved }: TimelineEvent): boolean =>
     time >= from && hosts.every(host => involved.includes(host))

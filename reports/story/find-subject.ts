@@ -5,7 +5,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { reportedIds, userText } from './finding-fields.ts'
-import type { Fact, RowWrite } from './user-facts.ts'
+import type { TracedEvent, RowWrite } from './observed-events.ts'
 import { RECORD_ID } from '../../src/base/record-ids.ts'
 
 export interface PartitionOffset {
@@ -14,7 +14,10 @@ export interface PartitionOffset {
 }
 
 /** Returns whether a poll or a fetch returned the record. */
-export const holds = ({ data }: Pick<Fact<'client-polled'>, 'data'>, { partition, offset }: PartitionOffset): boolean =>
+export const containsRecord = (
+  { data }: Pick<TracedEvent<'client-polled'>, 'data'>,
+  { partition, offset }: PartitionOffset,
+): boolean =>
   data.partitions.some(
     one =>
       partitionName(one.topic, one.partition) === partition && one.firstOffset <= offset && one.lastOffset >= offset,
@@ -80,7 +83,7 @@ function subjectInText(
   const whole = rows.filter(row => hasName(title, row)).sort((a, b) => b.length - a.length)[0]
   // The 4 in the row `jobs-0/4` is an offset, so the row does not belong to the record with the id 4.
   const isOfOther = (row: string): boolean => {
-    const at = records.length === 0 ? null : placeNamed(row, timeline)
+    const at = records.length === 0 ? null : parsePartitionOffset(row, timeline)
     return at !== null && !records.some(one => one.key === at.partition && one.offset === at.offset)
   }
   const words = wordsOf(title)
@@ -91,7 +94,7 @@ function subjectInText(
     const row = whole ?? rows.find(one => isRowOf(one, name) && !isOfOther(one)) ?? null
     const record =
       place ??
-      placeNamed(name, timeline) ??
+      parsePartitionOffset(name, timeline) ??
       (/^\d+$/.test(name) && isPlace(name, title) ? null : findRecord(name, nounBefore(name, words), timeline))
     if (row === null && record === null) continue
     if (place !== null && !/\d/.test(name)) return { id: name, name: `the record at offset ${offset}`, row, record }
@@ -158,7 +161,7 @@ function isPlace(number: string, title: string): boolean {
 const BEFORE_PLACES = /^(?:partitions?|offsets?|from|to|at|of|in|and|or|until|after|before|between|is|was)$/i
 
 /** Parses `orders-0/12` as a partition and an offset. `0/12` is accepted too, if only one topic has such a record. */
-export function placeNamed(name: string, { partitions }: Timeline): PartitionOffset | null {
+export function parsePartitionOffset(name: string, { partitions }: Timeline): PartitionOffset | null {
   const [, place, offset] = /^(?:(.+)[/@:])(\d+)$/.exec(name) ?? []
   if (place === undefined) return null
   const found = Object.entries(partitions).filter(
@@ -192,7 +195,7 @@ function findRecord(name: string, noun: string, { partitions }: Timeline): Parti
     /** Offsets ascend, so after the first match no record of this partition can be an earlier one. */
     let isBehind = false
     for (const [offset, text] of Object.entries(records)) {
-      const fits = fitOf(text, name)
+      const fits = matchScore(text, name)
       const fit = fits + named
       if (fits === 0 || fit < most) continue
       isOnly = fit > most
@@ -204,17 +207,17 @@ function findRecord(name: string, noun: string, { partitions }: Timeline): Parti
       most = fit
     }
   }
-  return isOnly || most % IS_NAMED >= IS_ID ? best : null
+  return isOnly || most % IS_NAMED >= ID_MATCH ? best : null
 }
 
 /** When a broker first stored the record. */
 function writtenAt({ partition, offset }: PartitionOffset, partitions: Timeline['partitions']): number {
   const batches = Object.values(partitions[partition]!.replicas).flatMap(replica => replica.batches)
-  const holds = batches.filter(({ firstOffset, lastOffset }) => firstOffset <= offset && lastOffset >= offset)
-  return Math.min(...holds.map(({ from }) => from))
+  const containsRecord = batches.filter(({ firstOffset, lastOffset }) => firstOffset <= offset && lastOffset >= offset)
+  return Math.min(...containsRecord.map(({ from }) => from))
 }
 
-export const IS_ID = 3
+export const ID_MATCH = 3
 /** A long number counts as an id wherever it occurs in the record. */
 const LONG_ID = /^\d{7,}$/
 /** The bonus for records of a topic that the title names. It exceeds every score of `fitOf`. */
@@ -224,14 +227,14 @@ const IS_NAMED = 10
  * Scores how well a name matches a record: 3 for the whole value or an id in it, 2 for the key, 1 for another part of
  * the text, and 0 for no match.
  */
-export function fitOf(text: string, name: string): number {
+export function matchScore(text: string, name: string): number {
   if (!hasName(text, name)) return 0
-  if (LONG_ID.test(name)) return IS_ID
+  if (LONG_ID.test(name)) return ID_MATCH
   const split = text.indexOf(': ')
   const [key, value] = split < 0 ? ['', text] : [text.slice(0, split), text.slice(split + 2)]
-  if (value === name) return IS_ID
+  if (value === name) return ID_MATCH
   const escaped = name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
-  if (new RegExp(`"\\w*id":\\s*"?${escaped}"?\\s*[,}]`, 'i').test(value)) return IS_ID
+  if (new RegExp(`"\\w*id":\\s*"?${escaped}"?\\s*[,}]`, 'i').test(value)) return ID_MATCH
   if (key === name) return 2
   // A short number elsewhere in the record could mean anything.
   return /^\d+$/.test(name) ? 0 : 1

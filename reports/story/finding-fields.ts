@@ -15,7 +15,7 @@ import { isInSink } from './row-match.ts'
  * Returns the `sinks` setting that would accept a failure, or an empty string if that would hide a loss. A column that
  * a lost write left unchanged looks like any other differing column, so only the cause reveals the loss.
  */
-export function acceptingEntry(finding: Finding, causes: readonly Cause[] = []): string | undefined {
+export function acceptingSetting(finding: Finding, causes: readonly Cause[] = []): string | undefined {
   const entry = finding.status === 'bad' ? builtInEvidence(finding).accept : undefined
   const hidesLoss = stateEvidenceOf(finding) !== undefined && causes.some(losesWork)
   const hidesRollback =
@@ -25,10 +25,10 @@ export function acceptingEntry(finding: Finding, causes: readonly Cause[] = []):
 }
 
 /** Whether the service also gets this error without faults. An error begins with its code, or is an HTTP status. */
-export function isBaselineError(finding: Finding, { place, error }: Pick<Attempt, 'place' | 'error'>): boolean {
+export function isBaselineError(finding: Finding, { sink, error }: Pick<Attempt, 'sink' | 'error'>): boolean {
   const { baselineErrors = [] } = builtInEvidence(finding)
   const code = error?.replace(/^status /, '').split(' ', 1)[0]
-  return baselineErrors.some(known => known.code === code && isInSink(place, known.place))
+  return baselineErrors.some(known => known.code === code && isInSink(sink, known.place))
 }
 
 /**
@@ -38,7 +38,7 @@ export const userText = (finding: Finding): string =>
   finding.isBuiltIn ? (builtInEvidence(finding).crashes?.[0]?.reason ?? '') : finding.title
 
 /** Returns whether a user's `check` named the anomaly. The same name may mean something else in our catalogue. */
-export const isOwnAnomaly = ({ isUsers, isBuiltIn }: Finding): boolean => isUsers === true && isBuiltIn !== true
+export const isUserAnomaly = ({ isUsers, isBuiltIn }: Finding): boolean => isUsers === true && isBuiltIn !== true
 
 /** The ids of the records or requests that a built-in check reports. */
 export function reportedIds(finding: Finding): readonly string[] {
@@ -49,17 +49,17 @@ export function reportedIds(finding: Finding): readonly string[] {
 export const isAboutId = (finding: Finding, id: number): boolean =>
   reportedIds(finding).includes(String(id)) || hasName(userText(finding), String(id))
 
-export const isHandedOn = (finding: Finding): boolean => builtInEvidence(finding).isHandedOn === true
+export const isForwardedRecord = (finding: Finding): boolean => builtInEvidence(finding).isHandedOn === true
 
-export const isOfMissingResult = ({ isBuiltIn, anomaly }: Finding): boolean =>
+export const reportsMissingResult = ({ isBuiltIn, anomaly }: Finding): boolean =>
   isBuiltIn === true && anomaly === 'never-handled'
 
-export const isOfDuplicate = (finding: Finding): boolean =>
+export const reportsDuplicate = (finding: Finding): boolean =>
   finding.isBuiltIn
     ? builtInEvidence(finding).copies !== undefined
     : /twice|duplicate|double|repeat|\d times|more than once/i.test(`${finding.anomaly} ${finding.title}`)
 
-export const isOfReordering = (finding: Finding): boolean =>
+export const reportsReordering = (finding: Finding): boolean =>
   finding.isBuiltIn
     ? builtInEvidence(finding).later !== undefined
     : /\b(?:out.of.order|reorder|overt[ao]|key.order|wrong.order)/i.test(`${finding.anomaly} ${finding.title}`)

@@ -5,9 +5,9 @@ import type { Finding } from '../../checkers/contract.ts'
 import { groupLeftIn } from '../trace/timeline/event-codes.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import { places } from '../trace/words/phrases.ts'
+import { partitionList } from '../trace/words/phrases.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { type Act, factsOf } from './user-facts.ts'
+import { type EventOfProcess, observedEvents } from './observed-events.ts'
 
 interface Run {
   readonly finding: Finding
@@ -25,12 +25,12 @@ export function handoverSteps(story: readonly StoryStep[], run: Run): StoryStep[
   const { events } = timeline
   const told = story.flatMap(({ event }) => events[event ?? -1] ?? [])
   const hosts = new Set([...story, ...told].map(({ host }) => host))
-  const isRelevant = ({ event }: Act, former: Act): boolean =>
+  const isRelevant = ({ event }: EventOfProcess, former: EventOfProcess): boolean =>
     event.time >= from && event.time <= to && (hosts.has(event.host) || hosts.has(former.event.host))
   const stepOf = (code: 'assigned' | 'member-removed' | 'producer-initialized', at: number): StoryStep =>
     stepAt({ code }, `${nameOf(events[at]!.host)} ${events[at]!.text}.`, at, events[at]!)
 
-  const changes = factsOf('client-rebalance', 'group', timeline, trace)
+  const changes = observedEvents('client-rebalance', 'group', timeline, trace)
   const rebalances = changes.flatMap((taken, at) => {
     const { groupId, change } = taken.data
     const isShared = (name: string): boolean => name !== groupId && taken.event.about.includes(name)
@@ -45,7 +45,7 @@ export function handoverSteps(story: readonly StoryStep[], run: Run): StoryStep[
     const assigned = stepOf('assigned', taken.index)
     if (former.data.change === 'revoked') {
       const owner = nameOf(former.event.host)
-      const text = `A rebalance of group ${groupId} revokes ${places(former.data.partitions)} from ${owner}.`
+      const text = `A rebalance of group ${groupId} revokes ${partitionList(former.data.partitions)} from ${owner}.`
       return { isOfRecords, steps: [stepAt({ code: 'revoked' }, text, former.index, former.event), assigned] }
     }
     if (former.event.host === taken.event.host) return []
@@ -58,7 +58,7 @@ export function handoverSteps(story: readonly StoryStep[], run: Run): StoryStep[
   })
   const rebalance = rebalances.findLast(({ isOfRecords }) => isOfRecords) ?? rebalances.at(-1)
 
-  const starts = factsOf('client-transaction', 'transaction', timeline, trace).filter(
+  const starts = observedEvents('client-transaction', 'transaction', timeline, trace).filter(
     ({ data }) => data.phase === 'initialized',
   )
   const fencings = starts.map(({ index, event, data: { transactionalId } }, at): StoryStep[] => {

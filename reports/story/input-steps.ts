@@ -6,7 +6,7 @@ import { shownWithin } from '../trace/words/phrases.ts'
 import { findSubject, type PartitionOffset } from './find-subject.ts'
 import { reportedIds } from './finding-fields.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { factsOf, userFacts } from './user-facts.ts'
+import { observedEvents, clientActivity } from './observed-events.ts'
 import type { UserRun } from './user-steps.ts'
 
 /** A record or an HTTP request that the trial has sent to the user's code. */
@@ -23,7 +23,7 @@ export interface SentInput {
   /** Index of its invocation in the history. */
   readonly operation: number
   /** The record's partition and offset. It is null for a request, and if no client learned the offset. */
-  readonly place: PartitionOffset | null
+  readonly record: PartitionOffset | null
 }
 
 /** A story about more records than this is too hard to follow. The HTML report lists them all. */
@@ -53,7 +53,7 @@ export function namedInputSteps(run: UserRun, cause: Cause | undefined): StorySt
   const { finding, timeline, trace, nameOf } = run
   const followed = followedIds(finding, cause)
   const requests = followed.flatMap(id => {
-    const got = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => String(data.id) === id)
+    const got = observedEvents('service-requested', 'call', timeline, trace).find(({ data }) => String(data.id) === id)
     return got
       ? [stepAt({ code: 'request' }, `${nameOf(got.event.host)} ${got.event.text}.`, got.index, got.event)]
       : []
@@ -67,15 +67,15 @@ function namedRecordSteps(
 ): StoryStep[] {
   if (inputs.length === 0) return []
   const ids = idsIn(finding)
-  const subject = ids.length > 0 ? undefined : findSubject(finding, userFacts(timeline, trace).writes, timeline)
+  const subject = ids.length > 0 ? undefined : findSubject(finding, clientActivity(timeline, trace).writes, timeline)
   const record = subject?.record
-  const isNamed = ({ id, place }: SentInput): boolean =>
+  const isNamed = ({ id, record: place }: SentInput): boolean =>
     ids.includes(id) || (place !== null && place.partition === record?.partition && place.offset === record.offset)
   const records = inputs.filter(({ isRequest }) => !isRequest)
   // An input has one known offset, but a retry may have appended it at a second one, so also match by content.
   const textAt = (place: PartitionOffset | null | undefined): string | undefined =>
     place == null ? undefined : timeline.partitions[place.partition]?.records[place.offset]
-  const alike = records.filter(({ place }) => textAt(place) !== undefined && textAt(place) === textAt(record))
+  const alike = records.filter(({ record: place }) => textAt(place) !== undefined && textAt(place) === textAt(record))
   const named = records.some(isNamed) || alike.length > 1 ? records.filter(isNamed) : alike
   // A row may have many writers besides those that the story follows.
   const told = named.length > MAX_INPUTS ? named.filter(({ id }) => followed.includes(String(id))) : named

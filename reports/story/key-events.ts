@@ -2,7 +2,7 @@
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { KeyEvent } from '../report-model.ts'
 import type { StoryStep } from './story.ts'
-import { isHarness } from './telling-events.ts'
+import { isHarness } from './relevant-events.ts'
 
 /** If a run has more key events than this, those closest in time to a step are kept. */
 const MAX_EVENTS = 100

@@ -31,7 +31,7 @@ export function lostMembershipSteps(
   return [
     {
       step: { code: 'member-removed', text, time, event: index, operation: null, source: null, isAdded: true },
-      worth: WORTH,
+      priority: WORTH,
     },
   ]
 }

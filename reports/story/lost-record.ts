@@ -9,7 +9,7 @@ import { isSameBatch } from '../trace/timeline/same-batch.ts'
 import type { BatchCell, PartitionTimeline, Timeline } from '../trace/timeline/timeline.ts'
 import { eventAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
-import { lastMemberSteps } from './zookeeper-steps.ts'
+import { lastIsrMemberSteps } from './zookeeper-steps.ts'
 
 /** Returns no steps if the finding names no offset, or if every leader had the record. */
 export function lostRecordSteps(
@@ -42,7 +42,7 @@ export function lostRecordSteps(
       : `${begin}, but the previous leader does not learn that, and goes on accepting records.`
   return [
     ...forgottenRemoval(timeline, { partition: key, host: leader, time }),
-    ...lastMemberSteps(timeline, key, leader, time),
+    ...lastIsrMemberSteps(timeline, key, leader, time),
     ...(dropped == null ? [] : goneStep(timeline, { partition: key, offset, host: leader, time: dropped.time })),
     { code: 'elected', leader, text, time, event: elected, operation: null, source: null, isAdded: true },
   ]

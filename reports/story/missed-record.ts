@@ -4,9 +4,9 @@ import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { valueAt } from '../trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
-import { stepAt, type StoryStep, untimed } from './story.ts'
-import { isHarness } from './telling-events.ts'
-import { type Fact, factsOf, processOf, type UserFacts } from './user-facts.ts'
+import { stepAt, type StoryStep, untimedStep } from './story.ts'
+import { isHarness } from './relevant-events.ts'
+import { type TracedEvent, observedEvents, processOf, type ClientActivity } from './observed-events.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
 interface WrittenRecord extends PartitionOffset {
@@ -22,7 +22,7 @@ const HELD_US = 300_000
 export function missedSteps(
   { name }: StorySubject,
   record: WrittenRecord,
-  facts: UserFacts,
+  facts: ClientActivity,
   run: UserRun,
 ): RankedStep[] {
   const { timeline } = run
@@ -36,14 +36,14 @@ export function missedSteps(
   const isOfService = read.some(({ data }) => data.isFetched)
   const steps = [
     ...(reasons.length > 0 ? reasons : passedSteps(name, record, read, run)),
-    untimed(
+    untimedStep(
       { code: 'record-missed' },
       `No client of the workload ever ${isOfService ? `reads ${name}` : `gets ${name} from poll()`}.`,
     ),
   ]
   return [
-    ...steps.map(step => ({ step, worth: WORTH })),
-    ...heldSteps(name, record, timeline).map(step => ({ step, worth: HELD_WORTH })),
+    ...steps.map(step => ({ step, priority: WORTH })),
+    ...heldSteps(name, record, timeline).map(step => ({ step, priority: HELD_WORTH })),
   ]
 }
 
@@ -53,7 +53,7 @@ const isIn =
     partitionName(topic, partition) === name
 
 function deletedSteps({ partition, offset }: PartitionOffset, { timeline, trace }: UserRun): StoryStep[] {
-  const deleted = factsOf('log-start', 'retention', timeline, trace).find(
+  const deleted = observedEvents('log-start', 'retention', timeline, trace).find(
     ({ data }) => isIn(partition)(data) && data.offset > offset,
   )
   if (deleted === undefined) return []
@@ -64,7 +64,7 @@ function deletedSteps({ partition, offset }: PartitionOffset, { timeline, trace 
 function behindSteps(
   name: string,
   { partition, offset }: PartitionOffset,
-  facts: UserFacts,
+  facts: ClientActivity,
   run: UserRun,
 ): StoryStep[] {
   const behind = facts.resets.find(
@@ -80,10 +80,10 @@ function behindSteps(
 function passedSteps(
   name: string,
   { partition, offset, writtenAt }: WrittenRecord,
-  polls: readonly Fact<'client-polled'>[],
+  polls: readonly TracedEvent<'client-polled'>[],
   { timeline, nameOf }: UserRun,
 ): StoryStep[] {
-  const spanOf = ({ data }: Fact<'client-polled'>) => data.partitions.find(isIn(partition))
+  const spanOf = ({ data }: TracedEvent<'client-polled'>) => data.partitions.find(isIn(partition))
   const passed = polls.find(poll => poll.event.time >= writtenAt && (spanOf(poll)?.firstOffset ?? -1) > offset)
   if (passed === undefined) return []
   const { event, index } = passed
@@ -126,5 +126,5 @@ function heldSteps(name: string, { partition, offset, writtenAt }: WrittenRecord
     `Consumers cannot read ${name} until ${(readableAt / 1e6).toFixed(3)} s: every replica in the ISR must have it ` +
     `first, and ${away.join(' and ')}.`
   const event = eventsAt(timeline.events, writtenAt).findLast(at => timeline.events[at]!.kind === 'appended') ?? null
-  return [{ ...untimed({ code: 'record-held' }, text), time: writtenAt, event }]
+  return [{ ...untimedStep({ code: 'record-held' }, text), time: writtenAt, event }]
 }

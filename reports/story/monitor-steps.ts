@@ -4,10 +4,10 @@
  */
 import { namesOf } from '../trace/words/known-names.ts'
 import { checkerSteps } from './checker-steps.ts'
-import { eventStep, factsBefore, partitionSteps } from './partition-steps.ts'
-import type { StoryRun } from './story-rules.ts'
-import { inOrder, isNews, type StoryStep } from './story.ts'
-import { isOfQuorum, type MonitorFinding, violationsBefore } from './violation.ts'
+import { eventStep, eventsUpTo, partitionSteps } from './partition-steps.ts'
+import type { StoryRun } from './complete-story.ts'
+import { sortSteps, isNotCoveredBy, type StoryStep } from './story.ts'
+import { isQuorumViolation, type MonitorFinding, violationsBefore } from './violation.ts'
 
 const MAX_ELECTIONS = 3
 const DECISIONS: ReadonlySet<StoryStep['code']> = new Set(['elected', 'record-committed', 'isr-expansion-proposed'])
@@ -20,8 +20,8 @@ export function monitorStory(draft: readonly StoryStep[], violation: MonitorFind
   // Once two logs differ, later findings may name the replica that has the committed record.
   const origin = all.find(({ finding, partition }) => partition && finding.offset === violation.finding.offset)
   const { steps, replaces } = partitionSteps(origin ?? violation, run)
-  const elections = factsBefore('raft-role', { ...violation, partition: undefined }, timeline)
-    .filter(({ data }) => data.role === 'leader' && all.some(isOfQuorum))
+  const elections = eventsUpTo('raft-role', { ...violation, partition: undefined }, timeline)
+    .filter(({ data }) => data.role === 'leader' && all.some(isQuorumViolation))
     .slice(-MAX_ELECTIONS)
     .map(fact => eventStep(fact))
   const last = draft.findLast(({ isAdded, time }) => !isAdded && time !== null)
@@ -34,11 +34,14 @@ export function monitorStory(draft: readonly StoryStep[], violation: MonitorFind
     ...(last?.host === violation.node ? [last] : []),
     ...first.filter(({ host }) => host === earlier[0]!.node && earlier[0] !== origin),
   ]
-  const isRepeat = (step: StoryStep): boolean => DECISIONS.has(step.code) && !isNews(told)(step)
+  const isRepeat = (step: StoryStep): boolean => DECISIONS.has(step.code) && !isNotCoveredBy(told)(step)
   const added = [...steps, ...elections].filter(step => !isRepeat(step))
   // A loss has the same time as the crash that causes it.
   const losses = kept.filter(({ code }) => code === 'record-lost')
-  return withMemberNames(inOrder([...added, ...kept.filter(step => !losses.includes(step)), ...losses, ...first]), run)
+  return withMemberNames(
+    sortSteps([...added, ...kept.filter(step => !losses.includes(step)), ...losses, ...first]),
+    run,
+  )
 }
 
 function violationSteps({ finding, time }: MonitorFinding, run: StoryRun): StoryStep[] {

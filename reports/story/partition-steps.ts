@@ -8,27 +8,30 @@ import type { ObservationKind } from '../../src/simulator/api/observation.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { KnownNames } from '../trace/words/known-names.ts'
 import { hosts } from '../trace/words/phrases.ts'
-import type { StoryRun } from './story-rules.ts'
+import type { StoryRun } from './complete-story.ts'
 import { stepAt, type StoryFact, type StoryStep } from './story.ts'
-import type { Act, Fact } from './user-facts.ts'
+import type { EventOfProcess, TracedEvent } from './observed-events.ts'
 import type { MonitorFinding } from './violation.ts'
 
 const MAX_LEADERS = 3
 
 /** Returns the events of one kind up to the violation. If it has a partition, only that partition's events count. */
-export const factsBefore = <K extends ObservationKind>(
+export const eventsUpTo = <K extends ObservationKind>(
   kind: K,
   { time, partition }: Pick<MonitorFinding, 'time' | 'partition'>,
   { events }: Timeline,
-): Fact<K>[] =>
+): TracedEvent<K>[] =>
   events.flatMap((event, index) =>
     event.code === kind && event.time <= time && (partition === undefined || event.about.includes(partition))
-      ? ({ index, event, data: event.fields, incarnation: event.incarnation } as Fact<K>)
+      ? ({ index, event, data: event.fields, incarnation: event.incarnation } as TracedEvent<K>)
       : [],
   )
 
-export const eventStep = ({ index, event }: Act, fact: StoryFact = { code: 'event' }, details = ''): StoryStep =>
-  stepAt(fact, `${event.host} ${event.text}${details}.`, index, event)
+export const eventStep = (
+  { index, event }: EventOfProcess,
+  fact: StoryFact = { code: 'event' },
+  details = '',
+): StoryStep => stepAt(fact, `${event.host} ${event.text}${details}.`, index, event)
 
 interface PartitionSteps {
   readonly steps: readonly StoryStep[]
@@ -42,8 +45,8 @@ export function partitionSteps(violation: MonitorFinding, run: StoryRun): Partit
   const { node, finding } = violation
   const { offset = -1 } = finding
   const names = new KnownNames(run.plan.cluster.servers)
-  const leaders = factsBefore('became-leader', violation, timeline).filter(({ data }) => data.leaderEpoch > 0)
-  const leaderStep = (fact: Act): StoryStep => eventStep(fact, { code: 'elected', leader: fact.event.host })
+  const leaders = eventsUpTo('became-leader', violation, timeline).filter(({ data }) => data.leaderEpoch > 0)
+  const leaderStep = (fact: EventOfProcess): StoryStep => eventStep(fact, { code: 'elected', leader: fact.event.host })
   const replica = replicaOf(violation, names)
   const loaded = shareStateSteps(violation, timeline)
   if (replica === undefined && loaded.length === 0) {
@@ -55,7 +58,7 @@ export function partitionSteps(violation: MonitorFinding, run: StoryRun): Partit
   }
 
   // Two appends show both records where logs differ.
-  const appends = factsBefore('log-append', violation, timeline)
+  const appends = eventsUpTo('log-append', violation, timeline)
     .filter(({ data: { asLeader, batch } }) => asLeader && batch.baseOffset <= offset && offset <= batch.lastOffset)
     .slice(-2)
   const since = (appends[0] ?? leaders.at(-1))?.index ?? 0
@@ -95,7 +98,7 @@ function replicaOf({ finding, node }: MonitorFinding, names: KnownNames): string
 
 /** Shows the first commit of the finding's offset. Without an offset, it shows the highest commit. */
 function commitSteps(violation: MonitorFinding, names: KnownNames, timeline: Timeline): StoryStep[] {
-  const commits = factsBefore('high-watermark', violation, timeline).filter(({ data }) => data.asLeader)
+  const commits = eventsUpTo('high-watermark', violation, timeline).filter(({ data }) => data.asLeader)
   const { offset = commits.reduce((highest, { data }) => Math.max(highest, data.offset - 1), 0) } = violation.finding
   const commit = commits.find(({ data }) => data.previous <= offset && offset < data.offset)
   if (commit === undefined) return []
@@ -108,15 +111,15 @@ function commitSteps(violation: MonitorFinding, names: KnownNames, timeline: Tim
 function followerSteps(replica: string, since: number, violation: MonitorFinding, run: StoryRun): StoryStep[] {
   const { timeline, plan } = run
   const { offset = Infinity } = violation.finding
-  const own = <K extends ObservationKind>(kind: K): Fact<K>[] =>
-    factsBefore(kind, violation, timeline).filter(({ event }) => event.host === replica)
+  const own = <K extends ObservationKind>(kind: K): TracedEvent<K>[] =>
+    eventsUpTo(kind, violation, timeline).filter(({ event }) => event.host === replica)
   const { found, follower } = evidenceOf(violation.finding)
   const otherRecord = found ?? follower
   const truncation = own('log-truncate').findLast(({ index, data }) => index > since && data.previousEnd > offset)
   const steps = truncation === undefined ? [] : [truncationStep(truncation, run)]
   if (typeof otherRecord !== 'string') {
     const id = plan.cluster.servers.find(({ host }) => host === replica)?.nodeId
-    const registration = factsBefore('broker-registered', { ...violation, partition: undefined }, timeline)
+    const registration = eventsUpTo('broker-registered', { ...violation, partition: undefined }, timeline)
       .filter(({ data }) => data.brokerId === id)
       .findLast(({ index }, nth) => nth > 0 && index > since)
     return registration === undefined ? steps : [...steps, eventStep(registration)]
@@ -141,7 +144,7 @@ function fetchAt(message: number, isResponse: boolean, { timeline, trace }: Stor
   return isFetch ? sent.frame.body : undefined
 }
 
-function truncationStep(truncation: Fact<'log-truncate'>, run: StoryRun): StoryStep {
+function truncationStep(truncation: TracedEvent<'log-truncate'>, run: StoryRun): StoryStep {
   const { topic, topicId, partition } = truncation.data
   const response = fetchAt(truncation.event.message, true, run) as ResponseOf<typeof ApiKey.Fetch> | undefined
   const { epoch = -1, endOffset = -1 } =
@@ -154,7 +157,7 @@ function truncationStep(truncation: Fact<'log-truncate'>, run: StoryRun): StoryS
 }
 
 /** An incremental fetch omits unchanged partitions, so the position may be in an earlier request of the follower. */
-function fetchBehind({ event: { message }, data }: Fact<'isr-proposed'>, run: StoryRun) {
+function fetchBehind({ event: { message }, data }: TracedEvent<'isr-proposed'>, run: StoryRun) {
   const { from, to } = run.timeline.messages
   if (fetchAt(message, false, run) === undefined) return undefined
   for (let at = message; at >= 0; at--) {
@@ -171,7 +174,7 @@ function fetchBehind({ event: { message }, data }: Fact<'isr-proposed'>, run: St
 function proposalSteps(replica: string, violation: MonitorFinding, names: KnownNames, run: StoryRun): StoryStep[] {
   const { timeline } = run
   const has = (isr: readonly number[]): boolean => isr.some(id => names.host(id) === replica)
-  const proposal = factsBefore('isr-proposed', violation, timeline).findLast(
+  const proposal = eventsUpTo('isr-proposed', violation, timeline).findLast(
     ({ data }) => has(data.isr) !== has(data.committed),
   )
   if (proposal === undefined) return []
@@ -199,7 +202,7 @@ function proposalSteps(replica: string, violation: MonitorFinding, names: KnownN
 
 /** Shows from which start offset the leader of a share-partition began, and where it has moved that offset back. */
 function shareStateSteps(violation: MonitorFinding, timeline: Timeline): StoryStep[] {
-  const changes = factsBefore('share-records', violation, timeline).filter(
+  const changes = eventsUpTo('share-records', violation, timeline).filter(
     ({ event, data }) => event.host === violation.node && data.groupId === evidenceOf(violation.finding).groupId,
   )
   const loaded = changes.findLastIndex(({ data }) => data.change === 'initialized')

@@ -21,7 +21,7 @@ export interface LateReplica {
 }
 
 export interface RecordRemovals {
-  readonly place: PartitionOffset
+  readonly record: PartitionOffset
   /**
    * Each replica's removal of the record, in chronological order. Only those with the first one's reason are listed.
    */
@@ -37,12 +37,12 @@ export function findRemoved(
 ): RecordRemovals | undefined {
   const partition = key === undefined ? undefined : timeline.partitions[key]
   if (key === undefined || offset === undefined || partition === undefined) return undefined
-  const place = { partition: key, offset }
-  const all = removalsOf(place, timeline, trace).filter(({ how }) => how === 'compacted' || how === 'deleted')
+  const record = { partition: key, offset }
+  const all = removalsOf(record, timeline, trace).filter(({ how }) => how === 'compacted' || how === 'deleted')
   const [first] = all
   if (first === undefined) return undefined
   const removals = all.filter(({ text }) => text === first.text)
-  return { place, removals, late: lateReplica(place, first.time, timeline) }
+  return { record, removals, late: lateReplica(record, first.time, timeline) }
 }
 
 /** Finds the first replica to become leader among those that caught up after the removal and never had the record. */
@@ -93,7 +93,7 @@ function keyOf(text: string | null | undefined): string | undefined {
   return end < 0 ? undefined : text!.slice(0, end)
 }
 
-export function removedRecordSteps({ place, removals, late }: RecordRemovals, { events }: Timeline): StoryStep[] {
+export function removedRecordSteps({ record, removals, late }: RecordRemovals, { events }: Timeline): StoryStep[] {
   const [first, ...others] = removals
   const hosts = [...new Set(others.map(({ host }) => host))].filter(host => host !== first!.host)
   const same = hosts.length === 0 ? '' : `; so ${hosts.length === 1 ? 'does' : 'do'} ${hosts.join(' and ')}`
@@ -103,19 +103,19 @@ export function removedRecordSteps({ place, removals, late }: RecordRemovals, { 
   const rest = kept === null ? '' : `, but keeps offset ${kept}, an older record of the same key`
   const hasLed = events.some(
     (event, index) =>
-      index < elected && event.kind === 'elected' && event.host === host && event.about.includes(place.partition),
+      index < elected && event.kind === 'elected' && event.host === host && event.about.includes(record.partition),
   )
   return [
     ...steps,
     stepAt(
       { code: 'record-missed' },
-      `${host} copies ${place.partition} only after that, so it never gets offset ${place.offset}${rest}.`,
+      `${host} copies ${record.partition} only after that, so it never gets offset ${record.offset}${rest}.`,
       copiedAt,
       null,
     ),
     stepAt(
       { code: 'elected', leader: host },
-      `${host} becomes the leader of ${place.partition}${hasLed ? ' again' : ''}, and clients read its log.`,
+      `${host} becomes the leader of ${record.partition}${hasLed ? ' again' : ''}, and clients read its log.`,
       events[elected]!.time,
       elected,
     ),

@@ -5,7 +5,7 @@ import { stepAt } from './story.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { appendSteps } from './append-steps.ts'
-import { recordFor, withoutQuotes } from './fate-of-sends.ts'
+import { recordSentTo, withoutQuotes } from './send-outcomes.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import { topicOf } from './leader-appends.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
@@ -27,7 +27,7 @@ export function repeatedSteps(subject: StorySubject, record: PartitionOffset, ru
     const text = `${nameOf(event.host)} sends ${subject.name}${nth === 0 ? '' : AGAIN}.`
     return stepAt({ code: 'sent', isRepeat: nth > 0 }, text, index, event)
   })
-  return [...appended, ...sends].map(step => ({ step, worth: WORTH }))
+  return [...appended, ...sends].map(step => ({ step, priority: WORTH }))
 }
 
 /** Other records of the topic with the same key and value. */
@@ -53,6 +53,6 @@ function sendsOf(
   return events.flatMap((event, index) => {
     const begun = event.kind === 'call' ? trace.at(event.row) : undefined
     const isSend = begun?.type === 'observation' && begun.event.kind === 'call-begun' && begun.event.call === 'send'
-    return isSend && recordFor(partition, (begun.event as { readonly given: string }).given) === text ? [index] : []
+    return isSend && recordSentTo(partition, (begun.event as { readonly given: string }).given) === text ? [index] : []
   })
 }

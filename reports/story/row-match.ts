@@ -4,8 +4,8 @@ import { groupBy } from '../../src/base/group-by.ts'
 import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Attempt } from './attempts.ts'
-import { placesOf, readsFrom } from './service-queries.ts'
-import { idsIn } from './user-facts.ts'
+import { sinksOf, readsFrom } from './service-queries.ts'
+import { idsIn } from './observed-events.ts'
 
 type Cell = readonly [column: string, value: string]
 
@@ -19,11 +19,11 @@ export function isInSink(place: string, sink: string): boolean {
   return segments.length === wanted.length && wanted.every((one, at) => one === '*' || one === segments[at])
 }
 
-export const placesWritten = ({ place, query }: Attempt): readonly string[] => (query ? placesOf(query.data) : [place])
+export const sinksWritten = ({ sink, query }: Attempt): readonly string[] => (query ? sinksOf(query.data) : [sink])
 
 export const touchesSink = (attempt: Attempt, sink: string): boolean =>
   attempt.isWrite
-    ? placesWritten(attempt).some(place => isInSink(place, sink))
+    ? sinksWritten(attempt).some(place => isInSink(place, sink))
     : attempt.query !== undefined && readsFrom(attempt.query.data, sink)
 
 /** A database may print 12.5 as `12.50`, and the compared state joins the items of a list into one value. */
@@ -56,7 +56,7 @@ export function attemptsOnRow<T extends Attempt>(
 ): T[] {
   const cells = Object.entries(row).filter((cell): cell is [string, string] => cell[1] !== null && cell[1] !== '')
   if (cells.length === 0) return [...attempts]
-  const kinds = [...groupBy(attempts, ({ work }) => work).values()]
+  const kinds = [...groupBy(attempts, ({ template }) => template).values()]
     .map(same => ({ same, known: cells.filter(cell => withCells(same, [cell]).length > 0) }))
     .filter(({ known }) => known.length > 0)
     .sort((a, b) => b.known.length - a.known.length)

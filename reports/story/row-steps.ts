@@ -8,14 +8,14 @@ import type { Timeline } from '../trace/timeline/timeline.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { StorySubject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
-import type { RowRead, RowWrite, StatementRun, UserFacts } from './user-facts.ts'
+import type { RowRead, RowWrite, ExecutedStatement, ClientActivity } from './observed-events.ts'
 
 interface RowRun {
   readonly timeline: Timeline
   readonly nameOf: (host: string) => string
 }
 
-type Read = RowRead | StatementRun
+type Read = RowRead | ExecutedStatement
 
 /** If a row has more writes than this, the story shows only some of them. */
 const MAX_WRITES = 3
@@ -27,9 +27,9 @@ const LATE_US = 300_000
 /** @param facts its `polls` must be limited to those that may have led to the writes */
 export function rowSteps(
   subject: StorySubject,
-  facts: UserFacts,
+  facts: ClientActivity,
   run: RowRun,
-): { readonly step: StoryStep; readonly worth: number }[] {
+): { readonly step: StoryStep; readonly priority: number }[] {
   const { row } = subject
   const writes = facts.writes.filter(({ key }) => key === row)
   const reads: Read[] = [
@@ -44,10 +44,10 @@ export function rowSteps(
   return [
     ...(outdated?.reads ?? (known === undefined ? [] : [known])).map(read => ({
       step: stepAt('row-read', readText(read, run), read),
-      worth: 9,
+      priority: 9,
     })),
-    ...told.map(write => ({ step: stepAt('written', writeText(write, facts, run), write), worth: 9 })),
-    ...idle.slice(0, MAX_IDLE).map(one => ({ step: stepAt('row-read', readText(one, run), one), worth: 7 })),
+    ...told.map(write => ({ step: stepAt('written', writeText(write, facts, run), write), priority: 9 })),
+    ...idle.slice(0, MAX_IDLE).map(one => ({ step: stepAt('row-read', readText(one, run), one), priority: 7 })),
   ]
 }
 
@@ -83,7 +83,7 @@ function firstOutdated(
 /** Finds the read in which a client saw the row of an earlier attempt, and so may have skipped a redelivered record. */
 function readOfKnown(
   { row, record }: StorySubject,
-  facts: UserFacts,
+  facts: ClientActivity,
   writes: readonly RowWrite[],
 ): RowRead | undefined {
   const [first, ...again] = record === null ? [] : facts.polls
@@ -97,7 +97,7 @@ function readOfKnown(
 }
 
 /** Statements that should have changed the row, but changed none. */
-function idleStatements({ id, row }: StorySubject, { statements, polls }: UserFacts): StatementRun[] {
+function idleStatements({ id, row }: StorySubject, { statements, polls }: ClientActivity): ExecutedStatement[] {
   return statements.filter(({ sql, result, index, event }) => {
     if (result !== null || isQuery(sql)) return false
     if (row !== null) return namesRow(sql, row)
@@ -122,7 +122,7 @@ function readText(read: Read, { nameOf }: RowRun): string {
   return `${client} ${isQuery(sql) ? 'finds' : 'changes'} no row with ${sql}.`
 }
 
-function writeText({ event, key, previous, value }: RowWrite, { polls }: UserFacts, { nameOf }: RowRun): string {
+function writeText({ event, key, previous, value }: RowWrite, { polls }: ClientActivity, { nameOf }: RowRun): string {
   const poll = polls.findLast(one => one.event.host === event.host && one.event.time <= event.time)
   const late = poll === undefined ? 0 : event.time - poll.event.time
   const delay = late < LATE_US ? '' : `, ${(late / 1e6).toFixed(1)} s after it got the record`

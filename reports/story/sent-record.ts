@@ -55,7 +55,7 @@ function secondCopy({ evidence }: Finding, appends: readonly Append[]): Append {
 }
 
 /** Returns the partition and offset of the last append of the finding's records, if there was any. */
-export function placeOfSent(finding: Finding, timeline: Timeline): PartitionOffset | undefined {
+export function lastAppendOf(finding: Finding, timeline: Timeline): PartitionOffset | undefined {
   const last = appendsOf(finding, timeline).at(-1)
   return last && { partition: last.partition, offset: last.offset }
 }

@@ -4,12 +4,12 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import { askedCommits } from './asked-commits.ts'
+import { requestedCommits } from './requested-commits.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import type { StoryFact } from './story.ts'
-import { type Act, type Fact, factsOf, processOf } from './user-facts.ts'
+import { type EventOfProcess, type TracedEvent, observedEvents, processOf } from './observed-events.ts'
 
-export interface ServiceCommit extends Fact<'service-commits'> {
+export interface ServiceCommit extends TracedEvent<'service-commits'> {
   /** The offset to commit for the record's partition. */
   readonly offset: number
   readonly isConfirmed: boolean
@@ -20,7 +20,7 @@ export interface ServiceCommit extends Fact<'service-commits'> {
   /** Whether the process learned that the commit's transaction had failed or was aborted. */
   readonly isAborted: boolean
   /** Whether the commit may have taken effect, so that the group would resume after the record. */
-  readonly mayCount: boolean
+  readonly mayHaveSucceeded: boolean
   /** The number of rejected commits past the record, starting with this one. */
   readonly refusals?: number
   /** The first commit past the record that was rejected before this one. */
@@ -33,21 +33,21 @@ export interface ServiceCommit extends Fact<'service-commits'> {
  * process's next read of the record, to which later commits belong.
  */
 export function commitAfter(
-  read: Act,
+  read: EventOfProcess,
   record: PartitionOffset,
   timeline: Timeline,
   trace: ColumnarTrace,
   until = Infinity,
 ): ServiceCommit | undefined {
-  const isInTime = (one: Act): boolean =>
+  const isInTime = (one: EventOfProcess): boolean =>
     one.index > read.index && one.index < until && processOf(one) === processOf(read)
-  const ofHost = askedCommits(timeline, trace).filter(one => one.event.host === read.event.host)
+  const ofHost = requestedCommits(timeline, trace).filter(one => one.event.host === read.event.host)
   const asked = ofHost.filter(isInTime)
-  const answers = factsOf('client-committed', 'committed-offset', timeline, trace).filter(isInTime)
-  const refusals = factsOf('service-refused', 'retry', timeline, trace).filter(isInTime)
+  const answers = observedEvents('client-committed', 'committed-offset', timeline, trace).filter(isInTime)
+  const refusals = observedEvents('service-refused', 'retry', timeline, trace).filter(isInTime)
   const ends = [
-    ...factsOf('client-transaction', 'transaction', timeline, trace),
-    ...factsOf('client-transaction', 'failed', timeline, trace),
+    ...observedEvents('client-transaction', 'transaction', timeline, trace),
+    ...observedEvents('client-transaction', 'failed', timeline, trace),
   ]
     .filter(one => isInTime(one) && one.data.phase !== 'begin')
     .sort((a, b) => a.index - b.index)
@@ -79,13 +79,21 @@ export function commitAfter(
           stored?.offset === offset &&
           stored.by === commit.event.host,
       )
-      return { ...commit, offset, isConfirmed, isStored, error, isAborted, mayCount: error === undefined && !isAborted }
+      return {
+        ...commit,
+        offset,
+        isConfirmed,
+        isStored,
+        error,
+        isAborted,
+        mayHaveSucceeded: error === undefined && !isAborted,
+      }
     })
-  const counted = commits.find(one => one.isConfirmed || (one.isStored && one.mayCount))
+  const counted = commits.find(one => one.isConfirmed || (one.isStored && one.mayHaveSucceeded))
   const refused = commits.filter(({ error, index }) => error !== undefined && index < (counted?.index ?? Infinity))
   const first = refused[0] && { ...refused[0], refusals: refused.length }
   if (counted !== undefined) return first === undefined ? counted : { ...counted, refusedBefore: first }
-  return first ?? commits.find(one => one.mayCount) ?? commits[0]
+  return first ?? commits.find(one => one.mayHaveSucceeded) ?? commits[0]
 }
 
 /** @param isUndone whether the record's side effect is missing */

@@ -4,33 +4,48 @@ import { provesError } from '../../src/base/log-message.ts'
 import { loggedMessage } from '../trace/words/services.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { FaultSpan, Timeline } from '../trace/timeline/timeline.ts'
-import type { WriterDelivery } from './deliveries.ts'
+import type { InputDelivery } from './deliveries.ts'
 import { isBaselineError } from './finding-fields.ts'
-import { placeOf, type Query } from './service-queries.ts'
-import type { ServiceRun } from './service-steps.ts'
+import { sinkOf, type Query } from './service-queries.ts'
+import type { ServiceRun } from './service-run.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { type Act, type Fact, factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
+import {
+  type EventOfProcess,
+  type TracedEvent,
+  observedEvents,
+  idsIn,
+  isSameProcess,
+  processOf,
+} from './observed-events.ts'
 import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
-export interface Handling {
+export interface RecordHandling {
   readonly id: string
-  readonly read: Fact<'client-polled'>
+  readonly read: TracedEvent<'client-polled'>
   /** Index of the event with which the process was done with the record. */
   readonly until: number
   readonly queries: readonly Query[]
 }
 
 /** Kafka's clients log the errors that they retry by themselves. */
-export const OF_KAFKA_CLIENT = /"logger":\s*"kafkajs"/
+export const KAFKA_CLIENT_LOG = /"logger":\s*"kafkajs"/
 
 /** The lines that services have logged as errors, in the order of time. */
 export const loggedErrors = ({ timeline, trace }: { readonly timeline: Timeline; readonly trace: ColumnarTrace }) =>
-  factsOf('service-wrote', 'note', timeline, trace)
+  observedEvents('service-wrote', 'note', timeline, trace)
     .filter(({ data }) => provesError(data.line.split('\n', 1)[0]!))
-    .map(one => ({ ...one, error: loggedMessage(one.data.line), isOfClient: OF_KAFKA_CLIENT.test(one.data.line) }))
+    .map(one => ({
+      ...one,
+      error: loggedMessage(one.data.line),
+      isFromKafkaClient: KAFKA_CLIENT_LOG.test(one.data.line),
+    }))
 
 /** The faults that reset a connection of a process between two of its actions. */
-export const resetsBetween = (first: Pick<Act, 'event'>, last: Pick<Act, 'event'>, { faults }: Timeline): FaultSpan[] =>
+export const resetsBetween = (
+  first: Pick<EventOfProcess, 'event'>,
+  last: Pick<EventOfProcess, 'event'>,
+  { faults }: Timeline,
+): FaultSpan[] =>
   faults.filter(
     ({ kind, from, to, involved = [] }) =>
       kind === 'break' &&
@@ -46,7 +61,7 @@ export const resetsBetween = (first: Pick<Act, 'event'>, last: Pick<Act, 'event'
  */
 export function failureStep(
   name: string,
-  { id, read, until, queries }: Handling,
+  { id, read, until, queries }: RecordHandling,
   {
     finding,
     timeline,
@@ -59,7 +74,7 @@ export function failureStep(
     processOf(one) === processOf(read) &&
     (text.match(RECORD_IDS)?.includes(id) ?? true)
   const isUsual = ({ data, end }: Query): boolean =>
-    isBaselineError(finding, { place: placeOf(data), error: end?.data.error ?? undefined })
+    isBaselineError(finding, { sink: sinkOf(data), error: end?.data.error ?? undefined })
   const failed = queries.find(one => one.end?.data.error !== null && isDuring(one, one.data.sql) && !isUsual(one))
   if (failed !== undefined) {
     const outcome = failed.end === undefined ? 'no response' : `the error ${failed.end.data.error}`
@@ -72,7 +87,7 @@ export function failureStep(
   }
   // The log may be about an error that the service also gets without faults.
   if (queries.some(one => isDuring(one, '') && isUsual(one))) return undefined
-  const logged = loggedErrors({ timeline, trace }).find(one => !one.isOfClient && isDuring(one, one.data.line))
+  const logged = loggedErrors({ timeline, trace }).find(one => !one.isFromKafkaClient && isDuring(one, one.data.line))
   return (
     logged && stepAt({ code: 'logged' }, `${name} ${logged.event.text.replace(/\.$/, '')}.`, logged.index, logged.event)
   )
@@ -82,20 +97,20 @@ export function failureStep(
  * Returns steps for the last injected error during a delivery, and for the next line that the process logged. A refused
  * connection leaves no statement, so that line is the only pointer to the code that got the error.
  */
-export function injectedErrorSteps({ writer, start, until }: WriterDelivery, run: ServiceRun): StoryStep[] {
+export function injectedErrorSteps({ input, start, endIndex }: InputDelivery, run: ServiceRun): StoryStep[] {
   const { timeline, trace, nameOf } = run
   const { host } = start.event
-  const stop = factsOf('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, start))
-  const end = Math.min(until, stop?.index ?? Infinity)
+  const stop = observedEvents('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, start))
+  const end = Math.min(endIndex, stop?.index ?? Infinity)
   const isDuring = (index: number, ids: readonly string[]): boolean =>
-    index > start.index && index < end && (ids.length === 0 || ids.includes(writer.id))
-  const hit = factsOf('dependency-failed', 'failed', timeline, trace).findLast(
+    index > start.index && index < end && (ids.length === 0 || ids.includes(input.id))
+  const hit = observedEvents('dependency-failed', 'failed', timeline, trace).findLast(
     ({ index, data }) => data.client === host && isDuring(index, data.ids.map(String)),
   )
   if (hit === undefined) return []
-  const logged = factsOf('service-wrote', 'note', timeline, trace).find(
+  const logged = observedEvents('service-wrote', 'note', timeline, trace).find(
     ({ index, event, data: { line } }) =>
-      index > hit.index && event.host === host && isDuring(index, idsIn(line)) && !OF_KAFKA_CLIENT.test(line),
+      index > hit.index && event.host === host && isDuring(index, idsIn(line)) && !KAFKA_CLIENT_LOG.test(line),
   )
   const step = (code: 'event' | 'logged', { index, event }: Pick<Query, 'index' | 'event'>): StoryStep =>
     stepAt({ code }, `${nameOf(host)} ${event.text.replace(/\.$/, '')}.`, index, event)

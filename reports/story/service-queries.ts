@@ -8,14 +8,14 @@ import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { ServiceWrite } from './service-writes.ts'
-import { type Fact, factsOf, processOf } from './user-facts.ts'
+import { type TracedEvent, observedEvents, processOf } from './observed-events.ts'
 
-export interface Query extends Fact<'service-queried'> {
+export interface Query extends TracedEvent<'service-queried'> {
   /** The response, if there was one. */
-  readonly end: Fact<'service-query-ended'> | undefined
+  readonly end: TracedEvent<'service-query-ended'> | undefined
 }
 
-type Loss = Fact<'machine-crash-loss'>
+type Loss = TracedEvent<'machine-crash-loss'>
 
 export interface Queries {
   /** All statements of the run, including those for other records. */
@@ -36,9 +36,11 @@ type Statement = Query['data']
 const sqlAccessOf = ({ sql, place, access }: Statement): SqlAccess | undefined =>
   place === undefined ? (access ?? accessOf(sql)) : undefined
 
-export const isChange = (data: Statement): boolean => typeof (data.place ?? sqlAccessOf(data)?.writes[0]) === 'string'
+export const isWriteStatement = (data: Statement): boolean =>
+  typeof (data.place ?? sqlAccessOf(data)?.writes[0]) === 'string'
 
-const isRead = (data: Statement): boolean => !isChange(data) && (data.place === null || verbOf(data) === 'SELECT')
+const isRead = (data: Statement): boolean =>
+  !isWriteStatement(data) && (data.place === null || verbOf(data) === 'SELECT')
 
 export const verbOf = (data: Statement): string => sqlAccessOf(data)?.verb ?? data.sql.split(' ', 1)[0]!.toUpperCase()
 
@@ -52,17 +54,17 @@ export const isRelativeChange = (data: Statement): boolean =>
     ? /\bSET\b.*?\b(\w+)["`]?\s*=[^,]*?\b\1\b/is.test((data.uncut ?? data.sql).replace(/\bWHERE\b.*/is, ''))
     : !/^[HM]?SET\b|\$set\b/i.test(data.sql)
 /** A control statement, such as SQL's BEGIN, COMMIT or SET, neither reads nor writes data. */
-export const isControl = (data: Statement): boolean => !isChange(data) && !isRead(data)
+export const isControl = (data: Statement): boolean => !isWriteStatement(data) && !isRead(data)
 
 /** Outside a transaction a lock ends with its statement. */
 export const holdsLock = ({ data, end }: Query): boolean =>
   sqlAccessOf(data)?.locks === true && end?.data.isOpen === true
 
-export const placeOf = (data: Statement): string => data.place ?? sinkName('table', sqlAccessOf(data)?.writes[0] ?? '')
+export const sinkOf = (data: Statement): string => data.place ?? sinkName('table', sqlAccessOf(data)?.writes[0] ?? '')
 
 /** A statement with WITH may write several tables. */
-export const placesOf = (data: Statement): string[] =>
-  sqlAccessOf(data)?.writes.map(table => sinkName('table', table)) ?? [placeOf(data)]
+export const sinksOf = (data: Statement): string[] =>
+  sqlAccessOf(data)?.writes.map(table => sinkName('table', table)) ?? [sinkOf(data)]
 
 export function readsFrom(data: Statement, sink: string): boolean {
   const tables = sqlAccessOf(data)?.reads
@@ -73,7 +75,7 @@ export function readsFrom(data: Statement, sink: string): boolean {
 }
 
 /** Returns the statement without its values, so that all its executions have the same text. */
-export function workOf(data: Statement): string {
+export function templateOf(data: Statement): string {
   const { sql, place } = data
   if (place === undefined) return normalizeSql(sql, dialectOf(sql))
   return storeOf(data) === 'Redis'
@@ -90,15 +92,15 @@ const storeOf = ({ sql, place }: Statement): string =>
 
 /** All statements of a run, each with its result. */
 export function queriesIn(timeline: Timeline, trace: ColumnarTrace): Query[] {
-  const nameOf = (one: Fact<'service-queried'> | Fact<'service-query-ended'>): string =>
+  const nameOf = (one: TracedEvent<'service-queried'> | TracedEvent<'service-query-ended'>): string =>
     `${processOf(one)} ${one.data.id}`
   const ends = new Map(
     [
-      ...factsOf('service-query-ended', 'database', timeline, trace),
-      ...factsOf('service-query-ended', 'failed', timeline, trace),
+      ...observedEvents('service-query-ended', 'database', timeline, trace),
+      ...observedEvents('service-query-ended', 'failed', timeline, trace),
     ].map(end => [nameOf(end), end]),
   )
-  return factsOf('service-queried', 'database', timeline, trace).map((query): Query => ({
+  return observedEvents('service-queried', 'database', timeline, trace).map((query): Query => ({
     ...query,
     end: ends.get(nameOf(query)),
   }))
@@ -106,13 +108,13 @@ export function queriesIn(timeline: Timeline, trace: ColumnarTrace): Query[] {
 
 export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace): Queries {
   const all = queriesIn(timeline, trace)
-  const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
+  const losses = observedEvents('machine-crash-loss', 'stopped', timeline, trace)
   const ofRecord = all.filter(
     ({ data, end }) => hasName(data.uncut ?? data.sql, id) || hasName(end?.data.result ?? '', id),
   )
   return {
     all,
-    writes: ofRecord.filter(({ data }) => isChange(data)).map(query => writeOf(query, all, losses)),
+    writes: ofRecord.filter(({ data }) => isWriteStatement(data)).map(query => writeOf(query, all, losses)),
   }
 }
 
@@ -145,8 +147,8 @@ function writeOf(query: Query, all: readonly Query[], losses: readonly Loss[]): 
   return {
     index,
     event,
-    work: workOf(data),
-    place: placeOf(data),
+    template: templateOf(data),
+    sink: sinkOf(data),
     text: (name, again) => `writes ${name}${again} to ${storeOf(data)}${but}: ${resultText(data.sql, end)}`,
     isDone: outcome === undefined && loss === undefined,
     isUnchanged: end?.data.isUnchanged === true,
@@ -218,7 +220,11 @@ function returnsToEarlierSavepoint(queries: readonly Query[]): boolean {
 }
 
 /** A power failure drops the last operations on a file. A commit is lost if more are dropped than followed it. */
-function lossOf(commit: Fact<'service-query-ended'>, all: readonly Query[], losses: readonly Loss[]): Loss | undefined {
+function lossOf(
+  commit: TracedEvent<'service-query-ended'>,
+  all: readonly Query[],
+  losses: readonly Loss[],
+): Loss | undefined {
   const { host } = commit.event
   const path = commit.data.writes?.path
   const loss = losses.find(

@@ -7,16 +7,16 @@ import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { refusalOf } from '../trace/words/services.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import { producerText } from './leader-appends.ts'
-import { type Copy, copiesOf } from './stored-copies.ts'
-import { type Fact, factsOf, processOf } from './user-facts.ts'
+import { type StoredCopy, copiesOf } from './stored-copies.ts'
+import { type TracedEvent, observedEvents, processOf } from './observed-events.ts'
 
 export interface ServiceWrite {
   readonly index: number
   readonly event: TimelineEvent
   /** Identifies the operation without its values. A write with the same `work` and source line is a repeat. */
-  readonly work: string
+  readonly template: string
   /** The sink as findings name it, such as `topic bills`, `table bills` or `POST https://example.com/bills/{id}`. */
-  readonly place: string
+  readonly sink: string
   /** Returns the words after the host's name, such as `writes record 17 again: it is stored in bills-0 at offset 7`. */
   readonly text: (name: string, again: string) => string
   /** Whether the write took effect. */
@@ -24,14 +24,14 @@ export interface ServiceWrite {
   /** Whether the database responded that there was nothing to change. */
   readonly isUnchanged?: boolean
   /** The power failure that lost the write after its commit. */
-  readonly loss?: Fact<'machine-crash-loss'> | undefined
+  readonly loss?: TracedEvent<'machine-crash-loss'> | undefined
 }
 
-interface Send extends Fact<'service-sent'> {
+interface Send extends TracedEvent<'service-sent'> {
   /** The partitions to which the request sends a record with the id. */
-  readonly places: readonly string[]
+  readonly partitions: readonly string[]
   /** The brokers' acknowledgements of the request. */
-  readonly confirmed: readonly Fact<'service-stored'>[]
+  readonly confirmed: readonly TracedEvent<'service-stored'>[]
 }
 
 /** Returns the writes in chronological order. Retries that store the record only once count as one write. */
@@ -43,20 +43,22 @@ export function writesFor(
 ): ServiceWrite[] {
   const sends = sendsWith(id, timeline, trace)
   const copies = sends.length === 0 ? [] : copiesOf(id, record, timeline)
-  const calls = factsOf('service-called', 'call', timeline, trace)
+  const calls = observedEvents('service-called', 'call', timeline, trace)
     .filter(({ data: { url, body, uncut = body, headers = [] } }) =>
       [url, uncut, ...headers].some(text => hasName(text, id)),
     )
     .map(({ index, event, data: { method, url, status = 200, isRefused } }): ServiceWrite => ({
       index,
       event,
-      work: `${method} ${url.replace(/\?.*/s, '')}`,
-      place: `${method} ${url.replace(/\?.*/s, '').replaceAll(id, '{id}')}`,
+      template: `${method} ${url.replace(/\?.*/s, '')}`,
+      sink: `${method} ${url.replace(/\?.*/s, '').replaceAll(id, '{id}')}`,
       text: (name, again) => `calls ${method} ${url} for ${name}${again}${refusalOf(status, isRefused)}`,
       isDone: refusalOf(status, isRefused) === '',
     }))
-  const told = copies.filter(copy => copy.fate !== 'lost' || sends.some(send => hasConfirmed(send, copy)))
-  const unstored = sends.filter(({ places }) => places.every(place => told.every(copy => copy.partition !== place)))
+  const told = copies.filter(copy => copy.outcome !== 'lost' || sends.some(send => hasConfirmed(send, copy)))
+  const unstored = sends.filter(({ partitions }) =>
+    partitions.every(place => told.every(copy => copy.partition !== place)),
+  )
   return [
     ...told.flatMap(copy => storedBy(copy, told, sends)),
     ...unstored.slice(-1).map(unstoredWrite),
@@ -65,18 +67,18 @@ export function writesFor(
 }
 
 function sendsWith(id: string, timeline: Timeline, trace: ColumnarTrace): Send[] {
-  const stored = factsOf('service-stored', 'call', timeline, trace)
-  return factsOf('service-sent', 'call', timeline, trace).flatMap(send => {
-    const places = send.data.batches
+  const stored = observedEvents('service-stored', 'call', timeline, trace)
+  return observedEvents('service-sent', 'call', timeline, trace).flatMap(send => {
+    const partitions = send.data.batches
       .filter(({ records }) => records.some(text => hasName(text, id)))
       .map(({ topic, partition }) => partitionName(topic, partition))
-    if (places.length === 0) return []
+    if (partitions.length === 0) return []
     const confirmed = stored.filter(one => one.data.id === send.data.id && processOf(one) === processOf(send))
-    return [{ ...send, places, confirmed }]
+    return [{ ...send, partitions, confirmed }]
   })
 }
 
-const hasConfirmed = ({ event, confirmed }: Send, { partition, offset, time }: Copy): boolean =>
+const hasConfirmed = ({ event, confirmed }: Send, { partition, offset, time }: StoredCopy): boolean =>
   event.time <= time &&
   confirmed.some(
     ({ event: answer, data }) =>
@@ -88,33 +90,33 @@ const hasConfirmed = ({ event, confirmed }: Send, { partition, offset, time }: C
 
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
-const FATES: Readonly<Record<Copy['fate'], (place: string) => string>> = {
+const FATES: Readonly<Record<StoredCopy['outcome'], (place: string) => string>> = {
   stored: place => `it is stored in ${place}`,
   lost: place => `it was stored in ${place}, and then lost`,
   aborted: place => `it is stored in ${place}, but its transaction is aborted`,
   open: place => `it is stored in ${place}, but its transaction is never committed`,
 }
 
-function storedBy(copy: Copy, all: readonly Copy[], sends: readonly Send[]): ServiceWrite[] {
-  const { partition, offset, time, fate } = copy
+function storedBy(copy: StoredCopy, all: readonly StoredCopy[], sends: readonly Send[]): ServiceWrite[] {
+  const { partition, offset, time, outcome } = copy
   // Prefer a match by acknowledgement, because the requests of several processes may arrive out of order.
   const send =
     sends.find(one => hasConfirmed(one, copy)) ??
-    sends.findLast(one => one.event.time <= time && one.places.includes(partition))
+    sends.findLast(one => one.event.time <= time && one.partitions.includes(partition))
   if (send === undefined) return []
   const { index, event } = send
-  const work = topicOf(partition)
-  const producer = all.some(other => other !== copy && topicOf(other.partition) === work) ? producerText(copy) : ''
+  const template = topicOf(partition)
+  const producer = all.some(other => other !== copy && topicOf(other.partition) === template) ? producerText(copy) : ''
   const text = (name: string, again: string): string =>
-    `writes ${name}${again}: ${FATES[fate](`${partition} at offset ${offset}${producer}`)}`
-  return [{ index, event, work, place: sinkName('topic', work), text, isDone: fate === 'stored' }]
+    `writes ${name}${again}: ${FATES[outcome](`${partition} at offset ${offset}${producer}`)}`
+  return [{ index, event, template, sink: sinkName('topic', template), text, isDone: outcome === 'stored' }]
 }
 
-const unstoredWrite = ({ index, event, places }: Send): ServiceWrite => ({
+const unstoredWrite = ({ index, event, partitions }: Send): ServiceWrite => ({
   index,
   event,
-  work: places.map(topicOf).join(' '),
-  place: sinkName('topic', topicOf(places[0]!)),
-  text: (name, again) => `sends ${name}${again} to ${places.join(', ')}, but no broker stores it`,
+  template: partitions.map(topicOf).join(' '),
+  sink: sinkName('topic', topicOf(partitions[0]!)),
+  text: (name, again) => `sends ${name}${again} to ${partitions.join(', ')}, but no broker stores it`,
   isDone: false,
 })

@@ -4,43 +4,43 @@
  */
 import { shownWithin } from '../trace/words/phrases.ts'
 import { type Attempt, attemptText } from './attempts.ts'
-import type { WriterDelivery, WritingStep } from './deliveries.ts'
-import type { RowCase } from './row-case.ts'
+import type { InputDelivery, ServiceInput } from './deliveries.ts'
+import type { RowActivity } from './row-activity.ts'
 import { isCommit } from './service-queries.ts'
-import { mayBeOf, type Work, workLog } from './work-log.ts'
+import { mayBelongTo, type ServiceOperation, operationLog } from './operation-log.ts'
 import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
-import { howEnded, isEndOfTrial, type ServiceRun } from './service-steps.ts'
+import { howEnded, isEndOfTrial, type ServiceRun } from './service-run.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { type Fact, factsOf, isSameProcess } from './user-facts.ts'
-import { placesWritten } from './row-match.ts'
+import { type TracedEvent, observedEvents, isSameProcess } from './observed-events.ts'
+import { sinksWritten } from './row-match.ts'
 
 const MAX_ACCESSES = 4
 const LONGEST = 200
 
 /** Returns steps for the first and last delivery of an input, and for their accesses to the row. */
-export function writerSteps(writer: WritingStep, row: RowCase, run: ServiceRun): StoryStep[] {
-  const all = row.deliveries.filter(one => one.writer === writer)
-  const accesses = row.accesses.filter(one => mayBeOf(one, writer))
-  const first = accesses[0]?.during.find(one => one.writer === writer) ?? all[0]
+export function inputAccessSteps(writer: ServiceInput, row: RowActivity, run: ServiceRun): StoryStep[] {
+  const all = row.deliveries.filter(one => one.input === writer)
+  const accesses = row.accesses.filter(one => mayBelongTo(one, writer))
+  const first = accesses[0]?.deliveries.find(one => one.input === writer) ?? all[0]
   const shown = all.filter(one => one === first || one === all.at(-1))
-  const own = accesses.filter(({ during }) => during.some(one => shown.includes(one)))
+  const own = accesses.filter(({ deliveries }) => deliveries.some(one => shown.includes(one)))
   const kept = own.length <= MAX_ACCESSES ? own : own.filter(({ isWrite }) => isWrite).slice(-MAX_ACCESSES)
   return [...shown.flatMap(one => deliverySteps(one, run)), ...kept.map(one => accessStep(one, run))]
 }
 
-export function accessStep(access: Work, { nameOf }: ServiceRun): StoryStep {
-  const { index, event, isWrite, kind, outcome, contents, transaction, during } = access
+export function accessStep(access: ServiceOperation, { nameOf }: ServiceRun): StoryStep {
+  const { index, event, isWrite, kind, outcome, contents, transaction, deliveries } = access
   // A process may have read one record from two topics, such as its input and a repartition topic.
-  const names = [...new Map(during.map(one => [one.writer, one])).values()].map(
-    ({ writer, previous }) => `${writer.name}${previous ? ' (redelivered)' : ''}`,
+  const names = [...new Map(deliveries.map(one => [one.input, one])).values()].map(
+    ({ input, previous }) => `${input.name}${previous ? ' (redelivered)' : ''}`,
   )
-  const isForAll = during.every(({ writer }) => access.ids.includes(writer.id))
+  const isForAll = deliveries.every(({ input }) => access.ids.includes(input.id))
   const named =
     names.length > 2 ? `${isForAll ? '' : 'one of '}${names.length} records` : names.join(isForAll ? ' and ' : ' or ')
   const whose = named && ` for ${named}`
   const result = access.result === undefined || kind === 'send' ? '' : ` → ${shownWithin(access.result, LONGEST)}`
   const text =
-    `${nameOf(event.host)} ${isWrite ? `writes to ${placesWritten(access).join(' and ')}` : 'reads'}${whose}` +
+    `${nameOf(event.host)} ${isWrite ? `writes to ${sinksWritten(access).join(' and ')}` : 'reads'}${whose}` +
     (transaction ? ` in transaction ${transaction.number}` : '') +
     `${outcome === undefined ? '' : `, but ${outcome}`}: ` +
     `${shownWithin(contents.join(', '), LONGEST)}${result}.`
@@ -48,7 +48,7 @@ export function accessStep(access: Work, { nameOf }: ServiceRun): StoryStep {
 }
 
 /** Returns the step for the COMMIT that makes the write visible to others. */
-export function transactionEndSteps({ transaction }: Work, { nameOf }: ServiceRun): StoryStep[] {
+export function transactionEndSteps({ transaction }: ServiceOperation, { nameOf }: ServiceRun): StoryStep[] {
   const last = transaction?.queries.at(-1)
   if (last?.end?.data.error !== null || !isCommit(last)) return []
   const text = `${nameOf(last.event.host)} commits transaction ${transaction!.number}.`
@@ -62,19 +62,21 @@ export function failedStep(attempt: Attempt, { nameOf }: ServiceRun): StoryStep 
 }
 
 /** Returns undefined for an HTTP request, and if the process sent no commit before it received the record again. */
-export function commitOf(delivery: WriterDelivery, run: ServiceRun): ServiceCommit | undefined {
-  const { writer, route, record, start } = delivery
-  const again = workLog(run).deliveries.find(
+export function commitOf(delivery: InputDelivery, run: ServiceRun): ServiceCommit | undefined {
+  const { input, route, record, start } = delivery
+  const again = operationLog(run).deliveries.find(
     one =>
-      one.writer === writer && one.route === route && one.start.index > start.index && isSameProcess(one.start, start),
+      one.input === input && one.route === route && one.start.index > start.index && isSameProcess(one.start, start),
   )
-  return record && commitAfter(start as Fact<'client-polled'>, record, run.timeline, run.trace, again?.start.index)
+  return (
+    record && commitAfter(start as TracedEvent<'client-polled'>, record, run.timeline, run.trace, again?.start.index)
+  )
 }
 
 /** How a delivery began, and how it ended: with a commit, or with the end of its process. */
-export function deliverySteps(delivery: WriterDelivery, run: ServiceRun): StoryStep[] {
+export function deliverySteps(delivery: InputDelivery, run: ServiceRun): StoryStep[] {
   const { record, start, previous } = delivery
-  const { name } = delivery.writer
+  const { name } = delivery.input
   const who = run.nameOf(start.event.host)
   if (record === undefined) return [stepAt({ code: 'request' }, `${who} gets ${name}.`, start.index, start.event)]
   const again = previous === undefined ? '' : ' again'
@@ -85,8 +87,8 @@ export function deliverySteps(delivery: WriterDelivery, run: ServiceRun): StoryS
     const text = `${who} ${commitText(commit, `offset ${commit.offset} of ${record.partition}`, name)}.`
     steps.push(stepAt(commitFact(commit, record), text, commit.index, commit.event))
   }
-  const next = workLog(run).deliveries.find(one => one.previous === delivery)?.start.index ?? 0
-  const end = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(
+  const next = operationLog(run).deliveries.find(one => one.previous === delivery)?.start.index ?? 0
+  const end = observedEvents('process-stopped', 'stopped', run.timeline, run.trace).find(
     ({ index, event }) => index > start.index && index < next && event.host === start.event.host,
   )
   if (end === undefined || commit?.isConfirmed === true || isEndOfTrial(end.index, run)) return steps

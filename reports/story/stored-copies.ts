@@ -4,7 +4,7 @@ import { hasName } from '../trace/timeline/causes.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import { type AppendedRecord, replicasWith } from './leader-appends.ts'
 
-export interface Copy extends PartitionOffset {
+export interface StoredCopy extends PartitionOffset {
   readonly batch: BatchCell
   /** When a broker first stored it. */
   readonly time: number
@@ -12,11 +12,11 @@ export interface Copy extends PartitionOffset {
    * `lost` means that every replica truncated or lost the record. `aborted` and `open` mean that read_committed
    * consumers do not receive it, because its transaction was aborted or never ended.
    */
-  readonly fate: 'stored' | 'lost' | 'aborted' | 'open'
+  readonly outcome: 'stored' | 'lost' | 'aborted' | 'open'
 }
 
 /** Returns the records with this id, except the input itself. Successive records at one offset count separately. */
-export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline): Copy[] {
+export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline): StoredCopy[] {
   const transactional = transactionalProducers(timeline)
   return Object.entries(timeline.partitions).flatMap(([partition, log]) =>
     partition.startsWith('__')
@@ -28,7 +28,7 @@ export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline
             offset,
             batch: cells[0]!,
             time: Math.min(...cells.map(({ from }) => from)),
-            fate: fateOf(offset, cells, log, transactional),
+            outcome: fateOf(offset, cells, log, transactional),
           })),
   )
 }
@@ -36,7 +36,7 @@ export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline
 const transactionalProducers = ({ transactions }: Timeline) =>
   new Set(Object.values(transactions).flatMap(track => track.map(([, state]) => state?.producerId)))
 
-export function fateOfAppend(append: AppendedRecord, timeline: Timeline): Copy['fate'] {
+export function outcomeOfAppend(append: AppendedRecord, timeline: Timeline): StoredCopy['outcome'] {
   const cells = replicasWith(append, timeline).map(({ cell }) => cell)
   return fateOf(append.offset, cells, timeline.partitions[append.partition]!, transactionalProducers(timeline))
 }
@@ -77,7 +77,7 @@ function fateOf(
   cells: readonly BatchCell[],
   { replicas }: PartitionTimeline,
   transactional: ReadonlySet<number | undefined>,
-): Copy['fate'] {
+): StoredCopy['outcome'] {
   if (cells.every(isLost)) return 'lost'
   const { producerId } = cells[0]!
   if (!transactional.has(producerId)) return 'stored'

@@ -102,7 +102,7 @@ export type StoryStep = StoryFact & {
 }
 
 /** Sets `isOfKafka` on all the steps, and `isDecisive` on the given one. */
-export const ofKafka = (steps: readonly StoryStep[], decisive: StoryStep): StoryStep[] =>
+export const markAsKafkaSteps = (steps: readonly StoryStep[], decisive: StoryStep): StoryStep[] =>
   steps.map(step => ({ ...step, isOfKafka: true, ...(step === decisive && { isDecisive: true }) }))
 
 /**
@@ -134,7 +134,7 @@ export function stepAt(fact: StoryFact, text: string, index: number, { time, sou
 }
 
 /** A step about the whole run. */
-export const untimed = (fact: StoryFact, text: string): StoryStep => ({
+export const untimedStep = (fact: StoryFact, text: string): StoryStep => ({
   ...fact,
   text,
   time: null,
@@ -145,13 +145,13 @@ export const untimed = (fact: StoryFact, text: string): StoryStep => ({
 })
 
 /** Returns a test for steps whose event is not yet described by any of the given steps. */
-export const isNews =
+export const isNotCoveredBy =
   (given: readonly StoryStep[]) =>
   ({ event }: StoryStep): boolean =>
     event === null || given.every(step => step.event !== event)
 
 /** Sorts steps by time, but keeps the order of the checker's steps. Added steps without a time come last. */
-export function inOrder(steps: readonly StoryStep[]): StoryStep[] {
+export function sortSteps(steps: readonly StoryStep[]): StoryStep[] {
   let last = Number.NEGATIVE_INFINITY
   const placed = steps.map((step, place) => {
     if (step.isAdded) return { step, place, at: step.time ?? Number.POSITIVE_INFINITY }

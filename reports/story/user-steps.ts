@@ -11,20 +11,20 @@ import type { Timeline } from '../trace/timeline/timeline.ts'
 import { commitSteps, rankCommits } from './commit-steps.ts'
 import { findSubject, type PartitionOffset, type StorySubject } from './find-subject.ts'
 import { MAX_INPUTS, type SentInput, sentStep } from './input-steps.ts'
-import { deathSteps, interruptedSteps } from './interrupted-steps.ts'
+import { crashSteps, interruptedSteps } from './crash-steps.ts'
 import { missedSteps } from './missed-record.ts'
 import { addedPartitionSteps } from './added-partition.ts'
 import { appendSteps } from './append-steps.ts'
 import { copiesOf, repeatedSteps } from './repeated-record.ts'
 import { rowSteps } from './row-steps.ts'
-import { stepAt, type StoryStep, untimed } from './story.ts'
-import { isHarness } from './telling-events.ts'
-import { processOf, type UserFacts, userFacts } from './user-facts.ts'
+import { stepAt, type StoryStep, untimedStep } from './story.ts'
+import { isHarness } from './relevant-events.ts'
+import { processOf, type ClientActivity, clientActivity } from './observed-events.ts'
 
-/** A step with its priority (`worth`). If a story is too long, the steps with the highest priority are kept. */
+/** A step with its priority (`priority`). If a story is too long, the steps with the highest priority are kept. */
 export interface RankedStep {
   readonly step: StoryStep
-  readonly worth: number
+  readonly priority: number
 }
 
 export interface UserRun {
@@ -47,7 +47,7 @@ export interface UserStory {
    */
   readonly since: number
   /** Whether the story is about how consumers received or missed a record that is in the log exactly once. */
-  readonly isOfReading: boolean
+  readonly isAboutReading: boolean
   /** Raises the limit on steps for a story that follows several records. */
   readonly maxSteps?: number
 }
@@ -57,7 +57,7 @@ const STEPS_PER_INPUT = 3
 
 export function userSteps(run: UserRun): UserStory {
   const { finding, timeline, trace } = run
-  const all = userFacts(timeline, trace)
+  const all = clientActivity(timeline, trace)
   const subject = findSubject(finding, all.writes, timeline)
   if (subject === undefined) return storyOfInputs(all, run)
   const { record } = subject
@@ -67,29 +67,29 @@ export function userSteps(run: UserRun): UserStory {
   const facts = { ...all, polls: all.polls.filter(({ event }) => event.time >= writtenAt) }
   const ofRecord = record === null ? facts.polls : pollsOf(record, facts)
   const steps = rowSteps(subject, { ...facts, polls: ofRecord }, run)
-  let isOfReading = false
+  let isAboutReading = false
   if (record !== null) {
     const isWritten = steps.length > 0
     const polls = pollSteps(subject, record, facts, run)
     const got = pollsOf(record, facts)
-    steps.push(...polls.map((step, nth) => ({ step, worth: isWritten && nth > 0 ? 6 : 8 })))
-    steps.push(...appended.map(step => ({ step, worth: 4 })))
+    steps.push(...polls.map((step, nth) => ({ step, priority: isWritten && nth > 0 ? 6 : 8 })))
+    steps.push(...appended.map(step => ({ step, priority: 4 })))
     const interrupted = interruptedSteps(subject.name, got, run)
-    steps.push(...interrupted.map(step => ({ step, worth: isWritten ? 5 : 8 })))
+    steps.push(...interrupted.map(step => ({ step, priority: isWritten ? 5 : 8 })))
     steps.push(...rankCommits(commitSteps(subject, record, writtenAt, run), isWritten))
     if (!isWritten && polls.length > 0 && !hasRow(subject, record, facts)) {
       const passed = interrupted.length > 0 ? [] : passedOverSteps(subject, record, facts, run)
-      steps.push(...passed.map(step => ({ step, worth: 5 })))
+      steps.push(...passed.map(step => ({ step, priority: 5 })))
       steps.push({
-        step: untimed({ code: 'not-written' }, `No client stores a result for ${subject.name}.`),
-        worth: 7,
+        step: untimedStep({ code: 'not-written' }, `No client stores a result for ${subject.name}.`),
+        priority: 7,
       })
     }
     const repeated = repeatedSteps(subject, record, run)
     const isCopyRead = repeated.length > 0 && copiesOf(record, timeline).some(copy => pollsOf(copy, facts).length > 0)
     const missed = polls.length === 0 && !isCopyRead ? missedSteps(subject, { ...record, writtenAt }, all, run) : []
     steps.push(...repeated, ...addedPartitionSteps(record, timeline), ...missed)
-    isOfReading = repeated.length === 0 && polls.length + missed.length > 0
+    isAboutReading = repeated.length === 0 && polls.length + missed.length > 0
   }
   const isPolled = record !== null && pollsOf(record, facts).length > 0
   const hosts = steps.flatMap(({ step: { event } }) => (event === null ? [] : [timeline.events[event]!.host]))
@@ -98,7 +98,7 @@ export function userSteps(run: UserRun): UserStory {
     partition: record?.partition ?? null,
     hosts: new Set(hosts.filter(host => host.startsWith('client'))),
     since: isPolled ? Math.min(...steps.map(({ step }) => step.time ?? Infinity)) : 0,
-    isOfReading,
+    isAboutReading,
   }
 }
 
@@ -106,49 +106,50 @@ export function userSteps(run: UserRun): UserStory {
  * Builds the story of a finding whose title names no record. It follows the finding's `records`, or else the inputs
  * that remain after shrinking. If many remain, it follows only those that were read more than once.
  */
-function storyOfInputs(facts: UserFacts, run: UserRun): UserStory {
+function storyOfInputs(facts: ClientActivity, run: UserRun): UserStory {
   const { finding, timeline, inputs = [] } = run
-  const isRepeated = ({ place }: SentInput): boolean => place !== null && pollsOf(place, facts).length > 1
-  const listed = inputs.filter(({ place }) =>
-    finding.records?.some(({ key, offset }) => key === place?.partition && offset === place.offset),
+  const isRepeated = ({ record }: SentInput): boolean => record !== null && pollsOf(record, facts).length > 1
+  const listed = inputs.filter(({ record }) =>
+    finding.records?.some(({ key, offset }) => key === record?.partition && offset === record.offset),
   )
   const telling = listed.length > 0 ? listed : inputs.length <= MAX_INPUTS ? inputs : inputs.filter(isRepeated)
   const told = telling.slice(0, MAX_INPUTS)
   const all = told.flatMap(input => stepsOfInput(input, facts, run))
-  const ends = deathSteps(facts, run).map(step => ({ step, worth: 5 }))
+  const ends = crashSteps(facts, run).map(step => ({ step, priority: 5 }))
   const hosts = all.flatMap(({ step: { event } }) => (event === null ? [] : [timeline.events[event]!.host]))
   return {
     steps: [...all, ...ends],
     partition: finding.key ?? (finding.records?.length === 1 ? finding.records[0]!.key : null),
     hosts: new Set(hosts),
     since: 0,
-    isOfReading: false,
+    isAboutReading: false,
     ...(told.length > 0 && { maxSteps: 4 + STEPS_PER_INPUT * told.length }),
   }
 }
 
-function stepsOfInput(input: SentInput, facts: UserFacts, run: UserRun): RankedStep[] {
-  const { id, place } = input
-  const sent = { step: sentStep(input), worth: 11 }
-  if (place === null) return [sent]
-  const subject = { id: String(id), name: `record ${id}`, row: null, record: place }
-  const got = pollsOf(place, facts)
-  const polls = pollSteps(subject, place, facts, run).map((step, nth) => ({ step, worth: nth === 0 ? 6 : 9 }))
-  return [sent, ...polls, ...rankCommits(commitSteps(subject, place, input.time, run), !isInterrupted(got, run))]
+function stepsOfInput(input: SentInput, facts: ClientActivity, run: UserRun): RankedStep[] {
+  const { id, record } = input
+  const sent = { step: sentStep(input), priority: 11 }
+  if (record === null) return [sent]
+  const subject = { id: String(id), name: `record ${id}`, row: null, record }
+  const got = pollsOf(record, facts)
+  const polls = pollSteps(subject, record, facts, run).map((step, nth) => ({ step, priority: nth === 0 ? 6 : 9 }))
+  return [sent, ...polls, ...rankCommits(commitSteps(subject, record, input.time, run), !isInterrupted(got, run))]
 }
 
 /** A commit explains most if its client died before it was done with the record. */
-const isInterrupted = (polls: UserFacts['polls'], run: UserRun): boolean => interruptedSteps('', polls, run).length > 0
+const isInterrupted = (polls: ClientActivity['polls'], run: UserRun): boolean =>
+  interruptedSteps('', polls, run).length > 0
 
 /** Whether any row may be about the record, or clients write no rows at all. */
-function hasRow({ id }: StorySubject, { partition, offset }: PartitionOffset, { writes }: UserFacts): boolean {
+function hasRow({ id }: StorySubject, { partition, offset }: PartitionOffset, { writes }: ClientActivity): boolean {
   const place = new RegExp(`\\b${partition.slice(partition.lastIndexOf('-') + 1)}\\W${offset}$`)
-  const isOfRecord = ({ key, value }: UserFacts['writes'][number]): boolean =>
+  const isOfRecord = ({ key, value }: ClientActivity['writes'][number]): boolean =>
     hasName(key, id) || hasName(value ?? '', id) || place.test(key)
   return writes.length === 0 || writes.some(isOfRecord)
 }
 
-const pollsOf = ({ partition, offset }: PartitionOffset, { polls }: UserFacts): UserFacts['polls'] =>
+const pollsOf = ({ partition, offset }: PartitionOffset, { polls }: ClientActivity): ClientActivity['polls'] =>
   polls.filter(({ event, data }) => {
     const holds = data.partitions.some(
       one =>
@@ -160,7 +161,7 @@ const pollsOf = ({ partition, offset }: PartitionOffset, { polls }: UserFacts): 
 function pollSteps(
   { name }: StorySubject,
   record: PartitionOffset,
-  facts: UserFacts,
+  facts: ClientActivity,
   { nameOf }: UserRun,
 ): StoryStep[] {
   return pollsOf(record, facts)
@@ -182,7 +183,7 @@ function pollSteps(
 function passedOverSteps(
   { name }: StorySubject,
   record: PartitionOffset,
-  facts: UserFacts,
+  facts: ClientActivity,
   { nameOf }: UserRun,
 ): StoryStep[] {
   const got = pollsOf(record, facts).at(-1)!

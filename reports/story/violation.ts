@@ -18,7 +18,7 @@ export function violationOf(finding: Finding): MonitorFinding | undefined {
   return { finding, node, time, partition: finding.key ?? named }
 }
 
-export const isOfQuorum = ({ finding: { anomaly } }: MonitorFinding): boolean =>
+export const isQuorumViolation = ({ finding: { anomaly } }: MonitorFinding): boolean =>
   anomaly === 'voter-breaks-rule' || anomaly === 'metadata-regression'
 
 /**
@@ -35,6 +35,6 @@ export function violationsBefore(
     (other.finding.offset ?? finding.offset) === finding.offset
   return findings
     .flatMap(other => (other.status === finding.status ? (violationOf(other) ?? []) : []))
-    .filter(other => other.time < time && (isOfRecord(other) || isOfQuorum(other)))
+    .filter(other => other.time < time && (isOfRecord(other) || isQuorumViolation(other)))
     .sort((a, b) => a.time - b.time)
 }

@@ -11,15 +11,15 @@ import { firstEventFrom } from './events-at.ts'
 import type { Removal } from './removals.ts'
 import { findRemoved, type LateReplica } from './removed-record.ts'
 import type { StoryStep } from './story.ts'
-import { isHarness } from './telling-events.ts'
+import { isHarness } from './relevant-events.ts'
 
-export interface BrokenRun extends FindingRun {
+export interface RunWithStory extends FindingRun {
   /** The story of the same finding. */
   readonly story: readonly StoryStep[]
 }
 
 /** @returns indices of events, in order of time; empty if no event shows what broke */
-export function whatBroke(finding: Finding, run: BrokenRun): number[] {
+export function whatBroke(finding: Finding, run: RunWithStory): number[] {
   const { timeline, story, trace } = run
   const inKafka = story.filter(({ isOfKafka, isDecisive, code }) => isOfKafka && (isDecisive || code === 'elected'))
   if (inKafka.some(({ event }) => event !== null)) return inKafka.flatMap(({ event }) => event ?? [])

@@ -7,7 +7,7 @@ import { eventsAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
 /** `time` is the time of the election. Returns no steps in KRaft mode, or if the ISR had other members. */
-export function lastMemberSteps(timeline: Timeline, partition: string, host: string, time: number): StoryStep[] {
+export function lastIsrMemberSteps(timeline: Timeline, partition: string, host: string, time: number): StoryStep[] {
   const { events, hosts, partitions } = timeline
   if (hosts.every(({ role }) => role !== 'zookeeper')) return []
   const before = partitions[partition]!.registration.filter(([at]) => at < time)

@@ -16,7 +16,7 @@ import {
 } from './cause-lines.ts'
 import { markdownCode, markdownText } from './markdown.ts'
 import { counterexampleParts } from '../counterexample.ts'
-import { MAX_STORY } from '../story/story-rules.ts'
+import { MAX_STORY_STEPS } from '../story/complete-story.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { withLine } from '../callers.ts'
 
@@ -68,7 +68,7 @@ function mainSteps({ whatHappened, causes = [] }: ReportModel['verdict']): reado
   const decisive = whatHappened.findIndex(({ isDecisive }) => isDecisive) + 1
   const numbers = new Set([decisive - 2, decisive - 1, decisive].filter(number => number > 0))
   for (const number of causes.flatMap(({ steps = [] }) => steps)) numbers.add(number)
-  for (let number = 1; numbers.size < MAX_STORY; number++) numbers.add(number)
+  for (let number = 1; numbers.size < MAX_STORY_STEPS; number++) numbers.add(number)
   return whatHappened.filter((_, at) => numbers.has(at + 1))
 }
 

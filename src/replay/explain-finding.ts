@@ -6,10 +6,10 @@ import { findCauses } from '../../reports/causes/find-causes.ts'
 import { programAtFault } from '../../reports/causes/program-at-fault.ts'
 import { suiteQuestion } from '../../reports/chain/suite-question.ts'
 import { sideBySide } from '../../reports/side-by-side.ts'
-import { namesOf } from '../../reports/story/build-story.ts'
+import { hostNamer } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
 import { programsOf } from '../../reports/story/host-names.ts'
-import { type LoggedRun, type WorkLog, workLog } from '../../reports/story/work-log.ts'
+import { type ObservedRun, type ServiceLog, operationLog } from '../../reports/story/operation-log.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { History } from '../history/operation.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -18,7 +18,7 @@ import type { TracedReference } from '../trial/running-trial.ts'
 import { sentInputs } from './counterexample.ts'
 import { filesIn } from './user-code.ts'
 
-interface SeenRun extends LoggedRun {
+interface SeenRun extends ObservedRun {
   readonly plan: Plan
   readonly history: History
   readonly control: AskControl | undefined
@@ -28,7 +28,7 @@ interface SeenRun extends LoggedRun {
 /** In a system of several programs, the story and the causes describe the program at fault. */
 export function explain(finding: Finding, { plan, references = [], ...seen }: SeenRun, workload: Workload) {
   const { userCode } = workload
-  const names = { nameOf: namesOf(plan), programs: programsOf(plan) }
+  const names = { nameOf: hostNamer(plan), programs: programsOf(plan) }
   const run = { ...seen, ...names, plan, finding, isReal: plan.served !== undefined }
   const question = finding.known === undefined ? suiteQuestion(run) : undefined
   if (question !== undefined) {
@@ -44,7 +44,10 @@ export function explain(finding: Finding, { plan, references = [], ...seen }: Se
   return { program, told, causes, sideBySide: difference && sideBySide(difference, run.nameOf) }
 }
 
-export function logOf({ plan, history, trace }: TracedReference, workload: Workload): WorkLog {
+export function logOf({ plan, history, trace }: TracedReference, workload: Workload): ServiceLog {
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: [] })
-  return workLog({ timeline, trace, programs: programsOf(plan), inputs: sentInputs(plan, workload, history) }, true)
+  return operationLog(
+    { timeline, trace, programs: programsOf(plan), inputs: sentInputs(plan, workload, history) },
+    true,
+  )
 }

@@ -13,7 +13,7 @@ import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
 import { neededClocks } from '../../reports/clock-sentence.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { checkerSteps } from '../../reports/story/checker-steps.ts'
-import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
+import { isUserAnomaly } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
 import type { StoryStep } from '../../reports/story/story.ts'
 import { buildStory, type StoryInput } from '../../reports/story/build-story.ts'
@@ -146,8 +146,8 @@ function toldRun(
   try {
     const explained = subject && explain(subject, seen, workload)
     const { told: finding, causes = [] } = explained ?? {}
-    const ofCauses = causes.flatMap(({ steps }) => steps)
-    return { ...explained, story: publishedStory({ ...input, finding, cause: causes[0]?.cause, ofCauses }) }
+    const causeSteps = causes.flatMap(({ steps }) => steps)
+    return { ...explained, story: publishedStory({ ...input, finding, cause: causes[0]?.cause, causeSteps }) }
   } catch (error) {
     if (input.isShipped === true || error instanceof TrialError) throw error
     const warning = `The story and the cause are missing, which is a bug of Kafka Trial: ${String(error)}`
@@ -274,7 +274,7 @@ function withUserCode(model: ReportModel, run: Omit<TracedRun, 'model'>): Report
   const findings = subject === undefined ? result.findings : [subject, ...result.findings]
   return {
     ...model,
-    ...(subject && isOwnAnomaly(subject) && { isOwnAnomaly: true }),
+    ...(subject && isUserAnomaly(subject) && { isOwnAnomaly: true }),
     ...(userCode && userCodeOf({ ...run, findings }, userCode)),
   }
 }

@@ -1,9 +1,9 @@
 /** What the processes of a service wrote to their console during a run, for replays. */
-import { factsOf } from '../../reports/story/user-facts.ts'
+import { observedEvents } from '../../reports/story/observed-events.ts'
 import { plainText } from '../base/plain-text.ts'
 import { formatTime, type Micros, US_PER_SECOND } from '../base/time.ts'
 import type { TracedRun } from './failure-report.ts'
-import { OF_KAFKA_CLIENT } from '../../reports/story/service-failures.ts'
+import { KAFKA_CLIENT_LOG } from '../../reports/story/service-failures.ts'
 
 const MAX_LINES = 10
 /** A test runner prints the whole error, and the failure must remain easy to find. */
@@ -11,7 +11,7 @@ const MAX_LINES_IN_ERROR = 100
 
 /** Each line with its virtual time and instance. The trace masks secrets. */
 export function serviceOutput({ timeline, trace, model }: TracedRun, until: Micros = Infinity): string[] {
-  return factsOf('service-wrote', 'note', timeline, trace)
+  return observedEvents('service-wrote', 'note', timeline, trace)
     .filter(({ event }) => event.time <= until)
     .flatMap(({ event: { time, host }, data }) => {
       const instance = model.hostLabels?.hosts[host]?.label ?? host
@@ -27,7 +27,7 @@ export function shortServiceOutput(run: TracedRun, until?: Micros): string[] {
   const end = until ?? (times.length === 0 ? Infinity : Math.max(...times) + US_PER_SECOND)
   const earlier = all.slice(0, Math.max(MAX_LINES, serviceOutput(run, end).length))
   // The client logs each of its retries, which must not displace the service's own lines.
-  const isOwn = (at: number): number => Number(!OF_KAFKA_CLIENT.test(earlier[at]!))
+  const isOwn = (at: number): number => Number(!KAFKA_CLIENT_LOG.test(earlier[at]!))
   const kept = [...earlier.keys()].sort((a, b) => isOwn(a) - isOwn(b)).slice(-MAX_LINES)
   const shown = earlier.filter((_, at) => kept.includes(at))
   return [`${MAX_LINES} of ${all.length} lines of the service's log (--verbose prints all):`, ...shown]

@@ -8,7 +8,7 @@ import type { Scene } from '../../reports/causes/scene.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
-import { workLog, writerOf } from '../../reports/story/work-log.ts'
+import { operationLog, soleInputOf } from '../../reports/story/operation-log.ts'
 import type { Observation } from '../../src/simulator/api/observation.ts'
 import { COMMIT_REQUEST } from '../../src/simulator/api/observations/service.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
@@ -55,7 +55,7 @@ function runOf(steps: readonly Step[]) {
 }
 
 const controlRun = (steps: readonly Step[], hasStalled = false): ControlRun => ({
-  attempts: workLog(runOf(steps)).works,
+  attempts: operationLog(runOf(steps)).operations,
   inputs: [],
   hasStalled,
 })
@@ -67,7 +67,7 @@ function explain(
 ) {
   const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
   const run = { ...runOf(steps), finding: { title: '', contradiction: '', ...common, ...given } as Finding }
-  const reference = serial && workLog(runOf(serial), true)
+  const reference = serial && operationLog(runOf(serial), true)
   const difference = reference && firstDifference(run, [reference, reference])
   const found = findCauses({ ...run, ...scene, difference }, () => undefined)
   const causes = found.map(one => one.cause)
@@ -76,7 +76,7 @@ function explain(
     plan: SMALL,
     history: [],
     cause: causes[0],
-    ofCauses: found.flatMap(one => one.steps),
+    causeSteps: found.flatMap(one => one.steps),
   })
   return { causes, story, decisive: story.find(({ isDecisive }) => isDecisive) }
 }
@@ -168,13 +168,15 @@ describe('an id that is only in a header', () => {
 
   it('attributes a failed call to one record of a batch', () => {
     const steps = [send(0, { id: ID }), send(1, { id: SECOND }), read(1), call(503), commit]
-    expect(workLog(runOf(steps)).works.map(one => writerOf(one)?.id)).toEqual([`${ID}`])
+    expect(operationLog(runOf(steps)).operations.map(one => soleInputOf(one)?.id)).toEqual([`${ID}`])
     expect(explain(missing(`POST ${url}`), steps).causes).toMatchObject([{ code: 'swallowed-error', source }])
   })
 
   it('attributes a statement to the request that refers to that id', () => {
-    const { works } = workLog(runOf([request(SECOND, [`x-order: ${ID}`]), request(THIRD), insert('bills', 1)]))
-    expect(works.map(one => writerOf(one)?.id)).toEqual([`${SECOND}`])
+    const { operations } = operationLog(
+      runOf([request(SECOND, [`x-order: ${ID}`]), request(THIRD), insert('bills', 1)]),
+    )
+    expect(operations.map(one => soleInputOf(one)?.id)).toEqual([`${SECOND}`])
   })
 })
 
@@ -203,7 +205,7 @@ describe('an error after each fetch of two stuck partitions', () => {
   const topics = ['orders', 'refunds']
   const records = topics.flatMap((topic, nth) => [0, 1].map(offset => ({ topic, offset, id: ID + 2 * nth + offset })))
   const inputs = records.map(
-    ({ id, topic, offset }) => ({ id, place: { partition: `${topic}-0`, offset } }) as SentInput,
+    ({ id, topic, offset }) => ({ id, record: { partition: `${topic}-0`, offset } }) as SentInput,
   )
   const partitions = topics.map(topic => ({ topic, partition: 0, firstOffset: 0, lastOffset: 1 }))
   const fails = [

@@ -5,10 +5,10 @@ import { refines } from '../../checkers/catalogue/refinements.ts'
 import { chooseClaims, withStepNumbers } from '../../reports/causes/choose-claims.ts'
 import type { FoundCause } from '../../reports/causes/scene.ts'
 import { verdictHtml } from '../../reports/page/verdict-html.ts'
-import { type StoryStep, untimed } from '../../reports/story/story.ts'
+import { type StoryStep, untimedStep } from '../../reports/story/story.ts'
 import { model } from './model.ts'
 
-const step = (event: number, text = ''): StoryStep => ({ ...untimed({ code: 'cause' }, text), time: event, event })
+const step = (event: number, text = ''): StoryStep => ({ ...untimedStep({ code: 'cause' }, text), time: event, event })
 
 const claim = (code: CauseCode, at = 1, evidence: Cause['evidence'] = {}): FoundCause => ({
   cause: causeOf(code, '', evidence),

@@ -7,7 +7,7 @@ import { sideBySideHtml } from '../../reports/page/side-by-side-html.ts'
 import { sideBySide } from '../../reports/side-by-side.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
-import { workLog } from '../../reports/story/work-log.ts'
+import { operationLog } from '../../reports/story/operation-log.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
@@ -43,7 +43,7 @@ function runOf(steps: readonly Step[], records = 2) {
 function explain(finding: Partial<Finding>, steps: readonly Step[], serial: (variant: number) => Step[], records = 2) {
   const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
   const run = { ...runOf(steps, records), finding: { title: '', ...common, ...finding } as Finding }
-  const logOf = (variant: number) => workLog(runOf(serial(variant), records), true)
+  const logOf = (variant: number) => operationLog(runOf(serial(variant), records), true)
   const difference = firstDifference(run, [logOf(1), logOf(2)])
   const found = findCauses({ ...run, difference }, () => undefined)
   expect(
@@ -54,7 +54,7 @@ function explain(finding: Partial<Finding>, steps: readonly Step[], serial: (var
     ),
   ).toEqual(found)
   const [cause] = found.map(one => one.cause)
-  const story = buildStory({ ...run, plan: SMALL, history: [], cause, ofCauses: found.flatMap(one => one.steps) })
+  const story = buildStory({ ...run, plan: SMALL, history: [], cause, causeSteps: found.flatMap(one => one.steps) })
   const told = story.map(({ code, event }) => `${code} ${run.timeline.events[event ?? -1]?.host ?? ''}`.trim())
   return { difference, cause, story, told }
 }
@@ -97,9 +97,9 @@ describe('two handlers that check the stock without a lock', () => {
       code: 'first-difference',
       evidence: { id: SECOND, difference: 'missing', result: 'SELECT 1 {"left":1}', expected: 'SELECT 1 {"left":0}' },
     })
-    expect(difference!.reason!.other).toMatchObject({
-      isSeen: false,
-      own: { place: 'table stock', event: { host: A } },
+    expect(difference!.reason!.racingWrite).toMatchObject({
+      isVisible: false,
+      own: { sink: 'table stock', event: { host: A } },
     })
     expect(told).toEqual(expect.arrayContaining([`row-read ${A}`, `row-read ${B}`, `transaction-ended ${A}`]))
     expect(told[story.findIndex(({ isDecisive }) => isDecisive)]).toBe(`row-read ${B}`)

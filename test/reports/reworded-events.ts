@@ -4,7 +4,7 @@ import { expect } from 'vitest'
 import type { Finding } from '../../checkers/contract.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { involvedParts } from '../../reports/page/involved-parts.ts'
-import { buildStory, namesOf } from '../../reports/story/build-story.ts'
+import { buildStory, hostNamer } from '../../reports/story/build-story.ts'
 import { whatBroke } from '../../reports/story/what-broke.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
@@ -52,9 +52,9 @@ function explanations({ plan, result: { findings, history }, trace, isShipped }:
   const keyEvents = timeline.events.flatMap(({ weight, kind }, index) => (weight >= 2 && kind !== 'fault' ? index : []))
   const oneOfEach = new Map(findings.toReversed().map(finding => [finding.anomaly, finding]))
   const ofAnomalies = [...oneOfEach.values()].map(finding => {
-    const run = { plan, finding, timeline, trace, history, isShipped, nameOf: namesOf(plan) }
+    const run = { plan, finding, timeline, trace, history, isShipped, nameOf: hostNamer(plan) }
     const causes = findCauses(run, () => undefined)
-    const story = buildStory({ ...run, ofCauses: causes.flatMap(({ steps }) => steps) })
+    const story = buildStory({ ...run, causeSteps: causes.flatMap(({ steps }) => steps) })
     return {
       causes: causes.map(({ cause: { code, evidence } }) => ({ code, evidence })),
       story: story.map(step => ({ ...step, text: '' })),

@@ -7,7 +7,7 @@ import { findCauses } from '../../reports/causes/find-causes.ts'
 import { storyHtml } from '../../reports/page/story-html.ts'
 import { verdictHtml } from '../../reports/page/verdict-html.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
-import { acceptingEntry } from '../../reports/story/finding-fields.ts'
+import { acceptingSetting } from '../../reports/story/finding-fields.ts'
 import { summaryMarkdown, terminalDigest } from '../../reports/text/terminal-digest.ts'
 import { counterexampleOf } from '../../src/replay/counterexample.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
@@ -72,7 +72,7 @@ function explain(evidence: Finding['evidence'], steps: readonly Step[], anomaly 
       detectors => detectors.toReversed(),
     ),
   ).toEqual(found)
-  const story = buildStory({ ...run, plan: SMALL, history: [], ofCauses: found.flatMap(one => one.steps) })
+  const story = buildStory({ ...run, plan: SMALL, history: [], causeSteps: found.flatMap(one => one.steps) })
   return { finding, codes: found.map(({ cause }) => cause.code), evidence: found[0]?.cause.evidence, story }
 }
 
@@ -99,7 +99,7 @@ it('shows the diff, the writers, the accepting entry and the warnings in every f
   const diff = ['- cents: 130', '+ cents: 150']
   const { finding } = explain({ ...balance(150, { diff }), accept: 'the entry' }, [])
   const counterexample = counterexampleOf(SMALL, undefined, finding, [])!
-  const verdict = { ...model().verdict, counterexample, accept: acceptingEntry(finding)!, warnings: ['the warning'] }
+  const verdict = { ...model().verdict, counterexample, accept: acceptingSetting(finding)!, warnings: ['the warning'] }
   const report = { ...model(), verdict }
   for (const text of [terminalDigest(report, ''), summaryMarkdown(report), verdictHtml(report) + storyHtml(report)])
     for (const part of [...diff, '1000000', '1000001', 'the entry', 'the warning']) expect(text).toContain(part)
@@ -113,8 +113,8 @@ it('shows only the ends of a text that recordSize has lengthened', () => {
 
 it('offers to ignore a column unless the cause is lost work', () => {
   const { finding } = explain({ ...balance(150), accept: 'the entry' }, [])
-  expect(acceptingEntry(finding, [causeOf('applied-twice', '', {})])).toBe('the entry')
-  expect(acceptingEntry(finding, [causeOf('commit-before-work', '', {})])).toBe('')
+  expect(acceptingSetting(finding, [causeOf('applied-twice', '', {})])).toBe('the entry')
+  expect(acceptingSetting(finding, [causeOf('commit-before-work', '', {})])).toBe('')
 })
 
 describe('a lost update', () => {

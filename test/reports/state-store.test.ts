@@ -1,26 +1,27 @@
 /** Tests which deliveries and sends prove that a record has reached a state store twice. */
 import { expect, it } from 'vitest'
 import { findReprocessing, hasGrown } from '../../reports/causes/state-store.ts'
-import type { WriterDelivery } from '../../reports/story/deliveries.ts'
-import type { Work } from '../../reports/story/work-log.ts'
+import type { InputDelivery } from '../../reports/story/deliveries.ts'
+import type { ServiceOperation } from '../../reports/story/operation-log.ts'
 
 const writer = { id: '1000001', name: 'record 1000001' }
 
 /** Each event is `HOST reads TOPIC OFFSET` or `HOST sends TOPIC KEY`. @returns the positions of the two sends */
 function sendsIn(events: string): readonly number[] | undefined {
-  const deliveries: WriterDelivery[] = []
-  const works: Work[] = []
+  const deliveries: InputDelivery[] = []
+  const operations: ServiceOperation[] = []
   for (const [index, line] of events.split(', ').entries()) {
     const [host, verb, topic, detail] = line.split(' ')
     const act = { index, event: { host }, incarnation: 0 }
     const previous = deliveries.findLast(({ route }) => route === topic)
     const record = { partition: `${topic}-0`, offset: Number(detail) }
-    const send = { kind: 'send', effect: 'done', place: `topic ${topic}`, contents: [detail], ids: [writer.id] }
-    if (verb === 'reads') deliveries.push({ writer, route: topic, record, start: act, previous } as WriterDelivery)
-    else works.push({ ...act, ...send } as unknown as Work)
+    const send = { kind: 'send', effect: 'done', sink: `topic ${topic}`, contents: [detail], ids: [writer.id] }
+    if (verb === 'reads')
+      deliveries.push({ input: writer, route: topic, record, start: act, previous } as InputDelivery)
+    else operations.push({ ...act, ...send } as unknown as ServiceOperation)
   }
   return findReprocessing(
-    { deliveries, works },
+    { deliveries, operations },
     ['topic s-changelog', 'topic t-changelog'],
     () => 'k',
     key => key === 'k',

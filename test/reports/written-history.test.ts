@@ -4,7 +4,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { failureConditions } from '../../reports/condition-sentence.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
-import { acceptingEntry } from '../../reports/story/finding-fields.ts'
+import { acceptingSetting } from '../../reports/story/finding-fields.ts'
 import type { Observation } from '../../src/simulator/api/observation.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
@@ -44,11 +44,11 @@ function explain(anomaly: string, evidence: Finding['evidence'], steps: readonly
   const run = { finding, trace, timeline: buildTimeline(trace, { servers: [], faults: [] }), nameOf: String }
   const found = findCauses(run, () => undefined)
   const cause = found[0]?.cause
-  const story = buildStory({ ...run, plan: SMALL, history: [], cause, ofCauses: found.flatMap(one => one.steps) })
+  const story = buildStory({ ...run, plan: SMALL, history: [], cause, causeSteps: found.flatMap(one => one.steps) })
   const told = story.map(
     ({ code, event, isDecisive }) => `${code} ${run.timeline.events[event ?? -1]?.host}${isDecisive ? '!' : ''}`,
   )
-  return { cause, told, accept: acceptingEntry(finding, cause && [cause]) }
+  return { cause, told, accept: acceptingSetting(finding, cause && [cause]) }
 }
 
 const lacks = (place: string, row: Record<string, string>) => ({

@@ -2,7 +2,16 @@
 import type { ClientObservation } from '../../../src/simulator/api/observations/client.ts'
 import { errorName } from '../../../src/kafka/protocol/errors.ts'
 import type { Names } from './event-words.ts'
-import { type Described, label, offsets, placeOf, places, shown, unlisted, type WordsFor } from './phrases.ts'
+import {
+  type Described,
+  label,
+  offsets,
+  partitionNameOf,
+  partitionList,
+  shown,
+  unlisted,
+  type WordsFor,
+} from './phrases.ts'
 
 type Of<K extends ClientObservation['kind']> = Extract<ClientObservation, { readonly kind: K }>
 
@@ -11,10 +20,10 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'retry',
     weight: 1,
     text:
-      `sends a batch for ${placeOf(event)} again` +
+      `sends a batch for ${partitionNameOf(event)} again` +
       `${event.producerId < 0 ? '' : ` (sequence ${event.baseSequence})`}, retry ${event.attempt}, after ` +
       errorName(event.errorCode),
-    label: label(`retries ${placeOf(event)}`, `retry ${event.attempt}`),
+    label: label(`retries ${partitionNameOf(event)}`, `retry ${event.attempt}`),
   }),
   'client-epoch-bump': ({ producerEpoch, reason }) => ({
     kind: 'retry',
@@ -26,9 +35,9 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'retry',
     weight: 2,
     text:
-      `gives a batch for ${placeOf(event)} a new sequence, ${event.toSequence} in epoch ${event.toEpoch} instead of ` +
+      `gives a batch for ${partitionNameOf(event)} a new sequence, ${event.toSequence} in epoch ${event.toEpoch} instead of ` +
       `${event.fromSequence} in ${event.fromEpoch}: if the broker already has it, it is stored twice`,
-    label: label(`renumbers ${placeOf(event)}`, 'renumbers a batch'),
+    label: label(`renumbers ${partitionNameOf(event)}`, 'renumbers a batch'),
   }),
   'client-transaction': transaction,
   'client-end-sent': ({ transactionalId, commit }) =>
@@ -37,7 +46,7 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'transaction',
     weight: 2,
     text:
-      `gives up a record for ${placeOf(event)} while its transaction ends, and keeps its epoch: the record may ` +
+      `gives up a record for ${partitionNameOf(event)} while its transaction ends, and keeps its epoch: the record may ` +
       'become part of the next transaction',
     label: 'keeps its epoch',
   }),
@@ -46,15 +55,17 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'committed-offset',
     weight: 1,
     text:
-      `commits ${offsets.map(one => `offset ${one.offset} of ${placeOf(one)}`).join(', ') || 'nothing'} for group ` +
+      `commits ${offsets.map(one => `offset ${one.offset} of ${partitionNameOf(one)}`).join(', ') || 'nothing'} for group ` +
       shown(groupId),
     label: 'commit succeeds',
-    about: [groupId, ...offsets.map(placeOf)],
+    about: [groupId, ...offsets.map(partitionNameOf)],
   }),
   // `call-ended` says the same, with the line of the user's code.
   'client-call-failed': ({ call, error }) => unlisted(() => `fails to ${call}: ${shown(error)}`),
   'client-polled': ({ partitions, isFetched = false }) => {
-    const records = partitions.map(one => `${offsets(one.firstOffset, one.lastOffset)} of ${placeOf(one)}`).join(', ')
+    const records = partitions
+      .map(one => `${offsets(one.firstOffset, one.lastOffset)} of ${partitionNameOf(one)}`)
+      .join(', ')
     const [only, other] = partitions
     const short = only === undefined || other !== undefined ? 'records' : offsets(only.firstOffset, only.lastOffset)
     return {
@@ -62,7 +73,7 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
       weight: 1,
       text: isFetched ? `reads ${records}` : `gets ${records} from poll()`,
       label: isFetched ? label(`reads ${records}`, `reads ${short}`) : label(`polls ${records}`, `polls ${short}`),
-      about: partitions.map(placeOf),
+      about: partitions.map(partitionNameOf),
     }
   },
   'database-written': ({ rows }) => {
@@ -92,7 +103,7 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'polled',
     weight: event.reason === 'initial' ? 1 : 2,
     text:
-      `${event.from < 0 ? 'begins' : `goes from offset ${event.from}`} to read ${placeOf(event)} at offset ${event.to}` +
+      `${event.from < 0 ? 'begins' : `goes from offset ${event.from}`} to read ${partitionNameOf(event)} at offset ${event.to}` +
       RESET_BECAUSE[event.reason],
     label: label(`reads from ${event.to}`, 'resets its position'),
   }),
@@ -100,7 +111,7 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'polled',
     weight: 2,
     text:
-      `finds that the log of ${placeOf(event)} has changed below its position ${event.position}` +
+      `finds that the log of ${partitionNameOf(event)} has changed below its position ${event.position}` +
       `${event.divergence < 0 ? '' : `, from offset ${event.divergence} on`}`,
     label: label(`log differs at ${Math.max(0, event.divergence)}`, 'detects truncation'),
   }),
@@ -108,18 +119,19 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'polled',
     weight: 2,
     text:
-      `continues to read ${placeOf(event)} at ${event.position}, although the leader does not know epoch ${event.epoch} ` +
+      `continues to read ${partitionNameOf(event)} at ${event.position}, although the leader does not know epoch ${event.epoch} ` +
       'of that position: records in between may be missing',
     label: 'ignores an unknown epoch',
   }),
-  'client-seek': event => unlisted(() => `seeks in ${placeOf(event)}`),
-  'client-delivered': event => unlisted(() => `gets offset ${event.offset} of ${placeOf(event)} from its library`),
+  'client-seek': event => unlisted(() => `seeks in ${partitionNameOf(event)}`),
+  'client-delivered': event =>
+    unlisted(() => `gets offset ${event.offset} of ${partitionNameOf(event)} from its library`),
   'client-offset-by-name': event =>
-    unlisted(() => `uses offset ${event.offset} of ${placeOf(event)} by the name of its topic`),
+    unlisted(() => `uses offset ${event.offset} of ${partitionNameOf(event)} by the name of its topic`),
   'client-took-withdrawn': ({ groupId, partitions }) => ({
     kind: 'group',
     weight: 2,
-    text: `takes over ${places(partitions)}, which group ${shown(groupId)} has withdrawn from it meanwhile`,
+    text: `takes over ${partitionList(partitions)}, which group ${shown(groupId)} has withdrawn from it meanwhile`,
     label: 'takes what was withdrawn',
   }),
 }
@@ -166,7 +178,7 @@ const CHANGES: Readonly<Record<Of<'client-rebalance'>['change'], readonly [text:
 function rebalance(event: Of<'client-rebalance'>, _names: Names): Described {
   const { groupId, generationId, change, partitions } = event
   const [text, short] = CHANGES[change]
-  const list = places(partitions) || 'no partition'
+  const list = partitionList(partitions) || 'no partition'
   const group = `group ${shown(groupId)}`
   // A consumer that is no member any more has no generation.
   const where =
@@ -176,6 +188,6 @@ function rebalance(event: Of<'client-rebalance'>, _names: Names): Described {
     weight: change === 'lost' ? 2 : 1,
     text: `${text} ${list}${where}`,
     label: label(`${short} ${list}`, `${short} ${partitions.length} partitions`),
-    about: [groupId, ...partitions.map(placeOf)],
+    about: [groupId, ...partitions.map(partitionNameOf)],
   }
 }

@@ -2,7 +2,7 @@
 import type { ControllerObservation } from '../../../src/simulator/api/observations/controller.ts'
 import { errorName } from '../../../src/kafka/protocol/errors.ts'
 import type { Names } from './event-words.ts'
-import { count, type Described, hosts, isInternal, label, placeOf, unlisted, type WordsFor } from './phrases.ts'
+import { count, type Described, hosts, isInternal, label, partitionNameOf, unlisted, type WordsFor } from './phrases.ts'
 
 type Of<K extends ControllerObservation['kind']> = Extract<ControllerObservation, { readonly kind: K }>
 
@@ -99,7 +99,7 @@ export const CONTROLLER_WORDS: WordsFor<ControllerObservation> = {
     kind: 'isr',
     weight: 1,
     text:
-      `rejects the ISR that ${names.host(event.brokerId)} proposed for ${placeOf(event)}: ` +
+      `rejects the ISR that ${names.host(event.brokerId)} proposed for ${partitionNameOf(event)}: ` +
       `${errorName(event.errorCode)}`,
     label: 'rejects an ISR change',
   }),
@@ -113,21 +113,21 @@ export const CONTROLLER_WORDS: WordsFor<ControllerObservation> = {
     kind: 'isr',
     weight: 2,
     text:
-      `clears the ELR of ${placeOf(event)} although its ISR is too small to commit records: no replica outside the ` +
+      `clears the ELR of ${partitionNameOf(event)} although its ISR is too small to commit records: no replica outside the ` +
       'ISR may be elected any more',
-    label: label(`clears ELR ${placeOf(event)}`, 'clears the ELR'),
+    label: label(`clears ELR ${partitionNameOf(event)}`, 'clears the ELR'),
   }),
   'elr-kept-removed-replica': (event, names) => ({
     kind: 'isr',
     weight: 2,
-    text: `keeps ${hosts(event.brokers, names)} in the ELR of ${placeOf(event)}, no longer a replica of it`,
+    text: `keeps ${hosts(event.brokers, names)} in the ELR of ${partitionNameOf(event)}, no longer a replica of it`,
     label: 'ELR keeps removed broker',
   }),
   'unassigned-replica-considered': (event, names) => ({
     kind: 'quorum',
     weight: 2,
     text:
-      `considers ${names.host(event.broker)} as leader of ${placeOf(event)}, fails because it is no longer a ` +
+      `considers ${names.host(event.broker)} as leader of ${partitionNameOf(event)}, fails because it is no longer a ` +
       'replica, and gives up being the active controller',
     label: 'fails at an election',
   }),
@@ -145,7 +145,7 @@ export const ELECTED_BY: Readonly<Record<Of<'leader-elected'>['reason'], string>
 
 function elected(event: Of<'leader-elected'>, names: Names): Described {
   const { leader, leaderEpoch, reason } = event
-  const place = placeOf(event)
+  const place = partitionNameOf(event)
   const host = leader < 0 ? '' : names.host(leader)
   const whyNone = names.hasZooKeeper === true ? 'no member of its ISR is available' : ELECTED_BY[reason]
   const isRisky = reason === 'unclean' || reason === 'last-known-leader'
@@ -165,7 +165,7 @@ function elected(event: Of<'leader-elected'>, names: Names): Described {
 
 function registered(event: Of<'partition-registered'>, names: Names): Described {
   const { leader, leaderEpoch, isr, elr } = event
-  const place = placeOf(event)
+  const place = partitionNameOf(event)
   const leading = leader < 0 ? 'no leader' : `leader ${names.host(leader)}`
   const eligible = elr.length === 0 ? '' : `, ELR ${hosts(elr, names)}`
   return {

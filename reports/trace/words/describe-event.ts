@@ -16,7 +16,7 @@ import { FAULT_WORDS } from './faults.ts'
 import { GROUP_WORDS } from './groups.ts'
 import { LOG_WORDS } from './log.ts'
 import { describeFrame } from './messages.ts'
-import { type Described, label, placeOf, type Unlisted, unlisted, type WordsFor } from './phrases.ts'
+import { type Described, label, partitionNameOf, type Unlisted, unlisted, type WordsFor } from './phrases.ts'
 import { PRODUCER_WORDS } from './producers.ts'
 import { QUORUM_WORDS } from './quorum.ts'
 import { REPLICATION_WORDS } from './replication.ts'
@@ -166,7 +166,7 @@ const CONNECTION = {
 
 function subjectsOf(event: Observation): string[] {
   const subjects: string[] = []
-  if ('topic' in event && 'partition' in event) subjects.push(placeOf(event))
+  if ('topic' in event && 'partition' in event) subjects.push(partitionNameOf(event))
   if ('groupId' in event) subjects.push(event.groupId)
   if ('transactionalId' in event && event.transactionalId !== null) subjects.push(event.transactionalId)
   return subjects

@@ -1,7 +1,16 @@
 /** Group coordinators: members, assignments and committed offsets. */
 import type { CoordinatorObservation } from '../../../src/simulator/api/observations/coordinator.ts'
 import type { Names } from './event-words.ts'
-import { count, type Described, label, placeOf, places, shown, unlisted, type WordsFor } from './phrases.ts'
+import {
+  count,
+  type Described,
+  label,
+  partitionNameOf,
+  partitionList,
+  shown,
+  unlisted,
+  type WordsFor,
+} from './phrases.ts'
 
 type GroupKind =
   | 'group-state'
@@ -79,9 +88,9 @@ export const GROUP_WORDS: WordsFor<GroupObservation> = {
   'offsets-removed': ({ groupId, reason, partitions }) => ({
     kind: 'committed-offset',
     weight: 2,
-    text: `removes what group ${shown(groupId)} had committed for ${places(partitions)}, ${REMOVED_BECAUSE[reason]}`,
+    text: `removes what group ${shown(groupId)} had committed for ${partitionList(partitions)}, ${REMOVED_BECAUSE[reason]}`,
     label: label(`forgets offsets of ${shown(groupId)}`, 'forgets offsets'),
-    about: [groupId, ...partitions.map(placeOf)],
+    about: [groupId, ...partitions.map(partitionNameOf)],
   }),
   'late-commit-taken': ({ groupId, committer }, names) => ({
     kind: 'committed-offset',
@@ -153,7 +162,7 @@ function assigned(event: Of<'member-assigned'>, names: Names): Described {
   const group = shown(groupId)
   const member = names.member(memberId)
   if (epoch < 0) return removedMember(groupId, member)
-  const named = (list: readonly string[]): string => places(list.map(text => partitionOf(text, names)))
+  const named = (list: readonly string[]): string => partitionList(list.map(text => partitionOf(text, names)))
   const release = releasing.length === 0 ? '' : `, and asks it to give up ${named(releasing)}`
   return {
     kind: 'group',
@@ -162,7 +171,7 @@ function assigned(event: Of<'member-assigned'>, names: Names): Described {
       `assigns ${partitions.length === 0 ? 'nothing' : named(partitions)} to ${member} in generation ${epoch} of ` +
       `group ${group}${release}`,
     label: label(`${member}: ${named(partitions) || 'nothing'}`, `assigns ${count(partitions.length, 'partition')}`),
-    about: [groupId, ...[...partitions, ...releasing].map(text => placeOf(partitionOf(text, names)))],
+    about: [groupId, ...[...partitions, ...releasing].map(text => partitionNameOf(partitionOf(text, names)))],
   }
 }
 
@@ -175,7 +184,7 @@ export function partitionOf(text: string, names: Names): { readonly topic: strin
 function committed({ groupId, memberId, producerId, offsets }: Of<'offset-committed'>, names: Names): Described {
   const group = shown(groupId)
   const by = memberId !== '' ? names.member(memberId) : producerId >= 0 ? names.producer(producerId) : ''
-  const list = offsets.map(one => `${one.offset} of ${placeOf(one)}`).join(', ')
+  const list = offsets.map(one => `${one.offset} of ${partitionNameOf(one)}`).join(', ')
   const condition = producerId >= 0 ? ', pending until the end of its transaction' : ''
   return {
     kind: 'committed-offset',
@@ -184,7 +193,7 @@ function committed({ groupId, memberId, producerId, offsets }: Of<'offset-commit
       `accepts ${offsets.length === 1 ? 'offset' : 'offsets'} ${list} for group ${group}` +
       `${by === '' ? '' : ` from ${by}`}${condition}`,
     label: commitLabel(offsets),
-    about: [groupId, ...offsets.map(placeOf)],
+    about: [groupId, ...offsets.map(partitionNameOf)],
   }
 }
 
@@ -194,6 +203,6 @@ export function commitLabel(
   const [first] = offsets
   if (first === undefined) return 'commits nothing'
   return offsets.length === 1
-    ? label(`commits ${placeOf(first)}: ${first.offset}`, `commits offset ${first.offset}`, 'commits an offset')
+    ? label(`commits ${partitionNameOf(first)}: ${first.offset}`, `commits offset ${first.offset}`, 'commits an offset')
     : label(`commits ${offsets.length} offsets`)
 }

@@ -3,7 +3,7 @@ import type { LogObservation } from '../../../src/simulator/api/observations/log
 import { duration } from '../../../src/base/words.ts'
 import { US_PER_MS } from '../../../src/base/time.ts'
 import type { Names } from './event-words.ts'
-import { count, isInternal, label, offsets, placeOf, shown, unlisted, type WordsFor } from './phrases.ts'
+import { count, isInternal, label, offsets, partitionNameOf, shown, unlisted, type WordsFor } from './phrases.ts'
 
 type Of<K extends LogObservation['kind']> = Extract<LogObservation, { readonly kind: K }>
 
@@ -17,7 +17,7 @@ const TRUNCATED_BECAUSE: Readonly<Record<Of<'log-truncate'>['reason'], string>> 
 export const LOG_WORDS: WordsFor<LogObservation> = {
   'log-loaded': event => {
     const { endOffset, logStartOffset, highWatermark, bytesDropped, cleanShutdown } = event
-    const place = placeOf(event)
+    const place = partitionNameOf(event)
     const content = endOffset === logStartOffset ? 'an empty log' : offsets(logStartOffset, endOffset - 1)
     const dropped = bytesDropped > 0 ? `, and drops ${bytesDropped} damaged or incomplete bytes at its end` : ''
     const recovery = cleanShutdown ? '' : ' after an unclean shutdown'
@@ -36,7 +36,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
   }),
   'log-truncate': event => {
     const { endOffset, previousEnd, highWatermark, reason } = event
-    const place = placeOf(event)
+    const place = partitionNameOf(event)
     const lost =
       reason !== 'full' && endOffset < highWatermark
         ? `, although it knew the records below ${highWatermark} as committed`
@@ -70,7 +70,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
   'log-cleaned': event => {
     const { removed, from, to, topic } = event
     if (removed.length === 0)
-      return unlisted(() => `compacts ${placeOf(event)} from ${from} to ${to}: no record is removed`)
+      return unlisted(() => `compacts ${partitionNameOf(event)} from ${from} to ${to}: no record is removed`)
     // Compaction guarantees to keep the newest value of each key.
     const lost = removed.find(({ what, newer }) => what === 'value' && newer < 0)
     const detail = lost === undefined ? '' : `; no newer value of key ${shown(lost.key)} is left`
@@ -78,7 +78,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
       kind: 'retention',
       weight: lost !== undefined ? 2 : isInternal(topic) ? 0 : 1,
       text:
-        `compacts ${placeOf(event)} from ${from} to ${to}: removes ${count(removed.length, 'record')}` +
+        `compacts ${partitionNameOf(event)} from ${from} to ${to}: removes ${count(removed.length, 'record')}` +
         `${expiredTombstones(event)}${detail}`,
       label: label(`compacts away ${count(removed.length, 'record')}`, 'compacts a log'),
     }
@@ -86,14 +86,14 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
   'log-deleted': event => ({
     kind: 'retention',
     weight: isInternal(event.topic) ? 0 : 1,
-    text: `deletes its replica of ${placeOf(event)}`,
-    label: label(`deletes ${placeOf(event)}`, 'deletes a replica'),
+    text: `deletes its replica of ${partitionNameOf(event)}`,
+    label: label(`deletes ${partitionNameOf(event)}`, 'deletes a replica'),
   }),
   'shorter-copy-kept': event => ({
     kind: 'truncated',
     weight: 2,
     text:
-      `replaces its log of ${placeOf(event)}, which ended at ${event.previousEnd}, by a copy that ends at ` +
+      `replaces its log of ${partitionNameOf(event)}, which ended at ${event.previousEnd}, by a copy that ends at ` +
       `${event.endOffset}: the records after the end of the copy are lost`,
     label: label(`keeps a shorter copy`),
   }),
@@ -101,7 +101,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `moved ${placeOf(event)} to another log directory without the start of leader epoch ${event.epoch}: ` +
+      `moved ${partitionNameOf(event)} to another log directory without the start of leader epoch ${event.epoch}: ` +
       'the copy knows only the epochs of its remaining records',
     label: label(`forgets epoch ${event.epoch}`, 'forgets an epoch'),
   }),
@@ -109,7 +109,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'truncated',
     weight: 2,
     text:
-      `keeps ${placeOf(event)} up to ${event.offset}, the log start of its leader, which no longer knows where ` +
+      `keeps ${partitionNameOf(event)} up to ${event.offset}, the log start of its leader, which no longer knows where ` +
       'the logs diverge below that',
     label: label(`keeps up to ${event.offset}`, 'truncates too little'),
   }),
@@ -117,7 +117,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `takes offset ${event.offset} of ${placeOf(event)} for the start of leader epoch ${event.leaderEpoch}, which ` +
+      `takes offset ${event.offset} of ${partitionNameOf(event)} for the start of leader epoch ${event.leaderEpoch}, which ` +
       `may have begun at ${event.earliest}: compaction has removed the batches between`,
     label: label(`epoch ${event.leaderEpoch} starts late`, 'epoch starts too late'),
   }),
@@ -125,7 +125,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `never gets ${offsets(event.from, event.to - 1)} of ${placeOf(event)}, because compaction at its ` +
+      `never gets ${offsets(event.from, event.to - 1)} of ${partitionNameOf(event)}, because compaction at its ` +
       'leader removed what was there',
     label: label(`misses ${offsets(event.from, event.to - 1)}`, 'misses cleaned records'),
   }),
@@ -133,7 +133,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `compacts a damaged batch of ${placeOf(event)} at offset ${event.baseOffset}, and gives its records a correct ` +
+      `compacts a damaged batch of ${partitionNameOf(event)} at offset ${event.baseOffset}, and gives its records a correct ` +
       'CRC',
     label: 'hides damage of a batch',
   }),
@@ -141,20 +141,20 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'note',
     weight: 3,
     text:
-      `has the batch up to offset ${event.offset} in its log of ${placeOf(event)}, but fails to write the ` +
+      `has the batch up to offset ${event.offset} in its log of ${partitionNameOf(event)}, but fails to write the ` +
       `${event.index} index: the ${event.index === 'transaction' ? 'transaction stays open' : 'log end stays behind'}`,
     label: 'index write fails',
   }),
   'transactions-not-replayed': event => ({
     kind: 'note',
     weight: 2,
-    text: `has no producers left in ${placeOf(event)}, and skips its transactions from offset ${event.offset} on`,
+    text: `has no producers left in ${partitionNameOf(event)}, and skips its transactions from offset ${event.offset} on`,
     label: 'skips transactions',
   }),
   'damaged-beyond-crc': event => ({
     kind: 'fault',
     weight: 2,
-    text: `damage on the disk of ${event.host} hits ${placeOf(event)} where no CRC covers it`,
+    text: `damage on the disk of ${event.host} hits ${partitionNameOf(event)} where no CRC covers it`,
     label: 'damage outside the CRC',
   }),
 }
@@ -162,7 +162,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
 function appended(event: Of<'log-append'>, names: Names): string {
   const { batch, asLeader } = event
   const { baseOffset, lastOffset, leaderEpoch, producerId, baseSequence, isControl } = batch
-  const place = placeOf(event)
+  const place = partitionNameOf(event)
   const range = offsets(baseOffset, lastOffset)
   // Offset commits of transactions have a producer, but no sequence.
   const sequence = baseSequence < 0 ? '' : ` with sequence ${baseSequence}`
@@ -190,7 +190,7 @@ const MAX_OFFSETS = 4
 
 function moved(event: Of<'log-start'>): string {
   const { offset, previous } = event
-  const place = placeOf(event)
+  const place = partitionNameOf(event)
   if (offset <= previous) return `moves the log start of ${place} from ${previous} to ${offset}`
   return `deletes ${offsets(previous, offset - 1)} of ${place}`
 }

@@ -51,10 +51,10 @@ export function label(...candidates: readonly string[]): string {
   return fitting ?? `${candidates.at(-1)!.slice(0, LONGEST_LABEL - 1)}…`
 }
 
-export const placeOf = ({ topic, partition }: PartitionRef): string => partitionName(topic, partition)
+export const partitionNameOf = ({ topic, partition }: PartitionRef): string => partitionName(topic, partition)
 
 /** Partitions in one piece for each topic: `orders-0, 1, 2; payments-0`. */
-export function places(partitions: readonly PartitionRef[]): string {
+export function partitionList(partitions: readonly PartitionRef[]): string {
   const byTopic = new Map<string, number[]>()
   for (const { topic, partition } of partitions) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition])
   return [...byTopic].map(([topic, indexes]) => `${topic}-${indexes.sort((a, b) => a - b).join(', ')}`).join('; ')

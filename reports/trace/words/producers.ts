@@ -1,20 +1,20 @@
 /** What a log knows of its producers: repeated and rejected batches, transaction markers, and lost state. */
 import type { ProducerStateObservation } from '../../../src/simulator/api/observations/producer-state.ts'
 import { errorName } from '../../../src/kafka/protocol/errors.ts'
-import { count, isInternal, label, placeOf, unlisted, type WordsFor } from './phrases.ts'
+import { count, isInternal, label, partitionNameOf, unlisted, type WordsFor } from './phrases.ts'
 
 export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
   // Only checkers need the whole state. Readers see the events that change it, such as `producer-expired`.
   'producer-state': event =>
     unlisted(
       () =>
-        `knows ${count(event.producers.length, 'producer')} of ${placeOf(event)}, whose log ends at ${event.endOffset}`,
+        `knows ${count(event.producers.length, 'producer')} of ${partitionNameOf(event)}, whose log ends at ${event.endOffset}`,
     ),
   'transaction-opened': (event, names) => ({
     kind: 'transaction',
     weight: isInternal(event.topic) ? 0 : 1,
     text:
-      `gets the first record of a transaction of ${names.producer(event.producerId)} in ${placeOf(event)}, at offset ` +
+      `gets the first record of a transaction of ${names.producer(event.producerId)} in ${partitionNameOf(event)}, at offset ` +
       `${event.firstOffset}`,
     label: label(`transaction from ${event.firstOffset}`, 'transaction begins'),
   }),
@@ -26,7 +26,7 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
       kind: 'transaction',
       weight: isInternal(event.topic) ? 0 : 1,
       text:
-        `writes ${event.commit ? 'a' : 'an'} ${done} marker of ${names.producer(event.producerId)} to ${placeOf(event)} at offset ${event.offset}: ` +
+        `writes ${event.commit ? 'a' : 'an'} ${done} marker of ${names.producer(event.producerId)} to ${partitionNameOf(event)} at offset ${event.offset}: ` +
         what,
       label: label(`${done} marker at ${event.offset}`, `${done} marker`),
     }
@@ -35,7 +35,7 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'transaction',
     weight: 2,
     text:
-      `asks to abort the transaction of ${names.producer(event.producerId)} that hangs in ${placeOf(event)} from ` +
+      `asks to abort the transaction of ${names.producer(event.producerId)} that hangs in ${partitionNameOf(event)} from ` +
       `offset ${event.firstOffset} on, because its marker was lost`,
     label: label('aborts hanging transaction', 'aborts a transaction'),
   }),
@@ -44,14 +44,14 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     weight: 2,
     text:
       `takes a batch of ${names.producer(event.producerId)} for a repetition of offset ${event.baseOffset} in ` +
-      `${placeOf(event)} (sequence ${event.firstSequence}), and does not append it`,
+      `${partitionNameOf(event)} (sequence ${event.firstSequence}), and does not append it`,
     label: label(`repetition of offset ${event.baseOffset}`, 'takes batch for a repeat'),
   }),
   'sequence-rejected': (event, names) => ({
     kind: 'failed',
     weight: 2,
     text:
-      `rejects a batch of ${names.producer(event.producerId)} for ${placeOf(event)}: it begins with sequence ` +
+      `rejects a batch of ${names.producer(event.producerId)} for ${partitionNameOf(event)}: it begins with sequence ` +
       `${event.firstSequence}${event.expected < 0 ? '' : ` instead of ${event.expected}`} ` +
       `(${errorName(event.errorCode)})`,
     label: label(`rejects sequence ${event.firstSequence}`, 'rejects a sequence'),
@@ -60,7 +60,7 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'appended',
     weight: 2,
     text:
-      `knows nothing of ${names.producer(event.producerId)} in ${placeOf(event)}, and so accepts a first batch with ` +
+      `knows nothing of ${names.producer(event.producerId)} in ${partitionNameOf(event)}, and so accepts a first batch with ` +
       `sequence ${event.firstSequence}: earlier ones may be missing`,
     label: label(`accepts sequence ${event.firstSequence}`, 'accepts any sequence'),
   }),
@@ -68,7 +68,7 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `remembers only the last batch of ${names.producer(event.producerId)} in ${placeOf(event)} since its restart, ` +
+      `remembers only the last batch of ${names.producer(event.producerId)} in ${partitionNameOf(event)} since its restart, ` +
       'and so does not recognise an older one that comes again',
     label: 'knows only last batch',
   }),
@@ -76,7 +76,7 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `forgets the sequences of ${names.producer(event.producerId)} in ${placeOf(event)}, because retention has ` +
+      `forgets the sequences of ${names.producer(event.producerId)} in ${partitionNameOf(event)}, because retention has ` +
       'removed its batches: a repeated batch would count as new',
     label: 'forgets a producer',
   }),
@@ -84,7 +84,7 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `forgets the sequences of ${names.producer(event.producerId)} in ${placeOf(event)} after ` +
+      `forgets the sequences of ${names.producer(event.producerId)} in ${partitionNameOf(event)} after ` +
       'producer.id.expiration.ms: a repeated batch would count as new',
     label: 'forgets a producer',
   }),
@@ -92,7 +92,7 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `does not learn epoch ${event.producerEpoch} of ${names.producer(event.producerId)} in ${placeOf(event)} from ` +
+      `does not learn epoch ${event.producerEpoch} of ${names.producer(event.producerId)} in ${partitionNameOf(event)} from ` +
       'an emptied marker batch, and so does not fence an older epoch',
     label: 'misses a producer epoch',
   }),
@@ -100,7 +100,7 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'transaction',
     weight: 2,
     text:
-      `has an abort index for ${placeOf(event)} in which reads miss the aborted transaction of ` +
+      `has an abort index for ${partitionNameOf(event)} in which reads miss the aborted transaction of ` +
       `${names.producer(event.producerId)} from offset ${event.firstOffset} on`,
     label: label(`hides abort at ${event.firstOffset}`, 'hides an abort'),
   }),

@@ -1,7 +1,17 @@
 /** What brokers do as leaders and followers of partitions: roles, ISR, high watermark, reads and share-partitions. */
 import type { BrokerObservation } from '../../../src/simulator/api/observations/broker.ts'
 import type { Names } from './event-words.ts'
-import { count, type Described, hosts, isInternal, label, offsets, placeOf, shown, type WordsFor } from './phrases.ts'
+import {
+  count,
+  type Described,
+  hosts,
+  isInternal,
+  label,
+  offsets,
+  partitionNameOf,
+  shown,
+  type WordsFor,
+} from './phrases.ts'
 
 type Of<K extends BrokerObservation['kind']> = Extract<BrokerObservation, { readonly kind: K }>
 
@@ -47,12 +57,12 @@ const ROLES: WordsFor<
   'replica-offline': event => ({
     kind: 'stopped',
     weight: 2,
-    text: `takes its replica of ${placeOf(event)} offline, because the log directory has failed`,
-    label: label(`${placeOf(event)} is offline`, 'a replica is offline'),
+    text: `takes its replica of ${partitionNameOf(event)} offline, because the log directory has failed`,
+    label: label(`${partitionNameOf(event)} is offline`, 'a replica is offline'),
   }),
   'became-leader': (event, names) => {
     const { leaderEpoch, logEndOffset, highWatermark, isr } = event
-    const place = placeOf(event)
+    const place = partitionNameOf(event)
     return {
       kind: 'elected',
       weight: leaderEpoch === 0 || isInternal(event.topic) ? 0 : 1,
@@ -66,10 +76,10 @@ const ROLES: WordsFor<
     kind: 'elected',
     weight: 0,
     text:
-      `follows ${event.leader < 0 ? 'no leader' : names.host(event.leader)} for ${placeOf(event)} in epoch ` +
+      `follows ${event.leader < 0 ? 'no leader' : names.host(event.leader)} for ${partitionNameOf(event)} in epoch ` +
       `${event.leaderEpoch}; its log ends at ${event.logEndOffset}`,
     label: label(
-      event.leader < 0 ? `${placeOf(event)}: no leader` : `follows ${names.host(event.leader)}`,
+      event.leader < 0 ? `${partitionNameOf(event)}: no leader` : `follows ${names.host(event.leader)}`,
       'follows a leader',
     ),
   }),
@@ -88,21 +98,21 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     return {
       kind: 'isr',
       weight: isInternal(event.topic) ? 0 : 1,
-      text: `asks the controller to ${verb} ${who} ${direction} the ISR of ${placeOf(event)}`,
+      text: `asks the controller to ${verb} ${who} ${direction} the ISR of ${partitionNameOf(event)}`,
       label: label(`ISR ${sign} ${who}`, `ISR ${event.change}s`),
     }
   },
   'isr-committed': (event, names) => ({
     kind: 'isr',
     weight: 0,
-    text: `learns that the ISR of ${placeOf(event)} is ${hosts(event.isr, names)}`,
+    text: `learns that the ISR of ${partitionNameOf(event)} is ${hosts(event.isr, names)}`,
     label: label(`ISR ${hosts(event.isr, names)}`, `ISR of ${count(event.isr.length, 'broker')}`),
   }),
   'isr-proposal-forgotten': (event, names) => ({
     kind: 'isr',
     weight: 2,
     text:
-      `drops its pending ISR ${hosts(event.proposed, names)} of ${placeOf(event)}, because it applies metadata that ` +
+      `drops its pending ISR ${hosts(event.proposed, names)} of ${partitionNameOf(event)}, because it applies metadata that ` +
       'it already knows',
     label: 'drops its pending ISR',
   }),
@@ -110,7 +120,7 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'isr',
     weight: 2,
     text:
-      `has missed an epoch of ${placeOf(event)}, and assumes in epoch ${event.leaderEpoch} that ` +
+      `has missed an epoch of ${partitionNameOf(event)}, and assumes in epoch ${event.leaderEpoch} that ` +
       `${hosts(event.followers, names)} still have the records that they had fetched before`,
     label: 'keeps old offsets',
   }),
@@ -118,7 +128,7 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'isr',
     weight: 1,
     text:
-      `proposes ${names.host(event.brokerId)} for the ISR of ${placeOf(event)} without a broker epoch, because its ` +
+      `proposes ${names.host(event.brokerId)} for the ISR of ${partitionNameOf(event)} without a broker epoch, because its ` +
       `fetch at offset ${event.offset} had none`,
     label: 'no broker epoch',
   }),
@@ -126,7 +136,7 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'isr',
     weight: 2,
     text:
-      `lets ${names.host(event.brokerId)} join the ISR of ${placeOf(event)}, although that replica still has records ` +
+      `lets ${names.host(event.brokerId)} join the ISR of ${partitionNameOf(event)}, although that replica still has records ` +
       `from ${event.logStartOffset} on, deleted here up to ${event.leaderStart}`,
     label: 'ISR + deleted records',
   }),
@@ -134,28 +144,28 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
   'last-stable-offset': event => ({
     kind: 'watermark',
     weight: 0,
-    text: `lets read_committed consumers read ${placeOf(event)} up to ${event.offset}`,
+    text: `lets read_committed consumers read ${partitionNameOf(event)} up to ${event.offset}`,
     label: label(`last stable offset ${event.offset}`, `stable ${event.offset}`),
   }),
   'watermark-left-behind': event => ({
     kind: 'watermark',
     weight: 2,
     text:
-      `leaves the high watermark of ${placeOf(event)} at ${event.offset}, although the ISR has later records: Kafka ` +
+      `leaves the high watermark of ${partitionNameOf(event)} at ${event.offset}, although the ISR has later records: Kafka ` +
       'checks again only with the next write, fetch or ISR change',
     label: label(`watermark stays at ${event.offset}`, 'watermark stays'),
   }),
   'truncated-append-acknowledged': event => ({
     kind: 'watermark',
     weight: 2,
-    text: `acknowledges offset ${event.offset} of ${placeOf(event)} for a record that it has truncated since`,
+    text: `acknowledges offset ${event.offset} of ${partitionNameOf(event)} for a record that it has truncated since`,
     label: label(`acknowledges truncated ${event.offset}`, 'wrong acknowledgement'),
   }),
   'read-beyond-end': event => ({
     kind: 'failed',
     weight: 2,
     text:
-      `refuses a read of ${placeOf(event)} at offset ${event.offset}` +
+      `refuses a read of ${partitionNameOf(event)} at offset ${event.offset}` +
       `${event.epoch < 0 ? '' : ` of epoch ${event.epoch}`}: its own log, in epoch ${event.leaderEpoch}, does not reach that`,
     label: label(`no offset ${event.offset} here`, 'read beyond its log'),
   }),
@@ -164,15 +174,15 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     weight: 0,
     text:
       event.offset < 0
-        ? `finds no record of ${placeOf(event)} as late as the requested timestamp`
-        : `finds offset ${event.offset} of ${placeOf(event)} for the requested timestamp`,
+        ? `finds no record of ${partitionNameOf(event)} as late as the requested timestamp`
+        : `finds offset ${event.offset} of ${partitionNameOf(event)} for the requested timestamp`,
     label: label(event.offset < 0 ? 'no offset for timestamp' : `finds offset ${event.offset}`, 'finds an offset'),
   }),
   'timestamp-hidden': event => ({
     kind: 'note',
     weight: 2,
     text:
-      `finds no offset of ${placeOf(event)} for a timestamp, because it does not search after a segment whose match ` +
+      `finds no offset of ${partitionNameOf(event)} for a timestamp, because it does not search after a segment whose match ` +
       'is deleted',
     label: 'misses a timestamp',
   }),
@@ -181,21 +191,21 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'group',
     weight: 2,
     text:
-      `gives up offset ${event.offset} of ${placeOf(event)} for share group ${shown(event.groupId)}: its deliveries ` +
+      `gives up offset ${event.offset} of ${partitionNameOf(event)} for share group ${shown(event.groupId)}: its deliveries ` +
       'count as failed, although no client has responded to them',
     label: label(`gives up offset ${event.offset}`, 'gives up a record'),
   }),
   'share-state-requested': event => ({
     kind: 'group',
     weight: 0,
-    text: `asks for a state of ${placeOf(event)} for share group ${shown(event.groupId)}`,
+    text: `asks for a state of ${partitionNameOf(event)} for share group ${shown(event.groupId)}`,
     label: 'asks for a share state',
   }),
   'share-state-emptied': event => ({
     kind: 'group',
     weight: 2,
     text:
-      `forgets what share group ${shown(event.groupId)} has acknowledged in ${placeOf(event)}, because a late copy ` +
+      `forgets what share group ${shown(event.groupId)} has acknowledged in ${partitionNameOf(event)}, because a late copy ` +
       'of a request initializes the state again',
     label: 'empties a share state',
   }),
@@ -203,7 +213,7 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'group',
     weight: 2,
     text:
-      `lets share group ${shown(event.groupId)} begin the new partition ${placeOf(event)} ` +
+      `lets share group ${shown(event.groupId)} begin the new partition ${partitionNameOf(event)} ` +
       `by share.auto.offset.reset`,
     label: 'adds a share-partition',
   }),
@@ -215,7 +225,7 @@ function highWatermark(event: Of<'high-watermark'>): Described {
   return {
     kind: 'watermark',
     weight: goesBack ? 2 : 0,
-    text: `${goesBack ? 'moves the high watermark of' : 'raises the high watermark of'} ${placeOf(event)} ${
+    text: `${goesBack ? 'moves the high watermark of' : 'raises the high watermark of'} ${partitionNameOf(event)} ${
       goesBack ? `back from ${previous} to ${offset}` : `from ${previous} to ${offset}`
     }`,
     label: label(`watermark ${previous} → ${offset}`, `watermark ${offset}`),
@@ -238,7 +248,7 @@ const SHARE_CHANGES: Readonly<
 function shareRecords(event: Of<'share-records'>, names: Names): Described {
   const { change, firstOffset, lastOffset, startOffset, deliveryCount, memberId } = event
   const group = `share group ${shown(event.groupId)}`
-  const place = placeOf(event)
+  const place = partitionNameOf(event)
   if (change === 'initialized' || change === 'start')
     return {
       kind: 'group',

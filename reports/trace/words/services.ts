@@ -7,7 +7,7 @@ import {
   count,
   label,
   offsets as offsetsText,
-  placeOf,
+  partitionNameOf,
   shown,
   shownWithin,
   unlisted,
@@ -49,7 +49,7 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
   }),
   'service-controls-fetch': event => {
     const { call, topic, partitions } = event
-    const target = shown(partitions?.map(partition => placeOf({ topic, partition })).join(', ') ?? topic)
+    const target = shown(partitions?.map(partition => partitionNameOf({ topic, partition })).join(', ') ?? topic)
     const text = event.call === 'seek' ? `seeks to offset ${event.offset} of ${target}` : `${call}s ${target}`
     return { kind: 'call', weight: 1, text, label: `${call}s`, about: [] }
   },
@@ -62,7 +62,7 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
   }),
   'record-decoded': ({ text }) => unlisted(() => `has a record with ${shown(text)}`),
   'service-sent': ({ batches }) => {
-    const places = batches.map(placeOf)
+    const places = batches.map(partitionNameOf)
     const records = batches.flatMap(batch => batch.records)
     const texts = records.slice(0, MAX_RECORDS).map(shown)
     const named = records.length <= MAX_RECORDS ? texts.join(', ') : `${texts.join(', ')}, ...`
@@ -77,7 +77,7 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
   'service-stored': event => ({
     kind: 'call',
     weight: 0,
-    text: `learns that its records are stored at ${offsetsText(event.firstOffset, event.lastOffset)} of ${placeOf(event)}`,
+    text: `learns that its records are stored at ${offsetsText(event.firstOffset, event.lastOffset)} of ${partitionNameOf(event)}`,
     label: 'send is confirmed',
   }),
   'service-called': ({ method, url, body, status = 200, isRefused }) => ({
@@ -128,10 +128,10 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     kind: 'call',
     weight: 0,
     text:
-      `asks to commit ${offsets.map(one => `offset ${one.offset} of ${placeOf(one)}`).join(', ') || 'nothing'} for ` +
+      `asks to commit ${offsets.map(one => `offset ${one.offset} of ${partitionNameOf(one)}`).join(', ') || 'nothing'} for ` +
       `group ${shown(groupId)}${transactionalId === null ? '' : ' in its transaction'}`,
     label: offsets.length === 1 ? label(`asks to commit ${offsets[0]!.offset}`) : commitLabel(offsets),
-    about: [groupId, ...offsets.map(placeOf)],
+    about: [groupId, ...offsets.map(partitionNameOf)],
   }),
   'service-records-dropped': ({ software, topic, records }) => ({
     kind: 'failed',

@@ -4,7 +4,7 @@ import { duration } from '../../../src/base/words.ts'
 import type { CoordinatorObservation } from '../../../src/simulator/api/observations/coordinator.ts'
 import type { Names } from './event-words.ts'
 import { type GroupObservation, partitionOf } from './groups.ts'
-import { type Described, label, placeOf, places, shown, unlisted, type WordsFor } from './phrases.ts'
+import { type Described, label, partitionNameOf, partitionList, shown, unlisted, type WordsFor } from './phrases.ts'
 
 type TransactionObservation = Exclude<CoordinatorObservation, GroupObservation>
 type Of<K extends TransactionObservation['kind']> = Extract<TransactionObservation, { readonly kind: K }>
@@ -14,27 +14,28 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
     kind: 'group',
     weight: 1,
     text:
-      `is coordinator for ${placeOf(event)} from now on, with ` +
+      `is coordinator for ${partitionNameOf(event)} from now on, with ` +
       (event.lastOffset < 0 ? 'an empty state' : `its records up to offset ${event.lastOffset}`),
-    label: label(`coordinates ${placeOf(event)}`, 'becomes coordinator'),
+    label: label(`coordinates ${partitionNameOf(event)}`, 'becomes coordinator'),
   }),
   // For the detectors of known issues.
   'coordinator-request': ({ subject }) => unlisted(() => `reads a request for the coordinator of ${subject}`),
   // For the checker that compares reads of old and new coordinators.
-  'coordinator-read': event => unlisted(() => `responds from its state of ${placeOf(event)}`),
+  'coordinator-read': event => unlisted(() => `responds from its state of ${partitionNameOf(event)}`),
   'coordinator-unloaded': event => ({
     kind: 'group',
     weight: 1,
-    text: `is no longer coordinator for ${placeOf(event)}`,
+    text: `is no longer coordinator for ${partitionNameOf(event)}`,
     label: 'no longer coordinator',
   }),
   // For the checker that compares the states of coordinators.
-  'coordinator-state': event => unlisted(() => `has the state of ${placeOf(event)} up to offset ${event.offset}`),
+  'coordinator-state': event =>
+    unlisted(() => `has the state of ${partitionNameOf(event)} up to offset ${event.offset}`),
   'coordinator-read-stale': event => ({
     kind: 'group',
     weight: 2,
     text:
-      `responds from the committed part of ${placeOf(event)}, ` +
+      `responds from the committed part of ${partitionNameOf(event)}, ` +
       `although it has loaded records up to ${event.loadedOffset}: ` +
       'commits that its predecessor acknowledged may be missing',
     label: 'responds from old state',
@@ -105,7 +106,7 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
 }
 
 const placesOf = (partitions: readonly string[], names: Names): string[] =>
-  partitions.map(text => placeOf(partitionOf(text, names)))
+  partitions.map(text => partitionNameOf(partitionOf(text, names)))
 
 /** What the coordinator does when a transactional id reaches a state; the id follows. */
 const STATES: Readonly<Record<string, string>> = {
@@ -123,7 +124,7 @@ function transactionState(event: Of<'transaction-state'>, names: Names): Describ
   const { transactionalId, state, producerEpoch, isReplicated } = event
   const id = shown(transactionalId)
   const partitions = event.partitions.map(text => partitionOf(text, names))
-  const where = partitions.length === 0 ? '' : ` on ${places(partitions)}`
+  const where = partitions.length === 0 ? '' : ` on ${partitionList(partitions)}`
   const risk = isReplicated ? '' : '; the record of that is not replicated yet, and may be lost'
   return {
     kind: 'transaction',
@@ -132,6 +133,6 @@ function transactionState(event: Of<'transaction-state'>, names: Names): Describ
     weight: state === 'Dead' ? 2 : state.startsWith('Complete') ? 1 : 0,
     text: `${STATES[state] ?? `notes state ${state} of`} ${id}${where}, producer epoch ${producerEpoch}${risk}`,
     label: label(`${id}: ${state}`, state, 'transaction state'),
-    about: [transactionalId, ...partitions.map(placeOf)],
+    about: [transactionalId, ...partitions.map(partitionNameOf)],
   }
 }

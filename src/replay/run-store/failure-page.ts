@@ -12,8 +12,8 @@ import { renderPage } from '../../../reports/page/render-page.ts'
 import { stepMessages } from '../../../reports/page/step-messages.ts'
 import { inputLines, userOutput } from '../../../reports/page/user-output.ts'
 import { findSubject } from '../../../reports/story/find-subject.ts'
-import { placeOfSent } from '../../../reports/story/sent-record.ts'
-import { userFacts } from '../../../reports/story/user-facts.ts'
+import { lastAppendOf } from '../../../reports/story/sent-record.ts'
+import { clientActivity } from '../../../reports/story/observed-events.ts'
 import type { Timeline } from '../../../reports/trace/timeline/timeline.ts'
 import { bodyText } from '../../../reports/trace/trace-lines.ts'
 import type { TracedRun } from '../failure-report.ts'
@@ -26,7 +26,7 @@ export function failurePage(run: TracedRun, whatIf?: WhatIf): string {
   const { model, timeline, trace, story, result, plan, userCode, inputs = [] } = run
   const finding = run.subject ?? run.finding
   const isOfUser = userCode !== undefined && finding?.checker === plan.workload
-  const subject = isOfUser ? findSubject(finding, userFacts(timeline, trace).writes, timeline) : undefined
+  const subject = isOfUser ? findSubject(finding, clientActivity(timeline, trace).writes, timeline) : undefined
   // Findings about Kafka name records as the history does.
   const firstId = isOfUser || finding === undefined ? (userCode?.firstId ?? 0) : 0
   const history = firstId === 0 ? result.history : result.history.map(one => withRecordIds(one, firstId))
@@ -61,6 +61,6 @@ function placeOf(finding: Finding, timeline: Timeline): PageData['focus'] {
   const { key, offset } = finding
   if (key === undefined) return null
   return (
-    (offset === undefined ? placeOfSent(finding, timeline) : undefined) ?? { partition: key, offset: offset ?? null }
+    (offset === undefined ? lastAppendOf(finding, timeline) : undefined) ?? { partition: key, offset: offset ?? null }
   )
 }

@@ -5,7 +5,7 @@ import { clusterNoteOf, NOT_YOUR_CODE } from '../../../reports/cluster-bug-words
 import { failureConditions } from '../../../reports/condition-sentence.ts'
 import { labelled, withLabels } from '../../../reports/host-labels.ts'
 import type { FailureConditions, ReportModel, VerdictSection } from '../../../reports/report-model.ts'
-import { acceptingEntry } from '../../../reports/story/finding-fields.ts'
+import { acceptingSetting } from '../../../reports/story/finding-fields.ts'
 import { acceptLines, causeLines, closingLines, field } from '../../../reports/text/cause-lines.ts'
 import { withLine } from '../../../reports/callers.ts'
 import { digestTexts } from '../../../reports/text/terminal-digest.ts'
@@ -205,7 +205,7 @@ function summaryOf({
   origin,
   needsConditions,
 }: SeededFailure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
-  const accept = acceptingEntry(finding)
+  const accept = acceptingSetting(finding)
   const needs = needsOf(plan, finding.anomaly)
   const clusterNote = clusterNoteOf(finding, result.findings, plan)
   return {

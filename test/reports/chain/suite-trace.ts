@@ -150,7 +150,7 @@ export class SuiteTrace {
     const timeline = buildTimeline(trace, { servers: [], faults: [] })
     const run = { plan: SMALL, finding, timeline, trace, history: this.history, nameOf: String, recheck, control }
     const [found] = chainCauses(suiteQuestion(run)!, run)
-    const story = buildStory({ ...run, cause: found?.cause, ofCauses: found?.steps ?? [] })
+    const story = buildStory({ ...run, cause: found?.cause, causeSteps: found?.steps ?? [] })
     const events = story.flatMap(({ event }) => timeline.events[event ?? -1] ?? [])
     return {
       cause: found?.cause.code,

@@ -6,7 +6,7 @@ import { idsByOffset, withRecordIds } from '../../../reports/page/record-ids.ts'
 import { renderPage } from '../../../reports/page/render-page.ts'
 import { rowText, userOutput } from '../../../reports/page/user-output.ts'
 import type { ReportModel } from '../../../reports/report-model.ts'
-import { untimed } from '../../../reports/story/story.ts'
+import { untimedStep } from '../../../reports/story/story.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import type { Timeline } from '../../../reports/trace/timeline/timeline.ts'
@@ -62,7 +62,7 @@ it('folds replicas and quorum unless the story has them', () => {
     activeController: [],
   }
   const involved = (host: string, isOfUser = true) =>
-    involvedParts(timeline as unknown as Timeline, [{ ...untimed({ code: 'checker' }, ''), host }], isOfUser)
+    involvedParts(timeline as unknown as Timeline, [{ ...untimedStep({ code: 'checker' }, ''), host }], isOfUser)
   expect(involved('client-3')).toEqual({ replicas: false, quorum: false })
   expect(involved('client-3', false)).toEqual({ replicas: true, quorum: false })
   expect(involved('broker-1')).toEqual({ replicas: true, quorum: false })

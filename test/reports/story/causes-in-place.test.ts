@@ -1,6 +1,6 @@
 /** Tests that stories tell causes before their effects, for plans whose pages had misled readers. */
 import { describe, expect, it } from 'vitest'
-import { withFatesOfSends } from '../../../reports/story/fate-of-sends.ts'
+import { withSendOutcomes } from '../../../reports/story/send-outcomes.ts'
 import { lostMembershipSteps } from '../../../reports/story/lost-membership.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
@@ -67,7 +67,7 @@ it('tells that the coordinator removed a client, unless that had left by itself'
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const loss = { ...STEP, time: 9, event: timeline.events.findIndex(({ host }) => host === 'client-1') }
   const given: StoryStep[] = [{ ...loss, code: 'partitions-lost', client: 'client-1', group: 'billing' }]
-  const told = (end: number) => [{ step: { ...STEP, time: end }, worth: 1 }]
+  const told = (end: number) => [{ step: { ...STEP, time: end }, priority: 1 }]
   expect(lostMembershipSteps(given, told(9), timeline).map(({ step }) => step.text)).toEqual([
     'broker-1 removes client-1 from group billing, because it has not heard from client-1 in time.',
   ])
@@ -90,7 +90,7 @@ function fateOf(given: string, record: string, gone: BatchCell['gone'] = null): 
   const log = { role: [], highWatermark: [], lastStableOffset: [], logStart: [], batches: [batch as BatchCell] }
   const mails = { registration: [], replicas: { 'broker-2': log }, records: {}, contents: { 7: [record] } }
   const timeline: Timeline = { ...built, partitions: { 'mails-0': mails } }
-  return withFatesOfSends([step], timeline, trace).map(({ text }) => text)
+  return withSendOutcomes([step], timeline, trace).map(({ text }) => text)
 }
 
 const STORED = ['client-1 send() fails with TIMEOUT, although its record is stored at offset 4 of mails-0.']

@@ -9,7 +9,7 @@ import type { Timeline, TimelineEvent } from '../../../reports/trace/timeline/ti
 
 export * from '../../../reports/story/build-story.ts'
 
-export interface RuleInput extends Pick<StoryInput, 'finding' | 'cause' | 'inputs' | 'ofCauses' | 'isMinimal'> {
+export interface RuleInput extends Pick<StoryInput, 'finding' | 'cause' | 'inputs' | 'causeSteps' | 'isMinimal'> {
   readonly timeline: Pick<Timeline, 'events'>
 }
 
@@ -25,7 +25,7 @@ export function assertRules(story: readonly StoryStep[], input: RuleInput): void
 }
 
 export function breachesOf(story: readonly StoryStep[], input: RuleInput): string[] {
-  const { finding, timeline, inputs = [], ofCauses = [], isMinimal = false } = input
+  const { finding, timeline, inputs = [], causeSteps = [], isMinimal = false } = input
   if (finding === undefined) return []
   const { events } = timeline
   const ids = followedIds(finding, input.cause).filter(id => inputs.some(sent => String(sent.id) === id))
@@ -46,10 +46,10 @@ export function breachesOf(story: readonly StoryStep[], input: RuleInput): strin
     story.slice(0, at).some(({ time, text }) => time === step.time && text === step.text),
   )
 
-  const ends = ofCauses.flatMap(({ event }) => events[event ?? -1] ?? []).filter(({ kind }) => kind === 'stopped')
+  const ends = causeSteps.flatMap(({ event }) => events[event ?? -1] ?? []).filter(({ kind }) => kind === 'stopped')
   const retold = story.filter(step => {
     const fault = faults.find(one => one === events[step.event ?? -1])
-    const isOfDraft = step.isAdded && !ofCauses.some(({ event }) => event === step.event)
+    const isOfDraft = step.isAdded && !causeSteps.some(({ event }) => event === step.event)
     return isOfDraft && ends.some(({ host, time }) => host === fault?.host && time === fault.time)
   })
 
@@ -58,9 +58,9 @@ export function breachesOf(story: readonly StoryStep[], input: RuleInput): strin
     (told.text === step.text ||
       (step.event !== null && told.event === step.event) ||
       ('offset' in told && 'offset' in step && told.offset === step.offset))
-  const cut = ofCauses.filter(step => !story.some(told => isSame(told, step)))
+  const cut = causeSteps.filter(step => !story.some(told => isSame(told, step)))
   const decisive = story.filter(({ isDecisive }) => isDecisive)
-  const named = ofCauses.find(({ isDecisive }) => isDecisive)
+  const named = causeSteps.find(({ isDecisive }) => isDecisive)
   const wanted = named !== undefined || story.some(({ time }) => time !== null) ? 1 : 0
 
   return [

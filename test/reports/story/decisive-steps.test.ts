@@ -5,7 +5,7 @@ import { withDecisiveStep } from '../../../reports/story/decisive-step.ts'
 import { withOutputs } from '../../../reports/story/output-steps.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
 import { sentRecordSteps } from '../../../reports/story/sent-record.ts'
-import { type StoryStep, untimed } from '../../../reports/story/story.ts'
+import { type StoryStep, untimedStep } from '../../../reports/story/story.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../../plan/fixture.ts'
@@ -20,7 +20,7 @@ it('marks the step that the cause names by its line or its offset', () => {
   ]
   const timeline = buildTimeline(new ServiceTrace().trace, { servers: [], faults: [] })
   const decisiveFor = (cause?: Cause) =>
-    withDecisiveStep(steps, { timeline, history: [], isOfUser: true, cause }).find(one => one.isDecisive)!.code
+    withDecisiveStep(steps, { timeline, history: [], isUserFinding: true, cause }).find(one => one.isDecisive)!.code
   expect(decisiveFor()).toBe('query-failed')
   expect(decisiveFor(causeOf('commit-before-work', '', {}, 'a.ts:1'))).toBe('committed')
   const ofCommitIn = (partition: string) => decisiveFor(causeOf('commit-before-work', '', { partition, committed: 1 }))
@@ -36,7 +36,7 @@ it.each([
   const history = ends
     .flatMap((end, process) => (['invoke', end] as const).map(type => ({ type, process })))
     .map((one, index): Operation => ({ ...one, index, time: index, f: 'output', node: 'client-1', value: ['in-0', 5] }))
-  const steps = ends.map((_, nth) => ({ ...untimed({ code: 'checker' }, ''), operation: nth * 2 }))
+  const steps = ends.map((_, nth) => ({ ...untimedStep({ code: 'checker' }, ''), operation: nth * 2 }))
   expect(withOutputs(steps, history, true).filter(({ isDecisive }) => isDecisive)).toMatchObject([{ operation }])
 })
 

@@ -1,7 +1,7 @@
 /** Tests that the story of a workload shows the rebalance and the fencing before its finding, and no step twice. */
 import { describe, expect, it } from 'vitest'
-import { MAX_STORY } from '../../../reports/story/story-rules.ts'
-import { type StoryStep, untimed, withoutRepeats } from '../../../reports/story/story.ts'
+import { MAX_STORY_STEPS } from '../../../reports/story/complete-story.ts'
+import { type StoryStep, untimedStep, withoutRepeats } from '../../../reports/story/story.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { storedPlan, tracedRun } from '../own-workloads.ts'
 import { lease, leaseWithChecker, windows } from './handover-workloads.ts'
@@ -18,7 +18,7 @@ describe('the story of a workload', LONG, () => {
       { code: 'polled', isRepeat: true, isDecisive: true },
       { code: 'committed', partition: 'amounts-0', offset: 10 },
     ])
-    expect(story.length).toBeLessThanOrEqual(MAX_STORY)
+    expect(story.length).toBeLessThanOrEqual(MAX_STORY_STEPS)
   })
 
   const HANDOVER = ['member-removed', 'assigned', 'producer-initialized', 'fenced', 'record-missed'] as const
@@ -45,7 +45,7 @@ describe('the story of a workload', LONG, () => {
 
 describe('steps that tell the same', () => {
   const step = (text: string, more: object = {}): StoryStep => ({
-    ...untimed({ code: 'polled' }, text),
+    ...untimedStep({ code: 'polled' }, text),
     time: 5,
     ...more,
   })

@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
-import { idleFor, withoutSideEffects } from '../../../reports/story/idle-events.ts'
+import { isIrrelevantTo, withoutRedundantClientSteps } from '../../../reports/story/irrelevant-events.ts'
 import { missedSteps } from '../../../reports/story/missed-record.ts'
-import { untimed } from '../../../reports/story/story.ts'
-import { userFacts } from '../../../reports/story/user-facts.ts'
+import { untimedStep } from '../../../reports/story/story.ts'
+import { clientActivity } from '../../../reports/story/observed-events.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
@@ -113,7 +113,12 @@ function missed(events: Events, partition: Partial<PartitionTimeline>, hosts: Ti
   const timeline = { ...plain, hosts, partitions: { 'orders-0': { ...empty, ...partition } } }
   const record = { partition: 'orders-0', offset: 4, writtenAt: 2000 }
   const run = { finding: FINDING, timeline, trace, nameOf: String }
-  const steps = missedSteps({ id: '17', name: 'record 17', row: null, record }, record, userFacts(timeline, trace), run)
+  const steps = missedSteps(
+    { id: '17', name: 'record 17', row: null, record },
+    record,
+    clientActivity(timeline, trace),
+    run,
+  )
   return textOf(steps.map(({ step }) => step))
 }
 
@@ -141,17 +146,17 @@ it('tells that a record could not be read while a replica in the ISR was down', 
 })
 
 it('leaves out failed commits beside one that went back, and the loss of partitions by a client that left', () => {
-  const left = untimed({ code: 'left-group', client: 'client-1' }, '')
-  const failed = untimed({ code: 'commit-failed', client: 'client-2', error: 'REBALANCE_IN_PROGRESS' }, '')
+  const left = untimedStep({ code: 'left-group', client: 'client-1' }, '')
+  const failed = untimedStep({ code: 'commit-failed', client: 'client-2', error: 'REBALANCE_IN_PROGRESS' }, '')
   const [own, other] = [1, 2].map(id =>
-    untimed({ code: 'partitions-lost', client: `client-${id}`, group: 'billing' }, ''),
+    untimedStep({ code: 'partitions-lost', client: `client-${id}`, group: 'billing' }, ''),
   )
   const back = {
-    step: untimed({ code: 'committed-back', client: 'client-2', partition: 'orders-0', offset: 2 }, ''),
-    worth: 9,
+    step: untimedStep({ code: 'committed-back', client: 'client-2', partition: 'orders-0', offset: 2 }, ''),
+    priority: 9,
   }
-  expect(withoutSideEffects([left, own!, other!, failed], [])).toEqual([left, other, failed])
-  expect(withoutSideEffects([left, failed], [back])).toEqual([left])
+  expect(withoutRedundantClientSteps([left, own!, other!, failed], [])).toEqual([left, other, failed])
+  expect(withoutRedundantClientSteps([left, failed], [back])).toEqual([left])
 })
 
 it('fills no gap with events that have no part in the failure', () => {
@@ -178,11 +183,11 @@ it('fills no gap with events that have no part in the failure', () => {
   }))
   const groups = { billing: { members: { one: { host: 'client-1' } } } }
   const timeline = { events, groups, partitions: { 'orders-0': {} } } as unknown as Timeline
-  const steps = [{ ...untimed({ code: 'offset-out-of-range', partition: 'orders-0' }, ''), time: 6 }]
-  const isIdle = idleFor({ isOfReading: true }, steps, timeline)
+  const steps = [{ ...untimedStep({ code: 'offset-out-of-range', partition: 'orders-0' }, ''), time: 6 }]
+  const isIdle = isIrrelevantTo({ isAboutReading: true }, steps, timeline)
   expect(events.map((_, index) => isIdle(index))).toEqual(events.map(event => event.isIdle))
-  expect(idleFor({ isOfReading: false }, steps, timeline)(3)).toBe(false)
-  expect([4, 5].map(idleFor({ isOfReading: false }, [], timeline))).toEqual([true, false])
-  const reset = untimed({ code: 'no-committed-offset', partition: 'orders-0' }, '')
-  expect(idleFor({ isOfReading: false }, [reset], timeline)(5)).toBe(true)
+  expect(isIrrelevantTo({ isAboutReading: false }, steps, timeline)(3)).toBe(false)
+  expect([4, 5].map(isIrrelevantTo({ isAboutReading: false }, [], timeline))).toEqual([true, false])
+  const reset = untimedStep({ code: 'no-committed-offset', partition: 'orders-0' }, '')
+  expect(isIrrelevantTo({ isAboutReading: false }, [reset], timeline)(5)).toBe(true)
 })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { namesInFinding } from '../../../reports/story/finding-fields.ts'
-import { forgottenSteps } from '../../../reports/story/forgotten-state.ts'
+import { expiredStateSteps } from '../../../reports/story/expired-state.ts'
 import { removalsOf } from '../../../reports/story/removals.ts'
 import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
@@ -110,7 +110,9 @@ describe('a story tells of expired', () => {
   })
   const told = (event: Observation, about: Finding): string[] => {
     const { trace, timeline } = run([event])
-    return forgottenSteps(about, name => namesInFinding(about).includes(name), timeline, trace).map(({ text }) => text)
+    return expiredStateSteps(about, name => namesInFinding(about).includes(name), timeline, trace).map(
+      ({ text }) => text,
+    )
   }
 
   it('offsets of the group that the finding names', () => {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { PartitionOffset } from '../../../reports/story/find-subject.ts'
 import { commitAfter } from '../../../reports/story/service-commits.ts'
-import { factsOf } from '../../../reports/story/user-facts.ts'
+import { observedEvents } from '../../../reports/story/observed-events.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from './service-trace.ts'
 
@@ -23,7 +23,7 @@ it('takes no later confirmation for that of a refused commit', () => {
       offsets,
     })
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
-  const [first, second] = factsOf('client-polled', 'polled', timeline, trace)
+  const [first, second] = observedEvents('client-polled', 'polled', timeline, trace)
   const record = { partition: 'orders-0', offset: 4 } as PartitionOffset
   expect(commitAfter(first!, record, timeline, trace, second!.index)).toMatchObject({
     offset: 5,

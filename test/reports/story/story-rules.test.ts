@@ -7,7 +7,7 @@ import { faultSteps } from '../../../reports/story/fault-steps.ts'
 import { namedInputSteps } from '../../../reports/story/input-steps.ts'
 import { injectedErrorSteps } from '../../../reports/story/service-failures.ts'
 import { deliverySteps } from '../../../reports/story/state-steps.ts'
-import { MAX_STORY } from '../../../reports/story/story-rules.ts'
+import { MAX_STORY_STEPS } from '../../../reports/story/complete-story.ts'
 import { stepAt, type StoryStep } from '../../../reports/story/story.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../../plan/fixture.ts'
@@ -60,24 +60,24 @@ it.each([
   const input = inputOf(run, 1, host)
   const { events } = input.timeline
   const end = events.findIndex(({ kind }) => kind === 'stopped')
-  const story = buildStory({ ...input, ofCauses: [stepAt({ code: 'process-ended' }, 'It ends.', end, events[end]!)] })
+  const story = buildStory({ ...input, causeSteps: [stepAt({ code: 'process-ended' }, 'It ends.', end, events[end]!)] })
   expect(story.flatMap(({ event }) => events[event ?? -1]?.kind ?? [])).toEqual(kinds)
 })
 
 it('keeps all steps of a cause, and is decided by the first that is marked', () => {
   const run = new ServiceTrace().write(0, 'client-1', 'orders', 0, `{"id":${ID}}`).read(5_000, SERVICE, 0)
-  for (let nth = 0; nth <= MAX_STORY; nth++) run.query(10_000 * (nth + 1), SERVICE, `SELECT ${nth}`, 'SELECT 1')
+  for (let nth = 0; nth <= MAX_STORY_STEPS; nth++) run.query(10_000 * (nth + 1), SERVICE, `SELECT ${nth}`, 'SELECT 1')
   const input = inputOf(run)
-  const ofCauses = input.timeline.events
+  const causeSteps = input.timeline.events
     .flatMap((event, at) => (event.code === 'service-queried' ? stepAt({ code: 'cause' }, event.text, at, event) : []))
     .map((step, nth): StoryStep => (nth % 5 === 2 ? { ...step, isDecisive: true } : step))
-  const story = buildStory({ ...input, ofCauses })
-  expect(story.filter(({ code }) => code === 'cause')).toHaveLength(MAX_STORY + 1)
-  expect(story.filter(({ isDecisive }) => isDecisive)).toEqual([ofCauses[2]])
+  const story = buildStory({ ...input, causeSteps })
+  expect(story.filter(({ code }) => code === 'cause')).toHaveLength(MAX_STORY_STEPS + 1)
+  expect(story.filter(({ isDecisive }) => isDecisive)).toEqual([causeSteps[2]])
   expect(
-    breachesOf(story.toSpliced(story.indexOf(story.find(one => one.isDecisive)!), 1), { ...input, ofCauses }),
+    breachesOf(story.toSpliced(story.indexOf(story.find(one => one.isDecisive)!), 1), { ...input, causeSteps }),
   ).toHaveLength(3)
-  expect(breachesOf([...story, ofCauses[0]!], { ...input, ofCauses })).toHaveLength(1)
+  expect(breachesOf([...story, causeSteps[0]!], { ...input, causeSteps })).toHaveLength(1)
 })
 
 it('shows the reads with which a relay has passed an uncommitted row', () => {
@@ -149,7 +149,7 @@ it.each([
 })
 
 it('follows the writers of a row that the cause names, and otherwise the first', () => {
-  const sent = { isRequest: false, text: 'orders', host: 'client-1', place: null }
+  const sent = { isRequest: false, text: 'orders', host: 'client-1', record: null }
   const inputs = [0, 1, 2, 3].map(nth => ({ ...sent, id: ID + nth, time: nth, operation: nth }))
   const writers = inputs.map(({ id }) => ({ id, deliveries: 1 }))
   const evidence = { id: ID, place: 'table totals', difference: 'changed', row: {}, values: [], diff: [], writers }

@@ -13,7 +13,13 @@ import { valueAt } from '../trace/timeline/track.ts'
 import { shownWithin } from '../trace/words/phrases.ts'
 import type { FindingRun } from './checker-steps.ts'
 import type { StoryStep } from './story.ts'
-import { type Act, type Fact, factsOf, isSameProcess, requestsOf } from './user-facts.ts'
+import {
+  type EventOfProcess,
+  type TracedEvent,
+  observedEvents,
+  isSameProcess,
+  requestTimes,
+} from './observed-events.ts'
 
 type Run = Pick<FindingRun, 'timeline' | 'trace'>
 
@@ -25,7 +31,7 @@ export interface LogPosition {
   /** The offset after the last record that a consumer could fetch. */
   readonly end: number
   /** Whether the process later fetches more of the partition, or is killed before it can. */
-  readonly goesOn: boolean
+  readonly wouldContinue: boolean
 }
 
 const LONGEST = 120
@@ -33,11 +39,11 @@ const MAX_POSITIONS = 2
 /** If a key has more calls than this, the story shows only those that the finding names. */
 const FEW_CALLS = 6
 
-export const responseTo = (id: number, { timeline, trace }: Run): Fact<'service-responded'> | undefined =>
-  factsOf('service-responded', 'call', timeline, trace).find(({ data }) => data.id === id)
+export const responseTo = (id: number, { timeline, trace }: Run): TracedEvent<'service-responded'> | undefined =>
+  observedEvents('service-responded', 'call', timeline, trace).find(({ data }) => data.id === id)
 
 /** Returns the offset after the last data record below the high watermark. Transaction markers do not count. */
-export function endAt(partition: string, time: number, { partitions }: Timeline): number {
+export function readableEndAt(partition: string, time: number, { partitions }: Timeline): number {
   const replicas = Object.values(partitions[partition]?.replicas ?? {})
   const ends = replicas.flatMap(({ highWatermark, batches }) => {
     const limit = valueAt(highWatermark, time) ?? 0
@@ -50,31 +56,40 @@ export function endAt(partition: string, time: number, { partitions }: Timeline)
  * Returns whether a fault was still holding back a traced fetch response from a real process. A process that had
  * received the response would have fetched again.
  */
-function isHeld({ event: { host, time } }: Act, { event: response }: Act, timeline: Timeline): boolean {
+function isHeld(
+  { event: { host, time } }: EventOfProcess,
+  { event: response }: EventOfProcess,
+  timeline: Timeline,
+): boolean {
   const isBetween = (at: number): boolean => at >= time && at <= response.time
   return (
     timeline.faults.some(
       ({ kind, involved, from }) => kind === 'hold-message' && involved?.includes(host) && isBetween(from),
-    ) && !requestsOf(host, /^Fetch$/, timeline).some(isBetween)
+    ) && !requestTimes(host, /^Fetch$/, timeline).some(isBetween)
   )
 }
 
 /** Returns the process's position in each partition from which it ever fetches records. */
-export function positionsAt(response: Fact<'service-responded'>, { timeline, trace }: Run): readonly LogPosition[] {
+export function positionsAt(
+  response: TracedEvent<'service-responded'>,
+  { timeline, trace }: Run,
+): readonly LogPosition[] {
   const positions = new Map<string, LogPosition>()
-  for (const poll of factsOf('client-polled', 'polled', timeline, trace).filter(one => isSameProcess(one, response)))
+  for (const poll of observedEvents('client-polled', 'polled', timeline, trace).filter(one =>
+    isSameProcess(one, response),
+  ))
     for (const { topic, partition: number, firstOffset, lastOffset } of poll.data.partitions) {
-      const [partition, goesOn] = [
+      const [partition, wouldContinue] = [
         partitionName(topic, number),
         poll.index > response.index || isHeld(poll, response, timeline),
       ]
-      const position = goesOn ? (positions.get(partition)?.position ?? firstOffset) : lastOffset + 1
-      const end = Math.max(goesOn ? 0 : position, endAt(partition, response.event.time, timeline))
-      positions.set(partition, { partition, position, end, goesOn })
+      const position = wouldContinue ? (positions.get(partition)?.position ?? firstOffset) : lastOffset + 1
+      const end = Math.max(wouldContinue ? 0 : position, readableEndAt(partition, response.event.time, timeline))
+      positions.set(partition, { partition, position, end, wouldContinue })
     }
-  const ends = factsOf('process-stopped', 'stopped', timeline, trace)
+  const ends = observedEvents('process-stopped', 'stopped', timeline, trace)
   const isKilled = ends.some(end => isSameProcess(end, response) && end.data.how.endsWith('crash'))
-  return [...positions.values()].map(one => ({ ...one, goesOn: one.goesOn || isKilled }))
+  return [...positions.values()].map(one => ({ ...one, wouldContinue: one.wouldContinue || isKilled }))
 }
 
 /** Returns a phrase such as `position 3 of 5 in settings-0`, for the partitions in which the process lags most. */
@@ -91,7 +106,7 @@ export const callerName = ({ caller }: ApiCall): string => (caller === 0 ? 'fina
 const shown = (value: Json): string => shownWithin(JSON.stringify(masked(value)), LONGEST)
 
 /** Returns undefined if the finding is not about API calls. */
-export function callSteps(finding: Finding, run: FindingRun): StoryStep[] | undefined {
+export function apiCallSteps(finding: Finding, run: FindingRun): StoryStep[] | undefined {
   const evidence = callEvidenceOf(finding)
   if (evidence === undefined) return undefined
   const ids = [...evidence.against, evidence.impossible].map(({ id }) => id)

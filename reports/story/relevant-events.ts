@@ -1,8 +1,8 @@
 /** Chooses the most relevant events of a run, to fill the gaps in the checker's explanation. */
-import { placeOf } from '../trace/words/phrases.ts'
+import { partitionNameOf } from '../trace/words/phrases.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
-import { firstEventFrom, isBefore } from './events-at.ts'
+import { firstEventFrom, predatesRecord } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
 /** The priority of each kind of event, where higher comes first. Kinds that are not listed are never chosen. */
@@ -26,7 +26,7 @@ const WORTH: Readonly<Partial<Record<TimelineEvent['kind'], number>>> = {
   transaction: 2,
 }
 
-export interface Wanted {
+export interface RelevanceCriteria {
   readonly from: number
   readonly to: number
   readonly count: number
@@ -49,20 +49,23 @@ export interface Wanted {
 /** Clients of the harness, which prepare the cluster and read everything at the end. */
 export const isHarness = (host: string): boolean => /^client-(?:setup|drain|retention)$/.test(host)
 
-export function tellingEvents(timeline: Timeline, wanted: Wanted): StoryStep[] {
+export function relevantEventSteps(timeline: Timeline, wanted: RelevanceCriteria): StoryStep[] {
   const { events } = timeline
-  const worth = new Map<number, number>()
+  const priority = new Map<number, number>()
   const toldTimes = new Set(wanted.told.map(({ time }) => time))
   for (let index = firstEventFrom(events, wanted.from); index < events.length; index++) {
     const event = events[index]!
     if (event.time > wanted.to && !isLateFailure(index, events, wanted)) continue
     const one =
-      toldTimes.has(event.time) || isBefore(event, wanted.since) || isCommitTold(event, wanted) || wanted.isIdle(index)
+      toldTimes.has(event.time) ||
+      predatesRecord(event, wanted.since) ||
+      isCommitTold(event, wanted) ||
+      wanted.isIdle(index)
         ? 0
         : worthOf(event, wanted, timeline)
-    if (one > 0) worth.set(index, one)
+    if (one > 0) priority.set(index, one)
   }
-  const groups = groupEqual([...worth.keys()], events).sort((a, b) => worth.get(b[0]!)! - worth.get(a[0]!)!)
+  const groups = groupEqual([...priority.keys()], events).sort((a, b) => priority.get(b[0]!)! - priority.get(a[0]!)!)
   const chosen: number[][] = []
   const times = new Set<number>()
   for (const group of groups) {
@@ -81,13 +84,14 @@ export function tellingEvents(timeline: Timeline, wanted: Wanted): StoryStep[] {
 const FAILS_LATER_US = 3_000_000
 
 /** A call may fail only at its timeout, which in Kafka can be minutes after the steps of the story. */
-function isLateFailure(index: number, events: readonly TimelineEvent[], wanted: Wanted): boolean {
+function isLateFailure(index: number, events: readonly TimelineEvent[], wanted: RelevanceCriteria): boolean {
   if (!isFailedCall(events[index]!, wanted)) return false
   if (events[index]!.time <= wanted.to + FAILS_LATER_US) return true
   return (events[beginningOf(index, events, wanted.trace)]?.time ?? Infinity) <= wanted.to
 }
 
-const isFailedCall = ({ kind, host }: TimelineEvent, { hosts }: Wanted): boolean => kind === 'failed' && hosts.has(host)
+const isFailedCall = ({ kind, host }: TimelineEvent, { hosts }: RelevanceCriteria): boolean =>
+  kind === 'failed' && hosts.has(host)
 
 /**
  * If the event is a call that failed long after it began, returns the index of its start, so that the story can show
@@ -108,31 +112,32 @@ function beginningOf(failed: number, events: readonly TimelineEvent[], trace: Co
 const LATE_US = 300_000
 
 /** Returns whether the story already has this commit, for which the client and the coordinator each have an event. */
-const isCommitTold = ({ code, fields, host }: TimelineEvent, { told }: Wanted): boolean =>
+const isCommitTold = ({ code, fields, host }: TimelineEvent, { told }: RelevanceCriteria): boolean =>
   code === 'client-committed' &&
   told.some(
     step =>
       (step.code === 'committed' || step.code === 'committed-back') &&
       step.client === host &&
-      fields.offsets.some(one => one.offset === step.offset && placeOf(one) === step.partition),
+      fields.offsets.some(one => one.offset === step.offset && partitionNameOf(one) === step.partition),
   )
 
 /** Returns the event's priority, or 0 if it is irrelevant. */
-function worthOf(event: TimelineEvent, wanted: Wanted, { partitions }: Timeline): number {
+function worthOf(event: TimelineEvent, wanted: RelevanceCriteria, { partitions }: Timeline): number {
   const { kind, weight, host, about, time, code, fields, involved } = event
-  const worth = WORTH[kind] ?? 0
-  if (worth === 0 || weight === 0 || isHarness(host)) return 0
+  const priority = WORTH[kind] ?? 0
+  if (priority === 0 || weight === 0 || isHarness(host)) return 0
   // The client has an event of its own for the commit.
   if (code === 'offset-committed' && fields.producerId < 0 && involved.some(client => wanted.hosts.has(client)))
     return 0
   const concerned = about.filter(name => partitions[name] !== undefined)
   if (wanted.partition !== null && concerned.length > 0 && !concerned.includes(wanted.partition)) return 0
   // A group has many routine commits, which must not displace its key events.
-  if (about.some(name => partitions[name] === undefined && wanted.isNamed(name))) return worth + (weight >= 2 ? 3 : 2)
-  if (isFailedCall(event, wanted) || (kind === 'stopped' && wanted.hosts.has(host))) return worth + 4
+  if (about.some(name => partitions[name] === undefined && wanted.isNamed(name)))
+    return priority + (weight >= 2 ? 3 : 2)
+  if (isFailedCall(event, wanted) || (kind === 'stopped' && wanted.hosts.has(host))) return priority + 4
   // Rebalances before the first step of the story are irrelevant.
   const isRebalance = kind === 'group' && wanted.hosts.has(host) && wanted.told.some(step => isNotAfter(step, time))
-  if (weight >= 2 || kind === 'retry' || isRebalance) return worth
+  if (weight >= 2 || kind === 'retry' || isRebalance) return priority
   // Compaction and transaction markers are routine, so they are shown only if nothing better is found.
   return wanted.partition !== null && (kind === 'retention' || kind === 'transaction') ? 1 : 0
 }
@@ -145,7 +150,8 @@ function groupEqual(indices: readonly number[], events: readonly TimelineEvent[]
   for (const index of indices) {
     const { host, text, kind, code, fields } = events[index]!
     // The text of a retry includes the attempt number, so retries are compared by their fields.
-    const what = code === 'client-retry' ? [placeOf(fields), fields.baseSequence, fields.errorCode].join() : text
+    const what =
+      code === 'client-retry' ? [partitionNameOf(fields), fields.baseSequence, fields.errorCode].join() : text
     const words = `${kind === 'retention' ? '' : host} ${what}`
     const group = groups.get(words)
     if (group === undefined) groups.set(words, [index])
@@ -155,7 +161,11 @@ function groupEqual(indices: readonly number[], events: readonly TimelineEvent[]
 }
 
 /** Turns a group of equal events into one step at the time of the first, with their count or their other hosts. */
-function stepOf(group: readonly number[], events: readonly TimelineEvent[], nameOf: Wanted['nameOf']): StoryStep {
+function stepOf(
+  group: readonly number[],
+  events: readonly TimelineEvent[],
+  nameOf: RelevanceCriteria['nameOf'],
+): StoryStep {
   const event = events[group[0]!]!
   const { time, source } = event
   const until = events[group.at(-1)!]!.time
@@ -177,7 +187,7 @@ function stepOf(group: readonly number[], events: readonly TimelineEvent[], name
   }
 }
 
-function eventSentence({ kind, host, text }: TimelineEvent, nameOf: Wanted['nameOf']): string {
+function eventSentence({ kind, host, text }: TimelineEvent, nameOf: RelevanceCriteria['nameOf']): string {
   const words = text.replace(/\.$/, '')
   if (kind === 'fault') return `Fault: ${words}`
   return host === '' ? words : `${nameOf(host)} ${words}`

@@ -8,7 +8,7 @@ import { isSameBatch } from '../trace/timeline/same-batch.ts'
 import type { BatchCell, Timeline } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 
-export function withFatesOfSends(steps: readonly StoryStep[], timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
+export function withSendOutcomes(steps: readonly StoryStep[], timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
   return steps.flatMap((step): StoryStep[] => {
     if (step.code !== 'event' || step.event === null) return [step]
     const { code, fields, text } = timeline.events[step.event]!
@@ -62,7 +62,7 @@ function storedBy(event: number, { events, partitions }: Timeline, trace: Column
     if (traced.type !== 'observation' || traced.event.kind !== 'call-begun' || traced.event.id !== id) continue
     const { given } = traced.event
     for (const [partition, { replicas, contents }] of Object.entries(partitions)) {
-      const record = recordFor(partition, given)
+      const record = recordSentTo(partition, given)
       if (record === undefined) continue
       const holds = ({ crc }: BatchCell): boolean =>
         contents[crc]?.some(text => text !== null && withoutQuotes(text) === record) === true
@@ -76,7 +76,7 @@ function storedBy(event: number, { events, partitions }: Timeline, trace: Column
 }
 
 /** Returns the record that was passed to send(), without quotes, or undefined if it was sent elsewhere. */
-export function recordFor(partition: string, given: string): string | undefined {
+export function recordSentTo(partition: string, given: string): string | undefined {
   const topic = partition.slice(0, partition.lastIndexOf('-'))
   const target = [topic, partition].find(name => given.startsWith(`${name}, `))
   return target === undefined ? undefined : withoutQuotes(given.slice(target.length + 2))

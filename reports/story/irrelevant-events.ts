@@ -1,14 +1,14 @@
 /** Filters irrelevant events out of the story of a user's own check, because a reader would mistake them for causes. */
 import { groupLeftIn, rebalanceIn } from '../trace/timeline/event-codes.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
-import { goesBack } from './commit-steps.ts'
+import { isRewind } from './commit-steps.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep, UserStory } from './user-steps.ts'
 
 /** Drops the client events (`given`) that add nothing to other events or to the steps about the record (`told`). */
-export function withoutSideEffects(given: readonly StoryStep[], told: readonly RankedStep[]): StoryStep[] {
+export function withoutRedundantClientSteps(given: readonly StoryStep[], told: readonly RankedStep[]): StoryStep[] {
   // If a commit rewound the group, that explains the redelivery, and failed commits do not matter.
-  const isSetBack = told.some(({ step }) => goesBack(step))
+  const isSetBack = told.some(({ step }) => isRewind(step))
   const hasLeft = (client: string): boolean => given.some(step => step.code === 'left-group' && step.client === client)
   return given.filter(step =>
     step.code === 'partitions-lost' ? !hasLeft(step.client) : !(isSetBack && step.code === 'commit-failed'),
@@ -19,8 +19,8 @@ const movesPartitions = (event: TimelineEvent): boolean =>
   rebalanceIn(event) !== undefined || (event.code === 'member-assigned' && groupLeftIn(event) === undefined)
 
 /** Returns a test for events that add nothing to the steps that the story already has. */
-export function idleFor(
-  { isOfReading }: Pick<UserStory, 'isOfReading'>,
+export function isIrrelevantTo(
+  { isAboutReading }: Pick<UserStory, 'isAboutReading'>,
   steps: readonly StoryStep[],
   { events, groups, partitions }: Timeline,
 ): (event: number) => boolean {
@@ -51,6 +51,6 @@ export function idleFor(
     if (event.kind === 'committed-offset') return event.code === 'client-committed' && isOvertaken(index)
     // A group with one client moves no partitions, and a reset already explains where reading began.
     if (event.kind === 'group') return (hasReset || movesPartitions(event)) && event.about.some(hasOneClient)
-    return isOfReading && (event.kind === 'retry' || isOfWriting(event))
+    return isAboutReading && (event.kind === 'retry' || isOfWriting(event))
   }
 }

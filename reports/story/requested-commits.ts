@@ -1,9 +1,9 @@
 /** Lists the offset commits that the user's code has asked for, in one form for services and for scripts. */
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import { type Fact, factsOf, isSameProcess } from './user-facts.ts'
+import { type TracedEvent, observedEvents, isSameProcess } from './observed-events.ts'
 
-interface AskedCommit extends Fact<'service-commits'> {
+interface AskedCommit extends TracedEvent<'service-commits'> {
   /** The error with which the call of a script has ended. */
   readonly thrown?: string | undefined
 }
@@ -21,9 +21,9 @@ const COMMITTING = /^(?:commit(?!Transaction)|sendOffsets)/
 const cache = new WeakMap<Timeline, readonly AskedCommit[]>()
 
 /** Returns the commits in chronological order. */
-export function askedCommits(timeline: Timeline, trace: ColumnarTrace): readonly AskedCommit[] {
+export function requestedCommits(timeline: Timeline, trace: ColumnarTrace): readonly AskedCommit[] {
   if (!cache.has(timeline)) {
-    const all = [...factsOf('service-commits', 'call', timeline, trace), ...commitsOfScripts(timeline, trace)]
+    const all = [...observedEvents('service-commits', 'call', timeline, trace), ...commitsOfScripts(timeline, trace)]
     cache.set(
       timeline,
       all.sort((a, b) => a.index - b.index),
@@ -35,9 +35,9 @@ export function askedCommits(timeline: Timeline, trace: ColumnarTrace): readonly
 /** A call need not name its offsets, so they are read from its request. An automatic commit has no line. */
 function commitsOfScripts(timeline: Timeline, trace: ColumnarTrace): AskedCommit[] {
   const { messages } = timeline
-  const calls = factsOf('call-begun', 'call', timeline, trace)
+  const calls = observedEvents('call-begun', 'call', timeline, trace)
   if (calls.length === 0) return []
-  const ends = (['call', 'failed'] as const).flatMap(kind => factsOf('call-ended', kind, timeline, trace))
+  const ends = (['call', 'failed'] as const).flatMap(kind => observedEvents('call-ended', kind, timeline, trace))
   const commits = new Map<string, AskedCommit>()
   for (let at = 0; at < messages.length; at++) {
     if (!/^(?:Txn)?OffsetCommit$/.test(messages.apis[messages.api[at]! >> 1]!)) continue

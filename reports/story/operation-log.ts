@@ -4,16 +4,16 @@
  */
 import { groupBy } from '../../src/base/group-by.ts'
 import { type Attempt, attemptsIn, hasSucceeded, withTransactionEnd } from './attempts.ts'
-import { deliveriesIn, type WriterDelivery, type WritingStep } from './deliveries.ts'
-import { withSerialDeliveries } from './serial-work.ts'
+import { deliveriesIn, type InputDelivery, type ServiceInput } from './deliveries.ts'
+import { attributeSerially } from './serial-attribution.ts'
 import { effectOf, type Query, verbOf } from './service-queries.ts'
-import type { ServiceRun } from './service-steps.ts'
-import { factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
+import type { ServiceRun } from './service-run.ts'
+import { observedEvents, idsIn, isSameProcess, processOf } from './observed-events.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { copiesOf } from './stored-copies.ts'
 
-export type LoggedRun = Pick<ServiceRun, 'timeline' | 'trace' | 'programs' | 'inputs'>
+export type ObservedRun = Pick<ServiceRun, 'timeline' | 'trace' | 'programs' | 'inputs'>
 
 interface Transaction {
   /** The transactions of a run are numbered from 1. */
@@ -21,11 +21,11 @@ interface Transaction {
   readonly queries: readonly Query[]
 }
 
-export interface Work extends Attempt {
+export interface ServiceOperation extends Attempt {
   /** A key that is the same whenever this operation is executed, for whichever record. */
-  readonly step: string
+  readonly signature: string
   /** A key that is the same for all writes with one verb to one sink, even if they have different numbers of rows. */
-  readonly change: string
+  readonly writeKind: string
   /** `unknown` means that the process never learned whether the write took effect. */
   readonly effect: 'done' | 'none' | 'unknown'
   /** Whether the operation or its transaction got an error or no response. */
@@ -33,31 +33,32 @@ export interface Work extends Attempt {
   /** A phrase that says why the effect is not `done`. */
   readonly outcome: string | undefined
   /** The event index of the response that ended its transaction. A committed write is visible by then at the latest. */
-  readonly settled: number
+  readonly settledIndex: number
   /** The database transaction that it is part of, if any. */
   readonly transaction: Transaction | undefined
   /** The deliveries that it may belong to. There are several if records overlap and no id distinguishes them. */
-  readonly during: readonly WriterDelivery[]
+  readonly deliveries: readonly InputDelivery[]
 }
 
-export interface WorkLog {
-  readonly deliveries: readonly WriterDelivery[]
+export interface ServiceLog {
+  readonly deliveries: readonly InputDelivery[]
   /** The operations in chronological order. */
-  readonly works: readonly Work[]
+  readonly operations: readonly ServiceOperation[]
 }
 
 /** Returns the input for which the operation was made, or undefined if the trace does not show exactly one. */
-export const writerOf = ({ during }: Work): WritingStep | undefined =>
-  during.length === 1 ? during[0]!.writer : undefined
+export const soleInputOf = ({ deliveries }: ServiceOperation): ServiceInput | undefined =>
+  deliveries.length === 1 ? deliveries[0]!.input : undefined
 
-export const mayBeOf = ({ during }: Work, writer: WritingStep): boolean => during.some(one => one.writer === writer)
+export const mayBelongTo = ({ deliveries }: ServiceOperation, writer: ServiceInput): boolean =>
+  deliveries.some(one => one.input === writer)
 
-export const mayHaveChanged = ({ isWrite, effect }: Work): boolean => isWrite && effect !== 'none'
+export const mayHaveWritten = ({ isWrite, effect }: ServiceOperation): boolean => isWrite && effect !== 'none'
 
-const logs = new WeakMap<LoggedRun['timeline'], WorkLog>()
+const logs = new WeakMap<ObservedRun['timeline'], ServiceLog>()
 
 /** @param isSerial whether the run processes one record at a time, even if it commits their offsets later */
-export function workLog(run: LoggedRun, isSerial = false): WorkLog {
+export function operationLog(run: ObservedRun, isSerial = false): ServiceLog {
   const { timeline, trace } = run
   if (logs.has(timeline)) return logs.get(timeline)!
   const attempts = attemptsIn(timeline, trace)
@@ -67,25 +68,25 @@ export function workLog(run: LoggedRun, isSerial = false): WorkLog {
   const byProcess = groupBy(deliveries, ({ start }) => processOf(start))
   const effectOfAttempt = effectsIn(queries, run)
   const withIds = new Set<number>()
-  const all = attempts.map((attempt): Work => {
+  const all = attempts.map((attempt): ServiceOperation => {
     const transaction = attempt.query && transactions.get(attempt.query)
     const together = transaction?.queries ?? (attempt.query === undefined ? [] : [attempt.query])
     const ids = transaction ? idsIn(together.map(({ data }) => data.uncut ?? data.sql).join(' ')) : attempt.ids
     if (ids.length > 0) withIds.add(attempt.index)
     const earlier = (byProcess.get(processOf(attempt)) ?? []).filter(({ start }) => start.index < attempt.index)
-    const open = earlier.filter(({ until }) => attempt.index < until).slice(isSerial ? -1 : 0)
+    const open = earlier.filter(({ endIndex }) => attempt.index < endIndex).slice(isSerial ? -1 : 0)
     return {
       ...attempt,
-      step: `${attempt.place} ${attempt.work}`,
-      change: `${attempt.place} ${attempt.query ? verbOf(attempt.query.data) : ''}`,
+      signature: `${attempt.sink} ${attempt.template}`,
+      writeKind: `${attempt.sink} ${attempt.query ? verbOf(attempt.query.data) : ''}`,
       ...effectOfAttempt(attempt, together),
       isInterrupted: !hasSucceeded(withTransactionEnd(attempt, together)),
       transaction,
-      during: ids.length === 0 ? open : deliveriesWith(ids, open, earlier),
+      deliveries: ids.length === 0 ? open : deliveriesWith(ids, open, earlier),
     }
   })
-  const works = withSerialDeliveries(all, ({ index }) => withIds.has(index))
-  return logs.set(timeline, { deliveries, works }).get(timeline)!
+  const operations = attributeSerially(all, ({ index }) => withIds.has(index))
+  return logs.set(timeline, { deliveries, operations }).get(timeline)!
 }
 
 /**
@@ -94,12 +95,12 @@ export function workLog(run: LoggedRun, isSerial = false): WorkLog {
  */
 function deliveriesWith(
   ids: readonly string[],
-  open: readonly WriterDelivery[],
-  earlier: readonly WriterDelivery[],
-): readonly WriterDelivery[] {
+  open: readonly InputDelivery[],
+  earlier: readonly InputDelivery[],
+): readonly InputDelivery[] {
   const carrying = open.filter(one => one.ids.some(id => ids.includes(id)))
-  const named = ids.flatMap(id => earlier.findLast(({ writer }) => writer.id === id) ?? [])
-  const own = named.filter(one => !carrying.some(other => other !== one && other.ids.includes(one.writer.id)))
+  const named = ids.flatMap(id => earlier.findLast(({ input }) => input.id === id) ?? [])
+  const own = named.filter(one => !carrying.some(other => other !== one && other.ids.includes(one.input.id)))
   return own.length > 0 ? own : carrying
 }
 
@@ -120,37 +121,40 @@ function transactionsOf(queries: readonly Query[]): ReadonlyMap<Query, Transacti
   return transactions
 }
 
-function effectsIn(queries: readonly Query[], { timeline, trace }: LoggedRun) {
-  const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
+function effectsIn(queries: readonly Query[], { timeline, trace }: ObservedRun) {
+  const losses = observedEvents('machine-crash-loss', 'stopped', timeline, trace)
   const transactions = (['transaction', 'failed'] as const)
-    .flatMap(kind => factsOf('client-transaction', kind, timeline, trace))
+    .flatMap(kind => observedEvents('client-transaction', kind, timeline, trace))
     .sort((a, b) => a.index - b.index)
-  return (attempt: Attempt, together: readonly Query[]): Pick<Work, 'effect' | 'outcome' | 'settled'> => {
+  return (
+    attempt: Attempt,
+    together: readonly Query[],
+  ): Pick<ServiceOperation, 'effect' | 'outcome' | 'settledIndex'> => {
     const { query, kind, isWrite, index, end, error } = attempt
     if (query !== undefined && isWrite) {
       // Statements outside the transaction are needed only to work out what a power failure lost.
       const { outcome, loss, isUnknown, last } = effectOf(query, losses.length > 0 ? queries : together, losses)
-      const settled = last.end?.index ?? last.index
-      if (loss !== undefined) return { effect: 'none', outcome: 'loses it in a power failure', settled }
-      return { effect: outcome === undefined ? 'done' : isUnknown ? 'unknown' : 'none', outcome, settled }
+      const settledIndex = last.end?.index ?? last.index
+      if (loss !== undefined) return { effect: 'none', outcome: 'loses it in a power failure', settledIndex }
+      return { effect: outcome === undefined ? 'done' : isUnknown ? 'unknown' : 'none', outcome, settledIndex }
     }
-    const settled = end?.index ?? index
+    const settledIndex = end?.index ?? index
     const own = kind === 'send' ? transactions.filter(one => isSameProcess(one, attempt)) : []
     if (own.findLast(one => one.index < index)?.data.phase === 'begin') {
       const phase = own.find(one => one.index > index)?.data.phase
-      if (phase !== 'commit') return { effect: 'none', outcome: 'does not see its transaction committed', settled }
+      if (phase !== 'commit') return { effect: 'none', outcome: 'does not see its transaction committed', settledIndex }
     }
-    if (hasSucceeded(attempt)) return { effect: 'done', outcome: undefined, settled }
+    if (hasSucceeded(attempt)) return { effect: 'done', outcome: undefined, settledIndex }
     if (kind === 'send' && isNeverStored(attempt, timeline))
-      return { effect: 'none', outcome: 'no broker stores it', settled }
-    return { effect: attempt.isRefused ? 'none' : 'unknown', outcome: `gets ${error ?? 'no response'}`, settled }
+      return { effect: 'none', outcome: 'no broker stores it', settledIndex }
+    return { effect: attempt.isRefused ? 'none' : 'unknown', outcome: `gets ${error ?? 'no response'}`, settledIndex }
   }
 }
 
-const isNeverStored = ({ ids, place }: Attempt, timeline: Timeline): boolean =>
+const isNeverStored = ({ ids, sink }: Attempt, timeline: Timeline): boolean =>
   ids.length > 0 &&
   ids.every(id =>
     copiesOf(id, { partition: '', offset: -1 }, timeline).every(
-      ({ partition }) => sinkName('topic', partition.slice(0, partition.lastIndexOf('-'))) !== place,
+      ({ partition }) => sinkName('topic', partition.slice(0, partition.lastIndexOf('-'))) !== sink,
     ),
   )

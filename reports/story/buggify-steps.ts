@@ -1,8 +1,8 @@
 /** Builds story steps for the actions of intermittent buggify sites (src/config/intermittent-sites.ts). */
 import type { Finding } from '../../checkers/contract.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
-import type { FaultyRun } from './fault-steps.ts'
-import { isNews, stepAt, type StoryStep } from './story.ts'
+import type { FaultStepsRun } from './fault-steps.ts'
+import { isNotCoveredBy, stepAt, type StoryStep } from './story.ts'
 import { violationOf } from './violation.ts'
 
 const MAX_ACTIONS = 3
@@ -12,7 +12,7 @@ const NEAR_US = 1_000_000
  * Returns steps for the actions that the story lacks. A shrunk plan needs all its actions. Another plan may have
  * hundreds, so this chooses the actions that are nearest to a step of the checker on the same host.
  */
-export function forcedSteps(finding: Finding, run: FaultyRun): StoryStep[] {
+export function buggifySteps(finding: Finding, run: FaultStepsRun): StoryStep[] {
   const { timeline, trace, story, isMinimal } = run
   const until = violationOf(finding)?.time ?? Infinity
   const distanceOf = ({ time, involved }: TimelineEvent): number => {
@@ -31,5 +31,5 @@ export function forcedSteps(finding: Finding, run: FaultyRun): StoryStep[] {
     .slice(0, MAX_ACTIONS)
   return (isMinimal === true || actions.length <= MAX_ACTIONS ? actions : nearest)
     .map(({ event, index }) => stepAt({ code: 'event' }, `Fault: ${event.text}.`, index, event))
-    .filter(isNews(story))
+    .filter(isNotCoveredBy(story))
 }

@@ -4,8 +4,8 @@ import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { isHarness } from './telling-events.ts'
-import { type Fact, factsOf, type UserFacts } from './user-facts.ts'
+import { isHarness } from './relevant-events.ts'
+import { type TracedEvent, observedEvents, type ClientActivity } from './observed-events.ts'
 
 export interface InterruptedRun {
   readonly timeline: Timeline
@@ -16,7 +16,7 @@ export interface InterruptedRun {
 /** @param name the record's name, such as `record 17` */
 export function interruptedSteps(
   name: string,
-  polls: readonly Fact<'client-polled'>[],
+  polls: readonly TracedEvent<'client-polled'>[],
   run: InterruptedRun,
 ): StoryStep[] {
   const { events } = run.timeline
@@ -72,8 +72,8 @@ const MAX_DEATHS = 2
 /**
  * Shows what each crashed client wrote before the crash and after its restart, if the finding names no record or row.
  */
-export function deathSteps({ writes }: UserFacts, { timeline, trace, nameOf }: InterruptedRun): StoryStep[] {
-  const deaths = factsOf('process-stopped', 'stopped', timeline, trace).filter(
+export function crashSteps({ writes }: ClientActivity, { timeline, trace, nameOf }: InterruptedRun): StoryStep[] {
+  const deaths = observedEvents('process-stopped', 'stopped', timeline, trace).filter(
     ({ event: { host }, data }) => host.startsWith('client') && !isHarness(host) && data.how.endsWith('crash'),
   )
   // Only the scripts and services of users have names.

@@ -5,7 +5,7 @@ import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
 /** A timeline event, together with the full data that the trace has for it. */
-export interface Fact<K extends ObservationKind> {
+export interface TracedEvent<K extends ObservationKind> {
   /** Index in the timeline's events. */
   readonly index: number
   readonly event: TimelineEvent
@@ -15,13 +15,16 @@ export interface Fact<K extends ObservationKind> {
 }
 
 /** Returns a key that identifies one incarnation of a process. */
-export const processOf = ({ event, incarnation }: Pick<Fact<ObservationKind>, 'event' | 'incarnation'>): string =>
-  `${event.host} ${incarnation}`
+export const processOf = ({
+  event,
+  incarnation,
+}: Pick<TracedEvent<ObservationKind>, 'event' | 'incarnation'>): string => `${event.host} ${incarnation}`
 
 /** Something that a process did. */
-export type Act = Pick<Fact<ObservationKind>, 'index' | 'event' | 'incarnation'>
+export type EventOfProcess = Pick<TracedEvent<ObservationKind>, 'index' | 'event' | 'incarnation'>
 
-export const isSameProcess = (one: Act, other: Act): boolean => processOf(one) === processOf(other)
+export const isSameProcess = (one: EventOfProcess, other: EventOfProcess): boolean =>
+  processOf(one) === processOf(other)
 
 export const idsIn = (text: string): readonly string[] => [...new Set(text.match(RECORD_IDS))]
 
@@ -37,7 +40,7 @@ export interface RowWrite {
 export type RowRead = Omit<RowWrite, 'previous'>
 
 /** A statement of SQL that found or changed no row (`result` is null), or read rows without a known key. */
-export interface StatementRun {
+export interface ExecutedStatement {
   readonly index: number
   readonly event: TimelineEvent
   readonly sql: string
@@ -45,22 +48,22 @@ export interface StatementRun {
   readonly source: string | null
 }
 
-export interface UserFacts {
-  readonly polls: readonly Fact<'client-polled'>[]
-  readonly resets: readonly Fact<'client-position-reset'>[]
+export interface ClientActivity {
+  readonly polls: readonly TracedEvent<'client-polled'>[]
+  readonly resets: readonly TracedEvent<'client-position-reset'>[]
   readonly writes: readonly RowWrite[]
   readonly reads: readonly RowRead[]
-  readonly statements: readonly StatementRun[]
+  readonly statements: readonly ExecutedStatement[]
 }
 
-export function userFacts(timeline: Timeline, trace: ColumnarTrace): UserFacts {
-  const writes = factsOf('database-written', 'database', timeline, trace).flatMap(({ index, event, data }) =>
+export function clientActivity(timeline: Timeline, trace: ColumnarTrace): ClientActivity {
+  const writes = observedEvents('database-written', 'database', timeline, trace).flatMap(({ index, event, data }) =>
     data.rows.map(row => ({ index, event, ...row })),
   )
-  const reads = factsOf('database-read', 'database', timeline, trace)
+  const reads = observedEvents('database-read', 'database', timeline, trace)
   return {
-    polls: factsOf('client-polled', 'polled', timeline, trace),
-    resets: factsOf('client-position-reset', 'polled', timeline, trace),
+    polls: observedEvents('client-polled', 'polled', timeline, trace),
+    resets: observedEvents('client-position-reset', 'polled', timeline, trace),
     writes,
     reads: reads.flatMap(({ index, event, data }) => data.rows.map(row => ({ index, event, ...row }))),
     statements: reads.flatMap(({ index, event, data }) => data.statements.map(one => ({ index, event, ...one }))),
@@ -68,13 +71,13 @@ export function userFacts(timeline: Timeline, trace: ColumnarTrace): UserFacts {
 }
 
 /** Returns all traced observations of one kind. `described` is the kind of their events in the timeline. */
-export function factsOf<K extends ObservationKind>(
+export function observedEvents<K extends ObservationKind>(
   kind: K,
   described: TimelineEvent['kind'],
   { events }: Timeline,
   trace: ColumnarTrace,
-): Fact<K>[] {
-  const facts: Fact<K>[] = []
+): TracedEvent<K>[] {
+  const facts: TracedEvent<K>[] = []
   events.forEach((event, index) => {
     const traced = event.kind === described ? trace.at(event.row) : undefined
     if (traced?.type === 'observation' && traced.event.kind === kind)
@@ -84,7 +87,7 @@ export function factsOf<K extends ObservationKind>(
 }
 
 /** When a host sent requests of these APIs to brokers. */
-export function requestsOf(host: string, apis: RegExp, { messages, hosts }: Timeline): number[] {
+export function requestTimes(host: string, apis: RegExp, { messages, hosts }: Timeline): number[] {
   const sender = hosts.findIndex(({ name }) => name === host)
   const times: number[] = []
   for (let at = 0; at < messages.length; at++)

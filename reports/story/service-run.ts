@@ -10,10 +10,10 @@ import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { endInDeploy } from './deploy-steps.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
-import { isHandedOn } from './finding-fields.ts'
+import { isForwardedRecord } from './finding-fields.ts'
 import { type Query, queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
-import type { Fact } from './user-facts.ts'
+import type { TracedEvent } from './observed-events.ts'
 import type { SentInput } from './input-steps.ts'
 
 export interface ServiceRun {
@@ -31,43 +31,43 @@ export interface ServiceRun {
 }
 
 /** The record that the story follows, with everything that the service did for it. */
-export interface RecordCase {
+export interface RecordActivity {
   /** A name such as `record 1000017`. */
   readonly name: string
   readonly id: string
   readonly record: PartitionOffset
   /** The fetches that returned the record to a process of the service. */
-  readonly reads: readonly Fact<'client-polled'>[]
+  readonly reads: readonly TracedEvent<'client-polled'>[]
   /** The record's writes to the sinks that the finding is about. */
   readonly writes: readonly ServiceWrite[]
   /** A phrase such as ` to table bills` if the finding names the sinks that lack the record, and otherwise empty. */
-  readonly where: string
+  readonly missedSinksText: string
   /** The record's writes to other sinks, such as a deduplication row that makes the service skip it later. */
-  readonly elsewhere: readonly ServiceWrite[]
+  readonly otherWrites: readonly ServiceWrite[]
   /** Returns whether the finding is about this sink. */
-  readonly isInQuestion: (place: string) => boolean
+  readonly isReportedSink: (place: string) => boolean
   readonly queries: readonly Query[]
 }
 
 /** @param reads the fetches that returned the record to a process of the service */
-export function recordCase(
+export function recordActivity(
   { id, name }: StorySubject,
   record: PartitionOffset,
-  reads: readonly Fact<'client-polled'>[],
+  reads: readonly TracedEvent<'client-polled'>[],
   run: ServiceRun,
-): RecordCase {
+): RecordActivity {
   const { timeline, trace } = run
   const queries = queriesFor(id, timeline, trace)
   // If upstream programs forwarded the record correctly, their writes are not part of the failure.
   const isOwn = ({ event }: ServiceWrite | Query): boolean =>
-    !isHandedOn(run.finding) || reads.some(read => read.event.host === event.host)
+    !isForwardedRecord(run.finding) || reads.some(read => read.event.host === event.host)
   const all = [...writesFor(id, record, timeline, trace), ...queries.writes]
     .filter(isOwn)
     .sort((a, b) => a.index - b.index)
-  const { isInQuestion, where } = placesInQuestion(all, run.finding)
-  const writes = all.filter(({ place }) => isInQuestion(place))
-  const elsewhere = all.filter(
-    write => !writes.includes(write) && (where !== '' || parseSink(write.place).kind === 'key'),
+  const { isReportedSink, missedSinksText } = placesInQuestion(all, run.finding)
+  const writes = all.filter(({ sink }) => isReportedSink(sink))
+  const otherWrites = all.filter(
+    write => !writes.includes(write) && (missedSinksText !== '' || parseSink(write.sink).kind === 'key'),
   )
   return {
     name,
@@ -75,9 +75,9 @@ export function recordCase(
     record,
     reads,
     writes,
-    where,
-    elsewhere,
-    isInQuestion,
+    missedSinksText,
+    otherWrites,
+    isReportedSink,
     queries: queries.all.filter(isOwn),
   }
 }
@@ -85,29 +85,35 @@ export function recordCase(
 /**
  * The checker also finds ids that the story cannot see, as in binary data. If it reports `copies`, nothing is missing.
  */
-export const isMissing = ({ writes }: RecordCase, { finding }: ServiceRun): boolean =>
+export const isWriteMissing = ({ writes }: RecordActivity, { finding }: ServiceRun): boolean =>
   writes.every(({ isDone }) => !isDone) && !('copies' in serviceEvidence(finding))
 
 /** The default check names the sink that has a record twice (`place`), or the sinks that lack it (`missed`). */
-function placesInQuestion(all: readonly ServiceWrite[], finding: Finding): Pick<RecordCase, 'isInQuestion' | 'where'> {
+function placesInQuestion(
+  all: readonly ServiceWrite[],
+  finding: Finding,
+): Pick<RecordActivity, 'isReportedSink' | 'missedSinksText'> {
   const { place, missed } = serviceEvidence(finding)
   const isAmong = (places: readonly unknown[]) => (other: string) => places.some(one => isSameSink(String(one), other))
-  if (Array.isArray(missed)) return { isInQuestion: isAmong(missed), where: ` to ${missed.join(' or ')}` }
+  if (Array.isArray(missed)) return { isReportedSink: isAmong(missed), missedSinksText: ` to ${missed.join(' or ')}` }
   // A Redis key that was set must be a lock or a marker. If it were a side effect, the record would not count as lost.
   const isClaim = (other: string): boolean =>
     place === undefined &&
     parseSink(other).kind === 'key' &&
-    all.some(write => write.place === other && (write.isDone || write.isUnchanged))
+    all.some(write => write.sink === other && (write.isDone || write.isUnchanged))
   // A trigger or a function may write to a table that no statement names.
   const isThere = isAmong([place])
-  return { isInQuestion: all.some(write => isThere(write.place)) ? isThere : other => !isClaim(other), where: '' }
+  return {
+    isReportedSink: all.some(write => isThere(write.sink)) ? isThere : other => !isClaim(other),
+    missedSinksText: '',
+  }
 }
 
 /**
  * Two writes are the same work only if they also come from the same source line. One record may need several writes.
  */
-export const isSameWork = (one: ServiceWrite, other: ServiceWrite): boolean =>
-  one.work === other.work && one.event.source === other.event.source
+export const isSameWrite = (one: ServiceWrite, other: ServiceWrite): boolean =>
+  one.template === other.template && one.event.source === other.event.source
 
 /** Returns the event's `process-stopped` observation, or undefined for other events. */
 function endOf({ row }: TimelineEvent, trace: ColumnarTrace): ObservationOf<'process-stopped'> | undefined {

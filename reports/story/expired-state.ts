@@ -14,7 +14,7 @@ const FORGETS_PRODUCER: ReadonlySet<ObservationKind> = new Set(['producer-expire
 const MAX_STEPS = 2
 
 /** Returns steps for the latest such events before the finding's last step. */
-export function forgottenSteps(
+export function expiredStateSteps(
   { steps, key, evidence }: Finding,
   isNamed: (name: string) => boolean,
   { events, partitions }: Timeline,

@@ -1,21 +1,21 @@
 /** Makes the offset commit that passed a lost record the decisive step in the story of a workload. */
 import { commitSteps } from './commit-steps.ts'
-import { findSubject, holds, type PartitionOffset } from './find-subject.ts'
-import { isOfDuplicate, isOfReordering } from './finding-fields.ts'
-import { interruptedSteps } from './interrupted-steps.ts'
-import type { StoryRun } from './story-rules.ts'
-import { inOrder, type StoryStep, withoutRepeats } from './story.ts'
-import { isHarness } from './telling-events.ts'
-import { type UserFacts, userFacts } from './user-facts.ts'
+import { findSubject, containsRecord, type PartitionOffset } from './find-subject.ts'
+import { reportsDuplicate, reportsReordering } from './finding-fields.ts'
+import { interruptedSteps } from './crash-steps.ts'
+import type { StoryRun } from './complete-story.ts'
+import { sortSteps, type StoryStep, withoutRepeats } from './story.ts'
+import { isHarness } from './relevant-events.ts'
+import { type ClientActivity, clientActivity } from './observed-events.ts'
 
-export function withPassingCommit(story: readonly StoryStep[], run: StoryRun): readonly StoryStep[] {
+export function withSkippingCommit(story: readonly StoryStep[], run: StoryRun): readonly StoryStep[] {
   const commit = passingCommit(run)
   if (commit === undefined) return story
   const others = story.map(({ isDecisive: _, ...step }) => step)
-  return inOrder(withoutRepeats([...others, { ...commit, isDecisive: true }]))
+  return sortSteps(withoutRepeats([...others, { ...commit, isDecisive: true }]))
 }
 
-function recordOf({ finding, timeline, history }: StoryRun, { writes }: UserFacts): PartitionOffset | undefined {
+function recordOf({ finding, timeline, history }: StoryRun, { writes }: ClientActivity): PartitionOffset | undefined {
   const [given] = finding.records ?? []
   if (given !== undefined) return { partition: given.key, offset: given.offset }
   if (finding.historyChecker === undefined) return findSubject(finding, writes, timeline)?.record ?? undefined
@@ -32,13 +32,13 @@ function recordOf({ finding, timeline, history }: StoryRun, { writes }: UserFact
 function passingCommit(run: StoryRun): StoryStep | undefined {
   const { finding, timeline, trace } = run
   const isMissing = finding.anomaly === 'missing-output'
-  const facts = userFacts(timeline, trace)
+  const facts = clientActivity(timeline, trace)
   const record = recordOf(run, facts)
   if (!record) return undefined
-  const polls = facts.polls.filter(poll => holds(poll, record) && !isHarness(poll.event.host))
+  const polls = facts.polls.filter(poll => containsRecord(poll, record) && !isHarness(poll.event.host))
   // A user's own check does not say that it reports a loss. The run shows one if no client finished the record.
   const isUnfinished = polls.length > 0 && interruptedSteps('', polls, run).length === polls.length
-  if (!isMissing && (!isUnfinished || isOfDuplicate(finding) || isOfReordering(finding))) return undefined
+  if (!isMissing && (!isUnfinished || reportsDuplicate(finding) || reportsReordering(finding))) return undefined
   const named = finding.historyChecker === undefined ? findSubject(finding, facts.writes, timeline) : undefined
   const isNamed = named?.record?.partition === record.partition && named.record.offset === record.offset
   const subject = { id: '', name: isNamed ? named.name : `the record at offset ${record.offset}`, row: null, record }

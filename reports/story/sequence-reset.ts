@@ -8,10 +8,10 @@ import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
-import { factsOf } from './user-facts.ts'
+import { observedEvents } from './observed-events.ts'
 
 /** Returns no step unless the finding is about a duplicate, and the producer reset its sequence numbers. */
-export function renumberedSteps(
+export function sequenceResetSteps(
   { key, evidence, steps }: Finding,
   isNamed: (name: string) => boolean,
   timeline: Timeline,
@@ -20,7 +20,7 @@ export function renumberedSteps(
   const offsets = evidenceOf({ evidence }).offsets
   if (key === undefined || !Array.isArray(offsets) || offsets.length < 2) return []
   const sent = steps[0]?.time ?? 0
-  const fact = factsOf('client-renumbered', 'retry', timeline, trace).find(
+  const fact = observedEvents('client-renumbered', 'retry', timeline, trace).find(
     ({ event, data }) => event.time >= sent && partitionName(data.topic, data.partition) === key && isNamed(event.host),
   )
   if (fact === undefined) return []
