@@ -166,7 +166,7 @@ export interface CheckResult {
   /** The outcomes of your generated and recorded operations, by function. */
   readonly stats?: OperationStats
   /** Only of services: where the ids of their records were found. */
-  readonly sideEffects?: PlaceCounts
+  readonly sideEffects?: SinkCounts
   /** Only of simulated services, and not in a run with a trace. */
   readonly code?: CodeCounts
   /** Only of services: the values of the conditions that have fallen short of the plan. */
@@ -233,7 +233,7 @@ export interface ApiCounts {
   readonly staleness?: { readonly reads: number; readonly staleReads: number; readonly maxStaleUs: number }
 }
 
-export interface PlaceCounts {
+export interface SinkCounts {
   readonly api?: ApiCounts
   /** The definition is not `strict`, so some violations cannot fail it. */
   readonly isStrict?: false

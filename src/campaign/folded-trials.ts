@@ -2,7 +2,7 @@
 import { addConditionTotals } from '../plan/conditions/condition-totals.ts'
 import { addCounts, type MarkCounts } from '../trial/coverage/coverage.ts'
 import { mergeNotes } from '../trial/users/notes.ts'
-import { addPlaceCounts } from '../trial/users/place-counts.ts'
+import { addSinkCounts } from '../trial/users/sink-counts.ts'
 import { addToTotals, type CampaignTotals, emptyTotals } from './subjects/totals.ts'
 import type { Recipe } from './subjects/simulation/search/knowledge.ts'
 import type { TrialRecord } from './trial-record.ts'
@@ -72,7 +72,7 @@ export function addTotalsWithoutMarks(into: CampaignTotals, more: CampaignTotals
   if (more.stats !== undefined) into.stats = addStats(into.stats, more.stats)
   addCounts(into.anomalies, more.anomalies)
   if (more.allowedOfUsers !== undefined) addCounts((into.allowedOfUsers ??= {}), more.allowedOfUsers)
-  if (more.sideEffects !== undefined) into.sideEffects = addPlaceCounts(into.sideEffects, more.sideEffects)
+  if (more.sideEffects !== undefined) into.sideEffects = addSinkCounts(into.sideEffects, more.sideEffects)
   if (more.conditions !== undefined) into.conditions = addConditionTotals(into.conditions, more.conditions)
   if (more.damage !== undefined) into.damage = worstDamage(into.damage, more.damage)
   if (more.code !== undefined) into.code = addCodeCounts(into.code, more.code)

@@ -139,7 +139,7 @@ export const pointName = (point: string, occurrence: number, feed: string | unde
   `${point}${occurrence > 1 ? ` #${occurrence}` : ''}${feed === undefined ? '' : ` for ${feed}`}`
 
 /** Removes what `pointName` has added. */
-export const withoutPlace = (name: string): string => name.split(/ #| for /)[0]!
+export const basePointName = (name: string): string => name.split(/ #| for /)[0]!
 
 export const occurrenceOf = (name: string): number => Number(/ #(\d+)/.exec(name)?.[1] ?? 1)
 

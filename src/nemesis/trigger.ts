@@ -13,7 +13,7 @@ import {
   isText,
   isWholeWithin,
 } from '../base/value-checks.ts'
-import { withoutPlace, fitsPoint } from '../config/injection-point.ts'
+import { basePointName, fitsPoint } from '../config/injection-point.ts'
 import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../simulator/api/observation.ts'
 
 /** The events that are no observations. */
@@ -134,7 +134,7 @@ export function matches(on: TriggerEvent, event: Observation, node: string): boo
   if (event.kind === 'dependency-used' && on.name !== undefined) return event.operations.some(one => one === on.name)
   if (event.kind === 'injection-point' && on.name !== undefined) {
     if (on.input !== undefined && event.inputs?.includes(on.input) !== true) return false
-    const compared = (name: string): string => (on.input === undefined ? name : withoutPlace(name))
+    const compared = (name: string): string => (on.input === undefined ? name : basePointName(name))
     const fits = (pattern: string): boolean => event.names.some(name => fitsPoint(compared(name), compared(pattern)))
     return fits(on.name) && on.except?.some(fits) !== true
   }

@@ -24,7 +24,7 @@ export const withoutIds = (text: string): string => text.replaceAll(RECORD_IDS, 
 
 export interface SideEffect {
   /** The sink that holds the side effect: `topic copies`, `table bills` or `POST https://example.com/bills`. */
-  readonly place: string
+  readonly sink: string
   /** The contents as text: a record's key, value and headers, a row's columns, or a call's URL, headers and body. */
   readonly text: string
   /** Identifies the side effect within its sink, such as `copies-0 at offset 3`. */
@@ -63,7 +63,7 @@ export interface SideEffect {
 }
 
 /** Whether a sink is in a database. The order of its rows, documents or keys among the side effects means nothing. */
-export const isStored = (place: string): boolean => /^(?:table|collection|key) /.test(place)
+export const isStored = (sink: string): boolean => /^(?:table|collection|key) /.test(sink)
 
 /**
  * All side effects of a trial. Each database, topic reader and HTTP stub adds its part by the end of the final read.
@@ -98,7 +98,7 @@ export function sideEffectOf(record: ConsumerRecord, decoded: readonly (string |
 
 /** Makes the side effect for a record whose offset is not known. */
 export function sideEffectOfSent(
-  place: string,
+  sink: string,
   record: RecordParts,
   decoded: readonly (string | undefined)[] = [],
 ): SideEffect {
@@ -106,7 +106,7 @@ export function sideEffectOfSent(
   const [key, value] = [record.key, record.value].map((bytes, at) => decoded[at] ?? contentOf(bytes))
   const headers = Object.fromEntries(record.headers.map(header => [header.key, contentOf(header.value)]))
   return {
-    place,
+    sink,
     text: parts.map((bytes, at) => decoded[at] ?? textOfBytes(bytes)).join(' '),
     fields: { key, value, headers: record.headers.length === 0 ? null : headers },
     ...binary(parts),
@@ -141,7 +141,7 @@ export function sideEffectOfCall(call: HttpRequest): SideEffect {
   const { method, url, headers, body, bytes } = call
   const path = withoutIds(withIdsUnescaped(url.replace(/\?.*/s, '')))
   return {
-    place: `${method} ${path}`,
+    sink: `${method} ${path}`,
     text: withIdsUnescaped(`${url} ${JSON.stringify(headers)} ${body}`),
     name: `${method} ${url}`,
     fields: fieldsOfCall(call),
@@ -150,13 +150,13 @@ export function sideEffectOfCall(call: HttpRequest): SideEffect {
   }
 }
 
-export function sideEffectOfRow(place: string, columns: Readonly<Record<string, unknown>>): SideEffect {
+export function sideEffectOfRow(sink: string, columns: Readonly<Record<string, unknown>>): SideEffect {
   const withBytesAs = (shown: (bytes: Uint8Array) => string) =>
     Object.fromEntries(
       Object.entries(columns).map(([name, one]) => [name, one instanceof Uint8Array ? shown(one) : one]),
     )
   return {
-    place,
+    sink,
     text: JSON.stringify(withBytesAs(textOfBytes)),
     row: withBytesAs(hexOf),
     ...binary(Object.values(columns).filter(one => one instanceof Uint8Array)),
@@ -167,8 +167,8 @@ export function sideEffectOfRow(place: string, columns: Readonly<Record<string, 
 export function withEncodedIds(traces: readonly SideEffect[], known: ReadonlySet<number>): readonly SideEffect[] {
   const opaque = traces.filter(({ bytes, text }) => bytes !== undefined && ![...idsIn(text)].some(id => known.has(id)))
   const found = new Map<SideEffect, readonly number[]>()
-  for (const place of new Set(opaque.map(trace => trace.place))) {
-    const own = opaque.filter(trace => trace.place === place)
+  for (const sink of new Set(opaque.map(trace => trace.sink))) {
+    const own = opaque.filter(trace => trace.sink === sink)
     const ids = encodedIds(
       own.map(({ bytes }) => bytes!),
       known,

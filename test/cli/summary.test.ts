@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { PlaceCounts } from '../../checkers/contract.ts'
+import type { SinkCounts } from '../../checkers/contract.ts'
 import type { SinkCoverage } from '../../checkers/sinks.ts'
 import type { TrialRecord } from '../../src/campaign/trial-record.ts'
 import { wrappedLine } from '../../src/cli/wrap.ts'
@@ -44,7 +44,7 @@ const SWEEP: Sweep = {
 const BILLS = { place: 'table bills', reached: 9, isRequired: true }
 const ROWS: SinkCoverage = { sink: BILLS.place, role: 'result', method: 'rows', compared: ['cents'], uncompared: [] }
 const VARYING: SinkCoverage = { ...ROWS, uncompared: [{ column: 'billed_at', reason: 'varies' }] }
-const COUNTS: PlaceCounts = { records: 9, places: [BILLS], state: [ROWS] }
+const COUNTS: SinkCounts = { records: 9, places: [BILLS], state: [ROWS] }
 
 it.each<[RegExp, Partial<Sweep>, Partial<TrialRecord>?]>([
   [/^2 experiments: 2 valid$/, {}],
@@ -61,7 +61,7 @@ it.each<[RegExp, Partial<Sweep>, Partial<TrialRecord>?]>([
   expect(screenOf(await merged([{ pass: { ...SWEEP, ...sweep }, ...more }])).at(-1)).toMatch(expected)
 })
 
-it.each<[string, Partial<PlaceCounts>]>([
+it.each<[string, Partial<SinkCounts>]>([
   ['billed_at', { state: [VARYING] }],
   ['sums', { state: [{ ...ROWS, method: 'sums' }] }],
   ['topic ticks', { state: [{ sink: 'topic ticks', role: 'result', reason: 'idle', compared: [], uncompared: [] }] }],

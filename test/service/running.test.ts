@@ -11,7 +11,7 @@ import { defineService } from '../../src/service/workload/define-service.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
-import { placeCountsOf } from '../../src/trial/users/place-counts.ts'
+import { sinkCountsOf } from '../../src/trial/users/sink-counts.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { LONG } from '../long.ts'
 
@@ -64,7 +64,7 @@ describe('a service that begins at the end of a topic', LONG, () => {
   it('loses nothing if its group has run before', async () => {
     const result = await crashed(service(''), 'running')
     expect(result.verdict).toBe('valid')
-    expect(placeCountsOf(result.results)?.places).toMatchObject([{ reached: 4 }])
+    expect(sinkCountsOf(result.results)?.places).toMatchObject([{ reached: 4 }])
   })
 
   it('skips records at its first deployment, which `never-handled` allows too', async () => {
@@ -84,7 +84,7 @@ describe('late work', LONG, () => {
   it('is awaited, but a heartbeat is not', async () => {
     const { verdict, results, virtualUs } = await calm(service('late heartbeat'))
     expect(verdict).toBe('valid')
-    expect(placeCountsOf(results)?.places).toMatchObject([{ reached: 4 }])
+    expect(sinkCountsOf(results)?.places).toMatchObject([{ reached: 4 }])
     expect(virtualUs).toBeLessThan(250_000_000)
   })
 
@@ -96,7 +96,7 @@ describe('late work', LONG, () => {
 it('needs no side effect of a feed that is not checked, and says so', LONG, async () => {
   const { verdict, results } = await calm(service('', { feeds: [VISITS, { name: 'views', checked: false }] }))
   expect(verdict).toBe('valid')
-  expect(placeCountsOf(results)?.unchecked).toEqual(['views'])
+  expect(sinkCountsOf(results)?.unchecked).toEqual(['views'])
 })
 
 it('ends a campaign after one trial if the service cannot start, and names the line', LONG, async () => {

@@ -62,9 +62,9 @@ describe('several programs', () => {
 
   it('hand a request on from one UUID to the next', () => {
     const traces = [
-      { place: 'table orders', text: `1000001 ${ORDER}` },
-      { place: 'table payments', text: `${PAYMENT} ${ORDER}` },
-      { place: 'table parcels', text: PAYMENT! },
+      { sink: 'table orders', text: `1000001 ${ORDER}` },
+      { sink: 'table payments', text: `${PAYMENT} ${ORDER}` },
+      { sink: 'table parcels', text: PAYMENT! },
     ]
     const followed = (isSystem: boolean) =>
       withGeneratedIds(traces, new Set([1_000_001]), isSystem).map(({ text }) => text.includes('1000001'))
@@ -76,9 +76,9 @@ describe('several programs', () => {
 
   it('follow a request whose UUID is also in a call for several requests', () => {
     const traces = [
-      { place: 'table orders', text: `1000001 ${ORDER}` },
-      { place: 'POST https://audit.example/bulk', text: `1000001 ${ORDER} 1000002` },
-      { place: 'table payments', text: ORDER! },
+      { sink: 'table orders', text: `1000001 ${ORDER}` },
+      { sink: 'POST https://audit.example/bulk', text: `1000001 ${ORDER} 1000002` },
+      { sink: 'table payments', text: ORDER! },
     ]
     expect(withGeneratedIds(traces, new Set([1_000_001, 1_000_002]), true).at(-1)!.text).toContain('1000001')
   })

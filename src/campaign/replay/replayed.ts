@@ -1,5 +1,5 @@
 /** The settings and the result of a replay, which are the same for every kind of run. */
-import type { PlaceCounts, Verdict } from '../../../checkers/contract.ts'
+import type { SinkCounts, Verdict } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
@@ -40,7 +40,7 @@ export interface Replayed extends Partial<ReplayedPin> {
   /** The result of the run that has decided. Undefined if real processes have not finished any run. */
   readonly result: TrialResult | undefined
   /** What was checked in the runs of real processes. A plan has this in its result. */
-  readonly sideEffects?: PlaceCounts | undefined
+  readonly sideEffects?: SinkCounts | undefined
   /** Includes cluster bugs, and the allowed anomaly that a token was made to show. */
   readonly failures: readonly ReplayedFailure[]
   /** True if the failures are cluster bugs that do not count. */

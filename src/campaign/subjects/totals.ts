@@ -1,11 +1,11 @@
 /** The sums over the trials of a campaign. */
-import type { PlaceCounts } from '../../../checkers/contract.ts'
+import type { SinkCounts } from '../../../checkers/contract.ts'
 import { sharesEntities } from '../../config/variants.ts'
 import { addConditionTotals, type ConditionTotals, conditionTotalsOf } from '../../plan/conditions/condition-totals.ts'
 import { addCounts, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { faultsAtWorkIn } from '../../trial/coverage/faults-at-work.ts'
 import { addNotes, type CampaignNote } from '../../trial/users/notes.ts'
-import { addPlaceCounts } from '../../trial/users/place-counts.ts'
+import { addSinkCounts } from '../../trial/users/sink-counts.ts'
 import type { TrialSummary } from './trial-summary.ts'
 import { addCodeCounts, type CodeCounts } from '../../base/code-counts.ts'
 import { type DamageRisk, worstDamage } from '../../trial/users/damage-risks.ts'
@@ -35,7 +35,7 @@ export interface CampaignTotals {
   /** The anomalies of your own workloads that their configuration allows; absent: none. */
   allowedOfUsers?: MarkCounts
   /** Only with trials of services. */
-  sideEffects?: PlaceCounts
+  sideEffects?: SinkCounts
   /** Only with trials of simulated services. */
   code?: CodeCounts
   /**
@@ -88,7 +88,7 @@ export function addWithoutMarks(totals: CampaignTotals, summary: CountedTrial): 
   if (summary.nondeterminism !== undefined) totals.nondeterminism++
   addCounts(totals.anomalies, summary.anomalies)
   if (summary.allowedOfUsers !== undefined) addCounts((totals.allowedOfUsers ??= {}), summary.allowedOfUsers)
-  if (summary.sideEffects !== undefined) totals.sideEffects = addPlaceCounts(totals.sideEffects, summary.sideEffects)
+  if (summary.sideEffects !== undefined) totals.sideEffects = addSinkCounts(totals.sideEffects, summary.sideEffects)
   if (summary.conditions !== undefined)
     totals.conditions = addConditionTotals(totals.conditions, conditionTotalsOf(summary.conditions))
   if (summary.damage !== undefined) totals.damage = worstDamage(totals.damage, summary.damage)

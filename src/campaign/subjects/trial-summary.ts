@@ -1,10 +1,10 @@
 /** What a campaign keeps of the result of a trial. */
 import { notesOf } from '../../trial/users/notes.ts'
-import { placeCountsOf } from '../../trial/users/place-counts.ts'
+import { sinkCountsOf } from '../../trial/users/sink-counts.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import type { ConditionResults } from '../../plan/conditions/condition-results.ts'
 import type { Sweep } from '../../plan/sweep/sweep.ts'
-import type { Note, PlaceCounts, Verdict } from '../../../checkers/contract.ts'
+import type { Note, SinkCounts, Verdict } from '../../../checkers/contract.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import type { KnownIssueId } from '../../config/known-issues/known-issues.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
@@ -67,7 +67,7 @@ export interface TrialSummary extends CampaignJob {
   /** Ids of the guarantees that the configuration gives. */
   readonly owed: readonly string[]
   /** Only of services: how many records have reached each place. */
-  readonly sideEffects?: PlaceCounts
+  readonly sideEffects?: SinkCounts
   /** Only of simulated services. */
   readonly code?: CodeCounts
   /** Only of services: what they did badly without any fault. */
@@ -156,7 +156,7 @@ export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummar
     allowedOfUsers[why] = (allowedOfUsers[why] ?? 0) + 1
   }
   const why = result.verdict === 'unknown' ? whyUnknown(result) : undefined
-  const sideEffects = placeCountsOf(result.results)
+  const sideEffects = sinkCountsOf(result.results)
   const code = result.results.find(one => one.code !== undefined)?.code
   const notes = notesOf(result.results)
   return {

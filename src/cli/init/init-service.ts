@@ -24,7 +24,7 @@ import { takesRequests, withRequests, withResponders } from './requests/complete
 import { candidateOf, findServices, type FoundService, NATIVE_CLIENT, serviceOfFile } from './survey.ts'
 import { tryDraft, workloadOf } from './try-draft.ts'
 import { type TriedService, tryService } from './try-service.ts'
-import { checkedParts, placeLines } from '../../trial/users/place-counts.ts'
+import { checkedParts, sinkLines } from '../../trial/users/sink-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { initCommand } from './init-command.ts'
 import { initSystem } from './init-system.ts'
@@ -288,7 +288,7 @@ function confirmed(tried: TriedService, learned: LearnedService, inputs: string,
     ...factLine('unchecked', [notChecked.join('; ')]),
   ])
   const evidence = [
-    ...(sideEffects !== undefined && hasDetails ? placeLines(sideEffects).map(line => `  ${line}`) : []),
+    ...(sideEffects !== undefined && hasDetails ? sinkLines(sideEffects).map(line => `  ${line}`) : []),
     ...(topic === undefined || buffers ? [] : [ON_PURPOSE]),
   ]
   return { isReady: works, answer, reason: reason ?? finding?.title, facts, evidence }

@@ -143,7 +143,7 @@ export async function learnService(
 }
 
 const sinksOf = ({ sideEffects }: ObservedRecord): readonly string[] =>
-  sideEffects.map(({ place, seeded }) => seeded?.sink ?? place)
+  sideEffects.map(({ sink, seeded }) => seeded?.sink ?? sink)
 
 /** A service that rejects its input reports every record. A sink that only some records reach may hold its results. */
 const failureSinks = (records: readonly ObservedRecord[]): readonly string[] =>

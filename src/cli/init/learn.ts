@@ -191,7 +191,7 @@ function withoutLosses(draft: Draft, observed: Observed, checks: ChecksLearner, 
   const isSampled = ({ topic, records }: DraftFeed): boolean =>
     lossyInputs.includes(topic) &&
     records?.samples !== undefined &&
-    rest.records.every(one => one.topic !== topic || one.sideEffects.every(({ place }) => !isForFailures(place)))
+    rest.records.every(one => one.topic !== topic || one.sideEffects.every(({ sink }) => !isForFailures(sink)))
   const feeds = withChecks(draft, rest, own).feeds.map(feed => (isSampled(feed) ? checked(feed) : feed))
   return { draft: { ...draft, feeds }, observed: rest, lossyInputs }
 }

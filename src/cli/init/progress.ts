@@ -16,7 +16,7 @@ export function hasSideEffects({ topic, sideEffects, changed = [] }: ObservedRec
   // A service that reads a dead-letter topic does its regular work when it stores those records.
   const isFailure = (place: string): boolean =>
     (namesDeadLetters(place) || RETRIES.test(place)) && !(namesDeadLetters(topic) && !place.startsWith('topic '))
-  return (sideEffects.length > 0 ? sideEffects.map(({ place }) => place) : changed).some(sink => !isFailure(sink))
+  return (sideEffects.length > 0 ? sideEffects.map(({ sink }) => sink) : changed).some(sink => !isFailure(sink))
 }
 
 /** Returns the topics and HTTP routes for which every record or request had a side effect, or was filtered. */
@@ -52,7 +52,7 @@ export function progressOf(observed: Observed): number {
     topics.lookedUp.size > 0,
     topics.groups.size > 0,
   ]
-  const places = new Set(records.flatMap(({ sideEffects }) => sideEffects.map(({ place }) => place)))
+  const places = new Set(records.flatMap(({ sideEffects }) => sideEffects.map(({ sink }) => sink)))
   return (
     steps.filter(Boolean).length +
     (topics.reads.size > 0 ? 4 : 0) +

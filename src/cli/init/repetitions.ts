@@ -29,8 +29,8 @@ export function repetitionsIn({ records }: Pick<Observed, 'records'>): Repetitio
   const counted = records.filter(({ sample, sideEffects }) => sample === undefined || sideEffects.length > 0)
   for (const topic of new Set(records.map(record => record.topic))) {
     const effectsByRecord = counted.filter(record => record.topic === topic).map(({ sideEffects }) => sideEffects)
-    for (const place of new Set(effectsByRecord.flat().map(one => one.place))) {
-      const texts = effectsByRecord.map(all => all.filter(one => one.place === place).map(({ text }) => text))
+    for (const place of new Set(effectsByRecord.flat().map(one => one.sink))) {
+      const texts = effectsByRecord.map(all => all.filter(one => one.sink === place).map(({ text }) => text))
       const most = Math.max(...texts.map(({ length }) => length))
       const least = Math.min(...texts.map(all => new Set(all).size))
       const expected = least >= MIN_SHARE * most ? least : 1

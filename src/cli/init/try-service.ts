@@ -2,11 +2,11 @@
  * Runs one whole trial of a service without faults, so that `trial init` and `trial doctor` can tell whether
  * the service's input has side effects.
  */
-import type { Finding, PlaceCounts } from '../../../checkers/contract.ts'
+import type { Finding, SinkCounts } from '../../../checkers/contract.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { placeCountsOf } from '../../trial/users/place-counts.ts'
+import { sinkCountsOf } from '../../trial/users/sink-counts.ts'
 import { runTrial } from '../../trial/run-plan.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
@@ -15,7 +15,7 @@ export interface TriedService {
   readonly verdict: TrialResult['verdict']
   /** The number of records sent to the service's topics, plus the requests that the service accepted. */
   readonly records: number
-  readonly sideEffects: PlaceCounts | undefined
+  readonly sideEffects: SinkCounts | undefined
   /** The finding that matters most, if there is any. */
   readonly finding: Finding | undefined
   /** Why the verdict is unknown. */
@@ -35,7 +35,7 @@ export async function tryService(workload: Workload, metadata?: MetadataMode): P
   return {
     verdict: result.verdict,
     records: result.history.filter(({ f, type }) => (f === 'send' || f === 'request') && type === 'ok').length,
-    sideEffects: placeCountsOf(result.results),
+    sideEffects: sinkCountsOf(result.results),
     finding,
     reason: result.results.find(({ reason }) => reason !== undefined)?.reason,
     isReferenceStuck: result.results.some(({ isReferenceStuck }) => isReferenceStuck),

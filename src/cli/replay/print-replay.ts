@@ -12,7 +12,7 @@ import { masked } from '../../base/secrets/secrets.ts'
 import { CHECKPOINT_EVERY } from '../../simulator/kernel/digest.ts'
 import type { PinCheck } from '../../trial/pins/check-pin.ts'
 import { notesOf, noteTexts } from '../../trial/users/notes.ts'
-import { checkedParts, placeCountsOf, placeLines } from '../../trial/users/place-counts.ts'
+import { checkedParts, sinkCountsOf, sinkLines } from '../../trial/users/sink-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { printFailure } from '../print-failure.ts'
 import { printTokenHint } from '../replay-command.ts'
@@ -61,10 +61,10 @@ function printHeadline(replayed: Replayed, output: CliOutput): void {
 
 function printChecked({ sideEffects, run }: Replayed, output: CliOutput): void {
   if (run?.result.stats) output.note(`  operations   ${statsLines(run.result.stats).join('; ')}`)
-  const counts = sideEffects ?? (run && placeCountsOf(run.result.results))
+  const counts = sideEffects ?? (run && sinkCountsOf(run.result.results))
   if (counts === undefined) return
   const { checked, notChecked } = checkedParts(counts)
-  if (output.verbose) for (const line of placeLines(counts)) output.note(`  ${line}`)
+  if (output.verbose) for (const line of sinkLines(counts)) output.note(`  ${line}`)
   else if (checked.length > 0) output.note(`  checked      ${checked.join('; ')}`)
   if (!output.verbose && notChecked.length > 0) output.note(`  not checked  ${notChecked.join('; ')}`)
 }

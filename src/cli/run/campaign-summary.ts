@@ -6,7 +6,7 @@ import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
 import { noteTexts } from '../../trial/users/notes.ts'
-import { placeLines } from '../../trial/users/place-counts.ts'
+import { sinkLines } from '../../trial/users/sink-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { type CampaignOutcome, clusterBugLines, problemLines } from '../../campaign/campaign-outcome.ts'
 import { unreachedBoundLines } from '../../campaign/campaign-risks.ts'
@@ -94,7 +94,7 @@ export function sideEffectLines(outcome: CampaignOutcome, linesOf = sweepLines):
     ...(sideEffects === undefined ||
     (sideEffects.places.length + (sideEffects.state?.length ?? 0) === 0 && !sideEffects.api)
       ? []
-      : [`side effects of ${name}:`, ...placeLines(sideEffects).map(line => `  ${line}`)]),
+      : [`side effects of ${name}:`, ...sinkLines(sideEffects).map(line => `  ${line}`)]),
     ...(totals.stats ? [`operations of ${name}:`, ...statsLines(totals.stats).map(line => `  ${line}`)] : []),
     // A failure ends the campaign before it has tried all input.
     ...(invalid === 0 ? neverRanLines(name, code) : []),

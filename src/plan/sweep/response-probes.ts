@@ -1,7 +1,7 @@
 /** Plans the runs in which an external host returns an HTTP error that `failureResponses` does not list. */
 import { bodyLiteral, type InjectedResponse } from '../../base/failure-response.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { type InjectionPoint, withoutPlace } from '../../config/injection-point.ts'
+import { type InjectionPoint, basePointName } from '../../config/injection-point.ts'
 import type { AimedFault } from './experiment.ts'
 import { recordPointsFor } from './plan-sweep.ts'
 
@@ -19,7 +19,7 @@ export interface ResponseProbe {
 /** An endpoint that a program calls several times is probed only at its first call. */
 export function responseProbes(points: readonly InjectionPoint[]): readonly ResponseProbe[] {
   const outside = recordPointsFor('refuse', points).filter(({ failureResponses }) => failureResponses !== undefined)
-  const endpoints = groupBy(outside, ({ scope, name }) => `${scope} ${withoutPlace(name)}`)
+  const endpoints = groupBy(outside, ({ scope, name }) => `${scope} ${basePointName(name)}`)
   return [...endpoints.values()].flatMap(([first]) => {
     const { name, scope = '', failureResponses: listed = [] } = first!
     return PROBED_STATUSES.filter(status => !listed.some(one => one.status === status)).map(status => ({

@@ -116,7 +116,7 @@ function usedSinks({ steps, effects, writes, intervals, rowHistory }: RunObserva
   const sent = new Set(steps.map(({ id }) => id))
   const hasStep = (ids: Iterable<number>): boolean => [...ids].some(id => sent.has(id))
   return [
-    ...effects.flatMap(({ place, seeded, text }) => (hasStep(idsIn(text)) ? (seeded?.sink ?? place) : [])),
+    ...effects.flatMap(({ sink, seeded, text }) => (hasStep(idsIn(text)) ? (seeded?.sink ?? sink) : [])),
     ...writes.flatMap(({ sink, ids }) => (intervals.length > 0 || hasStep(ids) ? sink : [])),
     ...(rowHistory?.changes.keys() ?? []),
   ]
@@ -128,7 +128,7 @@ function usedSinks({ steps, effects, writes, intervals, rowHistory }: RunObserva
  */
 function raceNotes({ rowHistory, state, steps }: RunObservation): readonly Note[] {
   if (rowHistory === undefined || rowHistory.hasSharedRows) return []
-  const keys = state.flatMap(({ place, fields }) => (isTopic(place) && fields?.['key'] ? place + fields['key'] : []))
+  const keys = state.flatMap(({ sink, fields }) => (isTopic(sink) && fields?.['key'] ? sink + fields['key'] : []))
   // A cache sends one record for all the steps of a key.
   const isCombined = keys.length < steps.length && state.every(({ text }) => idsIn(text).size === 0)
   const cannotRace =

@@ -127,7 +127,7 @@ function emptyTopics(definition: ResolvedService, run: RunObservation): Baseline
   const isDeclared = definition.roles === 'declared'
   const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
   const expected = topics.filter(sink => !run.intermediate.has(sink) && (isDeclared || !suggestsDeadLetters(sink)))
-  if (expected.length === 0 || run.state.some(({ place }) => topics.includes(place))) return undefined
+  if (expected.length === 0 || run.state.some(({ sink }) => topics.includes(sink))) return undefined
   const cause = run.errors.findLast(({ sink = '', code }) => topics.includes(sink) || NOT_SUPPORTED.includes(code))
   const error = cause ?? run.errors.findLast(({ isConflict }) => !isConflict)
   const text =

@@ -22,7 +22,7 @@ interface CalledPath {
 /** @param runs if they include a trial and its reference run, every path that is not random occurs in two runs */
 export function learnEndpoints(runs: readonly Pick<RunObservation, 'state'>[]): readonly string[] {
   const paths = [...new Set(runs)].flatMap(({ state }, run) =>
-    state.flatMap(({ place }) => (parseSink(place).kind === 'call' ? { segments: place.split('/'), run } : [])),
+    state.flatMap(({ sink }) => (parseSink(sink).kind === 'call' ? { segments: sink.split('/'), run } : [])),
   )
   const byHost = groupBy(paths, ({ segments }) => `${segments.length} ${segments.slice(0, HOST_SEGMENTS)}`)
   return [...byHost.values()].flatMap(same => endpointsOf(same, same[0]!.segments.slice(0, HOST_SEGMENTS)))

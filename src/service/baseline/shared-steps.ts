@@ -20,7 +20,7 @@ export function baselineFor(steps: readonly ObservedStep[], baseline: RunObserva
   if (rowHistory?.hasSharedRows !== false || steps.some(step => known.get(step.id) !== contentOf(step)))
     return undefined
   const ownersOf = ({ text }: { readonly text: string }): number[] => [...idsIn(text)].filter(id => known.has(id))
-  const written = state.filter(({ place, row }) => row === undefined || rowHistory.changes.has(place))
+  const written = state.filter(({ sink, row }) => row === undefined || rowHistory.changes.has(sink))
   if (written.some(effect => ownersOf(effect).length !== 1)) return undefined
   // If some steps take another path, that may depend on their keys or on earlier steps.
   const byOwner = groupBy(written, effect => ownersOf(effect)[0])
@@ -28,7 +28,7 @@ export function baselineFor(steps: readonly ObservedStep[], baseline: RunObserva
     ({ id, source }) =>
       `${source} ${byOwner
         .get(id)
-        ?.map(({ place }) => place)
+        ?.map(({ sink }) => sink)
         .sort()}`,
   )
   if (new Set(paths).size > new Set(baseline.steps.map(({ source }) => source)).size) return undefined

@@ -111,7 +111,7 @@ export function whyUncompared(model: SinkModel, column: string): UncomparedReaso
 export function comparedRows(model: SinkModel, rows: Rows): Rows {
   if (model.method === 'sums') {
     const cells = new Map(model.sums!.map(column => [column, sumOf(rows, column)]))
-    return [{ cells, ids: [], source: { place: '', text: '' } }]
+    return [{ cells, ids: [], source: { sink: '', text: '' } }]
   }
   const chosen = withSummedFields(selected(model.method, rows), model.summedFields)
   const skipped = new Set(columnsOf(chosen).filter(column => whySkipped(model, column) !== undefined))

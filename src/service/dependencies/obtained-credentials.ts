@@ -72,7 +72,7 @@ export class ObtainedCredentials {
 
   /** @param response undefined for the default response */
   got(process: string, call: HttpRequest, response: OutsideAnswer | undefined, now: Micros): void {
-    const { place: source, text } = sideEffectOfCall(call)
+    const { sink: source, text } = sideEffectOfCall(call)
     if ((response?.status ?? 200) >= 300 || (idsIn(text).size > 0 && !this.sources.has(source))) return
     const body = Buffer.from(response?.body ?? '').toString()
     const data = jsonIn(body) ?? body
@@ -105,7 +105,7 @@ export class ObtainedCredentials {
 
   /** The host of this call refuses its credentials until the process obtains them again. */
   revoke(process: string, call: HttpRequest): void {
-    this.guarded.add(sideEffectOfCall(call).place)
+    this.guarded.add(sideEffectOfCall(call).sink)
     for (const one of this.usedIn(process, call)) this.holders.get(process)!.revoked.set(one, originOf(call))
   }
 
@@ -115,9 +115,9 @@ export class ObtainedCredentials {
     const isRevoked = !!revoked?.size && presentedIn(call).some(one => revoked.get(one) === originOf(call))
     const hasExpired = now !== undefined && used.some(one => now > (this.expiries.get(one) ?? Infinity))
     if (used.length === 0 && !isRevoked) return false
-    const { place, text } = sideEffectOfCall(call)
-    if (!isRevoked && !hasExpired) this.guarded.add(place)
+    const { sink, text } = sideEffectOfCall(call)
+    if (!isRevoked && !hasExpired) this.guarded.add(sink)
     // A client may send its old token along with its login, which must still succeed.
-    return (isRevoked || hasExpired) && (this.guarded.has(place) || idsIn(text).size > 0) && !this.sources.has(place)
+    return (isRevoked || hasExpired) && (this.guarded.has(sink) || idsIn(text).size > 0) && !this.sources.has(sink)
   }
 }

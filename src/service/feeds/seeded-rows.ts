@@ -39,7 +39,7 @@ export function withoutSeeds(
   const successors = new Map<SideEffect, SideEffect>()
   // Without a primary key, or after the service has replaced the row, only its ids tell which one it was.
   for (const identity of [(row: SideEffect) => JSON.stringify(row.row), (row: SideEffect) => row.name, idsOf]) {
-    const keyOf = (row: SideEffect): string => `${row.place} ${identity(row)}`
+    const keyOf = (row: SideEffect): string => `${row.sink} ${identity(row)}`
     const byKey = new Map<string, SideEffect[]>()
     for (const row of rest)
       if (identity(row) !== undefined) byKey.set(keyOf(row), [...(byKey.get(keyOf(row)) ?? []), row])
@@ -53,27 +53,27 @@ export function withoutSeeds(
   const counts = new Map<string, number>()
   const changes = before.flatMap((row): readonly SideEffect[] => {
     // Two rows of one record in one table are not one side effect twice.
-    const key = `${row.place} ${idsOf(row)}`
+    const key = `${row.sink} ${idsOf(row)}`
     const count = counts.set(key, (counts.get(key) ?? 0) + 1).get(key)!
-    const place = count === 1 ? row.place : `${row.place} (row ${count})`
+    const sink = count === 1 ? row.sink : `${row.sink} (row ${count})`
     const now = successors.get(row)
     if (now === undefined)
-      return [{ place: `${place} (deleted)`, text: row.text, name: row.name ?? row.text, seeded: { sink: row.place } }]
+      return [{ sink: `${sink} (deleted)`, text: row.text, name: row.name ?? row.text, seeded: { sink: row.sink } }]
     return Object.entries(now.row!).flatMap(([column, value]) => {
       const old = row.row![column] ?? null
       if (value === old) return []
       const word = WORD.test(String(value)) ? `=${value}` : ''
       const trace = {
-        place: place.replace(/^(?:table|collection|key) \S+/, table => `${table}.${column}${word}`),
+        sink: sink.replace(/^(?:table|collection|key) \S+/, table => `${table}.${column}${word}`),
         text: `${row.text} ${now.text}`,
         name: `${now.name ?? now.text}: ${column} from ${old} to ${value}`,
-        seeded: { sink: row.place, column },
+        seeded: { sink: row.sink, column },
       }
       const from = numbersIn(old)
       for (const [path, to] of numbersIn(value)) {
         const by = to - (from.get(path) ?? 0)
         if (by !== 0 && Math.abs(by) < MAX_INCREMENT)
-          increments.push({ id: idsOf(row)[0]!, counter: trace.place + path, by, trace })
+          increments.push({ id: idsOf(row)[0]!, counter: trace.sink + path, by, trace })
       }
       return [trace]
     })
@@ -109,7 +109,7 @@ function numbersIn(column: unknown): ReadonlyMap<string, number> {
  * Leaves out the sinks that a decoy has reached. A decoy is an id with seeded rows but no record, so reaching such a
  * sink does not show that a record was handled.
  */
-export function withoutDecoyPlaces(traces: readonly SideEffect[], decoys: ReadonlySet<number>): readonly SideEffect[] {
-  const places = new Set(traces.filter(({ text }) => [...idsIn(text)].some(id => decoys.has(id))).map(one => one.place))
-  return traces.filter(({ place }) => !places.has(place))
+export function withoutDecoySinks(traces: readonly SideEffect[], decoys: ReadonlySet<number>): readonly SideEffect[] {
+  const sinks = new Set(traces.filter(({ text }) => [...idsIn(text)].some(id => decoys.has(id))).map(one => one.sink))
+  return traces.filter(({ sink }) => !sinks.has(sink))
 }

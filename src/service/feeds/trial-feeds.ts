@@ -22,7 +22,7 @@ import { isText, possibleIds, shownBytes, textOfBytes } from './encoded-ids.ts'
 import { serializedNumber } from './serialized-numbers.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { Responses } from './responses.ts'
-import { withoutDecoyPlaces } from './seeded-rows.ts'
+import { withoutDecoySinks } from './seeded-rows.ts'
 import { type Seeds, seedsOf, type StepOrigin } from './seeds.ts'
 import type { RecordParts } from '../../../workloads/user/input/record-parts.ts'
 import { storedPartsIn } from '../../../workloads/user/input/store-input.ts'
@@ -183,6 +183,6 @@ export class TrialFeeds {
   /** Called when all side effects are known. */
   conclude(outside: Outside): void {
     const traces = this.withAllIds(SIDE_EFFECTS.in(outside), outside)
-    SIDE_EFFECTS.set(outside, [...(this.seeds === undefined ? traces : withoutDecoyPlaces(traces, this.seeds.decoys))])
+    SIDE_EFFECTS.set(outside, [...(this.seeds === undefined ? traces : withoutDecoySinks(traces, this.seeds.decoys))])
   }
 }

@@ -11,7 +11,7 @@ const asSink = (call: string): string => call.replace(' /', ` ${ORIGIN}/`)
 
 /** @param calls one name, such as `POST /charges/7f3a`, for each call of the baseline */
 export const endpointsOf = (calls: readonly string[]): readonly string[] =>
-  learnEndpoints([{ state: calls.map(call => ({ place: asSink(call), text: '' })) }])
+  learnEndpoints([{ state: calls.map(call => ({ sink: asSink(call), text: '' })) }])
 
 /** Writes `*` for the data in the path of a call. Any other name is returned as it is. */
 export const withEndpoint = (name: string, endpoints: readonly string[]): string =>

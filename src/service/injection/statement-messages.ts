@@ -155,13 +155,13 @@ const shapeOf = (sql: string): string => [...new Set(sql.replace(/'[^']*'?/g, ' 
 
 /** Makes the step of an HTTP call. Its name leaves out the host, which may have another port in each run. */
 export function messageOfCall(call: HttpRequest, isKnown: (id: number) => boolean, follow?: FollowIds): ServiceMessage {
-  const { place, text } = sideEffectOfCall(call)
+  const { sink, text } = sideEffectOfCall(call)
   const own = idsAmong(text, call.bytes, isKnown)
   return {
-    name: place.replace(/ \w+:\/\/[^/]*\/?/, ' /'),
+    name: sink.replace(/ \w+:\/\/[^/]*\/?/, ' /'),
     kind: READING_METHODS.test(call.method) ? 'read' : 'write',
     ids: follow?.(text, own) ?? own,
-    sink: place,
+    sink,
     protocol: 'http',
     scope: call.url.split('/', 3).join('/'),
   }

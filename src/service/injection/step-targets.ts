@@ -9,7 +9,7 @@ import {
   type InjectionPoint,
   occurrenceOf,
   type StepPoint,
-  withoutPlace,
+  basePointName,
 } from '../../config/injection-point.ts'
 import type { StepLabel } from './step-labels.ts'
 
@@ -140,7 +140,7 @@ export class StepTargets {
     const earlier = steps
       .filter(({ entity, id }) => entity === step.entity && id < step.id)
       .flatMap(one => this.modelsOf(one).at(-1)?.points ?? [])
-      .filter(({ name }) => withoutPlace(name) === withoutPlace(point))
+      .filter(({ name }) => basePointName(name) === basePointName(point))
     return { input: step.entity, nth: earlier.length + nth }
   }
 }

@@ -11,8 +11,8 @@ import { idsIn, type SideEffect } from '../side-effects.ts'
 export function withoutFruitlessCalls(traces: readonly SideEffect[]): readonly SideEffect[] {
   const elsewhere = new Set(traces.flatMap(({ isInternal, text }) => (isInternal === true ? [] : [...idsIn(text)])))
   const hasOthers = ({ text }: SideEffect): boolean => [...idsIn(text)].some(id => elsewhere.has(id))
-  const passing = new Set(traces.filter(one => one.isInternal === true && hasOthers(one)).map(({ place }) => place))
-  return traces.filter(trace => !passing.has(trace.place) || hasOthers(trace))
+  const passing = new Set(traces.filter(one => one.isInternal === true && hasOthers(one)).map(({ sink }) => sink))
+  return traces.filter(trace => !passing.has(trace.sink) || hasOthers(trace))
 }
 
 /**

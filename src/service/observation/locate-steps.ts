@@ -31,7 +31,7 @@ export const isResultRow = (sink: string, sinks: Sinks): boolean =>
 
 export function locateSteps(run: RunObservation, sinks: Sinks): readonly LocatedStep[] {
   const sent = new Set(run.steps.map(({ id }) => id))
-  const sinkOf = ({ place, seeded }: SideEffect) => sinks.of(seeded?.sink ?? place)
+  const sinkOf = ({ sink, seeded }: SideEffect) => sinks.of(seeded?.sink ?? sink)
   const hasId = ({ text }: SideEffect): boolean => [...idsIn(text)].some(id => sent.has(id))
   const effects = [...run.effects, ...(run.forwarded ?? []), ...unreadDeadLetters(run, sinks)]
   const letters = effects.filter(effect => sinkOf(effect).role === 'dead-letter' && !hasId(effect))
@@ -39,10 +39,10 @@ export function locateSteps(run: RunObservation, sinks: Sinks): readonly Located
     const { role, ignore } = sinkOf(effect)
     const isIgnored = role === 'bookkeeping' || ignore.includes(effect.seeded?.column ?? '')
     if (isIgnored || !hasId(effect)) return []
-    return sinks.areDeclared ? { ...effect, place: sinks.endpointOf(effect.place) } : effect
+    return sinks.areDeclared ? { ...effect, sink: sinks.endpointOf(effect.sink) } : effect
   })
   const topics = new Set([...run.intermediate].filter(topic => !sinks.isFinal(topic)))
-  const [all, ends] = [byId(named), byId(withoutFruitlessCalls(named.filter(({ place }) => !topics.has(place))))]
+  const [all, ends] = [byId(named), byId(withoutFruitlessCalls(named.filter(({ sink }) => !topics.has(sink))))]
   return run.steps.map(step => {
     const own = [...(ends.get(step.id) ?? [])]
     const results = new Map(own.filter(([, [effect]]) => sinkOf(effect!).role === 'result'))
@@ -83,7 +83,7 @@ function unreadDeadLetters({ writes, undeclared }: RunObservation, sinks: Sinks)
       return []
     // An id in a binary encoding does not appear in the text of its record, so it is added separately.
     const encoded = [...ids].filter(id => !records.some(({ text }) => idsIn(text).has(id)))
-    return [...records, { place: sink, text: encoded.join(' ') }]
+    return [...records, { sink, text: encoded.join(' ') }]
   })
 }
 
@@ -92,9 +92,9 @@ function byId(effects: readonly SideEffect[]): ReadonlyMap<number, ReadonlyMap<s
   for (const effect of effects)
     for (const id of idsIn(effect.text)) {
       const bySink = found.get(id) ?? new Map<string, SideEffect[]>()
-      const same = bySink.get(effect.place) ?? []
+      const same = bySink.get(effect.sink) ?? []
       same.push(effect)
-      found.set(id, bySink.set(effect.place, same))
+      found.set(id, bySink.set(effect.sink, same))
     }
   return found
 }

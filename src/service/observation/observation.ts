@@ -127,7 +127,7 @@ export interface RunObservation {
   /** The logins that are certain, because a text of their response has come back in an `Authorization` header. */
   readonly tokenIssuers?: readonly string[]
   /** The calls whose response a fault has delayed or dropped. */
-  readonly lostResponses?: readonly Pick<SideEffect, 'place' | 'process'>[]
+  readonly lostResponses?: readonly Pick<SideEffect, 'sink' | 'process'>[]
   /** A fault has refused a call with a response that `failureResponses` does not list, as a probe does. */
   readonly hasUnlistedResponse?: boolean
   readonly backwardCommits?: readonly BackwardCommit[]

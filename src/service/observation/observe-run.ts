@@ -93,7 +93,7 @@ function positionsOf(traffic: ServiceTraffic, isStuck: boolean): ReadPositions {
 function operationsIn({ sinks }: ResolvedService, outside: ReadonlyOutside): Pick<RunObservation, 'writes' | 'errors'> {
   const [{ writes, errors }, { committed, failed }] = [OPERATIONS.in(outside), ROW_WRITES.in(outside)]
   // A statement names its table without schema or database file, so the full name is looked up among these sinks.
-  const known = [...new Set(FINAL_STATE.in(outside).state.map(({ place }) => place)), ...Object.keys(sinks)]
+  const known = [...new Set(FINAL_STATE.in(outside).state.map(({ sink }) => sink)), ...Object.keys(sinks)]
   const names = new Map<string, string>()
   const sinkOf = (table: string): string => {
     const plain = isStored(table) ? table : sinkName('table', table)

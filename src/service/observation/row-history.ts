@@ -43,7 +43,7 @@ const largestKey = (rows: ReadonlyMap<string, readonly Version[]>): number =>
   [...rows.values()].reduce((largest, [version]) => Math.max(largest, keyOf(version!.row)), 0)
 
 function isCounted(row: SideEffect, largest: () => number): boolean {
-  if (row.generated?.[row.key?.[0] ?? ''] !== row.place) return true
+  if (row.generated?.[row.key?.[0] ?? ''] !== row.sink) return true
   return keyOf(row) > largest() && keyOf(row) <= largest() + MAX_GAP
 }
 
@@ -60,7 +60,7 @@ export class RowHistory {
 
   /** Takes the next snapshot of all rows. `step` is undefined if no step was processed since the last call. */
   update(rows: readonly SideEffect[], step: number | undefined): void {
-    const bySink = groupBy(rows, ({ place }) => place)
+    const bySink = groupBy(rows, ({ sink }) => sink)
     for (const sink of new Set([...this.versions.keys(), ...bySink.keys()]))
       this.updateSink(sink, groupBy(bySink.get(sink) ?? [], identityOf), step)
   }
@@ -70,8 +70,8 @@ export class RowHistory {
   }
 
   writersOf(row: SideEffect): readonly number[] {
-    if (this.changes.get(row.place)?.hasLateChanges !== false) return []
-    return (this.versions.get(row.place)?.get(identityOf(row)) ?? []).flatMap(({ writers }) => writers)
+    if (this.changes.get(row.sink)?.hasLateChanges !== false) return []
+    return (this.versions.get(row.sink)?.get(identityOf(row)) ?? []).flatMap(({ writers }) => writers)
   }
 
   private updateSink(sink: string, now: ReadonlyMap<string, readonly SideEffect[]>, step: number | undefined): void {

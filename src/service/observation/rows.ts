@@ -54,7 +54,7 @@ export function cellsOf({ row, fields }: SideEffect): Cells {
 export function inputCells({ id, record, request }: ObservedStep): Cells {
   // The drained log puts the id before a value that does not show it.
   const value = record?.value?.replace(`${id} in `, '') ?? request?.body
-  return cellsOf({ place: '', text: '', fields: { value } })
+  return cellsOf({ sink: '', text: '', fields: { value } })
 }
 
 export const inputFields = (step: ObservedStep): readonly string[] => [...inputCells(step).values()]
@@ -109,10 +109,10 @@ export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'
   // A PUT and a DELETE of one URL are two sinks, and the later call replaces the other.
   const latest = new Map(state.map(effect => [effect.replaces, effect]))
   const isReplaced = (effect: SideEffect): boolean =>
-    effect.replaces !== undefined && parseSink(effect.place).kind === 'call' && latest.get(effect.replaces) !== effect
+    effect.replaces !== undefined && parseSink(effect.sink).kind === 'call' && latest.get(effect.replaces) !== effect
   const bySink = groupBy(
     state.filter(effect => !isReplaced(effect)),
-    ({ place }) => sinks.endpointOf(place),
+    ({ sink }) => sinks.endpointOf(sink),
   )
   return new Map([...bySink].map(([sink, all]) => [sink, withoutCopies(lasting(all).map(rowOf), sinks.of(sink))]))
 }

@@ -11,9 +11,9 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { checkDamage } from '../verdict/acceptance/allowed-damage.ts'
-import { accountedRun, unexplainedRereads, unexplainedSkips } from '../verdict/positions/check-positions.ts'
-import { workWithoutIds } from '../verdict/positions/work-without-ids.ts'
-import { attribution, ofRefusals } from '../verdict/attribution.ts'
+import { consumerRunOf, unexplainedRereads, unexplainedSkips } from '../verdict/positions/check-positions.ts'
+import { writesByContent } from '../verdict/positions/writes-by-content.ts'
+import { clientBugAttributor, attributeRefusals } from '../verdict/attribution.ts'
 
 /** No operation has succeeded, neither in the trial nor in the baseline, so further trials would show nothing. */
 export const NEVER_WORKS = new OutsideKey('operations-never-work', () => false)
@@ -23,8 +23,8 @@ export const USUALLY_COMMITS = new OutsideKey('operations-usually-commit', () =>
 
 const rereadsIn = (definition: ResolvedService, trial: RunToCheck, usuallyCommits: boolean) =>
   unexplainedRereads(definition, {
-    ...accountedRun(definition, trial, { usuallyCommits }),
-    workWithoutIds: workWithoutIds(trial.outside),
+    ...consumerRunOf(definition, trial, { usuallyCommits }),
+    writesByContent: writesByContent(trial.outside),
   })
 
 export const mayNeverCommit = (definition: ResolvedService, trial: RunToCheck): boolean =>
@@ -60,7 +60,7 @@ export function operationsVerdict(
     return unknownResult(name, { ...why, isHopeless: true })
   }
   const { findings: ofUser, ...ofCheckers } = userVerdict(outside)
-  const accounted = accountedRun(definition, trial)
+  const accounted = consumerRunOf(definition, trial)
   // The verdict on the other input has checked the redeliveries. It lacks the operations, which may wait for a record.
   const rereads = ofInput === undefined ? rereadsIn(definition, trial, USUALLY_COMMITS.in(outside)) : []
   const { risks, findings: beyondLimits } = checkDamage(
@@ -72,7 +72,7 @@ export function operationsVerdict(
     ...recovery.findings,
     ...beyondLimits,
   ]
-  const ofOwnCheck = attribution(ofUser, [], { traffic, activity, entries })
+  const ofOwnCheck = clientBugAttributor(ofUser, [], { traffic, activity, entries })
   const checked = checkFindings(
     {
       name,
@@ -81,7 +81,7 @@ export function operationsVerdict(
       allowed,
       written: traffic.writtenTopics,
       attribute: (finding, found) =>
-        ofUser.includes(found) ? ofOwnCheck(finding, found) : ofRefusals(finding, traffic, entries),
+        ofUser.includes(found) ? ofOwnCheck(finding, found) : attributeRefusals(finding, traffic, entries),
     },
     context,
     outside,

@@ -26,7 +26,7 @@ import { sourceOf } from '../injection/input-steps.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
 import { refuseCredentials } from '../input/value-rules.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { metConditions } from '../verdict/accounting/met-conditions.ts'
+import { appliedConditions } from '../verdict/accounting/applied-conditions.ts'
 import { hasOnlyOperations } from './definition.ts'
 import { type AdaptedCheck, adaptDefaultCheck } from './operation-sinks.ts'
 import {
@@ -90,7 +90,7 @@ export function withOperations(workload: Workload, module: Module): Workload {
       const trial = { history, facts: context.facts, outside }
       const result = operationsVerdict(module, context, trial, ofInput)
       const notes = [...(result.notes ?? []), ...ofSinks, ...recoveryVerdict(outside).notes]
-      const met = metConditions(trial)
+      const met = appliedConditions(trial)
       return { ...met, ...result, ...recordedStats(history, outside), ...(notes[0] && { notes }) }
     },
   }

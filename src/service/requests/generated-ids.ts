@@ -20,14 +20,14 @@ export function withGeneratedIds(
   const generated = new GeneratedIds()
   /** The sinks in which some entry has the id of a request. Entries without one are then of another kind. */
   const named = new Set<string>()
-  for (const { place, text } of traces) {
+  for (const { sink, text } of traces) {
     const own = [...idsIn(text)].filter(id => requests.has(id))
-    if (own.length > 0) named.add(place)
+    if (own.length > 0) named.add(sink)
     // A record or call for several requests does not show which UUID is whose.
-    if (isStored(place) || (isSystem && own.length === 1)) generated.learn(text, own)
+    if (isStored(sink) || (isSystem && own.length === 1)) generated.learn(text, own)
   }
   const followed = traces.map(trace => {
-    const isOpen = !named.has(trace.place) && (isSystem || trace.place.startsWith('topic '))
+    const isOpen = !named.has(trace.sink) && (isSystem || trace.sink.startsWith('topic '))
     const own = isOpen ? generated.idsIn(trace.text) : []
     return own.length === 0 ? trace : { ...trace, text: `${own} in ${trace.text}` }
   })

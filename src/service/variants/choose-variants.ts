@@ -84,9 +84,9 @@ export function updatesCandidates(input: VariableInput, baseline: RunObservation
   const found = input.templates.flatMap(template =>
     examinedIds(template, baseline).flatMap(id =>
       baseline.state.flatMap(row => {
-        const field = isStored(row.place) && idsIn(row.text).has(id) ? selectorIn(template, id, row) : undefined
+        const field = isStored(row.sink) && idsIn(row.text).has(id) ? selectorIn(template, id, row) : undefined
         if (field === undefined || sampledSteps(template, field).length > 0) return []
-        const write = baseline.writes.find(({ sink, ids }) => isSameSink(sink, row.place) && ids.has(id))
+        const write = baseline.writes.find(({ sink, ids }) => isSameSink(sink, row.sink) && ids.has(id))
         const isKeyed = [...template.copiesOf(field, id).keys()].some(isOfKey)
         const [name, shared] = [variantName({ kind: 'updates', field }), variantName({ kind: 'shared', field })]
         return write === undefined ? [] : { name, shared, isKeyed, isUpsert: write.overwrites === true }
@@ -121,7 +121,7 @@ function identifyingFields(template: Template, baseline: RunObservation) {
   return examinedIds(template, baseline).flatMap(id => {
     const rows = state.filter(({ text }) => idsIn(text).has(id))
     const selectors = (some: readonly SideEffect[]) => some.map(row => selectorIn(template, id, row))
-    const ofUpdates = selectors(rows.filter(({ place }) => updated.some(sink => isSameSink(sink, place))))
+    const ofUpdates = selectors(rows.filter(({ sink: place }) => updated.some(sink => isSameSink(sink, place))))
     const ofRows = selectors(rows)
     return [...template.identitiesOf(id).keys()].flatMap(field => {
       const copies = template.copiesOf(field, id)
@@ -138,8 +138,8 @@ function identifyingFields(template: Template, baseline: RunObservation) {
 }
 
 /** Returns the record's field that selects this row. A row with a generated key is found by another column. */
-function selectorIn(template: Template, id: number, { place, key = [], row, fields }: SideEffect): string | undefined {
+function selectorIn(template: Template, id: number, { sink, key = [], row, fields }: SideEffect): string | undefined {
   const cells = row ?? { key: fields?.['key'] }
   const ofKey = Object.fromEntries(key.map(column => [column, String(cells[column]).split(':').at(-1)]))
-  return [ofKey, cells].map(one => selectorOf(template, id, { table: place, row: one })).find(Boolean)
+  return [ofKey, cells].map(one => selectorOf(template, id, { table: sink, row: one })).find(Boolean)
 }

@@ -20,7 +20,7 @@ import { TIME } from './sampled-entities.ts'
 export function updatedCells({ steps, state, rowHistory }: RunObservation) {
   const stepsIn = entityStepsIn(steps)
   return state.flatMap(row => {
-    const changes = rowHistory?.changes.get(row.place)
+    const changes = rowHistory?.changes.get(row.sink)
     if (changes === undefined) return []
     // If the service writes by a timer, any step of the row's entity may have changed it.
     const writers = stepsIn(row).filter(({ id }) => changes.hasLateChanges || rowHistory!.writersOf(row).includes(id))
@@ -28,7 +28,7 @@ export function updatedCells({ steps, state, rowHistory }: RunObservation) {
     const inputs = writers.flatMap(inputFields)
     const isInput = (cell: string): boolean => inputs.some(field => field === cell || Number(field) === Number(cell))
     return [...cellsOf(row)].flatMap(([column, cell]) =>
-      changes.updates.has(column) ? { column: `${row.place} ${column}`, cell, isInput: isInput(cell) } : [],
+      changes.updates.has(column) ? { column: `${row.sink} ${column}`, cell, isInput: isInput(cell) } : [],
     )
   })
 }

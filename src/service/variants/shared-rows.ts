@@ -84,7 +84,7 @@ function sumsOf(sink: string, plain: RunObservation, varied: RunObservation, sha
   const ofEntities = varied.state.filter(({ text }) => [...idsIn(text)].every(shares))
   const numbersIn = (state: RunObservation['state'], column: string): readonly number[] =>
     state.flatMap(row => {
-      const cell = row.place === sink ? cellsOf(row).get(column) : undefined
+      const cell = row.sink === sink ? cellsOf(row).get(column) : undefined
       return cell === undefined || idsIn(cell).size > 0 ? [] : Number(cell)
     })
   return [...(varied.rowHistory?.changes.get(sink)?.updates.keys() ?? [])].map(column => {

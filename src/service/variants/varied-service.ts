@@ -32,7 +32,7 @@ export const variableInput = (definition: ResolvedService): VariableInput => ({
 function whyNotUpdated(run: RunObservation, isStated: boolean): string | undefined {
   // A service that is stuck has rejected the input, unless a unique key has shown that the field is an event's id.
   if (run.isStuck && !run.errors.some(({ isConflict }) => isConflict)) return undefined
-  const replaced = run.state.flatMap(({ place, replaces }) => (replaces === undefined ? [] : `${place} ${replaces}`))
+  const replaced = run.state.flatMap(({ sink, replaces }) => (replaces === undefined ? [] : `${sink} ${replaces}`))
   // A PUT and a record in a compacted topic are updates too, but only the definition can say by which field.
   if (isStated && new Set(replaced).size < replaced.length) return undefined
   return updatedCells(run).length === 0 ? NOT_APPLICABLE.notUpdated : undefined

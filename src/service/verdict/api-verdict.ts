@@ -49,7 +49,7 @@ export function withApiVerdict(
   const baseline = BASELINE_CALLS.in(outside) ?? []
   const calls = api.checkedCalls(made, baseline)
   const skipped = coded('calls-untested', whySkipped([...calls, ...baseline], outside))
-  if (calls.length === 0) return skipped === undefined ? verdict : { ...verdict, incomplete: skipped }
+  if (calls.length === 0) return skipped === undefined ? verdict : { ...verdict, whyPartlyChecked: skipped }
   const misread = coded('calls-untested', whyMisread(api, [calls, baseline], outside))
   const { findings, ...undecided } = misread
     ? { findings: [], ...misread }
@@ -67,7 +67,7 @@ export function withApiVerdict(
   return {
     ...verdict,
     findings: [...verdict.findings, ...findings],
-    incomplete: unknown ?? verdict.incomplete,
+    whyPartlyChecked: unknown ?? verdict.whyPartlyChecked,
     counts: { ...verdict.counts, api: countsOf(api, calls), hasOthers: true },
   }
 }

@@ -4,7 +4,7 @@ import { type CheckFindingsOptions, type UserFinding } from '../../../workloads/
 import { ClientBugs } from '../traffic/client-libraries.ts'
 import { type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic } from '../traffic/service-traffic.ts'
-import { NEW_GROUP } from './ids/record-findings.ts'
+import { SKIPPED_BY_NEW_GROUP } from './ids/record-findings.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { RECOVERY_VERDICT } from './progress/recovery.ts'
 import type { Finding } from '../../../checkers/contract.ts'
@@ -16,7 +16,7 @@ const idOf = (finding: UserFinding): number | undefined => serviceEvidence(findi
  * Returns a function that finds the fault of Kafka, such as a lost or duplicated record, behind a finding of the
  * default check. The finding names an id, and the recorded traffic shows at which offsets that id has been.
  */
-export function breachesById(
+export function breachFinder(
   { records }: ServiceTraffic,
   ofUser: readonly UserFinding[],
 ): NonNullable<CheckFindingsOptions['breachesOf']> {
@@ -25,7 +25,7 @@ export function breachesById(
     if (id === undefined || breaches.length === 0 || ofUser.includes(found)) return undefined
     // Any of the records that wrote a row or a key may explain its value.
     if ('difference' in serviceEvidence(found) || 'impossible' in serviceEvidence(found)) return undefined
-    const isLack = found.anomaly === 'never-handled' || found.anomaly === NEW_GROUP
+    const isLack = found.anomaly === 'never-handled' || found.anomaly === SKIPPED_BY_NEW_GROUP
     return [isLack ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
   }
 }
@@ -41,7 +41,7 @@ interface Observed {
  * Returns a function that adds known bugs of the service's client library to a finding.
  * @param stalls the built-in `no-progress` findings; a user's check may yield others with the same name
  */
-export function attribution(
+export function clientBugAttributor(
   ofUser: readonly UserFinding[],
   stalls: readonly UserFinding[],
   { traffic, activity: { failedPrograms }, entries, outside = new Map() }: Observed,
@@ -52,7 +52,7 @@ export function attribution(
   return (finding, found) => {
     if (stalls.includes(found) && livelock !== undefined) return bugs.mention(finding)
     if (stalls.includes(found)) return bugs.ofStall(finding, { unread, failedPrograms, wasRebalancing })
-    if (recovery.findings.some(one => one === found)) return ofRefusals(finding, recovery.traffic!, entries)
+    if (recovery.findings.some(one => one === found)) return attributeRefusals(finding, recovery.traffic!, entries)
     if (ofUser.includes(found)) return bugs.ofOwnCheck(finding)
     return (found.anomaly === 'handled-twice' || found.anomaly === 'commit-off-by-one') && idOf(found) !== undefined
       ? bugs.ofRepetition(finding, idOf(found)!)
@@ -61,7 +61,7 @@ export function attribution(
 }
 
 /** A service cannot accept anything while its client keeps sending on a connection that has gone silent. */
-export function ofRefusals(
+export function attributeRefusals(
   finding: Finding,
   { sights, blockages, abortedIds }: ServiceTraffic,
   entries: Observed['entries'],

@@ -13,9 +13,9 @@ import type { ObservedStep, RunObservation } from '../observation/observation.ts
 import { checkIds } from './ids/check-ids.ts'
 import { compareState } from './state/compare-state.ts'
 import type { IdExceptions, ServiceComparison } from './comparison.ts'
-import { findExceptions, withLateUnnamedSteps } from './exceptions/id-exceptions.ts'
+import { findIdExceptions, withLateDeadLettersWithoutId } from './exceptions/id-exceptions.ts'
 import { idFindings, reportedSteps } from './ids/id-findings.ts'
-import { NEW_GROUP } from './ids/record-findings.ts'
+import { SKIPPED_BY_NEW_GROUP } from './ids/record-findings.ts'
 import { repeatedUpdates } from './ids/repeated-updates.ts'
 import { findShortfalls } from './ids/topic-shortfalls.ts'
 import { topicsWithoutRole } from './exceptions/topics-without-role.ts'
@@ -65,7 +65,8 @@ async function compare(
     baseline = { ...learnBaseline(definition, [...faultFree, unseen], endpoints), ...assumed }
     sinks = new Sinks(definition, baseline)
   }
-  let exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks, definition)
+  let exceptions =
+    stateCheck === 'unconfirmed-ids' ? {} : await findIdExceptions(references, baseline, sinks, definition)
   if (stateCheck !== 'unconfirmed-ids' && sinks.areDeclared && trial.steps.some(({ follows }) => follows)) {
     const { ignored, overtaken } = await findOvertaking(
       checkIds(trial, { baseline, exceptions }, sinks),
@@ -126,13 +127,15 @@ async function compareWith(
   // If a known bug explains a stall, the control run that proves this makes the remaining checks.
   if ((trial.isStuck && !allowed.includes('no-progress')) || trial.realTime?.unknownReason !== undefined) return byIds
   // A known bug may yet excuse these findings, so the results of all other steps are still compared.
-  const reported = reportedSteps(found.filter(({ anomaly }) => anomaly !== NEW_GROUP && !allowed.includes(anomaly)))
+  const reported = reportedSteps(
+    found.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP && !allowed.includes(anomaly)),
+  )
   const isFull = stateCheck === 'full'
   // Each further reference run of real processes would delay the report of a failure by seconds.
   const confirms = isFull && (reported.size === 0 || trial.realTime === undefined)
   const state = await compareState(references, sinks, definition, { confirms, reported })
   const differs = confirms && (state.differences[0] ?? state.unknown) !== undefined
-  const withLate = differs ? await withLateUnnamedSteps(exceptions, references, sinks) : undefined
+  const withLate = differs ? await withLateDeadLettersWithoutId(exceptions, references, sinks) : undefined
   if (withLate !== undefined) return compareWith(withLate, references, compared, stateCheck)
   const shortfalls =
     isFull && !allowed.includes('never-handled') ? await findShortfalls(checked, references, sinks) : []
@@ -153,7 +156,7 @@ async function compareWith(
  * Builds the comparison for a run without reference runs, such as a recording of an earlier release. The steps before
  * the run's first fault serve as its baseline.
  */
-export function ownComparison(definition: ResolvedService, run: RunObservation): ServiceComparison {
+export function comparisonWithoutReferences(definition: ResolvedService, run: RunObservation): ServiceComparison {
   const baseline = learnBaseline(definition, [faultFreePart(run)], learnEndpoints([run]))
   const hasBaseline = run.realTime !== undefined
   return { baseline: hasBaseline ? baseline : { ...baseline, problem: undefined }, exceptions: {} }

@@ -46,7 +46,7 @@ export interface StateResult {
    * Failed steps whose id is in no sink, but which must have had an effect: only a run with them explains the state.
    */
   readonly begun?: readonly number[]
-  readonly copies?: readonly UnnamedCopies[]
+  readonly copies?: readonly CopiesWithoutId[]
   /** The sinks in which `amount` records or updates cannot be told from repeats of others. */
   readonly indistinguishable?: readonly { readonly sink: string; readonly amount: number }[]
   readonly shiftedTimes?: readonly ShiftedTime[]
@@ -62,7 +62,7 @@ export interface StateResult {
 }
 
 /** A row or record without an id has `amount` more copies in the sink than without faults. */
-export interface UnnamedCopies {
+export interface CopiesWithoutId {
   readonly sink: string
   readonly entity?: number | undefined
   readonly amount: number

@@ -2,25 +2,25 @@
  * The default check of a service: turns the observation of a trial and its comparison with reference runs into
  * findings, warnings, risks, and reasons for an unknown verdict. It is the same for both runtimes.
  */
-import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
+import type { Note, SinkCounts } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks, withoutCredentials } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { findAbsences, whyUnaccounted } from './accounting/absences.ts'
+import { findAbsences, whyAbsenceIsUnexplained } from './accounting/absences.ts'
 import { checkIds } from './ids/check-ids.ts'
 import type { ServiceComparison } from './comparison.ts'
 import { type CheckedRun, idFindings, repeatFindings } from './ids/id-findings.ts'
-import { NEW_GROUP, skippedRecord } from './ids/record-findings.ts'
+import { SKIPPED_BY_NEW_GROUP, skippedRecord } from './ids/record-findings.ts'
 import { countSinks, ownCheckWarnings, sinkWarnings } from './accounting/sink-counts.ts'
 import { stateFindings } from './state/state-findings.ts'
-import { shortfallWarnings, whyTopicIsShort } from './ids/topic-shortfalls.ts'
+import { shortfallWarnings, whyTopicLacksRecords } from './ids/topic-shortfalls.ts'
 import { whyRoleIsNeeded } from './exceptions/topics-without-role.ts'
-import { whyBroken, whyIncomplete, whyNothingChecked } from './accounting/unknown-reasons.ts'
+import { whyBaselineIsBroken, whyIncomplete, whyNothingChecked } from './accounting/unknown-reasons.ts'
 import { accountForSteps, countSteps, whyUnexcused } from './accounting/account-for-steps.ts'
 import { findDamage } from './acceptance/allowed-damage.ts'
-import { whyGuessIsWeak } from './exceptions/guessed-dead-letters.ts'
+import { whyGuessedSinkIsUnsafe } from './exceptions/guessed-dead-letters.ts'
 import type { AllowedDamage } from '../../../checkers/exceptions.ts'
 import { lateRepeatVerdict } from './ids/late-repeats.ts'
 import { coded, type UnknownVerdict } from '../../../checkers/verdict.ts'
@@ -33,10 +33,10 @@ export interface DefaultVerdict {
   /** New consumer groups began after all records. The findings say so, and nothing else can be checked. */
   readonly isAllSkipped: boolean
   /** Set if nothing could be checked. The trial is then unknown, and no finding counts. */
-  readonly unchecked: UnknownVerdict | undefined
+  readonly whyNothingChecked: UnknownVerdict | undefined
   /** Set if a part could not be checked. The trial then cannot be valid, but findings count. */
-  readonly incomplete: UnknownVerdict | undefined
-  readonly counts: PlaceCounts
+  readonly whyPartlyChecked: UnknownVerdict | undefined
+  readonly counts: SinkCounts
   readonly warnings: readonly Note[]
   readonly risks: readonly AllowedDamage[]
 }
@@ -69,8 +69,8 @@ export function defaultVerdict(
     ? [...overtaking.findings, ...idFindings(checked), ...(state && checksState ? stateFindings(state, sinks) : [])]
     : []
   // The first finding names the failure of the trial.
-  found.sort((a, b) => Number(a.anomaly === NEW_GROUP) - Number(b.anomaly === NEW_GROUP))
-  const broken = whyBroken(checked)
+  found.sort((a, b) => Number(a.anomaly === SKIPPED_BY_NEW_GROUP) - Number(b.anomaly === SKIPPED_BY_NEW_GROUP))
+  const broken = whyBaselineIsBroken(checked)
   const absences = findAbsences(checked, comparison)
   const whole = state?.isPartial ? undefined : state
   const unchecked = whyNothingChecked(checked, whole, waitsForLateWork)
@@ -81,23 +81,23 @@ export function defaultVerdict(
     coded('sink-role-needed', whyRoleIsNeeded(checked)) ??
     whyIncomplete(checked, comparison) ??
     coded('late-repeat', late.reason) ??
-    coded('sink-role-needed', whyTopicIsShort(shortfalls, sinks)) ??
+    coded('sink-role-needed', whyTopicLacksRecords(shortfalls, sinks)) ??
     (isDefault
-      ? (coded('sink-role-needed', whyGuessIsWeak(checked, comparison.exceptions)) ??
-        coded('unaccounted-record', whyUnaccounted(absences, isFaultFree)))
+      ? (coded('sink-role-needed', whyGuessedSinkIsUnsafe(checked, comparison.exceptions)) ??
+        coded('unaccounted-record', whyAbsenceIsUnexplained(absences, isFaultFree)))
       : undefined) ??
     coded('unaccounted-record', whyUnexcused(accounted, found))
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   const isStuck = state?.unknown?.code === 'reference-failed'
   const hasValues = checksState && state?.hasComparedValues === true
-  const others = skipped.length > 0 ? found.filter(({ anomaly }) => anomaly !== NEW_GROUP) : found
+  const others = skipped.length > 0 ? found.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP) : found
   return {
     findings: [...skipped, ...others.map(withBaselineEvidence(baseline, run)), ...damage.findings],
     risks: [...damage.risks, ...overtaking.risks],
     acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
     isAllSkipped: skipped.length > 0,
-    unchecked: unchecked === undefined ? undefined : (broken ?? coded('no-side-effects', unchecked)),
-    incomplete: broken ?? (incomplete && { ...incomplete, ...(isStuck && { isReferenceStuck: true }) }),
+    whyNothingChecked: unchecked === undefined ? undefined : (broken ?? coded('no-side-effects', unchecked)),
+    whyPartlyChecked: broken ?? (incomplete && { ...incomplete, ...(isStuck && { isReferenceStuck: true }) }),
     counts: {
       ...countSinks(checked, absences),
       ...countSteps(accounted),

@@ -25,7 +25,7 @@ import { findOffByOne } from './positions/off-by-one.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { RunToCheck } from '../../../workloads/contract.ts'
-import { metConditions } from './accounting/met-conditions.ts'
+import { appliedConditions } from './accounting/applied-conditions.ts'
 import { checkKeyOrder, type KeyOrder, OUT_OF_ORDER } from './order/key-order.ts'
 import { recordSequences } from './order/ordered-steps.ts'
 import { checkSplitKeys } from './order/split-keys.ts'
@@ -36,16 +36,16 @@ import { REAL_TIME_END, type RunObservation } from '../observation/observation.t
 import { observeRun } from '../observation/observe-run.ts'
 import { withoutFaults } from '../observation/notes.ts'
 import { COMPARISON } from './comparison.ts'
-import { ownComparison } from './compare-run.ts'
+import { comparisonWithoutReferences } from './compare-run.ts'
 import { type DefaultVerdict, defaultVerdict } from './default-verdict.ts'
 import { routesThatMayFail, whyNoneAccepted, whyStepsRefused } from './accounting/refused-steps.ts'
 import { whyNotRun } from './accounting/unknown-reasons.ts'
 import { noProgress, provenStalls } from './progress/no-progress.ts'
-import { attribution, breachesById } from './attribution.ts'
+import { clientBugAttributor, breachFinder } from './attribution.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
-import { hasNoVerdictOnLarge, REJECTED_LARGE } from './exceptions/large-records.ts'
-import { EARLY_STALLS } from './progress/left-topics.ts'
+import { isUnknownForLargeRecords, REJECTED_LARGE } from './exceptions/large-records.ts'
+import { EARLY_STALLS } from './progress/early-stalls.ts'
 import { neverStarted } from './progress/never-started.ts'
 import { withApiVerdict } from './api-verdict.ts'
 import { withRecovery } from './progress/recovery.ts'
@@ -68,9 +68,9 @@ import { LOST_DEAD_LETTERS } from './ids/lost-dead-letters.ts'
 export function serviceVerdict(...given: Parameters<typeof checkService>): CheckResult {
   const [definition, trial] = given
   const [sinkWithoutRole] = COMPARISON.in(trial.outside)?.baseline.topicsWithoutRole ?? []
-  const result = { ...checkService(...given), ...metConditions(trial), ...(sinkWithoutRole && { sinkWithoutRole }) }
+  const result = { ...checkService(...given), ...appliedConditions(trial), ...(sinkWithoutRole && { sinkWithoutRole }) }
   const { unsupported } = SERVICE_ACTIVITY.in(trial.outside)
-  const isRejected = hasNoVerdictOnLarge(definition, result, trial)
+  const isRejected = isUnknownForLargeRecords(definition, result, trial)
   const why =
     coded('unsupported', unsupported) ?? (isRejected ? coded('large-record-rejected', REJECTED_LARGE) : undefined)
   if (why === undefined) return result
@@ -101,7 +101,7 @@ function checkService(
     return unknown(coded('final-read-incomplete', 'the final read did not reach the end, so the log is not known'))
   if (traffic === undefined) return unknown(coded('no-input', `no service ever got a record: ${activity.lastOutput}`))
   const run = observe(definition, { ...trial, isDrained: true })
-  const comparison = COMPARISON.in(outside) ?? ownComparison(definition, run)
+  const comparison = COMPARISON.in(outside) ?? comparisonWithoutReferences(definition, run)
   const [isFaultFree, waitsForLateWork] = [context.faultFreeUntil === Infinity, traffic.deployment !== undefined]
   // The user must not be advised to accept a loss that a condition may have caused.
   const isPlain = isFaultFree && run.hasConditions !== true
@@ -119,7 +119,7 @@ function checkService(
     whyNoneAccepted(definition, outside, mayAllFail) ?? whyStepsRefused(outside, !isFaultFree),
   )
   const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoInput(definition, refused, verdict))
-  const unchecked = notRun ?? verdict.unchecked
+  const unchecked = notRun ?? verdict.whyNothingChecked
   if (unchecked !== undefined && !neverStarted(run, baseline, trial) && !explainsNoWork(verdict, activity))
     return { ...unknown(unchecked), ...observed }
 
@@ -145,14 +145,14 @@ function checkService(
     requires,
     allowed: definition.allowed,
     written: traffic.writtenTopics,
-    attribute: attribution(isDefault ? ofUser : findings, stalls, { traffic, activity, entries, outside }),
-    ...(isDefault && { breachesOf: breachesById(traffic, ofUser) }),
+    attribute: clientBugAttributor(isDefault ? ofUser : findings, stalls, { traffic, activity, entries, outside }),
+    ...(isDefault && { breachesOf: breachFinder(traffic, ofUser) }),
   }
   const result = { ...markBuiltIn(checkFindings(options, context, outside), builtIn), ...observed }
   const mayRecover = coded('not-recovered', tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
   // If the definition allows the stall that explains the lack of work, the trial must not pass with nothing checked.
   const isStallAllowed = definition.allowed.includes('no-progress') && !verdict.isAllSkipped
-  const incomplete = verdict.incomplete ?? (isStallAllowed ? unchecked : undefined)
+  const incomplete = verdict.whyPartlyChecked ?? (isStallAllowed ? unchecked : undefined)
   return withReason(result, unfinished ?? refused ?? mayRecover ?? incomplete)
 }
 
@@ -172,7 +172,11 @@ function observedBy(definition: ResolvedService, verdict: DefaultVerdict, order:
 }
 
 /** Returns why none of the requests or calls was accepted, for a service whose input has no records. */
-function whyNoInput(definition: ResolvedService, refused: UnknownReason | undefined, { incomplete }: DefaultVerdict) {
+function whyNoInput(
+  definition: ResolvedService,
+  refused: UnknownReason | undefined,
+  { whyPartlyChecked: incomplete }: DefaultVerdict,
+) {
   if (definition.feeds.some(feed => hasSingleRecords(definition, feed))) return undefined
   return refused ?? (definition.api && incomplete)
 }

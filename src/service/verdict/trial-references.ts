@@ -31,18 +31,18 @@ export function selectSteps(
   const written = new Set(writes.flatMap(write => (write.hasChanged && isResult(write.sink) ? idsOf(write) : [])))
   const hasEffect = ({ id, results }: CheckedStep): boolean => results.size > 0 || written.has(id)
   const followed = new Set(steps.filter(hasEffect).map(({ source }) => source))
-  const hasFailed = ({ deadLetters, request, isAcknowledged, record, exception }: CheckedStep): boolean =>
+  const isFailedRun = ({ deadLetters, request, isAcknowledged, record, exception }: CheckedStep): boolean =>
     deadLetters.length > 0 ||
     exception === 'overtaking' ||
     exception === 'racing-steps' ||
     (request === undefined ? record === undefined : !isAcknowledged)
   const isOptional = (step: CheckedStep): boolean =>
-    hasFailed(step) ||
+    isFailedRun(step) ||
     step.isWaiting === true ||
     (step.missedBy ?? step.resetTo) !== undefined ||
     (allowsLoss && step.outcome === 'lost' && followed.has(step.source))
   const isLikely = (step: CheckedStep): boolean =>
-    !hasFailed(step) && step.deliveries.length > 0 && !followed.has(step.source)
+    !isFailedRun(step) && step.deliveries.length > 0 && !followed.has(step.source)
   // A send that never reached the log is no input.
   const possible = steps.filter(
     step => (step.record ?? step.request) !== undefined || step.isAcknowledged || hasEffect(step),
@@ -85,7 +85,7 @@ export function otherSelections(
 }
 
 /** A run that has not processed its input cannot say what the state should be. */
-export const hasFailed = ({ isStuck, steps }: RunObservation): boolean =>
+export const isFailedRun = ({ isStuck, steps }: RunObservation): boolean =>
   isStuck || steps.some(({ deliveries, checks }) => deliveries.length === 0 && checks === 'all')
 
 export class TrialReferences {
@@ -122,7 +122,7 @@ export class TrialReferences {
   /** Sends all steps together. Returns undefined if that run has failed, so that it is no evidence. */
   async atOnce(): Promise<RunObservation | undefined> {
     const run = await this.serial('at-once')
-    return hasFailed(run) ? undefined : run
+    return isFailedRun(run) ? undefined : run
   }
 
   /** A run that other trials may have made already. It can confirm a state, but only `quick` can refute one. */
@@ -131,7 +131,7 @@ export class TrialReferences {
     const { plannedIds } = this.runs
     const order = plannedIds && plannedOrder(this.selection.effective, plannedIds)
     const planned = order && (await this.quick(order))
-    return planned && !hasFailed(planned) ? planned : this.quick()
+    return planned && !isFailedRun(planned) ? planned : this.quick()
   }
 
   /** Shows the service without input, for at least as long as the given run has lasted. */

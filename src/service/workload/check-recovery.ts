@@ -14,7 +14,7 @@ import type { RunObservation } from '../observation/observation.ts'
 import { observeRun } from '../observation/observe-run.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { ownComparison } from '../verdict/compare-run.ts'
+import { comparisonWithoutReferences } from '../verdict/compare-run.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import {
   type Attempt,
@@ -23,7 +23,7 @@ import {
   recurringVerdict,
   lastingRefusals,
   neverAccepted,
-  NO_OBJECTION,
+  NO_RECOVERY_PROBLEM,
   recoveryUnknown,
   type RecoveryVerdict,
   recurringRefusals,
@@ -104,26 +104,26 @@ async function checkRefusals(
   const { definition } = service
   const { recoveryMs = RECOVERY_MS, allowed } = definition
   const plan = RECOVERABLE_PLAN.in(outside)
-  if (plan === undefined || observed.isStuck || allowed.includes('no-progress')) return NO_OBJECTION
+  if (plan === undefined || observed.isStuck || allowed.includes('no-progress')) return NO_RECOVERY_PROBLEM
   // If the user's `check` replaces the default check, a trial without refusals needs no baseline.
   const { baseline: known, exceptions, goodDeadLetters } = COMPARISON.in(outside) ?? {}
-  const assumed = known ?? ownComparison(definition, observed).baseline
+  const assumed = known ?? comparisonWithoutReferences(definition, observed).baseline
   const seen = attemptsIn(definition, observed, assumed, history, exceptions)
-  if (lastingRefusals(seen).length + recurringRefusals(seen).length === 0) return NO_OBJECTION
+  if (lastingRefusals(seen).length + recurringRefusals(seen).length === 0) return NO_RECOVERY_PROBLEM
   const usual = await references.baseline(runs)
-  if (!usual.gotInput) return NO_OBJECTION
+  if (!usual.gotInput) return NO_RECOVERY_PROBLEM
   const baseline = known ?? learnBaseline(definition, [usual], learnEndpoints([usual, observed]))
   const ofTrial = attemptsIn(definition, observed, baseline, history, exceptions)
   const ofBaseline = attemptsIn(definition, usual, baseline)
   // If the trial has dead-lettered valid records, the dead letters of the baseline do not explain its refusals.
   const refusals = lastingRefusals(ofTrial, goodDeadLetters ? [] : ofBaseline)
   if (plan.obstacle !== undefined) {
-    if (refusals.length === 0) return NO_OBJECTION
+    if (refusals.length === 0) return NO_RECOVERY_PROBLEM
     const text = `the service refused its last steps, and its recovery was not checked, because ${plan.obstacle}`
     return { findings: [], warnings: [{ kind: 'recovery', amount: refusals.length, text }] }
   }
   const trial = { service, plan, runs, baseline, recoveryMs }
-  const verdict = refusals.length === 0 ? NO_OBJECTION : await checkLasting(trial, refusals)
+  const verdict = refusals.length === 0 ? NO_RECOVERY_PROBLEM : await checkLasting(trial, refusals)
   const recurring = recurringRefusals(ofTrial, ofBaseline)
   const isSettled = verdict.findings.length > 0 || verdict.unknown !== undefined || recurring.length === 0
   if (isSettled) return verdict
@@ -183,7 +183,7 @@ async function checkLasting(trial: RefusingTrial, refusals: readonly Attempt[]):
   )
   if (!isRepeated || attempts.length === 0) return recoveryUnknown('the trial could not be continued with new steps')
   const recovered = [...new Set(attempts.flatMap(({ kind, isAccepted }) => (isAccepted ? kind : [])))]
-  if (neverAccepted(attempts).length === 0) return { ...NO_OBJECTION, recovered }
+  if (neverAccepted(attempts).length === 0) return { ...NO_RECOVERY_PROBLEM, recovered }
 
   const reference = await withoutFaults(attempts)
   if (reference.length === 0) return recoveryUnknown('the run without faults did not get to the new steps')
@@ -197,9 +197,9 @@ async function checkRecurring(trial: RefusingTrial, refusals: readonly Attempt[]
     attempts.some(({ kind, refusal }) => refusals.some(one => one.kind === kind && one.refusal === refusal))
   // Most such refusals come from several faults. A short run shows that, and saves the whole time for recovery.
   const short = continuation(trial, MANY_ROUNDS_MS)
-  if (!refusesAgain(short.attemptsOf(await short.again('all')).filter(short.isNew))) return NO_OBJECTION
+  if (!refusesAgain(short.attemptsOf(await short.again('all')).filter(short.isNew))) return NO_RECOVERY_PROBLEM
   const { final, attemptsOf, isNew, again, withoutFaults } = continuation(trial, roundsOver(recoveryMs, MANY_ROUNDS_MS))
   const attempts = attemptsOf(await again('all')).filter(isNew)
-  if (!refusesAgain(attempts.filter(({ id }) => final.has(id)))) return NO_OBJECTION
+  if (!refusesAgain(attempts.filter(({ id }) => final.has(id)))) return NO_RECOVERY_PROBLEM
   return recurringVerdict({ refusals, attempts, reference: await withoutFaults(attempts), final, recoveryMs })
 }

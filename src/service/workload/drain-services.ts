@@ -19,7 +19,7 @@ import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
 import { FIRST_ID, isStored, type SideEffect, sideEffectOf, SIDE_EFFECTS } from '../side-effects.ts'
 import { BROKEN_IDS, brokenIn } from '../feeds/broken-records.ts'
-import { leaveOverwritten } from '../verdict/order/key-order.ts'
+import { addOverwrittenEffects } from '../verdict/order/key-order.ts'
 import { doubtUnplannedAborts } from '../traffic/unplanned-aborts.ts'
 
 export function* drainServices(
@@ -78,7 +78,7 @@ export function* drainServices(
     outputs.some(({ name }) => name === topic) &&
     (!fed.has(topic) || areFeedersIdempotent || !producerIds.has(-1))
   FINAL_STATE.set(outside, {
-    state: surroundings.withAllIds([...rows, ...traces.filter(({ place }) => !isStored(place))], outside),
+    state: surroundings.withAllIds([...rows, ...traces.filter(({ sink }) => !isStored(sink))], outside),
     undeclared: [...unread.map(topic => sinkName('topic', topic)), ...otherKeys],
     // A record may have only a UUID, which the other side effects connect with a request.
     forwarded:
@@ -86,7 +86,7 @@ export function* drainServices(
     uncheckable: [...writtenTopics].flatMap(topic => (isCheckable(topic) ? [] : sinkName('topic', topic))),
   })
   surroundings.conclude(outside)
-  leaveOverwritten(definition, outside)
+  addOverwrittenEffects(definition, outside)
   return result
 }
 

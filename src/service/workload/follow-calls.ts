@@ -101,7 +101,7 @@ export function followCalls(
       points?.call('before', request)
       const fate = fateOf(context, request, note)
       if (fate?.error === 'late' || fate?.error === 'reset-after')
-        DEPENDENCIES.of(outside).lostResponses.push({ process, place: sideEffectOfCall(request).place })
+        DEPENDENCIES.of(outside).lostResponses.push({ process, sink: sideEffectOfCall(request).sink })
       if (fate?.response?.status === UNAUTHORIZED && facts.refusesOldCredentials) credentials.revoke(process, request)
       return fate
     },
@@ -142,7 +142,7 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
     if (env.isTraced) observeCall({ env, outside }, request, status, details)
     if (READS.has(method.toUpperCase()) || status === null) return
     const trace = { ...sideEffectOfCall(request), time: traffic.now(), process: processOf(env) }
-    const operation = { sink: trace.place, ids: idsIn(trace.text), time: trace.time }
+    const operation = { sink: trace.sink, ids: idsIn(trace.text), time: trace.time }
     const { writes, errors } = OPERATIONS.of(outside)
     // A redirect is followed, and the next call shows the outcome.
     if (status >= 400 || isRefused)
@@ -156,7 +156,7 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
     writes.push({ ...operation, hasChanged: true })
     SIDE_EFFECTS.of(outside).push(isInternal ? { ...trace, isInternal } : trace)
     // The work of the program that has got the call may still be to come.
-    if (!isInternal) traffic.lateWork?.left(trace.place, operation.ids)
+    if (!isInternal) traffic.lateWork?.left(trace.sink, operation.ids)
   }
 }
 

@@ -14,7 +14,7 @@ export const noteProduced = (probe: ServiceProbe, topicOf: (id: string) => strin
     for (const { name, topicId, partitionData } of request.topicData) {
       for (const { key, value, headers } of partitionData.flatMap(({ records }) => (records ? dataIn(records) : []))) {
         const texts = [key, value, ...headers.map(header => header.value)].map(bytes => bytes && decodeUtf8(bytes))
-        probe.produced({ place: `topic ${name || topicOf(topicId)}`, text: texts.join(' ') })
+        probe.produced({ sink: `topic ${name || topicOf(topicId)}`, text: texts.join(' ') })
       }
     }
   },

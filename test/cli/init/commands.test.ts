@@ -45,7 +45,7 @@ function learnerOf(files: Files, canIsolate = true, canSharePorts = true) {
       const alone = plan!.kinds.map(kind => ({ ...draft, feeds: [feedOf(topic, { ...plan!, kinds: [kind] })] }))
       const surveys = await Promise.all(alone.map(surveyOf))
       const records = surveys.flatMap(({ reads, places }, id) =>
-        reads.includes(topic) ? { id, topic, sideEffects: places.map(place => ({ place, text: '' })) } : [],
+        reads.includes(topic) ? { id, topic, sideEffects: places.map(sink => ({ sink, text: '' })) } : [],
       )
       return { ...surveyed(surveys.find(one => one.verdict !== 'valid') ?? surveys[0]!, draft), records }
     }

@@ -61,7 +61,7 @@ it.each([
   [2, { 'table bills': 'dead-letter' }],
 ])('takes a sink for the failure path only if all rejected records reach it: %i of 2', (count, sinks) => {
   const first = surmiseService(serviceOf({ 'index.js': CONSUMER }))
-  const sideEffects = [{ place: 'table bills', text: '' }]
+  const sideEffects = [{ sink: 'table bills', text: '' }]
   const records = [0, 1].map(id => ({ id, topic: 'orders', sideEffects: id < count ? sideEffects : [] }))
   const draft = { ...first.draft, feeds: [{ topic: 'orders', fields: { checked: 'false' } }] }
   expect(finalDraft({ ...first, draft, observed: observed({ records }) }).sinks).toEqual(sinks)

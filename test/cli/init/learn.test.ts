@@ -44,8 +44,8 @@ it.each([first, real])('varies amounts, and leaves shared rows to the input vari
     for (const { account, cents } of valuesOf(draft)) sums.set(account, (sums.get(account) ?? 0) + cents)
     return observed({
       isStuck: false,
-      records: ids.map(id => ({ id, topic: 'orders', sideEffects: [{ place: 'table ledger', text: String(id) }] })),
-      state: [...sums].map(([name, sum]) => ({ place: 'table sums', text: name, row: { name, sum }, key: ['name'] })),
+      records: ids.map(id => ({ id, topic: 'orders', sideEffects: [{ sink: 'table ledger', text: String(id) }] })),
+      state: [...sums].map(([name, sum]) => ({ sink: 'table sums', text: name, row: { name, sum }, key: ['name'] })),
       updated: new Set(['sums']),
     })
   }
@@ -72,7 +72,7 @@ it('takes `checked` from the last try alone', async () => {
     propose: draft => ('A' in draft.env ? undefined : { draft: { ...draft, env: { A: '1' } }, because: '' }),
   }
   const run = async ({ env }: Draft) => {
-    const sideEffects = 'A' in env ? [{ place: 'key usage:*', text: '1000001' }] : []
+    const sideEffects = 'A' in env ? [{ sink: 'key usage:*', text: '1000001' }] : []
     return observed({ isStuck: false, records: [{ id: 1_000_001, topic: 'orders', sideEffects }] })
   }
   const isIdle = (_: string, { records }: Observed) => records[0]!.sideEffects.length === 0

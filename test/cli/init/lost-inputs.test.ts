@@ -17,7 +17,7 @@ it.each([
   const records = topics.map((topic, id) => ({
     id,
     topic: 'parcels',
-    sideEffects: topic === '' ? [] : [{ place: `topic ${topic}`, text: '' }],
+    sideEffects: topic === '' ? [] : [{ sink: `topic ${topic}`, text: '' }],
   }))
   const draft = { feeds: [{ topic: 'parcels', records: { kinds: Array(kinds).fill({}) } }] } as unknown as Draft
   expect(lostInputs(draft, observed({ records, isStuck: false })).map(({ id }) => id)).toEqual(lost)

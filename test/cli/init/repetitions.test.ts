@@ -14,7 +14,7 @@ it.each([
   const records = series.map((texts, id) => ({
     id,
     topic: 'transfers',
-    sideEffects: texts.split('').map(text => ({ place: PLACE, text })),
+    sideEffects: texts.split('').map(text => ({ sink: PLACE, text })),
   }))
   const learned = repetitionsIn({ records })
   expect(learned.times.get('transfers')?.get(PLACE)).toBe(times)
@@ -26,6 +26,6 @@ it.each([
   [40, [4, 12]],
   [219, [2, 3]],
 ])('sends so few records that a trial stays quick, with %i side effects each', (length, wanted) => {
-  const sideEffects = Array.from({ length }, (_, index) => ({ place: PLACE, text: String(index) }))
+  const sideEffects = Array.from({ length }, (_, index) => ({ sink: PLACE, text: String(index) }))
   expect(recordsFor({ records: [{ id: 1, topic: 'routes', sideEffects }] })).toEqual(wanted)
 })

@@ -16,7 +16,7 @@ function proposed(reads: readonly string[]) {
 }
 
 it('counts a table of dead letters as work only for a topic of dead letters', () => {
-  const sideEffects = [{ place: 'table dlq_entries', text: '' }]
+  const sideEffects = [{ sink: 'table dlq_entries', text: '' }]
   const records = ['tags', 'tags.dlq'].map((topic, id) => ({ id, topic, sideEffects }))
   expect(workingTopics(observed({ records }))).toEqual(['tags.dlq'])
 })

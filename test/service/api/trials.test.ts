@@ -12,7 +12,7 @@ import type { ApiDefinition, ApiOperation } from '../../../src/service/api/defin
 import { shrinkFailure } from '../../../src/trial/shrink-failure.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { firstBad } from '../../../src/trial/trial-result.ts'
-import { placeCountsOf } from '../../../src/trial/users/place-counts.ts'
+import { sinkCountsOf } from '../../../src/trial/users/sink-counts.ts'
 import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
@@ -61,7 +61,7 @@ for (const [consistency, anomaly, scenario, keeps, breaks, tier] of [
 it('says how stale the reads of a convergent service were', NIGHTLY, async () => {
   const { verdict, results } = await run(keyValue({ ...REGISTER, consistency: 'convergent' }), LAG)
   expect(verdict).toBe('valid')
-  const { staleReads, maxStaleUs } = placeCountsOf(results)!.api!.staleness!
+  const { staleReads, maxStaleUs } = sinkCountsOf(results)!.api!.staleness!
   expect(staleReads).toBeGreaterThan(0)
   expect(maxStaleUs).toBeGreaterThan(1_000_000)
 })
@@ -122,7 +122,7 @@ describe('a trial proves nothing', LONG, () => {
   it('if no read succeeds', async () => {
     const { verdict, results } = await run(withRead({ outcome: () => 'unknown' }))
     expect(verdict).toBe('unknown')
-    expect(placeCountsOf(results)!.api!.succeeded).toMatchObject({ read: 0 })
+    expect(sinkCountsOf(results)!.api!.succeeded).toMatchObject({ read: 0 })
   })
 
   it('if an instance never listens', NIGHTLY, async () => {

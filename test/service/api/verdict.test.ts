@@ -38,7 +38,7 @@ function verdictOf(calls: string, baseline: string, more: Partial<ApiDefinition>
 }
 
 function outcomeOf(...trial: Parameters<typeof verdictOf>) {
-  const { findings, incomplete } = verdictOf(...trial)
+  const { findings, whyPartlyChecked: incomplete } = verdictOf(...trial)
   return findings[0]?.anomaly ?? (incomplete === undefined ? 'valid' : 'unknown')
 }
 

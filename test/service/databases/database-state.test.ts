@@ -240,7 +240,7 @@ describe('while a client holds locks, rows are read and keys are skipped', LONG,
     POSTGRES_DATABASE.set(outside, database)
     sessions.run(0, 'begin; update a set n = 7; drop table b')
     skipGeneratedKeys(outside)
-    expect(databaseRows(outside)).toMatchObject([{ place: 'table a', row: { n: 1 } }])
+    expect(databaseRows(outside)).toMatchObject([{ sink: 'table a', row: { n: 1 } }])
     expect(sessions.run(1, "select nextval('a_n_seq') a, nextval('small') small, nextval('down') down")).toEqual([
       { a: 1_011, small: 2, down: -1_051 },
     ])
@@ -262,6 +262,6 @@ describe('while a client holds locks, rows are read and keys are skipped', LONG,
       { generated: { n: expect.any(String) } },
     ])
     client.call(['lock tables a write'])
-    expect(databases.effects(true).map(({ place }) => place)).toEqual(['table b', 'table c'])
+    expect(databases.effects(true).map(({ sink }) => sink)).toEqual(['table b', 'table c'])
   })
 })

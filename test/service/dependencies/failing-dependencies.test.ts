@@ -74,8 +74,8 @@ it('takes only the same PUT again for a repetition', () => {
 })
 
 it('takes a call between programs for a result only if no such call leads further', () => {
-  const calls = [1_000_001, 1_000_002].map(id => ({ place: 'POST http://crm/', text: `${id}`, isInternal: true }))
-  const row = { place: 'table contacts', text: '1000001' }
+  const calls = [1_000_001, 1_000_002].map(id => ({ sink: 'POST http://crm/', text: `${id}`, isInternal: true }))
+  const row = { sink: 'table contacts', text: '1000001' }
   expect(withoutFruitlessCalls(calls)).toEqual(calls)
   expect(withoutFruitlessCalls([...calls, row])).toEqual([calls[0], row])
 })

@@ -11,7 +11,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { notesOf } from '../../../src/trial/users/notes.ts'
-import { placeCountsOf } from '../../../src/trial/users/place-counts.ts'
+import { sinkCountsOf } from '../../../src/trial/users/sink-counts.ts'
 import { LONG, NIGHTLY, variants } from '../../long.ts'
 
 const STEPS = { name: 'steps', partitions: 1 }
@@ -70,7 +70,7 @@ describe('ordered', () => {
     const given = { ...database, ordered: true, env: { STORE } }
     const right = await run('', given)
     expect(found(right)).toEqual(['valid'])
-    expect(placeCountsOf(right.results)).toMatchObject({ orderedPairs: 2 })
+    expect(sinkCountsOf(right.results)).toMatchObject({ orderedPairs: 2 })
     const wrong = await run('at-once', given)
     expect(found(wrong)).toEqual(['invalid', 'out-of-order'])
     expect(wrong.findings[0]!.evidence).toMatchObject({ isOverwrite: true })

@@ -1,7 +1,7 @@
 /** Tests where the ids of records are recognised, and what counts as a change of a seeded row. */
 import { describe, expect, it } from 'vitest'
-import { repetitions } from '../../../src/service/verdict/ids/repeated-updates.ts'
-import { type Increment, withoutDecoyPlaces, withoutSeeds } from '../../../src/service/feeds/seeded-rows.ts'
+import { repeatFactors } from '../../../src/service/verdict/ids/repeated-updates.ts'
+import { type Increment, withoutDecoySinks, withoutSeeds } from '../../../src/service/feeds/seeded-rows.ts'
 import { uuidOf } from '../../../src/service/feeds/uuid-of.ts'
 import {
   idsIn,
@@ -53,7 +53,7 @@ describe('an id', () => {
       sideEffectOfCall({ ...call, ...one }),
     )
     expect(idsOf(traces)).toEqual([[ID], [ID]])
-    expect(traces[0]!.place).toBe('PUT http://a/x {id}')
+    expect(traces[0]!.sink).toBe('PUT http://a/x {id}')
   })
 })
 
@@ -62,7 +62,7 @@ describe('a seeded row', () => {
   const rows = (list: readonly Record<string, unknown>[]) => list.map(row => sideEffectOfRow('table t', row))
   const effects = (before: Record<string, unknown>[], after: Record<string, unknown>[], steps: Increment[] = []) =>
     withoutSeeds(rows(before), rows(after), KNOWN, steps)
-  const places = (...given: Parameters<typeof effects>) => effects(...given).map(({ place }) => place)
+  const places = (...given: Parameters<typeof effects>) => effects(...given).map(({ sink }) => sink)
 
   it('is a side effect only by its changes', () => {
     expect(places([OPEN], [OPEN])).toEqual([])
@@ -91,7 +91,7 @@ describe('a seeded row', () => {
         { ...decoy, paid: 0 },
       ],
     )
-    expect(withoutDecoyPlaces(changed, new Set([ID + 1])).map(({ place }) => place)).toEqual(['table t.state=done'])
+    expect(withoutDecoySinks(changed, new Set([ID + 1])).map(({ sink }) => sink)).toEqual(['table t.state=done'])
   })
 
   it('is updated twice if all rows have moved by whole multiples', () => {
@@ -106,8 +106,8 @@ describe('a seeded row', () => {
       return found
     }
     const calm = steps({ paid: 8, log: '{a,b}' }, { paid: 7 })
-    expect([...repetitions(steps({ paid: 8 }, { paid: 1 }), calm).values()]).toEqual([3])
-    expect([...repetitions(steps({ log: '{a,b,b}' }), calm).values()]).toEqual([2])
-    expect([...repetitions(steps({ paid: 6 }, { paid: 6 }), calm).values()]).toEqual([])
+    expect([...repeatFactors(steps({ paid: 8 }, { paid: 1 }), calm).values()]).toEqual([3])
+    expect([...repeatFactors(steps({ log: '{a,b,b}' }), calm).values()]).toEqual([2])
+    expect([...repeatFactors(steps({ paid: 6 }, { paid: 6 }), calm).values()]).toEqual([])
   })
 })

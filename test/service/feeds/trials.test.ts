@@ -8,7 +8,7 @@ import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
-import { placeCountsOf } from '../../../src/trial/users/place-counts.ts'
+import { sinkCountsOf } from '../../../src/trial/users/sink-counts.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 
 type Case = Partial<ServiceDefinition> & { readonly feed: Partial<FedTopicDefinition> }
@@ -45,7 +45,7 @@ function trialOf({ feed, ...rest }: Case, env: Record<string, string> = {}, cras
 
 async function placesOf(...given: Parameters<typeof trialOf>) {
   const { verdict, results } = await trialOf(...given).run()
-  const reached = placeCountsOf(results)!.places.filter(place => place.reached > 0)
+  const reached = sinkCountsOf(results)!.places.filter(place => place.reached > 0)
   return { verdict, ...Object.fromEntries(reached.map(({ place, reached: count }) => [place, count])) }
 }
 

@@ -8,12 +8,12 @@ const [FIRST, SECOND, TENANT] = [uuid('b'), uuid('c'), uuid('d')]
 
 it('follows a UUID of one request, but no shared one, and not into a topic that has ids', () => {
   const traces = [
-    { place: 'table orders', text: `1000001 ${FIRST} ${TENANT}` },
-    { place: 'table orders', text: `1000002 ${SECOND} ${TENANT}` },
-    { place: 'topic created', text: `${SECOND} ${TENANT}` },
-    { place: 'topic tenants', text: TENANT },
-    { place: 'topic events', text: `1000001 ${FIRST}` },
-    { place: 'topic events', text: FIRST },
+    { sink: 'table orders', text: `1000001 ${FIRST} ${TENANT}` },
+    { sink: 'table orders', text: `1000002 ${SECOND} ${TENANT}` },
+    { sink: 'topic created', text: `${SECOND} ${TENANT}` },
+    { sink: 'topic tenants', text: TENANT },
+    { sink: 'topic events', text: `1000001 ${FIRST}` },
+    { sink: 'topic events', text: FIRST },
   ]
   const found = withGeneratedIds(traces, new Set([1_000_001, 1_000_002])).slice(2)
   expect(found.map(({ text }) => [...idsIn(text)])).toEqual([[1_000_002], [], [1_000_001], []])

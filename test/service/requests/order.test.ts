@@ -9,7 +9,7 @@ import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { damageIn } from '../../../src/trial/users/damage-risks.ts'
-import { placeCountsOf } from '../../../src/trial/users/place-counts.ts'
+import { sinkCountsOf } from '../../../src/trial/users/sink-counts.ts'
 import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import { LONG } from '../../long.ts'
 
@@ -60,5 +60,5 @@ it('takes overtaking in an outbox for a risk, and for a failure if `ordered` nam
 
   const twin = await runTrial(plan, relay({ ordered, env: { HOLDS_BACK: '1' } }))
   expect([twin.verdict, damageIn(twin.results)]).toEqual(['valid', []])
-  expect(placeCountsOf(twin.results)!.orderedPairs).toBeGreaterThan(0)
+  expect(sinkCountsOf(twin.results)!.orderedPairs).toBeGreaterThan(0)
 })

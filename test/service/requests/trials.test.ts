@@ -9,7 +9,7 @@ import type { ServiceOptions } from '../../../src/service/definition/definition.
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
-import { addPlaceCounts, placeCountsOf, placeLines } from '../../../src/trial/users/place-counts.ts'
+import { addSinkCounts, sinkCountsOf, sinkLines } from '../../../src/trial/users/sink-counts.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
 import { LONG } from '../../long.ts'
@@ -73,8 +73,8 @@ it('finds the port beside that of metrics, and gives `check` the responses', asy
     [202, 'booked'],
   ])
   expect(JSON.parse(seen[1]!.body)).toEqual({ ticketId: seen[1]!.id, seat: 7 })
-  expect(placeLines(placeCountsOf(results)!)[0]).toContain('2 of 2 requests')
-  expect(placeCountsOf(results)!.steps).toEqual({ refused: 1, 'own-check': 2 })
+  expect(sinkLines(sinkCountsOf(results)!)[0]).toContain('2 of 2 requests')
+  expect(sinkCountsOf(results)!.steps).toEqual({ refused: 1, 'own-check': 2 })
   expect(verdict).toBe('valid')
 })
 
@@ -98,11 +98,11 @@ describe('a service with feeds and requests', LONG, () => {
       kind => history.filter(({ f, type }) => f === kind && type === 'ok').length,
     ) as [number, number]
     expect(Math.min(records, requests)).toBeGreaterThan(1)
-    const counts = placeCountsOf(results)!
+    const counts = sinkCountsOf(results)!
     const all = records + requests
     expect(counts).toMatchObject({ records: all, requests, places: [{ place: 'topic tickets', reached: all }] })
-    expect(addPlaceCounts(counts, counts)).toMatchObject({ records: 2 * all, requests: 2 * requests })
-    expect(placeLines(counts)[0]).toContain(`of ${all} records and requests`)
+    expect(addSinkCounts(counts, counts)).toMatchObject({ records: 2 * all, requests: 2 * requests })
+    expect(sinkLines(counts)[0]).toContain(`of ${all} records and requests`)
     expect(verdict).toBe('valid')
   })
 })

@@ -14,7 +14,7 @@ import {
 } from '../../../src/service/traffic/client-libraries.ts'
 import { type Blockage, Blockages, type StuckServices } from '../../../src/service/traffic/client-stalls.ts'
 import { ServiceActivity } from '../../../src/service/service-activity.ts'
-import { attribution } from '../../../src/service/verdict/attribution.ts'
+import { clientBugAttributor } from '../../../src/service/verdict/attribution.ts'
 import { ServiceTraffic } from '../../../src/service/traffic/service-traffic.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
@@ -134,7 +134,7 @@ describe('a stall', () => {
     const sights = new Map([['main', new Set(['abort marker'])]])
     const traffic = { sights, blockages, abortedIds: new Map(), neverRead: stallOf('main', 'orders-0').unread }
     const [stall, loss] = [found('no-progress'), found('never-handled')]
-    const attribute = attribution([], [stall as never], {
+    const attribute = clientBugAttributor([], [stall as never], {
       traffic: traffic as unknown as ServiceTraffic,
       activity: new ServiceActivity(),
       entries: new Map([['main', withPlatformatic]]),

@@ -115,7 +115,7 @@ describe('a sweep', () => {
     const { waiting = [later], experiments = singles, deadline = Infinity, commitMs = 0, rejects } = one
     const plain = Object.assign(new SweepRunner(stock(), OPTIONS), { baseline: { commitMs } })
     const [id, sink] = [FIRST_ID + 1, 'table stock']
-    const row = { place: sink, text: `LAMP-${id}`, key: ['sku'], row: { sku: `LAMP-${id}` } }
+    const row = { sink: sink, text: `LAMP-${id}`, key: ['sku'], row: { sku: `LAMP-${id}` } }
     const observed = {
       steps: [{ id, source: 'orders' }],
       state: [row],

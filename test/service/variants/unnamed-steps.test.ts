@@ -1,6 +1,6 @@
 /** Steps without an id of their own must not fail a correct service, and must still fail a faulty one. */
 import { expect, it } from 'vitest'
-import { type Delivery, type Handler, idOf, type Model, upTo, told } from '../verdict/model-service.ts'
+import { type Delivery, type Handler, idOf, type Model, upTo, worstReportOf } from '../verdict/model-service.ts'
 
 /** The records from 6 on are the steps of two entities. */
 const isStep = (n: number): boolean => n >= 6
@@ -62,5 +62,5 @@ it.each<[string, Model, readonly Delivery[], string]>([
     'wrong-state',
   ],
 ])('checks %s', async (_, model, deliveries, expected) => {
-  expect(await told([{ ...INPUT, ...model }, deliveries])).toBe(expected)
+  expect(await worstReportOf([{ ...INPUT, ...model }, deliveries])).toBe(expected)
 })

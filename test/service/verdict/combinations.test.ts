@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { itScaled } from '../../long.ts'
 import { verdictOf } from './model-service.ts'
-import { doesHarm, planTrial, type Run, RUNS, SECOND_INPUT_STEPS, TRIGGERS } from './plans-model.ts'
+import { doesHarm, planTrial, type Run, RUNS, SECOND_INPUT_STEPS, TRIGGERS } from './subscription-service.ts'
 import { MISTAKE_NAMES, type Service, services } from './traits.ts'
 
 /** This record creates a plan that no other step changes. */
@@ -12,7 +12,12 @@ const SINGLE_RECORD = 9
 /** Returns `valid`, `invalid`, or the code of the reason for an unknown verdict. */
 async function verdictOn(service: Service, run: Run, changes = {}) {
   const { model, deliveries } = planTrial(service, run)
-  const { findings, unchecked, incomplete, exceptions } = await verdictOf({ ...model, ...changes }, deliveries)
+  const {
+    findings,
+    whyNothingChecked: unchecked,
+    whyPartlyChecked: incomplete,
+    exceptions,
+  } = await verdictOf({ ...model, ...changes }, deliveries)
   expect(exceptions.unconfirmed).toBeUndefined()
   return unchecked?.reasonCode ?? (findings.length > 0 ? 'invalid' : (incomplete?.reasonCode ?? 'valid'))
 }

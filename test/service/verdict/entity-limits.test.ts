@@ -3,8 +3,8 @@ import { expect, it } from 'vitest'
 import { likeliestSteps } from '../../../src/service/observation/unnamed-dead-letters.ts'
 import { sideEffectOfSent } from '../../../src/service/side-effects.ts'
 import { encodeRecord } from '../../../workloads/clients/records.ts'
-import { memberOf, needsMember, ofMembers, OVERTAKEN } from './entities.ts'
-import { type Delivery, type Handler, idOf, type Model, told, upTo, verdictOf } from './model-service.ts'
+import { memberOf, needsMember, memberService, OVERTAKEN } from './member-service.ts'
+import { type Delivery, type Handler, idOf, type Model, worstReportOf, upTo, verdictOf } from './model-service.ts'
 
 const unnamed = (entityOf: (n: number) => number, handle: Handler): Model => ({
   handle,
@@ -82,18 +82,18 @@ it.each<[string, Model, correct: Run, faulty: Run]>([
   ],
   [
     'half the results of a step that a newer one might have replaced',
-    { ...ofMembers(announcesNewest, false), step: () => ({ deliveries: [0] }) },
+    { ...memberService(announcesNewest, false), step: () => ({ deliveries: [0] }) },
     [OVERTAKEN, 'nothing'],
     [[0, 1, [2, 'mute'], 3, 4, 5], 'never-handled'],
   ],
   [
     'a loss that overtaking does not cause',
-    ofMembers(audits, false),
+    memberService(audits, false),
     [OVERTAKEN, 'overtakingSteps'],
     [[0, 1, [3, 'mute'], 2, 4, 5], 'never-handled'],
   ],
 ])('does not excuse %s', async (_, model, ...runs) => {
-  const outcomes = await Promise.all(runs.map(([deliveries]) => told([model, deliveries])))
+  const outcomes = await Promise.all(runs.map(([deliveries]) => worstReportOf([model, deliveries])))
   expect(outcomes).toEqual(runs.map(([, expected]) => expected))
 })
 
@@ -110,6 +110,6 @@ it('reports an allowed loss among racing steps as a risk', async () => {
     step: () => ({ deliveries: [0] }),
     allowed: ['never-handled'],
   }
-  expect(await told([model, [0, 1, 3, 2, 4, 5, 6, 7]])).toBe('nothing')
-  expect(await told([model, [0, 1, [2, 'drop'], [3, 'drop'], 4, 5, 6, 7]])).toBe('lostRecords')
+  expect(await worstReportOf([model, [0, 1, 3, 2, 4, 5, 6, 7]])).toBe('nothing')
+  expect(await worstReportOf([model, [0, 1, [2, 'drop'], [3, 'drop'], 4, 5, 6, 7]])).toBe('lostRecords')
 })

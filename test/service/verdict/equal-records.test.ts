@@ -1,6 +1,6 @@
 /** A repeat does not make up for a loss among equal rows, records or calls, if anything in the run tells them apart. */
 import { expect, it } from 'vitest'
-import { checkedParts } from '../../../src/trial/users/place-counts.ts'
+import { checkedParts } from '../../../src/trial/users/sink-counts.ts'
 import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
 const CANCELLING: readonly Delivery[] = [...upTo(6), 2, [6, 'loss']]

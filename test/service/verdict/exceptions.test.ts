@@ -6,12 +6,21 @@ import { EPOCH_MS } from '../../../src/base/time.ts'
 import type { ObservedStep } from '../../../src/service/observation/observation.ts'
 import { OperationLog } from '../../../src/service/operation-log.ts'
 import { sideEffectOfRow } from '../../../src/service/side-effects.ts'
-import { addPlaceCounts, sentParts } from '../../../src/trial/users/place-counts.ts'
-import { type Delivery, type Handler, idOf, type Model, requestOf, told, upTo, verdictOf } from './model-service.ts'
-import { needsMember, ofMembers, OVERTAKEN } from './entities.ts'
+import { addSinkCounts, sentParts } from '../../../src/trial/users/sink-counts.ts'
+import {
+  type Delivery,
+  type Handler,
+  idOf,
+  type Model,
+  requestOf,
+  worstReportOf,
+  upTo,
+  verdictOf,
+} from './model-service.ts'
+import { needsMember, memberService, OVERTAKEN } from './member-service.ts'
 
 type Trial = Parameters<typeof verdictOf>
-type Pair = readonly [within: Trial, beyond: Trial, told: string]
+type Pair = readonly [within: Trial, beyond: Trial, worstReportOf: string]
 
 const SIX = upTo(6)
 const at2 = (fault: string): readonly Delivery[] => SIX.map(n => (n === 2 ? [n, fault] : n))
@@ -37,10 +46,10 @@ const logging = (entry: (id: number) => unknown): Trial => [
   DOWN,
   false,
 ]
-const both = (model: Model, within: readonly Delivery[], beyond: readonly Delivery[], told: string): Pair => [
+const both = (model: Model, within: readonly Delivery[], beyond: readonly Delivery[], worstReportOf: string): Pair => [
   [model, within],
   [model, beyond],
-  told,
+  worstReportOf,
 ]
 const forwarding = (handle: Handler): Model => ({
   reads: ['work'],
@@ -88,7 +97,7 @@ const COUNTS: Record<string, object> = {
   'racing-steps': { 'racing-steps': 4, 'without-id': 4 },
 }
 
-const MEMBERS: Model = { ...ofMembers(needsMember), conditions: { overtakingSteps: false } }
+const MEMBERS: Model = { ...memberService(needsMember), conditions: { overtakingSteps: false } }
 
 const STEPS: Record<StepException, Pair> = {
   overtaking: [
@@ -169,7 +178,7 @@ it.each(Object.entries(STEPS))('the exception %s counts its steps, and has a lim
   const { outcome, risks, counts } = await verdictOf(...pair[0])
   const steps = COUNTS[code] ?? { checked: 5, [code]: 1 }
   expect([outcome, risks, counts.steps]).toEqual(['valid', [], steps])
-  expect(await told(pair[1])).toBe(pair[2])
+  expect(await worstReportOf(pair[1])).toBe(pair[2])
 })
 
 const jobs = (row: (...given: Parameters<Handler>) => Record<string, string | number | null>): Model => ({
@@ -223,7 +232,7 @@ it.each(Object.entries(VALUES))('the exception %s is listed, and has a limit', a
   const { outcome, counts } = await verdictOf(...pair[0])
   const reasons = counts.state!.flatMap(sink => [sink, ...sink.uncompared]).map(({ reason }) => reason)
   expect([outcome, reasons]).toEqual(['valid', expect.arrayContaining([code])])
-  expect(await told(pair[1])).toBe(pair[2])
+  expect(await worstReportOf(pair[1])).toBe(pair[2])
 })
 
 const taxed = jobs(({ fault }) => ({ tax: fault ? 0 : 19 }))
@@ -271,7 +280,10 @@ const GENERAL: Record<Exclude<keyof typeof GENERAL_EXCEPTIONS, 'cached-topic'>, 
 }
 
 it.each(Object.entries(GENERAL))('the exception %s has a limit', async (code, [within, beyond, expected]) => {
-  expect([await told(within), await told(beyond)]).toEqual([code === 'not-strict' ? 'warning' : 'nothing', expected])
+  expect([await worstReportOf(within), await worstReportOf(beyond)]).toEqual([
+    code === 'not-strict' ? 'warning' : 'nothing',
+    expected,
+  ])
 })
 
 it.each<[string, (id: number) => unknown, string]>([
@@ -288,27 +300,30 @@ it.each<[string, (id: number) => unknown, string]>([
 })
 
 it('a record without an acknowledgement must take effect if it is in the log', async () => {
-  expect(await told([billing({ isAcknowledged: false }), DROP])).toBe('never-handled')
+  expect(await worstReportOf([billing({ isAcknowledged: false }), DROP])).toBe('never-handled')
 })
 
 it('a request that is rejected on purpose may leave a part of the usual results', async () => {
-  expect(await told([{ ...requests(422), invalid: 2 }, DOWN])).toBe('nothing')
+  expect(await worstReportOf([{ ...requests(422), invalid: 2 }, DOWN])).toBe('nothing')
 })
 
 it('a request with a 4xx that is accepted without faults must not take effect', async () => {
-  const outcomes = await Promise.all([DROP, DOWN, SIX].map(deliveries => told([requests(409), deliveries])))
+  const outcomes = await Promise.all([DROP, DOWN, SIX].map(deliveries => worstReportOf([requests(409), deliveries])))
   expect(outcomes).toEqual(['nothing', 'partialRequests', 'partialRequests'])
 })
 
 it('the repeat of a request that took effect may get a 4xx', async () => {
   const model = { ...billing({ ...requestOf(2, 409), repeatedBy: 'caller' }), hasRequests: true }
-  expect(await told([model, SIX])).toBe('nothing')
+  expect(await worstReportOf([model, SIX])).toBe('nothing')
 })
 
 it.each([503, 409])('a request with %i that has changed a total without its id is a risk', async status => {
   const handle: Handler = (one, world) => (world.add('accounts', 'ada', -8), one.fault ?? bills(one, world))
   const model = { ...requests(status), handle }
-  expect([await told([model, DROP]), await told([model, DOWN])]).toEqual(['nothing', 'partialRequests'])
+  expect([await worstReportOf([model, DROP]), await worstReportOf([model, DOWN])]).toEqual([
+    'nothing',
+    'partialRequests',
+  ])
 })
 
 it('a dead letter that has changed a total without its id is a risk of its own', async () => {
@@ -317,7 +332,10 @@ it('a dead letter that has changed a total without its id is a risk of its own',
     rejects20(one, world)
   }
   const model = { ...DEAD, handle, limits: { deadLetters: 1 } }
-  expect([await told([model, at2('early')]), await told([model, DOWN])]).toEqual(['nothing', 'partialDeadLetters'])
+  expect([await worstReportOf([model, at2('early')]), await worstReportOf([model, DOWN])]).toEqual([
+    'nothing',
+    'partialDeadLetters',
+  ])
 })
 
 it('a timer that repeats its late work after the end of the trial does not pass silently', async () => {
@@ -330,7 +348,11 @@ it('a timer that repeats its late work after the end of the trial does not pass 
     },
   })
   const models = [retrying(true), retrying(false), { ...retrying(false), allowed: ['handled-twice'] }]
-  expect(await Promise.all(models.map(model => told([model, DOWN])))).toEqual(['nothing', 'unknown', 'warning'])
+  expect(await Promise.all(models.map(model => worstReportOf([model, DOWN])))).toEqual([
+    'nothing',
+    'unknown',
+    'warning',
+  ])
 })
 
 describe('a record that is given up only after the end of the trial', () => {
@@ -347,11 +369,11 @@ describe('a record that is given up only after the end of the trial', () => {
       risks: [{ limit: 'deadLetters', amount: 1 }],
       counts: { steps: { checked: 5, [hasSinks ? 'dead-letter' : 'guessed-dead-letter']: 1 } },
     })
-    expect(await told([{ ...model, limits: { deadLetters: 0 } }, DOWN, hasSinks])).toBe('limit-exceeded')
+    expect(await worstReportOf([{ ...model, limits: { deadLetters: 0 } }, DOWN, hasSinks])).toBe('limit-exceeded')
   })
 
   it('is not excused by an alert', async () => {
-    expect(await told([givingUp(id => `gave up on order ${id}`), DOWN, false])).toBe('unknown')
+    expect(await worstReportOf([givingUp(id => `gave up on order ${id}`), DOWN, false])).toBe('unknown')
   })
 })
 
@@ -377,9 +399,9 @@ describe('an allowed loss', () => {
     ['a part of a total', { handle: counts, sinks: { 'table totals': { allowed } } }],
     ['a record whose other result is late', alsoLate],
   ])('of %s is a risk, and has a limit', async (_, model) => {
-    expect(await told([model, SIX])).toBe('nothing')
+    expect(await worstReportOf([model, SIX])).toBe('nothing')
     expect(await verdictOf(model, DOWN)).toMatchObject({ risks: [{ limit: 'lostRecords', amount: 1 }] })
-    expect(await told([{ ...model, limits: { lostRecords: 0 } }, DOWN])).toBe('limit-exceeded')
+    expect(await worstReportOf([{ ...model, limits: { lostRecords: 0 } }, DOWN])).toBe('limit-exceeded')
   })
 
   it('is counted once if both the ids and the state show it', async () => {
@@ -390,13 +412,13 @@ describe('an allowed loss', () => {
 
   it('is not assumed where batches explain the missing rows', async () => {
     const model = { ...VALUES.batched[0][0], allowed, limits: { lostRecords: 0 } }
-    expect(await told([model, at2('batch')])).toBe('nothing')
+    expect(await worstReportOf([model, at2('batch')])).toBe('nothing')
   })
 })
 
 it('a limit accepts its amount of damage, and fails for more', async () => {
   const model = { ...DEAD, limits: { deadLetters: 1 } }
-  expect(await told([model, DOWN])).toBe('nothing')
+  expect(await worstReportOf([model, DOWN])).toBe('nothing')
   expect(await verdictOf(model, [...DOWN, [6, 'down'], 20])).toMatchObject({
     outcome: 'limit-exceeded',
     evidence: { limit: 'deadLetters', amount: 2, id: idOf(2) },
@@ -406,7 +428,7 @@ it('a limit accepts its amount of damage, and fails for more', async () => {
 
 it('a campaign accounts for the steps of all its trials', async () => {
   const [refused, plain] = [await verdictOf(requests(503), DROP), await verdictOf({ handle: bills }, SIX)]
-  const sum = addPlaceCounts(refused.counts, plain.counts)
+  const sum = addSinkCounts(refused.counts, plain.counts)
   expect(sum.steps).toEqual({ checked: 11, refused: 1 })
   expect([sentParts(plain.counts), sentParts(sum).join().match(/\d+/g)]).toEqual([[], ['12', '11', '1']])
 })
@@ -452,7 +474,7 @@ it.each<[string, Model, readonly Delivery[], string]>([
   ['that value is only a part of a word', registering(0, 'adapter'), at2('restart'), 'nothing'],
   [
     'its response was lost',
-    { ...registering(), trial: { lostResponses: [{ place: PLACE, process: '0' }] } },
+    { ...registering(), trial: { lostResponses: [{ sink: PLACE, process: '0' }] } },
     DOWN,
     'nothing',
   ],
@@ -463,5 +485,5 @@ it.each<[string, Model, readonly Delivery[], string]>([
   ['it fetches no token for each record', EACH_TIME, TWICE, 'handled-twice'],
   ['it returns a token, but has input', { ...registering(0, 'ada'), baseline: ISSUES }, DOWN, 'handled-twice'],
 ])('a call without an id that is repeated, if %s', async (_, model, deliveries, expected) => {
-  expect(await told([model, deliveries])).toBe(expected)
+  expect(await worstReportOf([model, deliveries])).toBe(expected)
 })

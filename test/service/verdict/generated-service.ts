@@ -72,7 +72,7 @@ function flush(given: Case, world: World): void {
 }
 
 function relay(world: World): void {
-  for (const { place, row } of world.rows) if (place === 'table outbox') world.send('events', row)
+  for (const { sink, row } of world.rows) if (sink === 'table outbox') world.send('events', row)
   world.expire('outbox', () => true)
 }
 
@@ -180,8 +180,8 @@ function resultOf(given: Case, deliveries: Deliveries): readonly string[] {
   const [{ handle, end }, world] = [modelOf(given), new World(0)]
   for (const [n, fault] of deliveries) handle({ n, id: idOf(n), fault }, world)
   end!(world, true)
-  const all = [...world.rows, ...world.sent].flatMap(({ place, text }) =>
-    place === 'topic batches' ? text.match(/\{[^{}]*\}/g)! : `${place} ${text}`,
+  const all = [...world.rows, ...world.sent].flatMap(({ sink, text }) =>
+    sink === 'topic batches' ? text.match(/\{[^{}]*\}/g)! : `${sink} ${text}`,
   )
   return allowsRepeats(given) ? [...new Set(all)] : all
 }

@@ -55,7 +55,7 @@ it.each<[string, KeyCase, number, number]>([
   const effects = steps.flatMap(({ id }, offset) =>
     outputs[offset]!.split('').map(digit => {
       return {
-        place: 'topic out',
+        sink: 'topic out',
         text: String(id),
         fields: { key: keys[offset] ?? null },
         position: { partition: `out-${digit}`, offset },

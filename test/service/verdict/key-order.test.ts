@@ -38,13 +38,13 @@ function orderOf(
   return checkKeyOrder({ feeds: [{ name: 'steps' }], ...fields }, { history: [], facts: { conditions }, outside })
 }
 
-const calls = (...ids: number[]): SideEffect[] => ids.map(id => ({ place: 'POST http://a', text: `100000${id}` }))
+const calls = (...ids: number[]): SideEffect[] => ids.map(id => ({ sink: 'POST http://a', text: `100000${id}` }))
 const sent = (id: number, partition: number): SideEffect => ({
-  place: 'topic out',
+  sink: 'topic out',
   name: `out-${partition} at offset 0`,
   text: `100000${id}`,
 })
-const row = (id: number): SideEffect => ({ place: 'table parcels', text: `100000${id}`, row: {} })
+const row = (id: number): SideEffect => ({ sink: 'table parcels', text: `100000${id}`, row: {} })
 
 it('takes a redelivery, or another key that comes first, for no reordering', () => {
   expect(reordered(calls(4, 1, 2, 3, 2, 3))).toEqual([])
@@ -89,7 +89,7 @@ it.each<[string, (ids: number[]) => [SideEffect[], number[]]]>([
 
 it('counts no pair in a sink whose order says nothing about a key', () => {
   const feeds = [{ name: 'steps' }, { name: 'other' }]
-  const lookups = ['1000005 1000002', '1000006 1000001'].map(text => ({ place: 'POST http://b', text }))
+  const lookups = ['1000005 1000002', '1000006 1000001'].map(text => ({ sink: 'POST http://b', text }))
   const order = orderOf([...lookups, output(2, 'x'), output(1, 'y'), ...calls(1, 4)], [], { feeds })
   expect([order.risks, order.pairsBySink]).toEqual([[], { 'POST http://a': 0, 'POST http://b': 0, 'topic out': 0 }])
 })

@@ -4,7 +4,7 @@ import type { CheckResult } from '../../../checkers/contract.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { resolveService } from '../../../src/service/definition/resolve-service.ts'
 import {
-  hasNoVerdictOnLarge,
+  isUnknownForLargeRecords,
   REJECTS_LARGE,
   rejectsLarge,
 } from '../../../src/service/verdict/exceptions/large-records.ts'
@@ -18,7 +18,7 @@ it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([
   const service = resolveService({ name: 'shop', entry: 'main.js', feeds: [{ name: 'orders' }], ...options })
   const run = { history: [], facts: { conditions: { recordSize: 5_000 } }, outside: REJECTS_LARGE.given(true) }
   const result = { findings: [{ anomaly }] } as unknown as CheckResult
-  expect(hasNoVerdictOnLarge(service, result, run)).toBe(isUnknown)
+  expect(isUnknownForLargeRecords(service, result, run)).toBe(isUnknown)
 })
 
 it.each([

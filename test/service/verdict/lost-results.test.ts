@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
-import { placeCountsOf } from '../../../src/trial/users/place-counts.ts'
+import { sinkCountsOf } from '../../../src/trial/users/sink-counts.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
@@ -27,7 +27,7 @@ describe('a sink', () => {
     ['is not replaced by a claim that stayed', [[SEEN, OK]], [SEEN, 'table claims'], [OK]],
     ['is not replaced by the report of an error', [[SEEN, OK]], [SEEN, 'POST https://errors.example/'], [OK]],
   ])('%s', (_, baseline, reached, missed) => {
-    expect(missedSinks(requiredSinks(baseline.map(places => record(places))), record(reached))).toEqual(missed)
+    expect(missedSinks(requiredSinks(baseline.map(sinks => record(sinks))), record(reached))).toEqual(missed)
   })
 
   it('is required only of the feed whose records reach it', () => {
@@ -95,13 +95,13 @@ describe('a service with a table of processed events', LONG, () => {
         records: [{ key: 'requests-0', offset: 0 }],
       },
     ])
-    expect(placeCountsOf(results)).toMatchObject(counts(2))
+    expect(sinkCountsOf(results)).toMatchObject(counts(2))
 
     const runs = vi.spyOn(workload, 'prepare')
     const faults = [{ ...plan.faults[0]!, when: { at: 1_000_000 } }]
     const early = await runTrial({ ...plan, faults }, workload)
     expect(early.verdict).toBe('valid')
-    expect(placeCountsOf(early.results)).toMatchObject(counts(3))
+    expect(sinkCountsOf(early.results)).toMatchObject(counts(3))
     // The first trial had the same input, so its reference run serves again.
     expect(runs).toHaveBeenCalledTimes(1)
 
@@ -116,7 +116,7 @@ describe('a service with a table of processed events', LONG, () => {
   it('is valid if it sweeps the record that lacks its result', NIGHTLY, async () => {
     const workload = service('sweeps')
     const { verdict, results } = await runTrial(crashPlan(workload), workload)
-    expect(placeCountsOf(results)).toMatchObject(counts(3))
+    expect(sinkCountsOf(results)).toMatchObject(counts(3))
     expect(verdict).toBe('valid')
   })
 })

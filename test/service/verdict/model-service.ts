@@ -20,7 +20,7 @@ import {
   sideEffectOfCall,
   sideEffectOfRow,
 } from '../../../src/service/side-effects.ts'
-import { compareRun, ownComparison } from '../../../src/service/verdict/compare-run.ts'
+import { compareRun, comparisonWithoutReferences } from '../../../src/service/verdict/compare-run.ts'
 import type { ServiceComparison } from '../../../src/service/verdict/comparison.ts'
 import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
 import { EPOCH_MS, usToMs } from '../../../src/base/time.ts'
@@ -108,14 +108,14 @@ export class World {
   }
 
   send(topic: string, value: unknown, key: string | null = null): void {
-    this.sent.push({ place: `topic ${topic}`, text: JSON.stringify(value), fields: { key, value }, time: this.now })
+    this.sent.push({ sink: `topic ${topic}`, text: JSON.stringify(value), fields: { key, value }, time: this.now })
     this.wrote(`topic ${topic}`, value)
   }
 
   call(url: string, body: unknown, headers: Record<string, string> = {}, method = 'POST'): void {
     const call = sideEffectOfCall({ method, url, headers, body: JSON.stringify(body) })
     this.sent.push({ ...call, time: this.now, process: `${this.process}` })
-    this.wrote(this.sent.at(-1)!.place, body)
+    this.wrote(this.sent.at(-1)!.sink, body)
   }
 
   refuse(sink: string | undefined, id: number | undefined, isConflict = false): void {
@@ -339,11 +339,15 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
   const { definition, trial, runs, paces } = runModel(model, deliveries, hasSinks)
   // A recording stores the comparison.
   const comparison = JSON.parse(
-    JSON.stringify((await compareRun(definition, trial, runs, model.stateCheck)) ?? ownComparison(definition, trial)),
+    JSON.stringify(
+      (await compareRun(definition, trial, runs, model.stateCheck)) ?? comparisonWithoutReferences(definition, trial),
+    ),
   ) as ServiceComparison
   const verdict = defaultVerdict(definition, trial, comparison, model)
   const findings = verdict.findings.filter(({ anomaly }) => !definition.allowed?.includes(anomaly))
-  const outcome = verdict.unchecked ? 'unknown' : (findings[0]?.anomaly ?? (verdict.incomplete ? 'unknown' : 'valid'))
+  const outcome = verdict.whyNothingChecked
+    ? 'unknown'
+    : (findings[0]?.anomaly ?? (verdict.whyPartlyChecked ? 'unknown' : 'valid'))
   const compared = { definition, run: trial, comparison, longer: runs.longer }
   return { ...verdict, ...comparison, findings, outcome, evidence: findings[0]?.evidence, paces, compared }
 }
@@ -351,7 +355,7 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
 export const outcomeOf = async (...trial: Parameters<typeof verdictOf>) => (await verdictOf(...trial)).outcome
 
 /** The most severe thing that the user is told. */
-export async function told(trial: Parameters<typeof verdictOf>): Promise<string> {
+export async function worstReportOf(trial: Parameters<typeof verdictOf>): Promise<string> {
   const { outcome, risks, warnings, counts } = await verdictOf(...trial)
   if (outcome !== 'valid') return outcome
   return risks[0]?.limit ?? (warnings.length > 0 ? 'warning' : counts.unfed ? 'not checked' : 'nothing')
@@ -362,5 +366,5 @@ export const stepIn = (sinks: readonly string[], source = 'orders', kind?: strin
   source,
   kind,
   times: {},
-  results: new Map(sinks.map(place => [place, [{ place, text: '' }]])),
+  results: new Map(sinks.map(sink => [sink, [{ sink, text: '' }]])),
 })

@@ -1,7 +1,7 @@
 /** A step that overtakes an earlier step of its entity, and a service that ignores some kinds of record. */
 import { expect, it } from 'vitest'
-import { memberOf, needsMember, ofMembers, OVERTAKEN } from './entities.ts'
-import { type Delivery, type Handler, idOf, type Model, told, upTo, verdictOf } from './model-service.ts'
+import { memberOf, needsMember, memberService, OVERTAKEN } from './member-service.ts'
+import { type Delivery, type Handler, idOf, type Model, worstReportOf, upTo, verdictOf } from './model-service.ts'
 
 const upserts: Handler = ({ n }, world) =>
   world.put('members', { ...world.get('members', memberOf(n)), key: memberOf(n), [n % 2 ? 'device' : 'plan']: 'yes' })
@@ -17,34 +17,34 @@ const rejects: Handler = (record, world) =>
   record.n % 2 === 1 && !world.get('members', memberOf(record.n))
     ? world.send('dlq', record.id)
     : needsMember(record, world)
-const LOSES = ofMembers(needsMember)
+const LOSES = memberService(needsMember)
 const DROPPED: readonly Delivery[] = [0, 1, [3, 'drop'], 2, 4, 5]
 
 it.each<[string, Model, readonly Delivery[], string]>([
   ['a lost step', LOSES, OVERTAKEN, 'overtakingSteps'],
-  ['a lost step that is in an inbox', ofMembers(withInbox, false), OVERTAKEN, 'overtakingSteps'],
+  ['a lost step that is in an inbox', memberService(withInbox, false), OVERTAKEN, 'overtakingSteps'],
   [
     'an overwritten step',
-    ofMembers(({ n }, world) => world.put('members', { key: memberOf(n), status: n % 2 })),
+    memberService(({ n }, world) => world.put('members', { key: memberOf(n), status: n % 2 })),
     OVERTAKEN,
     'overtakingSteps',
   ],
   ['a stated condition', { ...LOSES, conditions: { overtakingSteps: true } }, OVERTAKEN, 'never-handled'],
   ['a condition that is off', { ...LOSES, conditions: { overtakingSteps: false } }, OVERTAKEN, 'nothing'],
   ['the order of the file', LOSES, upTo(6), 'nothing'],
-  ['an upsert', ofMembers(upserts), OVERTAKEN, 'nothing'],
-  ['an upsert that a fault has lost', ofMembers(upserts), DROPPED, 'wrong-state'],
-  ['an older version after a newer one', ofMembers(keepsNewest, false), OVERTAKEN, 'nothing'],
-  ['a newer version that a fault has lost', ofMembers(keepsNewest, false), DROPPED, 'never-handled'],
-  ['a join', ofMembers(joins, false), OVERTAKEN, 'nothing'],
+  ['an upsert', memberService(upserts), OVERTAKEN, 'nothing'],
+  ['an upsert that a fault has lost', memberService(upserts), DROPPED, 'wrong-state'],
+  ['an older version after a newer one', memberService(keepsNewest, false), OVERTAKEN, 'nothing'],
+  ['a newer version that a fault has lost', memberService(keepsNewest, false), DROPPED, 'never-handled'],
+  ['a join', memberService(joins, false), OVERTAKEN, 'nothing'],
   [
     'a dead letter',
-    { ...ofMembers(rejects, false), sinks: { 'topic dlq': { role: 'dead-letter' } } },
+    { ...memberService(rejects, false), sinks: { 'topic dlq': { role: 'dead-letter' } } },
     OVERTAKEN,
     'deadLetters',
   ],
 ])('checks %s', async (_, model, deliveries, expected) => {
-  expect(await told([model, deliveries])).toBe(expected)
+  expect(await worstReportOf([model, deliveries])).toBe(expected)
 })
 
 it('finds a step that is overwritten by the second of the steps that it overtakes', async () => {
@@ -54,7 +54,7 @@ it('finds a step that is overwritten by the second of the steps that it overtake
     handle: ({ n }, world) => n % 4 > 1 && world.put('members', { key: memberOf(n >> 1), status: n % 4 }),
     origin: n => ({ entity: memberOf(n >> 1), isUnnamed: true, ...(n in follows && { follows: follows[n]! }) }),
   }
-  expect(await told([model, [3, 0, 2]])).toBe('overtakingSteps')
+  expect(await worstReportOf([model, [3, 0, 2]])).toBe('overtakingSteps')
 })
 
 const isWanted = (n: number): boolean => n % 4 < 2
@@ -89,5 +89,5 @@ it.each<[string, Partial<Model>, readonly Delivery[]]>([
     upTo(5),
   ],
 ])('does not take a loss for a filter if %s', async (_, changes, deliveries) => {
-  expect(await told([{ ...FILTERS, ...changes }, deliveries])).toBe('never-handled')
+  expect(await worstReportOf([{ ...FILTERS, ...changes }, deliveries])).toBe('never-handled')
 })

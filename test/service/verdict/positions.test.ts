@@ -5,13 +5,13 @@ import { msToUs } from '../../../src/base/time.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { FIRST_ID } from '../../../src/service/side-effects.ts'
 import { ConsumerAccount, type Reader } from '../../../src/service/traffic/consumer-account.ts'
-import type { AccountedRun } from '../../../src/service/verdict/positions/accounted-run.ts'
+import type { ConsumerRun } from '../../../src/service/verdict/positions/consumer-run.ts'
 import {
-  explainer,
+  findingExplainer,
   unexplainedRereads,
   unexplainedSkips,
 } from '../../../src/service/verdict/positions/check-positions.ts'
-import { whyAtEnd } from '../../../src/service/verdict/positions/late-beginnings.ts'
+import { whyStartedAtEnd } from '../../../src/service/verdict/positions/skipped-records.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
 
 const [P0, P1, TABLE, REPLIES] = ['orders-0', 'orders-1', 'prices-0', 'replies-0']
@@ -23,7 +23,7 @@ const OFFSETS = [0, 1, 2]
 class Run {
   private time = 0
   readonly account = new ConsumerAccount(() => this.time)
-  private readonly writes: AccountedRun['writes'][number][] = []
+  private readonly writes: ConsumerRun['writes'][number][] = []
   private readonly history: Operation[] = []
   private reader!: Reader
   private group = ''
@@ -92,7 +92,7 @@ class Run {
     return this
   }
 
-  get accounted(): AccountedRun {
+  get accounted(): ConsumerRun {
     const { account, writes, history, usuallyCommits } = this
     const records = (name: string) =>
       OFFSETS.map(offset => ({ offset, id: name in FIRST ? FIRST[name]! + offset : '' }))
@@ -168,7 +168,7 @@ describe('a partition that a commit leaves out', () => {
 
   it('becomes the cause of a duplicate, unlike a crash before the commit', () => {
     const finding = { anomaly: 'handled-twice', title: '', records: [{ topic: 'orders', partition: 0, offset: 1 }] }
-    const causeIn = (run: Run) => serviceEvidence(explainer(takeOver(run).accounted)(finding)).account?.cause
+    const causeIn = (run: Run) => serviceEvidence(findingExplainer(takeOver(run).accounted)(finding)).account?.cause
     expect([begin().write(P0).commit(P1), begin().write(P0)].map(causeIn)).toEqual([
       'commit-omits-partition',
       undefined,
@@ -243,6 +243,6 @@ describe('a consumer that begins at the end', () => {
     ['new group id', run => run.commit(P0, 2).start('shop-7f3a')],
   ])('has the reason: %s', (reason, goOn) => {
     const run = goOn(new Run().start().read(P0)).assign(P0, -1).fetch(P0, 3)
-    expect(whyAtEnd(run.accounted, run.account.readings.at(-1)!).text).toContain(reason)
+    expect(whyStartedAtEnd(run.accounted, run.account.readings.at(-1)!).text).toContain(reason)
   })
 })

@@ -10,10 +10,10 @@ import {
 
 /** Each word has an instance, or `_` for none, and then `+` if it accepts, `?` if it does nothing, or its refusal. */
 const attempts = (words: string, isRequest = true): Attempt[] =>
-  (words.match(/\S+/g) ?? []).map(([place, outcome], id) => ({
+  (words.match(/\S+/g) ?? []).map(([receiver, outcome], id) => ({
     id,
     kind: 'orders',
-    place: place === '_' ? undefined : place,
+    receiver: receiver === '_' ? undefined : receiver,
     isRequest,
     time: id,
     isAccepted: outcome === '+',

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { LOAD_BALANCER } from '../../../src/service/requests/load-balancer.ts'
 import { SENT_REQUESTS } from '../../../src/service/requests/sent-requests.ts'
-import { NO_OBJECTION, RECOVERY_VERDICT } from '../../../src/service/verdict/progress/recovery.ts'
+import { NO_RECOVERY_PROBLEM, RECOVERY_VERDICT } from '../../../src/service/verdict/progress/recovery.ts'
 import { type Delivery, type Model, outcomeOf, requestOf } from './model-service.ts'
 import { wholeVerdict } from './whole-verdict.ts'
 
@@ -26,7 +26,7 @@ it.each<[string, number, string | undefined, Partial<Model>, string]>([
   const outside = new Map()
   SENT_REQUESTS.of(outside).set(1, requestOf(1, status).request!)
   LOAD_BALANCER.of(outside).ports.set('model', new Set([8080]))
-  if (recovered !== undefined) RECOVERY_VERDICT.set(outside, { ...NO_OBJECTION, recovered: [recovered] })
+  if (recovered !== undefined) RECOVERY_VERDICT.set(outside, { ...NO_RECOVERY_PROBLEM, recovered: [recovered] })
   const { verdict, reasonCode } = await wholeVerdict({ model, deliveries: [0, [1, 'drop']] }, '', outside)
   expect(reasonCode ?? verdict).toBe(expected)
 })

@@ -1,6 +1,6 @@
 /** Tests that two sinks must go on sharing a value that differs from run to run. */
 import { describe, expect, it } from 'vitest'
-import { type Delivery, type Handler, type Model, told, upTo, verdictOf } from './model-service.ts'
+import { type Delivery, type Handler, type Model, worstReportOf, upTo, verdictOf } from './model-service.ts'
 
 const SIX = upTo(6)
 const DOWN = SIX.map((n): Delivery => (n === 2 ? [n, 'down'] : n))
@@ -16,14 +16,16 @@ describe('a value that is not compared', () => {
   const drawsAgain = vouchers((stored, fresh, fault) => (fault ? fresh : stored))
 
   it('must be equal in two sinks that share it without faults', async () => {
-    expect(await told([vouchers(stored => stored), DOWN])).toBe('nothing')
+    expect(await worstReportOf([vouchers(stored => stored), DOWN])).toBe('nothing')
     expect((await verdictOf(drawsAgain, DOWN)).risks).toMatchObject([{ limit: 'mismatchedValues', amount: 1 }])
-    expect(await told([{ ...drawsAgain, limits: { mismatchedValues: 0 } }, DOWN])).toBe('limit-exceeded')
+    expect(await worstReportOf([{ ...drawsAgain, limits: { mismatchedValues: 0 } }, DOWN])).toBe('limit-exceeded')
   })
 
   it('may differ if it does without faults, or if it is ignored', async () => {
-    expect(await told([vouchers((_, fresh) => fresh), DOWN])).toBe('nothing')
-    expect(await told([{ ...drawsAgain, sinks: { 'table vouchers': { ignore: ['code'] } } }, DOWN])).toBe('nothing')
+    expect(await worstReportOf([vouchers((_, fresh) => fresh), DOWN])).toBe('nothing')
+    expect(await worstReportOf([{ ...drawsAgain, sinks: { 'table vouchers': { ignore: ['code'] } } }, DOWN])).toBe(
+      'nothing',
+    )
   })
 
   it('may differ if it belongs to the instance', async () => {
@@ -32,7 +34,7 @@ describe('a value that is not compared', () => {
       world.put('vouchers', { key: id, instance })
       world.send('mails', { id, instance: fault ? world.random() : instance })
     }
-    expect(await told([{ handle }, DOWN])).toBe('nothing')
+    expect(await worstReportOf([{ handle }, DOWN])).toBe('nothing')
   })
 
   it.each([
@@ -45,6 +47,9 @@ describe('a value that is not compared', () => {
       world.put('orders', { key, id })
       world.put('lines', { key: id, order: fault ? first + other : key })
     }
-    expect([await told([{ handle }, SIX]), await told([{ handle }, DOWN])]).toEqual(['nothing', expected])
+    expect([await worstReportOf([{ handle }, SIX]), await worstReportOf([{ handle }, DOWN])]).toEqual([
+      'nothing',
+      expected,
+    ])
   })
 })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { stepWrites } from '../../../src/service/observation/step-writes.ts'
 import { compareRun } from '../../../src/service/verdict/compare-run.ts'
-import { checkedParts } from '../../../src/trial/users/place-counts.ts'
+import { checkedParts } from '../../../src/trial/users/sink-counts.ts'
 import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
 const TWELVE = upTo(12)

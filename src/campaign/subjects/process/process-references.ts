@@ -23,7 +23,7 @@ import { commitsRarely } from './record-waits.ts'
 import { ReferenceCache } from './reference-cache.ts'
 import { seedsOf } from '../../../service/feeds/seeds.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
-import { hasFailed } from '../../../service/verdict/trial-references.ts'
+import { isFailedRun } from '../../../service/verdict/trial-references.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
 import { scaledTimeout } from './wait-limits.ts'
 import type { TracedReference } from '../../../trial/running-trial.ts'
@@ -127,7 +127,7 @@ export class ProcessReferences {
     if ((this.baseline ?? this.parallel) !== undefined) return
     this.parallel = parallel
     void parallel.run(source, plannedInput(source)).then(run => {
-      if (run === undefined || hasFailed(run.observation) || this.parallel === undefined) return
+      if (run === undefined || isFailedRun(run.observation) || this.parallel === undefined) return
       this.baseline = { ...run, source }
       this.repeated = parallel.run(source, repetitionOf(this.baseline))
     })

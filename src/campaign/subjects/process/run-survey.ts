@@ -5,7 +5,7 @@
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { runSubjects } from '../core/run-subjects.ts'
-import { placeCountsOf } from '../../../trial/users/place-counts.ts'
+import { sinkCountsOf } from '../../../trial/users/sink-counts.ts'
 import { canIsolate } from '../../../service/runtime/process/network/choose-network.ts'
 import { knowsCallers } from '../../../service/runtime/process/network/fixed-ports.ts'
 import { isOwnTopic } from '../../../service/definition/sinks.ts'
@@ -43,7 +43,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
   const run = runs.at(-1)
   const baseline = run?.baseline
   const failure = run && failuresOf(run)[0]
-  const { places = [], state = [], filtered } = (run && placeCountsOf(run.result.results)) ?? {}
+  const { places = [], state = [], filtered } = (run && sinkCountsOf(run.result.results)) ?? {}
   const { reads = new Set<string>(), writes = [], groups = [] } = run?.topics ?? {}
   const rejections = run ? [...rejectedFeeds(run.checkedRecords, SIDE_EFFECTS.in(run.outside))] : []
   const rejected = rejections.map(([feed]) => feed)

@@ -13,12 +13,12 @@ const RETRIES = /^topic .*retr(?:y|ies)/i
 const MAX_QUOTED = 300
 
 /** Describes the error that a row of a log table records. A status such as `DECLINED` is an ordinary result. */
-function errorIn({ place, row = {} }: SideEffect): string | undefined {
+function errorIn({ sink, row = {} }: SideEffect): string | undefined {
   const columns = Object.entries(row)
   const found =
     columns.find(([name, value]) => ERROR_COLUMN.test(name) && typeof value === 'string' && !NO_ERROR.test(value)) ??
     columns.find(([name, value]) => SUCCESS_COLUMN.test(name) && (value === false || value === 0))
-  return found && `${place} with ${found[0]} ${shortened(String(found[1]).replace(/\s+/g, ' '), MAX_QUOTED)}`
+  return found && `${sink} with ${found[0]} ${shortened(String(found[1]).replace(/\s+/g, ' '), MAX_QUOTED)}`
 }
 
 /**
@@ -27,9 +27,9 @@ function errorIn({ place, row = {} }: SideEffect): string | undefined {
  */
 function failureIn(traces: readonly SideEffect[]): string | undefined {
   // A dead letter decides alone, since a row in an inbox or a record in a retry topic may have come before it.
-  const deadLetter = traces.find(({ place }) => place.startsWith('topic ') && isNamedDeadLetterTopic(place))
-  const failures = traces.map(trace => (RETRIES.test(trace.place) ? trace.place : errorIn(trace)))
-  return deadLetter?.place ?? (failures.includes(undefined) ? undefined : failures[0])
+  const deadLetter = traces.find(({ sink }) => sink.startsWith('topic ') && isNamedDeadLetterTopic(sink))
+  const failures = traces.map(trace => (RETRIES.test(trace.sink) ? trace.sink : errorIn(trace)))
+  return deadLetter?.sink ?? (failures.includes(undefined) ? undefined : failures[0])
 }
 
 type FedRecords = readonly { readonly id: number; readonly topic: string }[]

@@ -3,7 +3,7 @@
  * them, so the sweep cannot aim at them. The trial that sees one repeats its run with a fault at that write.
  */
 import { withHost } from '../../../../workloads/injection/point-survey.ts'
-import { fitsPoint, type InjectionPoint, withoutPlace } from '../../../config/injection-point.ts'
+import { fitsPoint, type InjectionPoint, basePointName } from '../../../config/injection-point.ts'
 import type { FoundRisk } from '../../../plan/conditions/broken-kinds.ts'
 import { type Execute, finishedRun } from '../../../plan/conditions/risk-search.ts'
 import type { RunList } from '../../../plan/conditions/run-list.ts'
@@ -69,7 +69,7 @@ export class ErrorPaths {
   async test(testing: Testing): Promise<void> {
     const { points, faults, list, execute, onRisk, facts } = testing
     const usual = points.map(({ name, protocol, scope = '//*' }) =>
-      withoutPlace(protocol === 'http' ? withHost(name, scope) : name),
+      basePointName(protocol === 'http' ? withHost(name, scope) : name),
     )
     const writes = [...this.seen.values()].filter(({ point }) => !usual.some(one => fitsPoint(point, one)))
     for (const [at, write] of writes.entries())

@@ -53,7 +53,7 @@ export async function examine(workload: Workload, options: SurveyOptions): Promi
  */
 function isHalfWorking(observed: Observed): boolean {
   const { records, failedStatements, service } = observed
-  const isDeclared = ({ place }: { readonly place: string }): boolean => place in service!.definition.sinks
+  const isDeclared = ({ sink }: { readonly sink: string }): boolean => sink in service!.definition.sinks
   const isRejected = (record: ObservedRecord): boolean =>
     record.sideEffects.length > 0 && !hasSideEffects(record) && !record.sideEffects.some(isDeclared)
   return (

@@ -11,7 +11,7 @@ import { shapeOfLine } from './whole-error.ts'
 /** The tables that stayed empty. A table that a service has cleared, such as an outbox, is not among them. */
 export function emptyTables({ tables, state, records, readTables, outside }: Observed) {
   const used = new Set([
-    ...state.map(({ place }) => tableOf(place)),
+    ...state.map(({ sink }) => tableOf(sink)),
     ...ROW_WRITES.in(outside).committed.flatMap(({ table, hasChanged }) => (hasChanged ? table : [])),
   ])
   // Without input, all tables stay empty.

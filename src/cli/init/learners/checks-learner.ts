@@ -82,7 +82,7 @@ export class ChecksLearner implements Learner {
       const singles = before.records.filter(({ entity, isFiltered }) => entity === undefined && !isFiltered)
       const ids = new Set(singles.flatMap(one => (one.topic === topic ? one.id : [])))
       const done = after.records.filter(one => one.topic === topic && ids.has(one.id) && hasSideEffects(one))
-      const hasFailures = done.some(({ sideEffects }) => sideEffects.every(({ place }) => isForFailures(place)))
+      const hasFailures = done.some(({ sideEffects }) => sideEffects.every(({ sink }) => isForFailures(sink)))
       if (ids.size === 0 || done.length < ids.size || hasFailures) continue
       this.late.add(topic)
       this.buffered.set(topic, done)

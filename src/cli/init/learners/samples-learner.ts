@@ -2,7 +2,7 @@
  * Decides what becomes of the user's samples that have no result, although others of their topic have one. If the
  * service ignores them, the feed gets `filtered: true`. Only the samples that it rejects are left out.
  */
-import type { PlaceCounts } from '../../../../checkers/contract.ts'
+import type { SinkCounts } from '../../../../checkers/contract.ts'
 import type { Draft, DraftFeed, Learner, Observed, ObservedRecord, Proposal } from '../draft.ts'
 import { hasSideEffects, named, workingTopics } from '../progress.ts'
 import { entitiesOf } from '../records/draft-entities.ts'
@@ -23,7 +23,7 @@ export function withFiltered(draft: Draft, topics: readonly string[]): Draft | u
 }
 
 /** Names the samples that the verdict of a run has accepted as filtered. If it counts none, the try tells them. */
-export function filteredFacts(filtered: PlaceCounts['filtered'], observed?: Observed): readonly string[] {
+export function filteredFacts(filtered: SinkCounts['filtered'], observed?: Observed): readonly string[] {
   const ofTry = observed?.records.flatMap(one => (one.isFiltered ? `sample ${one.sample} of ${one.topic}` : []))
   const names = filtered === undefined ? [...new Set(ofTry)] : Object.keys(filtered)
   const samples = named(names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })))

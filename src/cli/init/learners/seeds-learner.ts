@@ -118,10 +118,9 @@ function createdTables(draft: Draft, feed: DraftFeed, { records, state }: Observ
   const inserted = own.flatMap(({ sideEffects }) => sideEffects.filter(({ seeded }) => seeded === undefined))
   const seeded = tablesOf(draft).map(plainTable)
   const ofEntities = state.filter(
-    ({ place, text }) =>
-      !seeded.includes(tableOf(place)) && own.some(({ entity }) => entity && hasNumber(text, entity)),
+    ({ sink, text }) => !seeded.includes(tableOf(sink)) && own.some(({ entity }) => entity && hasNumber(text, entity)),
   )
-  return [...inserted, ...ofEntities].flatMap(({ place }) => (isStored(place) ? plainTable(parseSink(place).name) : []))
+  return [...inserted, ...ofEntities].flatMap(({ sink }) => (isStored(sink) ? plainTable(parseSink(sink).name) : []))
 }
 
 /** The probe sends a later step by itself, and so finds that it needs the row of its entity. */

@@ -36,7 +36,7 @@ function patternsOf({ keys, claims }: Observed, records: Observed['records']): r
   const keysWithIds = keys.filter(({ text }) =>
     records.some(({ id, entity = id }) => hasNumber(text, id) || hasNumber(text, entity)),
   )
-  const places = [...new Set(keysWithIds.map(({ place }) => place))].filter(place => !claims.has(place))
+  const places = [...new Set(keysWithIds.map(({ sink }) => sink))].filter(place => !claims.has(place))
   return places.map(place => place.replace(/^key /, ''))
 }
 

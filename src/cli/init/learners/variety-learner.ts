@@ -78,7 +78,7 @@ export class VarietyLearner implements Learner {
 }
 
 const placesIn = ({ records }: Observed): ReadonlySet<string> =>
-  new Set(records.flatMap(({ sideEffects }) => sideEffects.map(({ place }) => place)))
+  new Set(records.flatMap(({ sideEffects }) => sideEffects.map(({ sink }) => sink)))
 
 /** Tells whether the service does as much with the varied records as it did before. */
 function isAsGood(now: Observed, before: Observed): boolean {

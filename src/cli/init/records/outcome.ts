@@ -63,11 +63,11 @@ export const isForFailures = (name: string): boolean => DEAD_LETTER.test(name) |
 /** Returns the sinks of the service's regular work, leaving out dead letters and reports of errors. */
 export function regularPlaces(topic: string, { sideEffects, error, replyPlaces = [] }: Outcome): readonly string[] {
   const quoted = error === undefined ? undefined : JSON.stringify(error.replace(/^\w*Error: /, '')).slice(1, -1)
-  const isRegular = ({ place, text }: SideEffect): boolean =>
-    !(error !== undefined && [`topic ${REPLIES}`, ...replyPlaces].includes(place)) &&
+  const isRegular = ({ sink, text }: SideEffect): boolean =>
+    !(error !== undefined && [`topic ${REPLIES}`, ...replyPlaces].includes(sink)) &&
     !(quoted !== undefined && quoted.length > 8 && text.includes(quoted.slice(0, 40))) &&
-    (isForFailures(topic) || !isForFailures(place))
-  return [...new Set(sideEffects.filter(isRegular).map(({ place }) => place))]
+    (isForFailures(topic) || !isForFailures(sink))
+  return [...new Set(sideEffects.filter(isRegular).map(({ sink }) => sink))]
 }
 
 /**
@@ -75,7 +75,7 @@ export function regularPlaces(topic: string, { sideEffects, error, replyPlaces =
  */
 export function hasEffect(topic: string, outcome: Outcome): boolean {
   const regular = regularPlaces(topic, outcome)
-  const isDeadLetter = outcome.sideEffects.some(({ place }) => !regular.includes(place) && DEAD_LETTER.test(place))
+  const isDeadLetter = outcome.sideEffects.some(({ sink }) => !regular.includes(sink) && DEAD_LETTER.test(sink))
   return regular.length > 0 && !outcome.isFatal && !isDeadLetter
 }
 
@@ -98,13 +98,13 @@ export function needsNoRow(topic: string, table: string, withRow: Outcome, outco
   const { sideEffects, error, writes } = outcome
   const resultsOf = (one: Outcome): string =>
     one.sideEffects
-      .map(({ place, text }) => `${place} ${text}`.replace(UUID_OR_TIME, '').replaceAll(String(one.id), ''))
+      .map(({ sink, text }) => `${sink} ${text}`.replace(UUID_OR_TIME, '').replaceAll(String(one.id), ''))
       .sort()
       .join()
   // A service may reply in the same sink that the row is missing.
   const takesOtherPath = [...outcome.coverage].some(one => typeof one === 'number' && !withRow.coverage.has(one))
   const isCreated = sideEffects.some(
-    ({ place }) => tableOf(place) === tableOf(sinkName('table', table.replaceAll('"', ''))),
+    ({ sink }) => tableOf(sink) === tableOf(sinkName('table', table.replaceAll('"', ''))),
   )
   return (
     rankOf(topic, outcome) >= WORKING_RANK &&
@@ -122,8 +122,8 @@ export const WORKING_RANK = 1000
 export function rankOf(topic: string, outcome: Outcome): number {
   const { sideEffects, error, writes } = outcome
   const regular = regularPlaces(topic, outcome)
-  const countAt = (place: string): number => sideEffects.filter(one => one.place === place).length
-  const hasFailed = sideEffects.some(({ place, text }) => !regular.includes(place) || FAILED_VALUE.test(text))
+  const countAt = (place: string): number => sideEffects.filter(one => one.sink === place).length
+  const hasFailed = sideEffects.some(({ sink, text }) => !regular.includes(sink) || FAILED_VALUE.test(text))
   // A record that gets as far as a missing table is right, and the next run must show what the database lacks.
   const isOnItsWay = error === undefined ? writes > 0 && !hasFailed : isMissingTable(outcome.errorCode)
   if (!hasEffect(topic, outcome)) return regular.length + Number(isOnItsWay)

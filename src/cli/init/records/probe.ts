@@ -97,7 +97,7 @@ export class Probe implements ServiceProbe {
     this.running?.statements.push(statement)
     const [place, text] = [placeOf(statement), statement.sql]
     if (place !== undefined) this.noteLate(text)
-    if (place && statement.rows > 0 && (!this.tables || statement.place)) this.sent.push({ place, text })
+    if (place && statement.rows > 0 && (!this.tables || statement.place)) this.sent.push({ sink: place, text })
   }
 
   produced(record: SideEffect): void {
@@ -308,9 +308,9 @@ export class Probe implements ServiceProbe {
     const { previous } = this
     const sideEffects = this.sideEffectsOf(running)
     // A field that names a topic must be the same in all records.
-    const topics = sideEffects.filter(({ place }) => place.startsWith('topic ') && idsIn(place).has(id))
+    const topics = sideEffects.filter(({ sink }) => sink.startsWith('topic ') && idsIn(sink).has(id))
     const names = [...experiment.shape].flatMap(([path, field]) =>
-      field.is === 'text' && topics.some(({ place }) => place.includes(String(leafValue(field, id))))
+      field.is === 'text' && topics.some(({ sink }) => sink.includes(String(leafValue(field, id))))
         ? { path, options: [/reply/i.test(path) ? REPLIES : field.template.replace(/-?\{id\}/g, '') || '7'] }
         : [],
     )
@@ -338,7 +338,7 @@ export class Probe implements ServiceProbe {
         ...written,
         ...this.allSent()
           .slice(from.sent)
-          .map(({ place }) => place),
+          .map(({ sink }) => sink),
       ].filter(place => !isForFailures(place)).length,
       error: refused?.get('M') ?? caught ?? fatal ?? (logged && textOf(logged)),
       errorCode: refused?.get('C'),
@@ -352,7 +352,7 @@ export class Probe implements ServiceProbe {
     const hasWritten = statements.some(({ error, rows, sql }) => !error && (rows > 0 || /^\s*call/i.test(sql)))
     const rows = hasWritten ? (this.tables?.rowsWith(id) ?? []) : seeded
     const added = rows.filter(row => !seeded.some(({ text }) => text === row.text))
-    const deleted = seeded.filter(({ place }) => !rows.some(row => row.place === place))
+    const deleted = seeded.filter(({ sink }) => !rows.some(row => row.sink === sink))
     return [...sent, ...added, ...deleted].filter(({ text }) => idsIn(text).has(id))
   }
 

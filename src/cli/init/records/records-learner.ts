@@ -131,8 +131,7 @@ export class RecordsLearner implements Learner {
     const learned = this.learned.get(topic)
     if (learned === undefined || learned.hasEffect || worksAsLaterStep(topic, observed)) return false
     const { error, sideEffects: known } = learned.outcome
-    const isRegular = ({ place }: SideEffect): boolean =>
-      !isForFailures(place) && !known.some(one => one.place === place)
+    const isRegular = ({ sink }: SideEffect): boolean => !isForFailures(sink) && !known.some(one => one.sink === sink)
     const own = observed.records.filter(one => one.topic === topic && one.entity === undefined && !one.isFiltered)
     return error !== undefined || own.length === 0 || !own.every(({ sideEffects }) => sideEffects.some(isRegular))
   }
@@ -233,7 +232,7 @@ export class RecordsLearner implements Learner {
     const working = draft.feeds.flatMap(({ topic }) => (this.learned.get(topic)?.hasEffect ? topic : []))
     const queries = working.filter(topic => {
       const { onlyReads, sideEffects } = this.learned.get(topic)!.outcome
-      return onlyReads && sideEffects.every(({ place }) => place === `topic ${REPLIES}`)
+      return onlyReads && sideEffects.every(({ sink }) => sink === `topic ${REPLIES}`)
     })
     if (queries.length === working.length) return draft
     this.queries.push(...queries)
@@ -273,7 +272,7 @@ export class RecordsLearner implements Learner {
       return feedOf(feed.topic, planOf(learned, feed.records))
     })
     const written = all.flatMap(({ outcome }) =>
-      outcome.sideEffects.flatMap(({ place }) => /^topic (.*)/.exec(place)?.[1] ?? []),
+      outcome.sideEffects.flatMap(({ sink }) => /^topic (.*)/.exec(sink)?.[1] ?? []),
     )
     const common = new FeedCode(new Map(kinds.flatMap(({ shape }) => [...shape])))
     const [learned, given] = [common.responses(), this.responses?.given]
@@ -286,7 +285,7 @@ export class RecordsLearner implements Learner {
   private lacking(topic: string): readonly string[] {
     const { outcome, shape } = this.learned.get(topic) ?? {}
     const fields = [...(outcome?.reads ?? [])].map(shownPath)
-    const places = [...new Set(outcome?.sideEffects.map(({ place }) => place))]
+    const places = [...new Set(outcome?.sideEffects.map(({ sink }) => sink))]
     const value = shape && new FeedCode(shape).fields([])['value']!.replace(/,\n\s*(?=[\]}])|\n\s*/g, ' ')
     return [
       `No record of ${topic} was found that has a side effect.`,
@@ -302,7 +301,7 @@ export class RecordsLearner implements Learner {
 /** The probe sends a record without the steps before it, so the try knows better if only later steps have results. */
 function worksAsLaterStep(topic: string, observed: Observed): boolean {
   const own = observed.records.filter(one => one.topic === topic)
-  const sinks = own.flatMap(({ sideEffects, changed = [] }) => [...sideEffects.map(({ place }) => place), ...changed])
+  const sinks = own.flatMap(({ sideEffects, changed = [] }) => [...sideEffects.map(({ sink }) => sink), ...changed])
   // If later steps only report failures, the service should probably not have ignored the first one.
   const mayIgnore = !sinks.every(isForFailures)
   return (

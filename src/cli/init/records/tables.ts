@@ -82,7 +82,7 @@ export class Tables {
       return `select '${place}' as place, to_json(t.*)::text as text from ${name} t where (t.*)::text like '%${id}%'`
     })
     const rows = selects.length === 0 ? [] : (this.query(selects.join(' union all ')) ?? [])
-    return rows.map(({ place, text }) => ({ place: String(place), text: String(text) }))
+    return rows.map(({ place, text }) => ({ sink: String(place), text: String(text) }))
   }
 
   /** @returns a function that removes the row again, or undefined if the row was refused or already exists */

@@ -154,7 +154,7 @@ async function confirm(
     const working = workingTopics(observed)
     const sent = [...SENT_REQUESTS.in(observed.outside).values()]
     const inKafka = new Set(
-      observed.sideEffects.flatMap(({ place, text }) => (place.startsWith('topic ') ? [...idsIn(text)] : [])),
+      observed.sideEffects.flatMap(({ sink, text }) => (sink.startsWith('topic ') ? [...idsIn(text)] : [])),
     )
     // Routes take turns, in the order of the definition.
     const names = [...new Set(sent.map(({ route }) => route))]

@@ -234,7 +234,7 @@ export class Collections {
 }
 
 /** Identifies a document by the record ids that it contains, or else by its `_id`. */
-const identityOf = ({ place, text, name }: SideEffect): string => `${place} ${[...idsIn(text)].join() || name}`
+const identityOf = ({ sink, text, name }: SideEffect): string => `${sink} ${[...idsIn(text)].join() || name}`
 
 /** Masks generated ObjectIds, whose random digits could be mistaken for the id of a record. */
 function withoutGeneratedIds(value: unknown, startMs: Millis): unknown {

@@ -12,7 +12,7 @@ import { missedSinks } from '../../baseline/required-sinks.ts'
 import { baselineFor } from '../../baseline/shared-steps.ts'
 import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
-import { type AccountedStep, accountOfRepeat } from '../accounting/account-for-steps.ts'
+import { type AccountedStep, categoryOfRepeat } from '../accounting/account-for-steps.ts'
 import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
 import type { ServiceComparison, StateResult } from '../comparison.ts'
 import type { DefaultVerdict } from '../default-verdict.ts'
@@ -141,7 +141,7 @@ function shiftedTimes(steps: readonly AccountedStep[], { state }: ServiceCompari
 function mostCopies(checked: CheckedRun, { state }: ServiceComparison): readonly Damage[] {
   const all = checked.steps.flatMap(step =>
     step.repeats
-      .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(accountOfRepeat(repeat, checked)))
+      .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(categoryOfRepeat(repeat, checked)))
       .map(({ sink, effects: { length }, expected }): Damage => {
         const text = `the id ${step.id} is ${length} times in ${withoutCredentials(sink)}`
         const damage = { limit: 'copies', amount: length - expected, step, text } as const

@@ -79,7 +79,7 @@ function replacesNewer(record: SideEffect, ignore: readonly string[], all: reado
   if (record.replaces === undefined) return false
   const own = contentOf(record, ignore)
   const ofKey = all
-    .filter(({ place, replaces }) => place === record.place && replaces === record.replaces)
+    .filter(({ sink, replaces }) => sink === record.sink && replaces === record.replaces)
     .map(one => contentOf(one, ignore))
   return ofKey.at(-1) === own && [...new Set(ofKey)].at(-1) !== own
 }

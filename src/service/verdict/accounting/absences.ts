@@ -7,7 +7,7 @@
 import type { AbsenceReason } from '../../../../checkers/sinks.ts'
 import { count } from '../../../base/words.ts'
 import { withoutCredentials } from '../../definition/sinks.ts'
-import { type CheckedStep, settingsName } from '../ids/check-ids.ts'
+import { type CheckedStep, sinkEntryName } from '../ids/check-ids.ts'
 import type { ServiceComparison } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 
@@ -37,7 +37,7 @@ function whyAbsent(step: CheckedStep, sink: string, checked: CheckedRun, compari
   if (deadLetters.length > 0)
     return deadLetters.every(topic => baseline.topicsWithoutRole?.includes(topic)) ? 'unexplained' : 'dead-lettered'
   if (outcome === 'late' || outcome === 'pending' || comparison.exceptions.late?.[id]?.includes(sink)) return 'late'
-  const allowed = [...definition.allowed, ...sinks.of(settingsName(sink, baseline)).allowed]
+  const allowed = [...definition.allowed, ...sinks.of(sinkEntryName(sink, baseline)).allowed]
   return outcome === 'lost' || allowed.includes('never-handled') ? 'lost' : 'unexplained'
 }
 
@@ -56,7 +56,7 @@ function isNotExpected(
   if (exceptions.ignored?.[id] !== undefined) return true
   if (exceptions.withoutId?.includes(id) && !run.intermediate.has(sink)) return true
   // A reference run has the same input and no faults. If the sink ends in the same state there, nothing is missing.
-  const compared = sinks.endpointOf(run.effects.find(({ place }) => place === sink)?.seeded?.sink ?? sink)
+  const compared = sinks.endpointOf(run.effects.find(effect => effect.sink === sink)?.seeded?.sink ?? sink)
   return (
     state?.coverage.some(one => one.sink === compared && one.method !== undefined) === true &&
     !state.differences.some(({ place }) => place === compared)
@@ -64,7 +64,7 @@ function isNotExpected(
 }
 
 /** Returns the reason for an unknown verdict, or undefined if every absence is explained. */
-export function whyUnaccounted(absences: readonly Absence[], isFaultFree = false): string | undefined {
+export function whyAbsenceIsUnexplained(absences: readonly Absence[], isFaultFree = false): string | undefined {
   const unexplained = absences.filter(({ reason }) => reason === 'unexplained')
   const [first] = unexplained
   if (first === undefined) return undefined

@@ -6,14 +6,14 @@
  * got a 200 and has no row, and is `unexcused`. If no finding names that request, the trial cannot be valid.
  */
 import { invariant } from '../../../base/assert.ts'
-import type { PlaceCounts } from '../../../../checkers/contract.ts'
+import type { SinkCounts } from '../../../../checkers/contract.ts'
 import { STEP_EXCEPTIONS, type StepException } from '../../../../checkers/exceptions.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { withoutHarmlessRepeats } from '../../observation/call-effects.ts'
 import type { Absence } from './absences.ts'
 import type { CheckedStep, RepeatedEffect } from '../ids/check-ids.ts'
 import { type CheckedRun, reportedSteps } from '../ids/id-findings.ts'
-import { NEW_GROUP } from '../ids/record-findings.ts'
+import { SKIPPED_BY_NEW_GROUP } from '../ids/record-findings.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 
 export interface AccountedStep extends CheckedStep {
@@ -36,7 +36,7 @@ const FOR_LACK = {
   'guessed-dead-letter': ({ deadLetters }, { sinks }) => deadLetters.length > 0 && !sinks.areDeclared,
   'allowed-loss': ({ outcome, resetTo }, { definition: { allowed } }) =>
     outcome === 'accepted' ||
-    (outcome === 'lost' && allowed.includes(resetTo === undefined ? 'never-handled' : NEW_GROUP)),
+    (outcome === 'lost' && allowed.includes(resetTo === undefined ? 'never-handled' : SKIPPED_BY_NEW_GROUP)),
   late: ({ outcome }) => outcome === 'late',
   'without-id': ({ outcome, hasResult, results }) => outcome === 'handled' && hasResult && results.size === 0,
   'not-expected': ({ outcome, isRequired }) => outcome === 'handled' && isRequired,
@@ -51,7 +51,10 @@ function accountOfLack(step: CheckedStep, checked: CheckedRun): Account {
   return entries.find(([, applies]) => applies(step, checked))?.[0] ?? 'unexcused'
 }
 
-export function accountOfRepeat({ sink, isAllowed, isCopy }: RepeatedEffect, { definition, run }: CheckedRun): Account {
+export function categoryOfRepeat(
+  { sink, isAllowed, isCopy }: RepeatedEffect,
+  { definition, run }: CheckedRun,
+): Account {
   if (run.intermediate.has(sink)) return 'intermediate-repeat'
   if (isCopy === true) return 'equal-copy'
   if (!definition.defaultCheck) return 'own-check'
@@ -78,7 +81,7 @@ export function accountForSteps(checked: CheckedRun, absences: readonly Absence[
     const accounts = [
       ...(isComplete ? [] : [accountOfLack(step, checked)]),
       step.exception,
-      ...repeats.map(repeat => accountOfRepeat(repeat, checked)),
+      ...repeats.map(repeat => categoryOfRepeat(repeat, checked)),
       ...accountsOfHarmlessRepeats(step),
     ]
     invariant(
@@ -89,7 +92,7 @@ export function accountForSteps(checked: CheckedRun, absences: readonly Absence[
   })
 }
 
-export function countSteps(steps: readonly AccountedStep[]): Pick<PlaceCounts, 'steps' | 'copies' | 'filtered'> {
+export function countSteps(steps: readonly AccountedStep[]): Pick<SinkCounts, 'steps' | 'copies' | 'filtered'> {
   const counts = [...groupBy(steps, ({ account }) => account)].map(([account, { length }]) => [account, length])
   const copies = steps
     .flatMap(({ repeats }) => repeats.filter(({ isCopy }) => isCopy))

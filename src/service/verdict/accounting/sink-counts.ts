@@ -2,21 +2,21 @@
  * Computes the counts and warnings that accompany a verdict: how many steps (input records and requests) have reached
  * each sink, why the others have not, and which sinks the trial could not check.
  */
-import type { Note, PlaceCounts } from '../../../../checkers/contract.ts'
+import type { Note, SinkCounts } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { hostOf, sinkName } from '../../../base/sink-name.ts'
 import { isOwnTopic } from '../../definition/sinks.ts'
 import type { Absence } from './absences.ts'
 import type { ServiceComparison, StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
-import { acceptingLine, differenceText } from '../state/state-findings.ts'
+import { suggestedSinksEntry, differenceText } from '../state/state-findings.ts'
 import { count } from '../../../base/words.ts'
 
 /** HTTP calls are counted by their host, because paths may differ for each record. */
 export function countSinks(
   { definition, run, steps, baseline, sinks }: CheckedRun,
   absences: readonly Absence[],
-): PlaceCounts {
+): SinkCounts {
   const required = steps.filter(({ isRequired }) => isRequired)
   const expected = absences.filter(({ reason }) => reason !== 'not-expected')
   const reasons = new Map(expected.map(({ id, sink, reason }) => [`${id} ${hostOf(sink)}`, reason]))
@@ -134,7 +134,7 @@ function uncheckedReaders({ run, baseline }: CheckedRun): readonly Note[] {
 
 /** Warns of entries of `sinks` that match nothing, because a misspelled sink would otherwise seem to be checked. */
 function unmatchedEntries({ definition, run, baseline, sinks }: CheckedRun): readonly Note[] {
-  const seen = [...baseline.used, ...run.state.map(({ place }) => place), ...run.writes.map(({ sink }) => sink)]
+  const seen = [...baseline.used, ...run.state.map(({ sink }) => sink), ...run.writes.map(({ sink }) => sink)]
   const matched = new Set([...new Set(seen)].flatMap(sink => [sinks.of(sink).entry, hostOf(sink)]))
   return Object.keys(definition.sinks)
     .filter(entry => !matched.has(entry) && sinks.of(entry).role === 'result')
@@ -157,7 +157,7 @@ function withoutSinks({ steps, baseline: { problem }, sinks }: CheckedRun, state
     return { kind: 'dead-letter', sink, amount: length, text }
   })
   for (const [sink, differences] of groupBy(state?.differences ?? [], ({ place }) => place)) {
-    const entry = acceptingLine(sink, state!, sinks)
+    const entry = suggestedSinksEntry(sink, state!, sinks)
     const text =
       `${differenceText(differences[0]!)}. Add \`strict: true\` to fail on this` +
       (entry === '' ? '.' : `, or \`sinks: { ${entry} }\` if it is intended.`)

@@ -100,12 +100,16 @@ export function whyNothingChecked(checked: CheckedRun, state: StateResult | unde
 }
 
 /** Returns the reason if the baseline shows that the service does not work. */
-export function whyBroken({ definition, run, baseline: { problem } }: CheckedRun): UnknownVerdict | undefined {
+export function whyBaselineIsBroken({
+  definition,
+  run,
+  baseline: { problem },
+}: CheckedRun): UnknownVerdict | undefined {
   if (problem?.isCertain !== true) return undefined
   if (problem.code !== 'empty-topics') return { ...coded(problem.code, problem.text), isHopeless: true }
   // Generated input may reach a topic that the input of the baseline did not.
   const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
-  return run.state.some(({ place }) => topics.includes(place)) ? undefined : coded(problem.code, problem.text)
+  return run.state.some(({ sink }) => topics.includes(sink)) ? undefined : coded(problem.code, problem.text)
 }
 
 /** Returns why a part of the check could not be made. The trial then cannot be valid, but findings still count. */

@@ -21,7 +21,7 @@ import { stateOf, type StateRow } from '../../observation/rows.ts'
 import { idsIn } from '../../side-effects.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import type { IdExceptions } from '../comparison.ts'
-import { type CachedTopic, hasFailed, type TrialReferences } from '../trial-references.ts'
+import { type CachedTopic, isFailedRun, type TrialReferences } from '../trial-references.ts'
 
 const keyOf = ({ source }: StateRow): unknown => source.fields?.['key']
 const isOff = ({ outcome, repeats }: CheckedStep): boolean => outcome !== 'handled' || repeats.length > 0
@@ -58,7 +58,7 @@ export async function findCachedTopics(
     [await references.quick(), atOnce],
     [await runs.baseline(), await runs.repeatedBaseline()],
   ] as const
-  if (pairs.flat().some(hasFailed) || pairs.every(([a, b]) => storeUpdatesIn(a) === storeUpdatesIn(b))) return []
+  if (pairs.flat().some(isFailedRun) || pairs.every(([a, b]) => storeUpdatesIn(a) === storeUpdatesIn(b))) return []
   return suspects.flatMap(topic => {
     const rows = pairs.map(([a, b]): RowsPair => [rowsIn(a, topic), rowsIn(b, topic)])
     if (rows.every(haveSameLength) || !mayHoldLatestValues(rows, rows.flat(2))) return []

@@ -12,7 +12,7 @@ import type { ObservedStep, RunObservation } from '../../observation/observation
 import { resultChanges } from '../../observation/steps-without-effect.ts'
 import { isStored } from '../../side-effects.ts'
 import { SinkComparer } from '../state/sink-comparer.ts'
-import { hasFailed } from '../trial-references.ts'
+import { isFailedRun } from '../trial-references.ts'
 
 type Steps = readonly ObservedStep[]
 
@@ -74,7 +74,7 @@ export class ControlRuns {
   async effectOf(steps: Steps, absent: Steps = []): Promise<Effect> {
     const leftOut = [...absent, ...steps]
     const [run, control] = [await this.without(absent), await this.without(leftOut)]
-    if (hasFailed(run) || hasFailed(control)) return { state: 'unknown', extraWrites: 0, extraPromptWrites: 0 }
+    if (isFailedRun(run) || isFailedRun(control)) return { state: 'unknown', extraWrites: 0, extraPromptWrites: 0 }
     const found = await this.compare(run, control, leftOut)
     const { intervals, endedAt } = this.whole
     const endOfInput = (): Micros => intervals.at(-1)?.until ?? 0
@@ -104,7 +104,7 @@ export class ControlRuns {
     const differs = (): boolean => compared.some(sink => comparer.differences(sink, run, control).length > 0)
     // No two runs end at the same instant. A shorter control run shows which values depend on that.
     const short = differs() ? await this.without(leftOut, 'short') : undefined
-    if (short !== undefined && !hasFailed(short)) comparer.learn(short, control)
+    if (short !== undefined && !isFailedRun(short)) comparer.learn(short, control)
     if (differs()) return { state: 'different' }
     return {
       state: compared.every(sink => comparer.modelOf(sink).method === 'rows') ? 'same' : 'unknown',

@@ -24,7 +24,7 @@ function holdsStep(effect: SideEffect, { id, record, request }: ObservedStep): b
   // If no field shows the id, it was found in encoded bytes, a header, or a key that stands for it.
   if (withId.length === 0 || withId.some(isIdentifiers)) return true
   const value = record?.value ?? request?.body ?? ''
-  const ofInput = [...cellsOf({ place: '', text: '', fields: { value } }).values()]
+  const ofInput = [...cellsOf({ sink: '', text: '', fields: { value } }).values()]
   const hasValue = withId.some(
     text => ofInput.includes(text) || (value !== '' && withoutBlanks(text).includes(withoutBlanks(value))),
   )
@@ -38,7 +38,7 @@ export function isOnlyMentioned(step: CheckedStep, sinks: Sinks): boolean {
   return ![...deadLetterEffects, ...substitutes].some(([, all]) => all.some(effect => holdsStep(effect, step)))
 }
 
-export function whyGuessIsWeak({ definition, steps, sinks }: CheckedRun, { lateDeadLetters }: IdExceptions) {
+export function whyGuessedSinkIsUnsafe({ definition, steps, sinks }: CheckedRun, { lateDeadLetters }: IdExceptions) {
   if (sinks.areDeclared || definition.allowed.includes('never-handled')) return undefined
   const mentioned = steps.filter(
     step => step.outcome === 'dead-lettered' && (lateDeadLetters?.[step.id]?.isMention ?? isOnlyMentioned(step, sinks)),

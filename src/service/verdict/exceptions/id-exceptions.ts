@@ -24,18 +24,18 @@ import { contentOfStep } from '../../observation/step-writes.ts'
 import { filteredContents } from '../../observation/steps-without-effect.ts'
 import { isStored } from '../../side-effects.ts'
 import { findCachedTopics, withCachedTopics } from './cached-topics.ts'
-import { type CheckedStep, checkIds, isLacking } from '../ids/check-ids.ts'
+import { type CheckedStep, checkIds, lacksResult } from '../ids/check-ids.ts'
 import type { IdExceptions } from '../comparison.ts'
 import { signatureOf } from '../state/row-differences.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { stepsWithoutId } from './steps-without-id.ts'
 import { ordersFor } from '../../baseline/commit-order.ts'
 import { isOnlyMentioned } from './guessed-dead-letters.ts'
-import { withoutRefused } from './large-records.ts'
+import { withoutOversizedSteps } from './large-records.ts'
 import { confirmExceptions } from './confirm-exceptions.ts'
 import { findIgnoredSteps } from './ignored-steps.ts'
 
-export async function findExceptions(
+export async function findIdExceptions(
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
@@ -44,7 +44,7 @@ export async function findExceptions(
   const { trial } = references
   invariant(trial.gotInput, 'only a service that got input can be excused for a step')
   const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
-  const lacking = steps.filter(isLacking)
+  const lacking = steps.filter(lacksResult)
   let exceptions: IdExceptions = {}
   if (sinks.areDeclared) {
     references.cachedTopics = await findCachedTopics(steps, references, sinks, definition.allowed)
@@ -53,7 +53,7 @@ export async function findExceptions(
       cached.length === 0
         ? steps
         : checkIds(trial, { baseline, exceptions: withCachedTopics({}, steps, cached, baseline) }, sinks)
-    const serial = await explainedSerially(open.filter(isLacking), references, baseline, sinks)
+    const serial = await explainedSerially(open.filter(lacksResult), references, baseline, sinks)
     exceptions = withCachedTopics(
       { ...serial, copies: await copiesOf(open, references, sinks) },
       steps,
@@ -62,13 +62,13 @@ export async function findExceptions(
     )
   } else if (lacking.some(({ results }) => results.size > 0))
     exceptions = await explainedConcurrently(lacking, references, baseline, sinks)
-  exceptions = withoutRefused(await withBatchedTopics(exceptions, references, baseline, sinks), trial)
+  exceptions = withoutOversizedSteps(await withBatchedTopics(exceptions, references, baseline, sinks), trial)
   if (!sinks.areDeclared && trial.realTime)
     exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
   const checked = () => checkIds(trial, { baseline, exceptions }, sinks)
   exceptions = { ...exceptions, ...(await findIgnoredSteps(checked(), references, sinks)) }
   exceptions = await confirmExceptions(exceptions, references, baseline, sinks, definition)
-  const left = checked().filter(isLacking)
+  const left = checked().filter(lacksResult)
   // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
   const longer = left.length === 0 ? undefined : await references.longer()
   if (longer === undefined) return exceptions
@@ -78,7 +78,7 @@ export async function findExceptions(
     if (step === undefined || !step.isRequired || step.outcome === 'dead-lettered') return []
     const arrived = missed.filter(sink => !step.missed.includes(sink))
     if (step.outcome === 'handled') return [[id, []]]
-    return arrived.length > 0 || !isLacking(step) ? [[id, arrived]] : []
+    return arrived.length > 0 || !lacksResult(step) ? [[id, arrived]] : []
   })
   const dead = left.flatMap(({ id }) => {
     const step = later.get(id)
@@ -94,7 +94,11 @@ export async function findExceptions(
  * such a step lacks its result.
  * @returns undefined if there are none
  */
-export async function withLateUnnamedSteps(exceptions: IdExceptions, references: TrialReferences, sinks: Sinks) {
+export async function withLateDeadLettersWithoutId(
+  exceptions: IdExceptions,
+  references: TrialReferences,
+  sinks: Sinks,
+) {
   const { withoutId = [], lateDeadLetters } = exceptions
   const longer = references.trial.steps.some(({ isUnnamed }) => isUnnamed) ? await references.longer() : undefined
   const dead = (longer ? locateSteps(longer, sinks) : []).flatMap(({ id, isUnnamed, deadLetters: [sink] }) =>
@@ -132,7 +136,7 @@ async function withBatchedTopics(
 ): Promise<IdExceptions> {
   const { trial } = references
   const suspects = checkIds(trial, { baseline, exceptions }, sinks).filter(
-    step => isLacking(step) && step.hasResult && step.missed.every(sink => isRequiredTopic(sink, baseline)),
+    step => lacksResult(step) && step.hasResult && step.missed.every(sink => isRequiredTopic(sink, baseline)),
   )
   if (suspects.length === 0) return exceptions
   const missedBy = (run: RunObservation) => Object.values(missedIn(run, baseline, sinks)).flat()
@@ -232,7 +236,7 @@ async function explainedSerially(
   if (lacking.length === 0) return {}
   if (references.shared === undefined && references.runs.plannedIds !== undefined) {
     const exceptions = await explainedBy('shared', lacking, references, baseline, sinks)
-    const left = checkIds(references.trial, { baseline, exceptions }, sinks).filter(isLacking)
+    const left = checkIds(references.trial, { baseline, exceptions }, sinks).filter(lacksResult)
     if (left.length === 0) return exceptions
     // A step that the baseline ignores gets its exception later, whatever the order is.
     const filtered = filteredContents(await references.runs.baseline(), sinks)

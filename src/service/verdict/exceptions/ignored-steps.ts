@@ -7,9 +7,9 @@ import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { contentOfStep, writesWithoutId } from '../../observation/step-writes.ts'
 import { stepsWithoutEffect, filteredContents, ignoredSteps } from '../../observation/steps-without-effect.ts'
-import { type CheckedStep, isLacking } from '../ids/check-ids.ts'
+import { type CheckedStep, lacksResult } from '../ids/check-ids.ts'
 import type { IdExceptions } from '../comparison.ts'
-import { hasFailed, type TrialReferences } from '../trial-references.ts'
+import { isFailedRun, type TrialReferences } from '../trial-references.ts'
 import { withoutUnrelatedWrites } from './steps-without-id.ts'
 
 /** @param steps have all other exceptions */
@@ -19,7 +19,7 @@ export async function findIgnoredSteps(
   sinks: Sinks,
 ): Promise<Pick<IdExceptions, 'ignored'>> {
   const { trial, selection } = references
-  const delivered = steps.filter(isLacking).filter(({ hasResult, deliveries }) => !hasResult && deliveries.length > 0)
+  const delivered = steps.filter(lacksResult).filter(({ hasResult, deliveries }) => !hasResult && deliveries.length > 0)
   const mayBeFiltered = delivered.filter(step => step.isVaried ?? step.mayBeFiltered)
   // A service that keeps no ids has all its steps excused, but the summary must still name those that it ignores.
   const withoutId = steps.filter(step => step.mayBeFiltered && step.hasResult && step.results.size === 0)
@@ -48,7 +48,7 @@ async function filteredBesideTimers(steps: readonly CheckedStep[], references: T
   const contents = new Set(suspects.map(contentOfStep))
   const others = references.selection.effective.filter(step => !contents.has(contentOfStep(step)))
   const control = await references.serial('patient', commitOrder(others, references.trial.writes))
-  if (hasFailed(control)) return []
+  if (isFailedRun(control)) return []
   const reduce = await withoutUnrelatedWrites(await references.quick(), control, references, sinks)
   return filteredSteps(suspects, references, sinks, reduce)
 }

@@ -22,7 +22,7 @@ export const REJECTED_LARGE = 'the service does not accept the text that makes a
  * Whether the trial is unknown because the service rejects large records. A record within the stated `recordSize` may
  * be dead-lettered, but dropping it is still a failure.
  */
-export function hasNoVerdictOnLarge(service: ResolvedService, { findings }: CheckResult, run: RunToCheck) {
+export function isUnknownForLargeRecords(service: ResolvedService, { findings }: CheckResult, run: RunToCheck) {
   const isStated = (run.facts.conditions.recordSize ?? 0) <= (service.resolvedConditions.bounds.recordSize ?? 0)
   const isDropped = findings[0]?.anomaly === 'never-handled' && !service.allowed.includes('never-handled')
   return REJECTS_LARGE.in(run.outside) && !(isStated && isDropped)
@@ -35,7 +35,7 @@ const sizeErrors = ({ steps, errors }: RunObservation): readonly SinkError[] =>
   steps.some(({ isLarge }) => isLarge) ? errors.filter(({ code }) => TOO_LARGE.has(code)) : []
 
 /** Removes the exceptions for sinks that have refused a step for its size, whatever the reference run shows. */
-export function withoutRefused(exceptions: IdExceptions, trial: RunObservation): IdExceptions {
+export function withoutOversizedSteps(exceptions: IdExceptions, trial: RunObservation): IdExceptions {
   const errors = sizeErrors(trial)
   if (errors.length === 0) return exceptions
   const refusing = (id: number) => errors.flatMap(({ ids, sink }) => (ids.has(id) ? (sink ?? []) : []))

@@ -19,7 +19,7 @@ import type { CheckedStep } from '../ids/check-ids.ts'
 import type { IdExceptions } from '../comparison.ts'
 import { rowsOf, changedValues } from '../state/row-differences.ts'
 import { SinkComparer } from '../state/sink-comparer.ts'
-import { hasFailed, type TrialReferences } from '../trial-references.ts'
+import { isFailedRun, type TrialReferences } from '../trial-references.ts'
 import { idsIn } from '../../side-effects.ts'
 
 interface Entity {
@@ -46,10 +46,10 @@ export async function findOvertaking(
   const differencesIn = (run: RunObservation) => entityDifferences(comparer, inOrder, run)
   const inTrial = differencesIn(trial)
   const suspects = racing.filter(entity => entity.steps.some(isLost) || inTrial(entity).length > 0)
-  if (suspects.length === 0 || hasFailed(inOrder)) return {}
+  if (suspects.length === 0 || isFailedRun(inOrder)) return {}
   // A service may keep an early step until the other one arrives, or retry it later.
   const reordered = await references.serial('patient', withReordered(order, suspects))
-  if (hasFailed(reordered)) return {}
+  if (isFailedRun(reordered)) return {}
   const [expected, actual] = [changedSinks(inOrder, sinks), changedSinks(reordered, sinks)]
   const written = changedSinks({ ...trial, intervals: [] }, sinks)
   const inReordered = differencesIn(reordered)

@@ -27,7 +27,7 @@ export function topicsWithoutRole(definition: ResolvedService, run: RunObservati
   const unnamedIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
   const differs = (state?.differences[0] ?? state?.unknown) !== undefined
   const ofUnnamed = new Set(
-    run.effects.flatMap(one => (differs && isNew(one.place) && unnamedIn(one).length > 0 ? one.place : [])),
+    run.effects.flatMap(one => (differs && isNew(one.sink) && unnamedIn(one).length > 0 ? one.sink : [])),
   )
   for (const topic of run.intermediate) ofUnnamed.delete(topic)
   if (!steps.some(({ reached }) => reached.some(isNew))) return [...ofUnnamed]

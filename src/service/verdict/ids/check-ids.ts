@@ -48,7 +48,7 @@ export interface CheckedStep extends LocatedStep {
   readonly exception: StepException | undefined
 }
 
-export const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
+export const lacksResult = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
 
 const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'
 
@@ -66,7 +66,7 @@ export function checkIds(run: RunObservation, comparison: ServiceComparison, sin
 }
 
 /** Returns the name under which `sinks` configures a sink. A column of seeded rows uses the entry of its table. */
-export const settingsName = (sink: string, { required }: ServiceBaseline): string =>
+export const sinkEntryName = (sink: string, { required }: ServiceBaseline): string =>
   required.find(one => one.sink === sink)?.table ?? sink
 
 function outcomeOf(
@@ -101,7 +101,7 @@ function outcomeOf(
   if (givenUp !== undefined) return { outcome: 'dead-lettered', missed: lacking, deadLetters: [givenUp.sink] }
   const late = exceptions.late?.[id]
   if (late?.length === 0) return { outcome: 'late', missed: lacking }
-  const isAllowed = (sink: string) => acceptanceOf('never-handled', sinks.of(settingsName(sink, baseline)), run)
+  const isAllowed = (sink: string) => acceptanceOf('never-handled', sinks.of(sinkEntryName(sink, baseline)), run)
   const missed = lacking.filter(sink => !late?.includes(sink) && !isAllowed(sink))
   return missed.length === 0 && (hasResult || lackingResults.length > 0)
     ? { outcome: 'accepted', missed: lacking }

@@ -9,8 +9,14 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { Sinks, Sink } from '../../definition/sinks.ts'
 import { isTopic } from '../../observation/locate-steps.ts'
 import type { RunObservation } from '../../observation/observation.ts'
-import { type CheckedStep, settingsName, type RepeatedEffect } from './check-ids.ts'
-import { handledText, handledUncommitted, lostRecord, NEW_GROUP, repeatedRecord } from './record-findings.ts'
+import { type CheckedStep, sinkEntryName, type RepeatedEffect } from './check-ids.ts'
+import {
+  othersHandledText,
+  handledUncommitted,
+  lostRecord,
+  SKIPPED_BY_NEW_GROUP,
+  repeatedRecord,
+} from './record-findings.ts'
 import { lostRequest, repeatedRequest } from './request-findings.ts'
 import { asExpired } from './expired-results.ts'
 import { whyNotCopies, differingFields, differingTimes, fieldsOfDifferingCopies } from '../acceptance/record-copies.ts'
@@ -34,12 +40,12 @@ const REMOVES = /^(?:retention\.|cleanup\.policy$)/
 
 export function idFindings(checked: CheckedRun): readonly UserFinding[] {
   const { definition, steps } = checked
-  const handled = handledText(steps)
+  const handled = othersHandledText(steps)
   const losses = steps.flatMap(step => {
     if (step.outcome !== 'lost') return []
     const finding = step.request === undefined ? lostRecord(step, checked, handled) : lostRequest(step, checked)
     if (finding === undefined) return []
-    if (finding.anomaly === NEW_GROUP) return finding
+    if (finding.anomaly === SKIPPED_BY_NEW_GROUP) return finding
     return asExpired(finding, step, checked.run) ?? accepting(finding, lineForLoss(step, checked))
   })
   const isKept = !definition.feeds.some(({ configs = {} }) => Object.keys(configs).some(name => REMOVES.test(name)))
@@ -101,7 +107,7 @@ export const reportedSteps = (findings: readonly UserFinding[]): ReadonlySet<num
   new Set(findings.flatMap(finding => serviceEvidence(finding).id ?? []))
 
 /** Returns the finding under another anomaly, which no entry of `sinks` can accept. */
-export function renamed(finding: UserFinding, anomaly: string, because: string): UserFinding {
+export function withAnomaly(finding: UserFinding, anomaly: string, because: string): UserFinding {
   const { accept: _, ...evidence } = serviceEvidence(finding)
   return { ...finding, anomaly, because, evidence }
 }
@@ -136,7 +142,7 @@ function lineForLoss({ id, results, intermediate, missed, hasResult }: CheckedSt
   if (other !== undefined) return sinks.line(other, { role: 'dead-letter' })
   // An entry for records that a filter drops would also accept every record that a fault loses.
   if (isFaultFree !== true || !hasResult) return ''
-  const lacking = new Set(missed.map(sink => sinks.endpointOf(settingsName(sink, baseline))))
+  const lacking = new Set(missed.map(sink => sinks.endpointOf(sinkEntryName(sink, baseline))))
   // Any other entry would make an intermediate topic a result, in which repeats fail.
   return [...lacking]
     .map(sink =>

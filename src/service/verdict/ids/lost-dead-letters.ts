@@ -5,7 +5,7 @@
 import { withoutHost } from '../../../../workloads/injection/point-survey.ts'
 import type { RunToCheck } from '../../../../workloads/contract.ts'
 import { OutsideKey } from '../../../../workloads/outside.ts'
-import { fitsPoint, withoutPlace } from '../../../config/injection-point.ts'
+import { fitsPoint, basePointName } from '../../../config/injection-point.ts'
 import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { Sinks } from '../../definition/sinks.ts'
@@ -31,7 +31,7 @@ export async function lostDeadLetters(
   const usual = new Set((await references.baseline()).writes.map(({ sink }) => sink))
   const isForErrors = (sink: string): boolean => !usual.has(sink) && sinks.of(sink).role !== 'bookkeeping'
   const isAwaited = (point: string) =>
-    awaited.some(one => fitsPoint(withoutHost(point), withoutHost(withoutPlace(one))))
+    awaited.some(one => fitsPoint(withoutHost(point), withoutHost(basePointName(one))))
   const hit = [...SENT_WRITES.in(outside)].flatMap(([point, sink]) =>
     isAwaited(point) && isForErrors(sink) && !sinks.of(sink).allowed.includes('never-handled') ? sink : [],
   )

@@ -7,7 +7,7 @@ import type { LoggedInput, ObservedStep, RunObservation } from '../../observatio
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 
 const MAX_NAMED = 4
-export const NEW_GROUP = 'skipped-by-new-group'
+export const SKIPPED_BY_NEW_GROUP = 'skipped-by-new-group'
 
 const nameOf = ({ topic, partition, offset }: LoggedInput): string =>
   `${partitionName(topic, partition)} at offset ${offset}`
@@ -19,7 +19,7 @@ function about<More extends object>({ id, record }: ObservedStep, more: More) {
 }
 
 /** Returns a sentence such as `2 of 3 records had a side effect (table bills), but this one had none.` */
-export function handledText(steps: readonly CheckedStep[]): string {
+export function othersHandledText(steps: readonly CheckedStep[]): string {
   const records = steps.filter(({ record }) => record !== undefined)
   const handled = records.filter(({ results }) => results.size > 0)
   const where = [...new Set(handled.flatMap(({ results }) => [...results.keys()]))]
@@ -29,7 +29,7 @@ export function handledText(steps: readonly CheckedStep[]): string {
   return `${handled.length} of ${records.length} records had a side effect${sinks}, but this one had none.`
 }
 
-/** @param handled the sentence from `handledText` */
+/** @param handled the sentence from `othersHandledText` */
 export function lostRecord(
   step: CheckedStep,
   { run, isFaultFree }: { readonly run: RunObservation; readonly isFaultFree?: boolean },
@@ -80,7 +80,7 @@ export function lostDeadLetter(step: ObservedStep, sink: string): ServiceFinding
 export function skippedRecord(step: ObservedStep): ServiceFinding<'skipped-by-new-group'> {
   const { id, source, record, resetTo } = step
   return {
-    anomaly: NEW_GROUP,
+    anomaly: SKIPPED_BY_NEW_GROUP,
     title: `Record ${id} of topic ${source} was skipped: the group had no committed offset and started after it.`,
     because:
       `It is ${nameOf(record!)}. The group had no valid offset for ${partitionName(source, record!.partition)}, ` +

@@ -11,10 +11,10 @@ import type { RunObservation } from '../../observation/observation.ts'
 const TOLERANCE = 1e-6
 
 export function repeatedUpdates({ increments }: RunObservation, reference: RunObservation) {
-  const repeated = repetitions(increments, reference.increments)
+  const repeated = repeatFactors(increments, reference.increments)
   const byStep: Record<number, Record<string, number>> = {}
   for (const { id, trace } of increments)
-    if (repeated.has(trace)) (byStep[id] ??= {})[trace.place] = repeated.get(trace)!
+    if (repeated.has(trace)) (byStep[id] ??= {})[trace.sink] = repeated.get(trace)!
   return byStep
 }
 
@@ -22,7 +22,7 @@ export function repeatedUpdates({ increments }: RunObservation, reference: RunOb
  * Returns how often each repeated change was made. A column is skipped unless all its changes are whole multiples of
  * those without faults, because it may hold an offset or a duration.
  */
-export function repetitions(increments: readonly Increment[], reference: readonly Increment[]) {
+export function repeatFactors(increments: readonly Increment[], reference: readonly Increment[]) {
   const factors = increments.flatMap(one => {
     const once = reference.find(({ id, counter }) => id === one.id && counter === one.counter)
     return once === undefined ? [] : [{ ...one, factor: one.by / once.by }]

@@ -9,7 +9,7 @@ import type { SentRequest } from '../../../../workloads/user/scripts/sent-reques
 import { isResultRow, isTopic } from '../../observation/locate-steps.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 import type { CheckedRun } from './id-findings.ts'
-import { NEW_GROUP, times, undeclaredTopics } from './record-findings.ts'
+import { SKIPPED_BY_NEW_GROUP, times, undeclaredTopics } from './record-findings.ts'
 import { shortened } from '../../../base/shortened.ts'
 
 const MAX_SHOWN = 300
@@ -101,7 +101,7 @@ export function repeatedRequest(
 
 function skippedByNewGroup(request: SentRequest, resetTo: number): ServiceFinding<'skipped-by-new-group'> {
   return {
-    anomaly: NEW_GROUP,
+    anomaly: SKIPPED_BY_NEW_GROUP,
     title: `The record of request ${request.id} was skipped: the group had no committed offset and started after it.`,
     because: `Kafka had stored the record, but the group began to read its partition at offset ${resetTo}.`,
     evidence: evidenceOf(request),

@@ -52,7 +52,7 @@ const textOf = ({ id, topic, wasRefused }: TopicShortfall, sinks: Sinks): string
   `${wasRefused ? ', and the service gave up a send that Kafka had refused' : ''}. To check that topic, add ` +
   `${sinks.line(topic, { allowed: ['handled-twice'] })} to \`sinks\``
 
-export function whyTopicIsShort(shortfalls: readonly TopicShortfall[], sinks: Sinks): string | undefined {
+export function whyTopicLacksRecords(shortfalls: readonly TopicShortfall[], sinks: Sinks): string | undefined {
   const refused = shortfalls.find(({ wasRefused }) => wasRefused)
   return refused && textOf(refused, sinks)
 }

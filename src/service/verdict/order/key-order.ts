@@ -71,9 +71,9 @@ export interface KeyOrder {
  */
 function effectsIn(outside: ReadonlyOutside): readonly Effect[] {
   const sent = SIDE_EFFECTS.in(outside).flatMap(trace => {
-    const { place, name = '', text } = trace
-    const lane = place.startsWith('topic ') ? name.replace(/ at offset.*/, '') : place
-    return isStored(place) ? [] : [{ place, lane, ids: idsIn(text), trace }]
+    const { sink, name = '', text } = trace
+    const lane = sink.startsWith('topic ') ? name.replace(/ at offset.*/, '') : sink
+    return isStored(sink) ? [] : [{ place: sink, lane, ids: idsIn(text), trace }]
   })
   const rows = ROW_WRITES.in(outside).ofRecords.flatMap(({ table, ids, time, hasChanged }) =>
     hasChanged ? [{ place: isStored(table) ? table : `table ${table}`, lane: `table ${table}`, ids, time }] : [],
@@ -108,7 +108,7 @@ export function checkKeyOrder(
     // Kafka keeps order only per key, so the output records of requests are compared only if their keys are equal.
     if (step.route !== undefined && trace?.position !== undefined && isNamed(step)) return subjectOf(trace, step.key)
     if (step.route !== undefined && step.key === '') return undefined
-    return isNamed(step) ? step.key : trace && isResult(trace.place) ? subjectOf(trace, step.key) : undefined
+    return isNamed(step) ? step.key : trace && isResult(trace.sink) ? subjectOf(trace, step.key) : undefined
   }
   // A result with the id of other input may only quote the record, as after a lookup, at any later time.
   const isOwnResult = ({ place, ids, trace }: Effect, { position }: OrderedStep): boolean =>
@@ -129,7 +129,7 @@ export function checkKeyOrder(
   const stale = overwrittenTables(sequences, outside).flatMap(({ row, stays, gone }): Reordering[] => {
     const newer = gone.findLast(one => precedes(stays.step, one.step))
     if (newer === undefined || subjectIn(row, stays.step) === undefined) return []
-    const writes = { place: row.place, times: [newer.write.time, stays.write.time], isOverwrite: true } as const
+    const writes = { place: row.sink, times: [newer.write.time, stays.write.time], isOverwrite: true } as const
     return [{ earlier: stays.step, later: newer.step, writes }]
   })
   const all = [...stale, ...overtaken]
@@ -211,7 +211,7 @@ function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOuts
   return [...new Set(committed.flatMap(({ table, overwrites }) => (overwrites ? [table] : [])))].flatMap(table => {
     const rows = new Map<number, SideEffect>()
     for (const trace of SIDE_EFFECTS.in(outside))
-      if (tableOf(trace.place) === table && trace.row !== undefined)
+      if (tableOf(trace.sink) === table && trace.row !== undefined)
         for (const id of idsIn(trace.text)) rows.set(id, trace)
     const last = new Map<number, RowWrite>()
     for (const write of committed)
@@ -235,11 +235,11 @@ function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOuts
  * Adds a side effect for each record that another record with the same key has superseded in a table. The id of such a
  * record is not in the table, so the verdict would otherwise report the record as lost.
  */
-export function leaveOverwritten(definition: WithFeeds, outside: Outside): void {
+export function addOverwrittenEffects(definition: WithFeeds, outside: Outside): void {
   for (const { row, stays, gone } of overwrittenTables(recordSequences(definition, outside), outside))
     for (const { step } of gone)
       SIDE_EFFECTS.of(outside).push({
-        place: row.place,
+        sink: row.sink,
         text: String(step.id),
         name: `overwritten by ${stays.step.id}`,
       })

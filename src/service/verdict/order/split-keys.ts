@@ -35,8 +35,8 @@ export function checkSplitKeys(
     if (feed.key !== undefined && !feed.hasDefaultKey) return true
     return !loadedSamplesOf(feed) && steps.some(({ id, kind }) => id === first!.id && kind !== undefined)
   }
-  const records = effects.filter(({ position, place }) => position && isResult(place))
-  const all = [...groupBy(records, ({ place }) => place)].flatMap(([sink, outputs]) =>
+  const records = effects.filter(({ position, sink }) => position && isResult(sink))
+  const all = [...groupBy(records, ({ sink }) => sink)].flatMap(([sink, outputs]) =>
     splitKeysIn(sink, outputs, sequences.filter(hasStatedKey)),
   )
   const [named, isStated] = [orderedFeedsOf(definition).map(({ name }) => name), definition.conditions?.ordered]
@@ -80,13 +80,13 @@ const textOf = ({ earlier, later, partitions }: SplitKey): string =>
   `${earlier.id} and ${later.id} have one key, but went to ${partitions.join(' and ')}, because an output has no key`
 
 function findingOf(split: SplitKey): ServiceFinding<'out-of-order'> {
-  const { earlier, later, sink: place, partitions: outputPartitions } = split
+  const { earlier, later, sink, partitions: outputPartitions } = split
   const { id, key, position } = earlier
   return {
     anomaly: 'out-of-order',
     title: `Records ${textOf(split)}.`,
     because: `Both have the key ${key}. There is no order between partitions, so a reader may get ${later.id} first.`,
-    evidence: { id, key, ...position!, later: { id: later.id, offset: later.from }, place, outputPartitions },
+    evidence: { id, key, ...position!, later: { id: later.id, offset: later.from }, place: sink, outputPartitions },
     records: [position, later.position],
   }
 }

@@ -5,7 +5,7 @@
  * For example, a process handles the offsets 0 to 4 of orders-0, and its successor gets them again.
  * - If it was killed before its next commit, or that commit failed, there is a reason.
  * - If its next commit named only orders-1, there is none: omitted-partitions.ts.
- * - If the successor has a new group id, there is none, unless it writes nothing for them: repeated-readings.ts.
+ * - If the successor has a new group id, there is none, unless it writes nothing for them: reread-records.ts.
  */
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
@@ -21,11 +21,11 @@ import type { RunObservation } from '../../observation/observation.ts'
 import { OPERATIONS } from '../../operation-log.ts'
 import { TRAFFIC } from '../../traffic/service-traffic.ts'
 import type { Damage } from '../acceptance/allowed-damage.ts'
-import { NEW_GROUP } from '../ids/record-findings.ts'
-import { type AccountedRun, deliveredAt, idOf, topicOf, type Unexplained } from './accounted-run.ts'
-import { skippedRecords, whyAtEnd } from './late-beginnings.ts'
+import { SKIPPED_BY_NEW_GROUP } from '../ids/record-findings.ts'
+import { type ConsumerRun, deliveredAt, idOf, topicOf, type UnexplainedRecords } from './consumer-run.ts'
+import { skippedRecords, whyStartedAtEnd } from './skipped-records.ts'
 import { omittedRecords } from './omitted-partitions.ts'
-import { repeatedRecords, whyBehind } from './repeated-readings.ts'
+import { repeatedRecords, whyRewound } from './reread-records.ts'
 
 type Definition = Pick<ResolvedService, 'feeds' | 'allowed' | 'defaultCheck'>
 
@@ -36,17 +36,17 @@ export function checkPositions(
   { writes, isStuck }: Pick<RunObservation, 'writes' | 'isStuck'>,
   { hasCommits }: Pick<ServiceBaseline, 'hasCommits'>,
 ) {
-  const run = accountedRun(definition, trial, { writes, usuallyCommits: hasCommits === true })
+  const run = consumerRunOf(definition, trial, { writes, usuallyCommits: hasCommits === true })
   // A stuck service has a reason for whatever it has left undone.
   const damage = isStuck ? [] : [...unexplainedSkips(definition, run), ...unexplainedRereads(definition, run)]
-  return { damage, explain: explainer(run) }
+  return { damage, explain: findingExplainer(run) }
 }
 
-export function accountedRun(
+export function consumerRunOf(
   { feeds }: Definition,
   { history, facts: { conditions }, outside }: RunToCheck,
-  { writes = [], usuallyCommits = true }: Partial<Pick<AccountedRun, 'writes' | 'usuallyCommits'>> = {},
-): AccountedRun {
+  { writes = [], usuallyCommits = true }: Partial<Pick<ConsumerRun, 'writes' | 'usuallyCommits'>> = {},
+): ConsumerRun {
   return {
     account: TRAFFIC.in(outside)!.account,
     log: DRAINED_LOG.in(outside).records,
@@ -59,8 +59,8 @@ export function accountedRun(
   }
 }
 
-export function unexplainedSkips({ feeds, allowed, defaultCheck }: Definition, run: AccountedRun): readonly Damage[] {
-  if (allowed.includes(NEW_GROUP)) return []
+export function unexplainedSkips({ feeds, allowed, defaultCheck }: Definition, run: ConsumerRun): readonly Damage[] {
+  if (allowed.includes(SKIPPED_BY_NEW_GROUP)) return []
   // The default check reports each record of these feeds that lacks its result.
   const checked = feeds.flatMap(feed => (defaultCheck && feed.checked !== false ? feed.name : []))
   const readings = run.account.readings.filter(({ partition }) => !checked.includes(topicOf(partition)))
@@ -70,7 +70,7 @@ export function unexplainedSkips({ feeds, allowed, defaultCheck }: Definition, r
   )
 }
 
-export function unexplainedRereads({ allowed }: Definition, run: AccountedRun): readonly Damage[] {
+export function unexplainedRereads({ allowed }: Definition, run: ConsumerRun): readonly Damage[] {
   const all = run.account.readings.flatMap(one =>
     [omittedRecords(run, one) ?? [], repeatedRecords(run, one) ?? []].flat(),
   )
@@ -90,7 +90,7 @@ const HARMS: Readonly<Record<AccountEvidence['cause'], string>> = {
   'seeks-back': 'handled again',
 }
 
-function damageOf(limit: Damage['limit'], all: readonly Unexplained[]): readonly Damage[] {
+function damageOf(limit: Damage['limit'], all: readonly UnexplainedRecords[]): readonly Damage[] {
   return [...groupBy(all, ({ cause }) => cause)].map(([cause, same]) => {
     const { partition, records, ...account } = same[0]!
     const amount = new Set(same.flatMap(one => one.records.map(({ offset }) => `${one.partition} ${offset}`))).size
@@ -104,8 +104,8 @@ function damageOf(limit: Damage['limit'], all: readonly Unexplained[]): readonly
 }
 
 /** Returns a function that adds to a finding about a skipped or repeated record what the account shows about it. */
-export function explainer(run: AccountedRun): (finding: UserFinding) => UserFinding {
-  const omitted = new Map<string, readonly Unexplained[]>()
+export function findingExplainer(run: ConsumerRun): (finding: UserFinding) => UserFinding {
+  const omitted = new Map<string, readonly UnexplainedRecords[]>()
   const whyAgain = (partition: string, offset: number): AccountEvidence | undefined => {
     const readings = run.account.readingsOf(partition)
     const [, ...again] = readings.filter(one => deliveredAt(one, offset) !== undefined)
@@ -118,7 +118,7 @@ export function explainer(run: AccountedRun): (finding: UserFinding) => UserFind
     const omission = omitted
       .get(partition)!
       .find(({ records, time }) => time < again.at(-1)!.beganAt && records.some(one => one.offset === offset))
-    if (omission === undefined) return again.map(one => whyBehind(run, one)).find(one => one?.cause === 'new-group-id')
+    if (omission === undefined) return again.map(one => whyRewound(run, one)).find(one => one?.cause === 'new-group-id')
     const { partition: _name, records: _records, ...account } = omission
     return account
   }
@@ -131,8 +131,8 @@ export function explainer(run: AccountedRun): (finding: UserFinding) => UserFind
       return account === undefined ? finding : { ...finding, evidence: { ...evidence, account } }
     }
     const start = run.account.readingsOf(partition).find(({ reset, from }) => reset && from === evidence.beganAt)
-    if (finding.anomaly !== NEW_GROUP || start === undefined) return finding
-    const { summary, ...account } = whyAtEnd(run, start)
+    if (finding.anomaly !== SKIPPED_BY_NEW_GROUP || start === undefined) return finding
+    const { summary, ...account } = whyStartedAtEnd(run, start)
     return {
       ...finding,
       title: `Record ${evidence.id} of topic ${record.topic} was skipped: ${summary} started after it.`,

@@ -11,8 +11,8 @@ import { type StoreName, storesOf } from '../../definition/stores.ts'
 import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
 import type { ConsumerAccount, Reading } from '../../traffic/consumer-account.ts'
 import type { DefaultVerdict } from '../default-verdict.ts'
-import { renamed } from '../ids/id-findings.ts'
-import { STORED_US } from './repeated-readings.ts'
+import { withAnomaly } from '../ids/id-findings.ts'
+import { STORE_OFFSET_US } from './reread-records.ts'
 
 export function findNeverCommits(
   verdict: Pick<DefaultVerdict, 'findings' | 'acceptedRepeats'>,
@@ -25,7 +25,7 @@ export function findNeverCommits(
   // A fault can stop a correct service before its first commit, so the trial alone is no proof.
   if (findings.length === 0 || keepsOffsets(account) || baseline.hasCommits === true) return []
   // A service may keep its offsets in its database, and have been stopped before it stored the first one.
-  const delayUs = postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? 0 : STORED_US
+  const delayUs = postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? 0 : STORE_OFFSET_US
   for (const reading of account.readings.filter(({ isAtLogStart }) => isAtLogStart)) {
     const { partition } = reading
     const end = Math.max(0, ...account.readingsOf(partition).map(one => passedBefore(reading, one, delayUs)))
@@ -41,7 +41,7 @@ export function findNeverCommits(
     const because =
       `No process ever asked to commit an offset, and one began ${partition} anew: ${repeated.size} records that were ` +
       'long done were handled again. So each restart and each rebalance repeats all that the topic holds.'
-    return [renamed(first, 'never-commits', because)]
+    return [withAnomaly(first, 'never-commits', because)]
   }
   return []
 }

@@ -5,7 +5,7 @@
 import type { OwnOffsetCommits } from '../../../../checkers/groups/own-offset-commits.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../../base/partition-name.ts'
-import { renamed } from '../ids/id-findings.ts'
+import { withAnomaly } from '../ids/id-findings.ts'
 
 export function findOffByOne(findings: readonly UserFinding[], commits: OwnOffsetCommits): readonly UserFinding[] {
   for (const duplicate of findings) {
@@ -17,7 +17,7 @@ export function findOffByOne(findings: readonly UserFinding[], commits: OwnOffse
     const because =
       `Group ${group} committed ${record.offset} for the record at offset ${record.offset} of ${partition}, and ` +
       'never the offset after its last record. So each restart and each rebalance repeats a record of each partition.'
-    return [renamed(duplicate, 'commit-off-by-one', because)]
+    return [withAnomaly(duplicate, 'commit-off-by-one', because)]
   }
   return []
 }

@@ -5,37 +5,39 @@
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { type Commit, endOf, type Reading } from '../../traffic/consumer-account.ts'
 import {
-  type AccountedRun,
+  type ConsumerRun,
   deliveredAt,
-  heldUntil,
+  ownedUntil,
   idOf,
-  isOfOneGroup,
+  hasSingleGroup,
   recordsIn,
   successorOf,
   topicOf,
-  type Unexplained,
-  workOn,
-} from './accounted-run.ts'
+  type UnexplainedRecords,
+  writesForRecord,
+} from './consumer-run.ts'
 
 /** A handler returns within this time after its last write, if no fault or condition delays the response. */
 const RETURNS_US = msToUs(1_000)
 /** At the end of a trial nothing is in progress, and this is longer than the usual intervals between commits. */
 const RESTS_US = msToUs(20_000)
 
-export function omittedRecords(run: AccountedRun, reading: Reading): Unexplained | undefined {
+export function omittedRecords(run: ConsumerRun, reading: Reading): UnexplainedRecords | undefined {
   const { reader, partition, group } = reading
-  if (!isOfOneGroup(reading)) return undefined
+  if (!hasSingleGroup(reading)) return undefined
   const commits = commitsDuring(run, reading)
   const asked = commits.reduce((most, { offsets }) => Math.max(most, offsets.get(partition) ?? 0), reading.from)
   // A service need not commit a record that it ignores.
   const records = recordsIn(run, partition, asked, endOf(reading)).filter(record =>
-    idOf(record) === undefined ? !run.feeds.includes(topicOf(partition)) : workOn(run, partition, record).length > 0,
+    idOf(record) === undefined
+      ? !run.feeds.includes(topicOf(partition))
+      : writesForRecord(run, partition, record).length > 0,
   )
   // No commit can pass the first of them before that one is finished.
   const [first] = records
   if (first === undefined) return undefined
-  const [since, until] = [deliveredAt(reading, first.offset)!, heldUntil(run, reading)]
-  const work = workOn(run, partition, first)
+  const [since, until] = [deliveredAt(reading, first.offset)!, ownedUntil(run, reading)]
+  const work = writesForRecord(run, partition, first)
   const own = work.filter(({ time }) => time >= since && time <= until)
   const doneAt = idOf(first) === undefined ? since : own.at(-1)?.time
   if (doneAt === undefined) return undefined
@@ -64,7 +66,7 @@ export function omittedRecords(run: AccountedRun, reading: Reading): Unexplained
 }
 
 /** A process need not commit a partition that it has lost, or a record that another owner has committed since. */
-function hasToCommit({ account }: AccountedRun, reading: Reading, offset: number, at: Micros): boolean {
+function hasToCommit({ account }: ConsumerRun, reading: Reading, offset: number, at: Micros): boolean {
   const { partition, beganAt } = reading
   const covers = ({ group, offsets, time, isStored }: Commit): boolean =>
     isStored && group === reading.group && time >= beganAt && time <= at && (offsets.get(partition) ?? 0) > offset
@@ -72,7 +74,7 @@ function hasToCommit({ account }: AccountedRun, reading: Reading, offset: number
 }
 
 /** They include those after the loss of the partition, which the coordinator has refused. */
-function commitsDuring({ account }: AccountedRun, reading: Reading): readonly Commit[] {
+function commitsDuring({ account }: ConsumerRun, reading: Reading): readonly Commit[] {
   const { reader, partition, group, beganAt } = reading
   const own = account.readingsOf(partition).filter(one => one.reader === reader)
   const until = own[own.indexOf(reading) + 1]?.beganAt ?? Infinity
@@ -80,7 +82,7 @@ function commitsDuring({ account }: AccountedRun, reading: Reading): readonly Co
 }
 
 /** A fault may have kept the response to a write from the handler, while other partitions went on. */
-function hasFaultDuring({ history }: AccountedRun, from: Micros, to: Micros): boolean {
+function hasFaultDuring({ history }: ConsumerRun, from: Micros, to: Micros): boolean {
   const idsOf = (f: string, until: Micros) =>
     history.flatMap(one => (one.f === f && one.time <= until ? (one.value as { id: number }).id : []))
   const ended = idsOf('fault-stop', from)

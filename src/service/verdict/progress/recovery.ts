@@ -36,7 +36,7 @@ export interface Attempt {
   /** The step's route, its topic, or its name in `entities`. */
   readonly kind: string
   /** The instance that got the request, or the partition of the record. It is undefined if no instance listened. */
-  readonly place: string | undefined
+  readonly receiver: string | undefined
   readonly isRequest: boolean
   readonly time: Micros
   readonly isAccepted: boolean
@@ -57,10 +57,10 @@ export interface RecoveryVerdict {
   readonly recovered?: readonly string[]
 }
 
-export const NO_OBJECTION: RecoveryVerdict = { findings: [], warnings: [] }
+export const NO_RECOVERY_PROBLEM: RecoveryVerdict = { findings: [], warnings: [] }
 
 /** Only simulated trials set this verdict. */
-export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () => NO_OBJECTION)
+export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () => NO_RECOVERY_PROBLEM)
 
 export function withRecovery(
   verdict: DefaultVerdict,
@@ -71,7 +71,7 @@ export function withRecovery(
   return {
     ...withDamage({ ...verdict, findings: [...verdict.findings, ...findings] }, damage, definition),
     warnings: [...verdict.warnings, ...warnings],
-    incomplete: verdict.incomplete ?? unknown,
+    whyPartlyChecked: verdict.whyPartlyChecked ?? unknown,
   }
 }
 
@@ -91,7 +91,9 @@ export function attemptsIn(
     if (f !== 'request' || error !== NO_LISTENER) return []
     const [kind, id] = value as readonly [string, number]
     if (definition.api?.operations[kind] !== undefined) return []
-    return [{ id, kind, place: undefined, isRequest: true, time, isAccepted: false, refusal: `no response (${error})` }]
+    return [
+      { id, kind, receiver: undefined, isRequest: true, time, isAccepted: false, refusal: `no response (${error})` },
+    ]
   })
   const api = apiOf(definition)
   const writes = api?.functions.filter(f => !api.isRead(f)) ?? []
@@ -106,7 +108,7 @@ function attemptOfWrite({ id, source: kind, request, deliveries }: CheckedStep):
   const { host: place, response, error } = request!
   const isAccepted = response !== undefined && response.status < 500 && response.status !== 429
   const refusal = isAccepted ? undefined : response ? `status ${response.status}` : `no response (${error})`
-  return { id, kind, place, isRequest: true, time: deliveries[0]!, isAccepted, refusal }
+  return { id, kind, receiver: place, isRequest: true, time: deliveries[0]!, isAccepted, refusal }
 }
 
 function attemptOf(step: CheckedStep, { usedBy }: ServiceBaseline): Attempt | undefined {
@@ -118,18 +120,18 @@ function attemptOf(step: CheckedStep, { usedBy }: ServiceBaseline): Attempt | un
   if (request !== undefined) {
     const response = request.response ? `status ${request.response.status}` : `no response (${request.error})`
     const refusal = isAcknowledged ? deadLetter : response
-    return { ...common, place: request.host, isAccepted: refusal === undefined, refusal }
+    return { ...common, receiver: request.host, isAccepted: refusal === undefined, refusal }
   }
   if (record === undefined || !(step.isRequired || step.isWaiting)) return undefined
   const isUnfinished = step.isWaiting === true || (outcome === 'lost' && source in usedBy)
   const place = partitionName(record.topic, record.partition)
-  return { ...common, place, isAccepted: deadLetter === undefined && !isUnfinished, refusal: deadLetter }
+  return { ...common, receiver: place, isAccepted: deadLetter === undefined && !isUnfinished, refusal: deadLetter }
 }
 
-const byTarget = (attempts: readonly Attempt[]) => [...groupBy(attempts, one => `${one.kind} ${one.place}`).values()]
+const byTarget = (attempts: readonly Attempt[]) => [...groupBy(attempts, one => `${one.kind} ${one.receiver}`).values()]
 
-const clears = (accepted: Attempt, { kind, place = accepted.place }: Attempt): boolean =>
-  accepted.isAccepted && accepted.kind === kind && accepted.place === place
+const clears = (accepted: Attempt, { kind, receiver: place = accepted.receiver }: Attempt): boolean =>
+  accepted.isAccepted && accepted.kind === kind && accepted.receiver === place
 
 /**
  * Returns, for each instance or partition, the first of the refusals after which it has accepted no step of that kind.
@@ -180,13 +182,13 @@ export function recurringVerdict({ refusals, attempts, reference, final, recover
   const accepted = new Set(reference.flatMap(({ id, isAccepted }) => (isAccepted ? id : [])))
   const last = attempts.filter(({ id }) => final.has(id))
   const refused = unusualRefusals(last, reference).filter(({ id }) => accepted.has(id))
-  if (refused.length === 0) return NO_OBJECTION
+  if (refused.length === 0) return NO_RECOVERY_PROBLEM
   const { kind, isRequest, refusal } = refused[0]!
   const text =
     `${refused.length} of ${count(last.length, isRequest ? 'new request' : 'new record')} still ended with ` +
     `${refusal} ${timeSpan(recoveryMs)} after the faults, although the service accepts them without faults`
   const step = refusals.find(one => one.kind === kind) ?? refusals[0]
-  return { ...NO_OBJECTION, damage: [{ limit: 'lastingRefusals', amount: refused.length, text, step }] }
+  return { ...NO_RECOVERY_PROBLEM, damage: [{ limit: 'lastingRefusals', amount: refused.length, text, step }] }
 }
 
 interface RecoveryRuns {
@@ -211,14 +213,14 @@ export function recoveryVerdict({ refusals, attempts, reference, final, recovery
     const last = own.filter(({ id }) => final.has(id))
     return (last.length > 0 ? last : own).filter(one => accepted.has(one.id) && !isStandby(one))
   })
-  if (required.length === 0) return NO_OBJECTION
+  if (required.length === 0) return NO_RECOVERY_PROBLEM
   const refused = required.find(({ id, refusal }) => final.has(id) && refusal !== undefined)
   if (refused === undefined)
-    return recoveryUnknown(`it accepted no new step of ${required[0]!.kind} at ${required[0]!.place}`)
-  const { kind, place, isRequest, refusal = '' } = refused
+    return recoveryUnknown(`it accepted no new step of ${required[0]!.kind} at ${required[0]!.receiver}`)
+  const { kind, receiver: place, isRequest, refusal = '' } = refused
   // The report and shrinking need a step of the trial itself.
   invariant(refusals[0] !== undefined, 'recovery is only checked after a lasting refusal')
-  const { id } = refusals.find(one => one.kind === kind && one.place === place) ?? refusals[0]
+  const { id } = refusals.find(one => one.kind === kind && one.receiver === place) ?? refusals[0]
   const stall = {
     id,
     waitedMs: recoveryMs,
@@ -239,6 +241,6 @@ export function recoveryVerdict({ refusals, attempts, reference, final, recovery
 }
 
 export const recoveryUnknown = (why: string): RecoveryVerdict => ({
-  ...NO_OBJECTION,
+  ...NO_RECOVERY_PROBLEM,
   unknown: coded('not-recovered', `it is not known whether the service has recovered: ${why}`),
 })

@@ -20,13 +20,13 @@ interface ComparedSink {
 }
 
 /** Returns true for a difference that may come from batching, which leaves the trial unknown. */
-export type BatchSuspicion = (difference: RowDifference) => boolean
+export type MayBeBatched = (difference: RowDifference) => boolean
 
 /** Tells the comparer if the rows of the sink are batches. Returns a test for the differences that stay in doubt. */
 export async function explainBatches(
   compared: ComparedSink,
   differences: readonly RowDifference[],
-): Promise<BatchSuspicion | undefined> {
+): Promise<MayBeBatched | undefined> {
   const { sink, comparer, trial, serial, isUpdated } = compared
   // The caller has left out the rows of excused steps, but such a row may be the batch that holds the other steps.
   const ungrouped = comparer

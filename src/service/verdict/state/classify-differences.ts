@@ -3,9 +3,9 @@ import type { StateEvidence } from '../../../../checkers/sinks.ts'
 import type { SinkBehaviour } from '../acceptance/allowed-differences.ts'
 import type { EntityException, StateResult } from '../comparison.ts'
 import type { CachedTopic } from '../trial-references.ts'
-import type { BatchSuspicion } from './batches.ts'
-import { entityExcuses } from './entity-exceptions.ts'
-import { entityLimits } from './entity-limits.ts'
+import type { MayBeBatched } from './batches.ts'
+import { entityExceptionFinder } from './entity-exceptions.ts'
+import { entityLimitCheck } from './entity-limits.ts'
 import type { RowDifference } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 import { evidenceOf, shortTopics } from './state-evidence.ts'
@@ -18,7 +18,7 @@ interface DifferingSink {
   readonly sink: string
   readonly found: readonly RowDifference[]
   readonly behaviour: SinkBehaviour
-  readonly mayBeBatch: BatchSuspicion | undefined
+  readonly mayBeBatch: MayBeBatched | undefined
 }
 
 interface Context {
@@ -40,7 +40,11 @@ export function classifyDifferences(
   let unknown: StateResult['unknown'] = ofCache === undefined ? undefined : { code: 'batch-unknown', text: ofCache }
   for (const { sink, found, behaviour, mayBeBatch } of all) {
     const runs: ComparedRuns = { ...given, differences: (one, other) => comparer.differences(sink, one, other) }
-    const [uncertain, excuseOf, isWithinLimits] = [whyUncertain(runs), entityExcuses(runs), entityLimits(runs)]
+    const [uncertain, excuseOf, isWithinLimits] = [
+      whyUncertain(runs),
+      entityExceptionFinder(runs),
+      entityLimitCheck(runs),
+    ]
     const unexcused = found.filter(difference => {
       const excuse = excuseOf(difference, uncertain(difference))
       if (excuse === undefined || !isWithinLimits(difference, excuse.steps)) return true

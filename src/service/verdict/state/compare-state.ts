@@ -16,18 +16,18 @@ import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour, isAllowedLossOfStep } from '../acceptance/allowed-differences.ts'
-import { type BatchSuspicion, explainBatches } from './batches.ts'
+import { type MayBeBatched, explainBatches } from './batches.ts'
 import type { ShiftedTime, StateResult } from '../comparison.ts'
 import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { writersOf } from './state-evidence.ts'
-import { hasFailed, otherSelections, type TrialReferences } from '../trial-references.ts'
+import { isFailedRun, otherSelections, type TrialReferences } from '../trial-references.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { findMismatches } from './shared-values.ts'
 import { learnPositions, withTrialOffsets } from './stored-positions.ts'
 import { classifyDifferences } from './classify-differences.ts'
-import { isWorkOfProcess } from './process-calls.ts'
-import { unnamedCopies } from './unnamed-copies.ts'
+import { isPerProcessCall } from './process-calls.ts'
+import { copiesWithoutId } from './copies-without-id.ts'
 
 interface ComparisonOptions {
   /** If false, differences are reported without the search for a harmless explanation. */
@@ -70,7 +70,7 @@ class StateComparison {
   private expected: RunObservation
   private readonly inOtherOrders = new Set<RunObservation>()
   private readonly withOtherSteps = new Set<RunObservation>()
-  private readonly batched = new Map<string, BatchSuspicion | undefined>()
+  private readonly batched = new Map<string, MayBeBatched | undefined>()
   private idle: RunObservation | undefined = undefined
   private failed: RunObservation | undefined = undefined
 
@@ -100,7 +100,7 @@ class StateComparison {
   }
 
   async run(confirms: boolean): Promise<StateResult> {
-    if (hasFailed(this.expected)) this.expected = this.checked(await this.references.serial('patient'))
+    if (isFailedRun(this.expected)) this.expected = this.checked(await this.references.serial('patient'))
     const { cachedTopics } = this.references
     if (cachedTopics.length > 0 || this.differ(this.expected, this.actual))
       this.learn(this.baseline, await this.references.runs.repeatedBaseline())
@@ -141,7 +141,7 @@ class StateComparison {
   private async followProcesses(suspects: Suspects): Promise<void> {
     const { comparer, baseline, expected, actual } = this
     for (const sink of suspects.keys())
-      if (isWorkOfProcess(run => comparer.rowsOf(run, sink), { baseline, expected, actual }))
+      if (isPerProcessCall(run => comparer.rowsOf(run, sink), { baseline, expected, actual }))
         comparer.exclude(sink, 'per-process')
   }
 
@@ -236,15 +236,15 @@ class StateComparison {
   }
 
   private addOrder(run: RunObservation): void {
-    if (!hasFailed(run) && run.steps.length >= run.intervals.length) this.inOtherOrders.add(run)
+    if (!isFailedRun(run) && run.steps.length >= run.intervals.length) this.inOtherOrders.add(run)
   }
 
   private learn(first: RunObservation, second: RunObservation): void {
-    if (!hasFailed(first) && !hasFailed(second)) this.comparer.learn(first, second)
+    if (!isFailedRun(first) && !isFailedRun(second)) this.comparer.learn(first, second)
   }
 
   private checked(run: RunObservation): RunObservation {
-    if (hasFailed(run)) this.failed ??= run
+    if (isFailedRun(run)) this.failed ??= run
     return run
   }
 
@@ -323,7 +323,7 @@ class StateComparison {
     const unused = [...suspects.keys()].filter(isUnused)
     const begun = this.begunSteps()
     const references = [reference, ...this.inOtherOrders, ...this.withOtherSteps]
-    const copies = unknown === undefined ? unnamedCopies(comparer, this.sinks, references, trial) : []
+    const copies = unknown === undefined ? copiesWithoutId(comparer, this.sinks, references, trial) : []
     const shiftedTimes = written.flatMap(sink => this.shiftedTimesIn(sink))
     const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
     const indistinguishable = written

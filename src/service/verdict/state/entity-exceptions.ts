@@ -17,7 +17,9 @@ interface Excuse {
 }
 
 /** Returns a function that excuses a difference which would otherwise leave the trial unknown for the given reason. */
-export function entityExcuses(runs: ComparedRuns): (one: RowDifference, reason?: StateUnknown) => Excuse | undefined {
+export function entityExceptionFinder(
+  runs: ComparedRuns,
+): (one: RowDifference, reason?: StateUnknown) => Excuse | undefined {
   const { trial, selection, inOtherOrders, withOtherSteps, differences } = runs
   if (areWritesAttributed(trial)) return () => undefined
   const stepsIn = entityStepsIn(selection.possible)

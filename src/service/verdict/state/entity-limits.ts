@@ -11,7 +11,7 @@ import type { ComparedRuns } from './state-uncertainty.ts'
 type Differences = readonly RowDifference[]
 
 /** Returns a function that tells whether a difference in a row of the entity with these steps may be excused. */
-export function entityLimits({ trial, reference, inOtherOrders, withOtherSteps, differences }: ComparedRuns) {
+export function entityLimitCheck({ trial, reference, inOtherOrders, withOtherSteps, differences }: ComparedRuns) {
   const ofTrial = [reference, ...inOtherOrders, ...withOtherSteps].map(run => differences(run, trial))
   const ofRuns = [...inOtherOrders, ...withOtherSteps].map(run => differences(reference, run))
   return (difference: RowDifference, steps: readonly ObservedStep[]): boolean => {

@@ -32,7 +32,11 @@ interface ShortGroup {
 }
 
 /** @param skipped the columns that do not identify a record */
-export function shortGroups(expected: Rows, actual: Rows, skipped: readonly string[]): readonly ShortGroup[] {
+export function groupsLackingDistinctRows(
+  expected: Rows,
+  actual: Rows,
+  skipped: readonly string[],
+): readonly ShortGroup[] {
   const distinct = (rows: Rows) => [...groupBy(rows, ({ source }) => contentOf(source, skipped)).values()]
   const found = groupBy(actual, signatureOf)
   return [...groupBy(expected, signatureOf)].flatMap(([signature, equals]) => {
@@ -69,7 +73,7 @@ export function lacksStoredValue(expected: StoredAndSent, actual: StoredAndSent)
   })
 }
 
-export const oneMissing = (equals: Rows): RowDifference => ({
+export const missingRowAmong = (equals: Rows): RowDifference => ({
   kind: 'missing',
   expected: equals[0],
   actual: undefined,
@@ -100,6 +104,6 @@ export function rowsOfReplacedSteps(steps: readonly number[], rows: Rows, { rowH
   return steps.flatMap((id): RowDifference | [] => {
     const own = groups.flat().find(({ source }) => rowHistory?.writersOf(source).includes(id))
     const equals = own === undefined ? groups[0] : [own]
-    return equals ? oneMissing(equals) : []
+    return equals ? missingRowAmong(equals) : []
   })
 }

@@ -15,7 +15,7 @@ const MIN_LENGTH = 3
 
 /** The default keys have two characters, so a key of that length counts unless it is a number. */
 function valuesOf(step: ObservedStep): readonly string[] {
-  const keys = [...cellsOf({ place: '', text: '', fields: { key: step.key } }).values()]
+  const keys = [...cellsOf({ sink: '', text: '', fields: { key: step.key } }).values()]
   const shortKeys = keys.filter(key => key.length === MIN_LENGTH - 1 && Number.isNaN(Number(key)))
   return [...shortKeys, ...[...keys, ...inputFields(step)].filter(({ length }) => length >= MIN_LENGTH)]
 }
@@ -26,7 +26,7 @@ const hasId = ({ ids, unnamed = [] }: StateRow): boolean => ids.length + unnamed
 const asWords = (text: string): string => ` ${(unescape(text).match(/[\p{L}\p{N}]+/gu) ?? []).join(' ')} `
 
 /** @param rowsIn the rows of one sink */
-export function isWorkOfProcess(rowsIn: (run: RunObservation) => readonly StateRow[], runs: Runs): boolean {
+export function isPerProcessCall(rowsIn: (run: RunObservation) => readonly StateRow[], runs: Runs): boolean {
   const { baseline, expected, actual } = runs
   const [usual, calls] = [rowsIn(baseline), rowsIn(actual)]
   // A service may fetch a token as often as it likes, and may renew it at an endpoint that only this trial needs.
@@ -39,13 +39,13 @@ export function isWorkOfProcess(rowsIn: (run: RunObservation) => readonly StateR
     return all.some(row => hasId(row) || [...row.cells.values()].some(isInput))
   }
   // Any endpoint may return the token too, so one that gets values of the input still does the work of records.
-  if (all.length > 0 && all.every(row => issuers.includes(row.source.place))) return !hasInput()
+  if (all.length > 0 && all.every(row => issuers.includes(row.source.sink))) return !hasInput()
   if (usual.length !== 1 || rowsIn(expected).length !== 1 || calls.length === 0) return false
-  const { process, place, time = Infinity } = usual[0]!.source
+  const { process, sink, time = Infinity } = usual[0]!.source
   if (process === undefined || !isOfFirstStep(time, baseline) || hasInput()) return false
   // A process logs in again whenever its credential is refused or has expired.
-  if (baseline.logins?.includes(place) === true) return true
-  const lost = actual.lostResponses?.filter(one => one.place === place) ?? []
+  if (baseline.logins?.includes(sink) === true) return true
+  const lost = actual.lostResponses?.filter(one => one.sink === sink) ?? []
   return [...groupBy(calls, ({ source }) => source.process)].every(
     ([caller, { length }]) => length <= 1 + lost.filter(one => one.process === caller).length,
   )

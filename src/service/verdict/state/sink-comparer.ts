@@ -21,8 +21,8 @@ import { isStored } from '../../side-effects.ts'
 import {
   equalRecords,
   lacksStoredValue,
-  oneMissing,
-  shortGroups,
+  missingRowAmong,
+  groupsLackingDistinctRows,
   rowsOfReplacedSteps,
   stepsReplacedByRepeats,
 } from './equal-records.ts'
@@ -166,7 +166,7 @@ export class SinkComparer {
     if (rows.every(({ ids }) => ids.length > 0)) return 0
     if (this.isUpdated(sink)) return stepsReplacedByRepeats(sink, reference, trial).length
     const skipped = this.incidentalColumns(sink, rows)
-    const { length } = shortGroups(equalRecords(rows), this.comparedRowsOf(trial, sink), skipped)
+    const { length } = groupsLackingDistinctRows(equalRecords(rows), this.comparedRowsOf(trial, sink), skipped)
     if (length > 0 || this.sinks.of(sink).delivery !== 'at-least-once') return length
     // An input variant sends one sample several times for an entity. That says nothing about the service's records.
     const variedIn = entityStepsIn(reference.steps.filter(({ isVaried }) => isVaried))
@@ -235,20 +235,20 @@ export class SinkComparer {
     if (method === 'items' || this.isUpdated(sink)) return []
     // A surplus passes only because readers can discard equal records, so the distinct ones must suffice.
     const discardsCopies = delivery === 'at-least-once' && ![...allowed, ...this.allowed].includes('handled-twice')
-    const short = isStored(sink) ? [] : shortGroups(...rows, this.incidentalColumns(sink, rows[0]))
+    const short = isStored(sink) ? [] : groupsLackingDistinctRows(...rows, this.incidentalColumns(sink, rows[0]))
     // Otherwise two events may rightly share a value, such as a fallback.
     const lost = short.filter(
       group =>
         (discardsCopies && group.actual.flat().length > group.expected.length) ||
         this.lacksStoredValue(sink, expected, actual),
     )
-    if (lost.length > 0) return lost.map(one => oneMissing(one.expected))
+    if (lost.length > 0) return lost.map(one => missingRowAmong(one.expected))
     if (equalRecords(rows[0]).length === 0 || rowDifferences(...rows).some(({ kind }) => kind !== 'repeated')) return []
     if (isStored(sink)) return rowsOfReplacedSteps(stepsReplacedByRepeats(sink, expected, actual), rows[0], expected)
     if (method !== 'rows') return []
     const sentIn = (run: RunObservation) => ({ run, rows: this.comparedRowsOf(run, sink) })
     const missing = missingSends(sentIn(this.runs.baseline), sentIn(expected), sentIn(actual), this.sinks)
-    return missing.map(oneMissing)
+    return missing.map(missingRowAmong)
   }
 
   private lacksStoredValue(sink: string, expected: RunObservation, actual: RunObservation): boolean {

@@ -54,7 +54,7 @@ function comesFromInput(
   { state, steps }: RunObservation,
 ): boolean {
   const isTotal = changes?.updates.has(column) === true && (changes.hasSharedRows || changes.inserts.size === 0)
-  const values = new Set(state.flatMap(row => (row.place === place ? cellsOf(row).get(column) : [])))
+  const values = new Set(state.flatMap(row => (row.sink === place ? cellsOf(row).get(column) : [])))
   if (isTotal || isSummed || values.size > 1) return true
   const fields = steps.flatMap(inputFields)
   return fields.some(field => field === expected || (field.length >= MIN_CONTAINED_LENGTH && expected?.includes(field)))
@@ -62,7 +62,7 @@ function comesFromInput(
 
 /** Two rows that differ only in the time of their insertion do not contradict each other. */
 function contradictingFields(repeat: RepeatedRecords, sink: Sink, trial: RunObservation): readonly string[] {
-  const times = isStored(repeat.effects[0]!.place) ? differingTimes(repeat.effects, trial.steps, sink, trial) : []
+  const times = isStored(repeat.effects[0]!.sink) ? differingTimes(repeat.effects, trial.steps, sink, trial) : []
   return fieldsOfDifferingCopies(repeat, { ...sink, ignore: [...sink.ignore, ...times] })
 }
 
@@ -107,7 +107,7 @@ export function evidenceOf(
     ...(repeat && whyNotCopies(repeat, sink, trial) === undefined && { areCopies: true }),
     ...(differsIn.length > 0 && { differsIn }),
     ...(mayBeStale && { mayBeStale }),
-    ...(values.some(one => comesFromInput(one, expected!.source.place, behaviour, reference)) && { isFromInput: true }),
+    ...(values.some(one => comesFromInput(one, expected!.source.sink, behaviour, reference)) && { isFromInput: true }),
     writers,
     diff: [
       ...equal.slice(0, MAX_COLUMNS).map(column => `${sign} ${column}: ${cells.get(column)}`),

@@ -33,7 +33,7 @@ export function differenceText({ place, difference, row, values }: StateEvidence
 }
 
 /** Returns one entry of `sinks` that accepts all differences of the sink, or '' if any of them may be harmful. */
-export function acceptingLine(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
+export function suggestedSinksEntry(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
   if (unused.includes(sink)) return sinks.line(sink, { role: 'bookkeeping' })
   const own = differences.filter(({ place }) => place === sink)
   if (own.some(one => one.difference === 'missing' || one.drift === 'deficit' || one.mayBeStale || one.shortTopics))
@@ -62,7 +62,7 @@ export function stateFindings(
       because:
         'The service reaches another state when it gets the same input without faults, one step at a time.' +
         (evidence.differsIn ? ` The copies differ in ${shortList(evidence.differsIn)}.` : ''),
-      evidence: { ...evidence, accept: acceptingLine(evidence.place, state, sinks) },
+      evidence: { ...evidence, accept: suggestedSinksEntry(evidence.place, state, sinks) },
       records: evidence.writers.flatMap(({ topic, partition, offset }) =>
         topic === undefined ? [] : { topic, partition: partition!, offset: offset! },
       ),

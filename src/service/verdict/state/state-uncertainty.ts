@@ -73,7 +73,7 @@ export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) =>
 function hasGuessedDeadLetter({ trial, selection, sinks }: ComparedRuns): (difference: RowDifference) => boolean {
   const stepsIn = entityStepsIn(selection.possible.filter(({ isUnnamed }) => isUnnamed))
   const letters = trial.effects.filter(
-    ({ place, text }) => sinks.of(place).role === 'dead-letter' && idsIn(text).size === 0,
+    ({ sink, text }) => sinks.of(sink).role === 'dead-letter' && idsIn(text).size === 0,
   )
   const broken = trial.steps.filter(({ checks }) => checks === 'none')
   const mayBeAny = letters.filter(letter => stepsIn(letter).length === 0).length > broken.length

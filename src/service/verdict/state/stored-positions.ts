@@ -17,7 +17,7 @@ import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import type { StateRow } from '../../observation/rows.ts'
 import { SinkComparer } from './sink-comparer.ts'
-import { hasFailed, type TrialReferences } from '../trial-references.ts'
+import { isFailedRun, type TrialReferences } from '../trial-references.ts'
 
 /**
  * Returns the references with gaps if these change only stored offsets. A service that mistakes a gap for something
@@ -35,10 +35,10 @@ export async function withTrialOffsets(references: TrialReferences, sinks: Sinks
   }
   if (shared !== undefined && (await differing(shared, trial)).length === 0) return references
   const plain = await (shared ? references.quick() : references.cheapest())
-  if (hasFailed(plain)) return references
+  if (isFailedRun(plain)) return references
   const aligned = references.withGaps(baseline)
   const gapped = await (shared ? aligned.quick() : aligned.cheapest())
-  const changed = hasFailed(gapped) ? [] : await differing(plain, gapped)
+  const changed = isFailedRun(gapped) ? [] : await differing(plain, gapped)
   if (changed.length === 0) return references
   const moved = await runs.serial(repeatedOrder(plain, 0, 0), 'quick', 'offsets')
   const omitted = trial.steps.length - references.order.length
@@ -47,7 +47,7 @@ export async function withTrialOffsets(references: TrialReferences, sinks: Sinks
     if (!changesOnlyOffsets(rowsIn(plain), rowsIn(gapped), rowsIn(moved), omitted)) return references
     if (await skipsWork(sink, [plain, gapped, moved], runs, sinks)) return references
   }
-  return hasFailed(moved) ? references : aligned
+  return isFailedRun(moved) ? references : aligned
 }
 
 type Rows = readonly StateRow[]
@@ -92,13 +92,13 @@ export async function learnPositions(
   const quick = await references.quick()
   const partitions = new Map(quick.steps.map(({ id, record }) => [id, record?.partition]))
   const move = moveOf(trial, partitions)
-  if (move === undefined || hasFailed(quick)) return
+  if (move === undefined || isFailedRun(quick)) return
   const order = references.order.map(step => {
     const partition = partitions.get(step.id)
     return move === 'partitions' && partition !== undefined ? { ...step, partition: partition + 1 } : step
   })
   const moved = await runs.serial(order, 'quick', move)
-  if (hasFailed(moved)) return
+  if (isFailedRun(moved)) return
   for (const sink of suspects) {
     if (comparer.differences(sink, quick, moved).length === 0) continue
     if (await skipsWork(sink, [quick, moved], runs, sinks)) continue

@@ -7,7 +7,7 @@ import { type SideEffect, sideEffectOfRow } from '../../../../src/service/side-e
 import { rejectedFeeds } from '../../../../src/campaign/subjects/process/survey-rejections.ts'
 
 const IDS = [1_000_001, 1_000_002, 1_000_003]
-const record = (topic: string, id: number): SideEffect => ({ place: `topic ${topic}`, text: String(id) })
+const record = (topic: string, id: number): SideEffect => ({ sink: `topic ${topic}`, text: String(id) })
 const log = (id: number, columns: object): SideEffect => sideEffectOfRow('table log', { id, ...columns })
 
 it.each<[string, boolean, (id: number) => readonly SideEffect[]]>([

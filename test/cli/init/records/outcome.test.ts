@@ -18,7 +18,7 @@ it.each<[string, string, number[], boolean]>([
   const outcome = (text: string, coverage: number[]) =>
     ({
       id: parseInt(text),
-      sideEffects: [{ place: 'table orders', text }],
+      sideEffects: [{ sink: 'table orders', text }],
       writes: 1,
       coverage: new Set(coverage),
     }) as unknown as Outcome

@@ -21,7 +21,7 @@ function learned(body: string, files: Readonly<Record<string, string>> = {}) {
   const outcomeOf = (shape: Shape): Outcome => {
     const watcher = new Watcher(shape, ++id)
     const written: SideEffect[] = []
-    const write = (place: string, data: unknown) => written.push({ place, text: JSON.stringify(data) ?? '' })
+    const write = (place: string, data: unknown) => written.push({ sink: place, text: JSON.stringify(data) ?? '' })
     const [value, headers] = ['value', 'headers'].map(root => watcher.watched(valueAt(shape, root, id) ?? {}, root))
     let isFatal = false
     try {

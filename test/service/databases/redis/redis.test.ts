@@ -154,7 +154,7 @@ describe('Redis in a trial', LONG, () => {
     for (const line of ['SET claim:1000001 1', 'SET bill:1000001 x EX 1', 'RPUSH log 1000002 1000002']) redis(line)
     world.pass(2_000)
     expect(redis('EXISTS bill:1000001')).toBe(0)
-    expect(server.effects().map(({ place }) => place)).toEqual(['key bill:*', 'key log', 'key log'])
+    expect(server.effects().map(({ sink }) => sink)).toEqual(['key bill:*', 'key log', 'key log'])
   })
 
   it.each([

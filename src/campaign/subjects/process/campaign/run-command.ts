@@ -19,7 +19,7 @@ import { commandOf } from '../../../../service/workload/command-workload.ts'
 import { reasonOf } from '../../../../trial/same-failure.ts'
 import type { ShrunkFailure } from '../../../../trial/shrink-failure.ts'
 import { mergeTrialNotes, NOTE_LEVELS } from '../../../../trial/users/notes.ts'
-import { addPlaceCounts } from '../../../../trial/users/place-counts.ts'
+import { addSinkCounts } from '../../../../trial/users/sink-counts.ts'
 import { type TrialSummary, summaryOf } from '../../trial-summary.ts'
 import { type CampaignOutput, printStep } from '../../core/output.ts'
 import { unshrunk } from '../../../../trial/shrink-failure.ts'
@@ -208,7 +208,7 @@ function sumOf({ runs, parallelRuns }: ProcessSubject) {
     allowedOfUsers: added(all.map(({ allowedOfUsers }) => allowedOfUsers)),
     known: all.flatMap(({ known }) => known),
     owed: all.at(-1)?.owed ?? [],
-    ...(places && { sideEffects: further.reduce(addPlaceCounts, places) }),
+    ...(places && { sideEffects: further.reduce(addSinkCounts, places) }),
   }
 }
 

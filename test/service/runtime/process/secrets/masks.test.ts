@@ -32,7 +32,7 @@ function callOf(url: string, headers: Call['headers'] = {}, body: string | Buffe
 const recorded = (...args: Parameters<typeof callOf>): Call => maskedCall(callOf(...args), masks)
 
 it('sinks stay apart, and only that of dead letters is named like one', () => {
-  const sinks = URLS.map(url => sideEffectOfCall(recorded(url)).place)
+  const sinks = URLS.map(url => sideEffectOfCall(recorded(url)).sink)
   expect(sinks.join()).not.toMatch(/dummy|chat/i)
   expect(new Set(sinks).size).toBe(URLS.length)
   expect(sinks.map(sink => /dead|error/i.test(sink))).toEqual([false, false, false, true, false])
@@ -41,9 +41,9 @@ it('sinks stay apart, and only that of dead letters is named like one', () => {
 it('ids and topics stay, and credentials of unknown origin do not', () => {
   const headers = { cookie: 'DUMMY', 'x-order': 'DUMMY%201000002', authorization: '4711' }
   const call = recorded('http://me:DUMMY@a/orders/order-1000001?token=DUMMYquery', headers, 'DUMMYpäss 1000003')
-  const { text, place } = sideEffectOfCall(call)
+  const { text, sink } = sideEffectOfCall(call)
   expect(text).not.toMatch(/DUMMY|4711/)
-  expect([place, ...idsIn(text)]).toEqual(['POST http://a/orders/order-{id}', 1_000_001, 1_000_002, 1_000_003])
+  expect([sink, ...idsIn(text)]).toEqual(['POST http://a/orders/order-{id}', 1_000_001, 1_000_002, 1_000_003])
 })
 
 it.each(['idempotency-key', 'x-own'])('values of %s are equal exactly if they were', name => {

@@ -11,7 +11,7 @@ import { OPERATIONS } from '../../operation-log.ts'
 /** A write with this many ids counts as a batch. The write of a single record may also name a few other ids. */
 const MIN_BATCH = 10
 
-export function metConditions(run: RunToCheck): Pick<CheckResult, 'reducedConditions' | 'writesBatches'> {
+export function appliedConditions(run: RunToCheck): Pick<CheckResult, 'reducedConditions' | 'writesBatches'> {
   const { idleTime = 0, backlog } = run.facts.conditions
   const { longestPauseMs = LONGEST_PAUSE_MS } = run.facts
   const reducedConditions = {

@@ -129,7 +129,7 @@ class Plans {
       // The statement names the row only by its generated key.
       world.wrote('table outbox', key)
     }
-    const plans = world.rows.filter(({ place }) => place === 'table plans').length
+    const plans = world.rows.filter(({ sink }) => sink === 'table plans').length
     if (service.timer === 'heartbeat') world.put('workers', { key: 'plans', seen: world.random() })
     if (service.timer === 'snapshot') world.put('dashboard', { key: 'plans', plans })
   }
@@ -239,12 +239,12 @@ export function planTrial(service: Service, run: Run) {
 function resultsOf(service: Service, run: Run): string {
   const { model, deliveries } = planTrial(service, run)
   const { state, steps } = runModel(model, deliveries).trial
-  const results = state.flatMap(({ place, text, row, idempotencyKey }, at) => {
+  const results = state.flatMap(({ sink, text, row, idempotencyKey }, at) => {
     const isRepeat = state.slice(0, at).some(one => one.text === text && one.idempotencyKey === idempotencyKey)
-    if (row === undefined) return isRepeat && (idempotencyKey || mayRepeatOutput(service)) ? [] : place
+    if (row === undefined) return isRepeat && (idempotencyKey || mayRepeatOutput(service)) ? [] : sink
     // A service without its guard lacks these tables in every run.
-    if (['table inbox', 'table positions'].includes(place)) return []
-    return [place, row['cents'], row['status'], row['total'], row['change']].join()
+    if (['table inbox', 'table positions'].includes(sink)) return []
+    return [sink, row['cents'], row['status'], row['total'], row['change']].join()
   })
   return [...results.sort(), steps.filter(({ isAcknowledged }) => isAcknowledged).length].join('\n')
 }

@@ -2,16 +2,16 @@
 import { groupBy } from '../../../base/group-by.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
-import type { UnnamedCopies } from '../comparison.ts'
+import type { CopiesWithoutId } from '../comparison.ts'
 import { signatureOf } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 
-export function unnamedCopies(
+export function copiesWithoutId(
   comparer: SinkComparer,
   sinks: Sinks,
   references: readonly RunObservation[],
   trial: RunObservation,
-): readonly UnnamedCopies[] {
+): readonly CopiesWithoutId[] {
   return comparer.sinksIn([trial]).flatMap(sink => {
     const mayRepeat = sinks.of(sink).delivery === 'at-least-once'
     if (!mayRepeat && !trial.steps.some(({ isUnnamed }) => isUnnamed)) return []

@@ -1,18 +1,18 @@
 /** Tests the sums of what the verdicts on a service cover, and of its warnings. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
+import type { Note, SinkCounts } from '../../../checkers/contract.ts'
 import type { SinkCoverage } from '../../../checkers/sinks.ts'
 import { emptyTotals } from '../../../src/campaign/subjects/totals.ts'
 import { isTotals } from '../../../src/campaign/fleet/result-checks.ts'
 import { addNotes, mergeNotes, warningTexts } from '../../../src/trial/users/notes.ts'
-import { addPlaceCounts, placeLines } from '../../../src/trial/users/place-counts.ts'
+import { addSinkCounts, sinkLines } from '../../../src/trial/users/sink-counts.ts'
 import { mergeCoverage } from '../../../src/trial/users/sink-coverage.ts'
 
 const sink = 'table bills'
 const ROWS: SinkCoverage = { sink, role: 'result', method: 'rows', compared: ['amount', 'at'], uncompared: [] }
 const required = { place: sink, isRequired: true }
-const TRIALS: PlaceCounts[] = [
+const TRIALS: SinkCounts[] = [
   { records: 10, places: [{ ...required, reached: 7, absent: { late: 1, 'dead-lettered': 2 } }], state: [ROWS] },
   {
     records: 20,
@@ -25,7 +25,7 @@ const TRIALS: PlaceCounts[] = [
   { records: 4, places: [], state: [{ sink, role: 'result', reason: 'batched', compared: [], uncompared: [] }] },
   { records: 9, places: [{ ...required, reached: 9 }] },
 ]
-const sum = (all: readonly PlaceCounts[]): PlaceCounts => all.reduce(addPlaceCounts)
+const sum = (all: readonly SinkCounts[]): SinkCounts => all.reduce(addSinkCounts)
 const orders = <T>(all: T[]) => fc.shuffledSubarray(all, { minLength: all.length })
 
 it('keeps what any trial did not compare, in every order and grouping', () => {
@@ -36,31 +36,31 @@ it('keeps what any trial did not compare, in every order and grouping', () => {
   })
   fc.assert(
     fc.property(orders(TRIALS), fc.integer({ min: 1, max: 3 }), (all, at) => {
-      expect(addPlaceCounts(sum(all.slice(0, at)), sum(all.slice(at)))).toEqual(sum(TRIALS))
+      expect(addSinkCounts(sum(all.slice(0, at)), sum(all.slice(at)))).toEqual(sum(TRIALS))
     }),
   )
 })
 
 it('accounts for every record of a required sink', () => {
-  expect(placeLines(sum(TRIALS))[0]!.match(/\d+/g)!.map(Number)).toEqual([31, 43, 7, 1, 4])
+  expect(sinkLines(sum(TRIALS))[0]!.match(/\d+/g)!.map(Number)).toEqual([31, 43, 7, 1, 4])
 })
 
 it('calls a sink unchecked only if its values were not compared either', () => {
   const counts = { records: 3, places: [{ place: sink, reached: 0, isRequired: false }] }
-  expect(placeLines(counts).join()).toContain('nothing')
-  expect(placeLines({ ...counts, state: [ROWS] }).join()).not.toContain('nothing')
+  expect(sinkLines(counts).join()).toContain('nothing')
+  expect(sinkLines({ ...counts, state: [ROWS] }).join()).not.toContain('nothing')
 })
 
 it('names the sinks in which a repeat can hide a loss', () => {
   const total = { ...ROWS, sink: 'table totals' }
   const state = mergeCoverage([ROWS, total, { ...total, canHideLoss: true }])
-  expect(placeLines({ records: 3, places: [], state }).at(-1)).toMatch(/: table totals$/)
+  expect(sinkLines({ records: 3, places: [], state }).at(-1)).toMatch(/: table totals$/)
 })
 
 it('keeps wide tables and many endpoints short', () => {
   const names = Array.from({ length: 200 }, (_, index) => `n${index}`)
   const state = names.map((name, index) => ({ ...ROWS, sink: `host ${name}`, compared: names.slice(index) }))
-  const lines = placeLines({ records: 1, places: [], state })
+  const lines = sinkLines({ records: 1, places: [], state })
   expect(lines).toHaveLength(7)
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThan(100)
 })

@@ -8,29 +8,29 @@ import { groupBy } from '../../../base/group-by.ts'
 import { msToUs } from '../../../base/time.ts'
 import { endOf, type Reading } from '../../traffic/consumer-account.ts'
 import {
-  type AccountedRun,
+  type ConsumerRun,
   deliveredAt,
-  heldUntil,
-  isOfOneGroup,
+  ownedUntil,
+  hasSingleGroup,
   readingsBefore,
   recordsIn,
   topicOf,
-  type Unexplained,
-  workOn,
-} from './accounted-run.ts'
+  type UnexplainedRecords,
+  writesForRecord,
+} from './consumer-run.ts'
 
 /** A process that stores its position elsewhere has done so within this time after its work. */
-export const STORED_US = msToUs(10_000)
+export const STORE_OFFSET_US = msToUs(10_000)
 /** A write that follows a delivery by more than this may come from a timer. */
 const PROMPT_US = msToUs(10_000)
 
-const writesFor = (run: AccountedRun, partition: string, record: LoggedRecord) =>
-  run.workWithoutIds?.(topicOf(partition), record) ?? workOn(run, partition, record)
+const writesFor = (run: ConsumerRun, partition: string, record: LoggedRecord) =>
+  run.writesByContent?.(topicOf(partition), record) ?? writesForRecord(run, partition, record)
 
-const hasOwnGroup = ({ account }: AccountedRun, { group }: Reading): boolean => account.membersOf(group).length === 1
+const hasOwnGroup = ({ account }: ConsumerRun, { group }: Reading): boolean => account.membersOf(group).length === 1
 
 /** Whether another process of the program has read the partition before, and each of the two has a group to itself. */
-export const hasNewGroup = (run: AccountedRun, reading: Reading): boolean =>
+export const hasNewGroup = (run: ConsumerRun, reading: Reading): boolean =>
   hasOwnGroup(run, reading) &&
   run.account
     .readingsOf(reading.partition)
@@ -43,9 +43,9 @@ export const hasNewGroup = (run: AccountedRun, reading: Reading): boolean =>
     )
 
 /** Returns undefined if the group's offset explains where the reading begins. */
-export function whyBehind(run: AccountedRun, reading: Reading): AccountEvidence | undefined {
+export function whyRewound(run: ConsumerRun, reading: Reading): AccountEvidence | undefined {
   const { reader, partition, group, from, committed = -1, beganAt: time } = reading
-  if (!isOfOneGroup(reading)) return undefined
+  if (!hasSingleGroup(reading)) return undefined
   const at = { host: reader.host, time, source: null }
   if (from < committed) {
     const text = `Group ${group} went back to offset ${from} of ${partition}, behind its commit of ${committed}`
@@ -62,16 +62,16 @@ export function whyBehind(run: AccountedRun, reading: Reading): AccountEvidence 
   return { ...at, cause: 'never-commits', text }
 }
 
-export function repeatedRecords(run: AccountedRun, reading: Reading): Unexplained | undefined {
-  const why = whyBehind(run, reading)
+export function repeatedRecords(run: ConsumerRun, reading: Reading): UnexplainedRecords | undefined {
+  const why = whyRewound(run, reading)
   if (why === undefined) return undefined
   const { partition, from } = reading
-  const earlier = readingsBefore(run, reading).map(one => ({ one, until: heldUntil(run, one) }))
+  const earlier = readingsBefore(run, reading).map(one => ({ one, until: ownedUntil(run, one) }))
   const done = recordsIn(run, partition, from, endOf(reading)).filter(record => {
     const since = deliveredAt(reading, record.offset)!
     const doneAt = writesFor(run, partition, record).findLast(({ time }) => time < since)?.time ?? Infinity
     return earlier.some(
-      ({ one, until }) => (deliveredAt(one, record.offset) ?? Infinity) <= doneAt && until - doneAt >= STORED_US,
+      ({ one, until }) => (deliveredAt(one, record.offset) ?? Infinity) <= doneAt && until - doneAt >= STORE_OFFSET_US,
     )
   })
   const records = done.filter(record => isRepeatedBy(run, reading, record))
@@ -79,9 +79,9 @@ export function repeatedRecords(run: AccountedRun, reading: Reading): Unexplaine
   return records.length >= 2 && records.length === done.length ? { ...why, partition, records } : undefined
 }
 
-function isRepeatedBy(run: AccountedRun, reading: Reading, record: LoggedRecord): boolean {
+function isRepeatedBy(run: ConsumerRun, reading: Reading, record: LoggedRecord): boolean {
   const holders = run.account.readingsOf(reading.partition).filter(one => deliveredAt(one, record.offset) !== undefined)
-  const others = holders.filter(one => !isOfOneGroup(one) || (one.group !== reading.group && !hasOwnGroup(run, one)))
+  const others = holders.filter(one => !hasSingleGroup(one) || (one.group !== reading.group && !hasOwnGroup(run, one)))
   // The writes may come from another group, which has got the record again after a crash.
   if ([...groupBy(others, ({ reader }) => reader.program).values()].some(({ length }) => length > 1)) return false
   const [since, times] = [deliveredAt(reading, record.offset)!, holders.map(one => deliveredAt(one, record.offset)!)]

@@ -7,13 +7,13 @@ import type { SinkWrite } from '../../operation-log.ts'
 import { FIRST_ID, idsIn } from '../../side-effects.ts'
 import { type ConsumerAccount, endOf, type Reading } from '../../traffic/consumer-account.ts'
 
-export interface AccountedRun {
+export interface ConsumerRun {
   readonly account: ConsumerAccount
   readonly log: FinishedTrial['log']
   /** In the order of their times. They include those that changed nothing. */
   readonly writes: readonly Pick<SinkWrite, 'sink' | 'ids' | 'time'>[]
   /** Replaces `writes` as the evidence of repeated work, if the records have no ids. */
-  readonly workWithoutIds?: (topic: string, record: LoggedRecord) => readonly Pick<SinkWrite, 'sink' | 'time'>[]
+  readonly writesByContent?: (topic: string, record: LoggedRecord) => readonly Pick<SinkWrite, 'sink' | 'time'>[]
   readonly history: History
   readonly feeds: readonly string[]
   /** By how much the conditions of the trial may delay a response. */
@@ -23,14 +23,14 @@ export interface AccountedRun {
 }
 
 /** Records of one reading that were skipped, read again or left uncommitted without a reason. */
-export interface Unexplained extends AccountEvidence {
+export interface UnexplainedRecords extends AccountEvidence {
   readonly partition: string
   readonly records: readonly LoggedRecord[]
 }
 
 export const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
-export const recordsIn = ({ log }: AccountedRun, partition: string, from: number, until: number) =>
+export const recordsIn = ({ log }: ConsumerRun, partition: string, from: number, until: number) =>
   (log[partition] ?? []).filter(({ offset }) => offset >= from && offset < until)
 
 /** The id of the step from which the record stems. The records of generated operations have none. */
@@ -38,44 +38,44 @@ export const idOf = ({ id, key, value, headers = {} }: LoggedRecord): number | u
   typeof id === 'number' ? FIRST_ID + id : [...idsIn([key, value, ...Object.values(headers)].join(' '))][0]
 
 /** False if the process has had the partition in two groups, whose fetches cannot be told apart. */
-export const isOfOneGroup = ({ reader, partition }: Reading): boolean => (reader.owners.get(partition)?.size ?? 0) < 2
+export const hasSingleGroup = ({ reader, partition }: Reading): boolean => (reader.owners.get(partition)?.size ?? 0) < 2
 
 export const deliveredAt = ({ from, deliveries }: Reading, offset: number): Micros | undefined =>
   offset < from ? undefined : deliveries.find(({ next }) => next > offset)?.time
 
 /** The reading with which the group went on. */
-export function successorOf({ account }: AccountedRun, reading: Reading): Reading | undefined {
+export function successorOf({ account }: ConsumerRun, reading: Reading): Reading | undefined {
   const all = account.readingsOf(reading.partition)
   return all.slice(all.indexOf(reading) + 1).find(({ group }) => group === reading.group)
 }
 
 /** Until when the process could have committed what it has read. */
-export const heldUntil = (run: AccountedRun, reading: Reading): Micros =>
+export const ownedUntil = (run: ConsumerRun, reading: Reading): Micros =>
   Math.min(reading.reader.activeAt, successorOf(run, reading)?.beganAt ?? Infinity)
 
 /** The readings by the same program that began before this one, and have got records. */
-export function readingsBefore({ account }: AccountedRun, reading: Reading): readonly Reading[] {
+export function readingsBefore({ account }: ConsumerRun, reading: Reading): readonly Reading[] {
   const all = account.readingsOf(reading.partition)
   return all
     .slice(0, all.indexOf(reading))
     .filter(one => one.reader.program === reading.reader.program && endOf(one) > one.from)
 }
 
-const WORK = new WeakMap<AccountedRun, Map<string, Map<number, AccountedRun['writes'][number][]>>>()
+const WORK = new WeakMap<ConsumerRun, Map<string, Map<number, ConsumerRun['writes'][number][]>>>()
 
 /**
  * Returns the writes for this record. One that also has the id of other input is work on that input, and only uses what
  * the process remembers of this record.
  */
-export function workOn(run: AccountedRun, partition: string, record: LoggedRecord): AccountedRun['writes'] {
+export function writesForRecord(run: ConsumerRun, partition: string, record: LoggedRecord): ConsumerRun['writes'] {
   const [topic, byTopic] = [topicOf(partition), WORK.get(run) ?? new Map()]
   if (!byTopic.has(topic)) WORK.set(run, byTopic.set(topic, workByIds(run, topic)))
   return byTopic.get(topic)!.get(idOf(record)) ?? []
 }
 
-function workByIds({ log, writes }: AccountedRun, topic: string) {
+function workByIds({ log, writes }: ConsumerRun, topic: string) {
   const records = Object.entries(log).flatMap(([partition, all]) => (topicOf(partition) === topic ? all : []))
-  const work = new Map(records.map(record => [idOf(record), [] as AccountedRun['writes'][number][]]))
+  const work = new Map(records.map(record => [idOf(record), [] as ConsumerRun['writes'][number][]]))
   for (const write of writes)
     if (write.sink !== `topic ${topic}` && [...write.ids].every(id => work.has(id)))
       for (const id of write.ids) work.get(id)!.push(write)

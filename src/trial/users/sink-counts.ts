@@ -1,5 +1,5 @@
 /** Adds up, and puts into words, how many records of a service have reached each table, topic and called host. */
-import type { CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
+import type { CheckResult, SinkCounts } from '../../../checkers/contract.ts'
 import type { AbsenceReason, SinkCoverage } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
@@ -8,7 +8,7 @@ import { addApiCounts, apiParts } from './api-counts.ts'
 import { GENERAL_EXCEPTIONS, STEP_EXCEPTIONS } from '../../../checkers/exceptions.ts'
 import { shortList } from '../../base/short-list.ts'
 
-type Place = PlaceCounts['places'][number]
+type Place = SinkCounts['places'][number]
 
 const ABSENCES: Readonly<Record<AbsenceReason, string>> = {
   lost: 'lost',
@@ -24,17 +24,17 @@ const ACCOUNTS = Object.entries({
   checked: { label: 'checked' },
   ...STEP_EXCEPTIONS,
   unexcused: { label: 'in findings or unknown' },
-}) as [keyof NonNullable<PlaceCounts['steps']>, { readonly label: string }][]
+}) as [keyof NonNullable<SinkCounts['steps']>, { readonly label: string }][]
 
 /** Of sinks without ids, such as the endpoints of a host, only so many get lines of their own. */
 const MAX_FURTHER_SINKS = 6
 
 /** Undefined for a trial of anything but a service, or one that could not be checked. */
-export const placeCountsOf = (results: readonly CheckResult[]): PlaceCounts | undefined =>
+export const sinkCountsOf = (results: readonly CheckResult[]): SinkCounts | undefined =>
   results.find(({ sideEffects }) => sideEffects !== undefined)?.sideEffects
 
 /** The sum does not depend on the order in which trials end. */
-export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts): PlaceCounts {
+export function addSinkCounts(sum: SinkCounts | undefined, more: SinkCounts): SinkCounts {
   const all = [...(sum?.places ?? []), ...more.places]
   const unchecked = [...new Set([...(sum?.unchecked ?? []), ...(more.unchecked ?? [])])].sort()
   const unfed = [...new Set([...(sum?.unfed ?? []), ...(more.unfed ?? [])])].sort()
@@ -74,7 +74,7 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
   }
 }
 
-const uncomparedIn = ({ state, records, uncomparedRecords = 0 }: PlaceCounts): number =>
+const uncomparedIn = ({ state, records, uncomparedRecords = 0 }: SinkCounts): number =>
   state === undefined ? records : uncomparedRecords
 
 function sumOf(same: readonly Place[]): Place {
@@ -90,7 +90,7 @@ function sumOf(same: readonly Place[]): Place {
   }
 }
 
-function inputsOf({ records, requests }: PlaceCounts): string {
+function inputsOf({ records, requests }: SinkCounts): string {
   if (requests === records) return count(records, 'request')
   return requests === undefined || requests === 0 ? count(records, 'record') : `${records} records and requests`
 }
@@ -107,7 +107,7 @@ const ROLES = { result: undefined, 'dead-letter': 'dead-letter sink', bookkeepin
 
 const isCompared = ({ method }: SinkCoverage): boolean => method !== undefined
 
-function reachedText(place: Place, counts: PlaceCounts, coverage: readonly SinkCoverage[]): string {
+function reachedText(place: Place, counts: SinkCounts, coverage: readonly SinkCoverage[]): string {
   const reached = `${place.reached} of ${inputsOf(counts)}`
   const role = ROLES[place.role ?? 'result']
   if (place.isRequired) return `${reached}, required${absenceText(place, counts.records)}`
@@ -134,7 +134,7 @@ function furtherLines(state: readonly SinkCoverage[]): string[] {
 }
 
 /** Accounts for all steps that were sent. Empty if none of them needed an exception beside a user's check. */
-export function sentParts({ steps = {}, copies, filtered = {} }: PlaceCounts): string[] {
+export function sentParts({ steps = {}, copies, filtered = {} }: SinkCounts): string[] {
   const sent = Object.values(steps).reduce((sum, amount) => sum + amount, 0)
   if (sent === (steps.checked ?? steps['own-check'] ?? 0)) return []
   const parts = ACCOUNTS.flatMap(([code, { label }]) => (steps[code] ? `${steps[code]} ${label}` : []))
@@ -145,7 +145,7 @@ export function sentParts({ steps = {}, copies, filtered = {} }: PlaceCounts): s
 }
 
 /** A retry topic gets records only in some trials. */
-const unfedTopics = ({ unfed = [], places }: PlaceCounts): string[] =>
+const unfedTopics = ({ unfed = [], places }: SinkCounts): string[] =>
   unfed.map(topic => `topic ${topic}`).filter(sink => !places.some(({ place }) => place === sink))
 
 const UNFED = GENERAL_EXCEPTIONS['unfed-topic'].label
@@ -154,8 +154,8 @@ const UNCOMPARED_TRIALS = 'their trials had a stall, an anomaly or no verdict: r
 /** With more sinks than this, a summary only names them. */
 const MAX_COUNTED_SINKS = 3
 
-/** The summary of `placeLines`, whose length hardly depends on the number of sinks. */
-export function checkedParts(counts: PlaceCounts): { checked: string[]; notChecked: string[] } {
+/** The summary of `sinkLines`, whose length hardly depends on the number of sinks. */
+export function checkedParts(counts: SinkCounts): { checked: string[]; notChecked: string[] } {
   const { places, unchecked = [], orderedPairs, state = [], uncomparedRecords, records } = counts
   const compared = state.filter(one => one.role === 'result' && isCompared(one))
   const results = places.filter(({ role = 'result', isRequired }) => isRequired || role === 'result')
@@ -208,15 +208,15 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
 
 const WITHOUT_ORDER = 'let several records share a key, and set `ordered: true`'
 
-const sinksWithoutOrder = ({ orderedPairsBySink = {} }: PlaceCounts): readonly string[] =>
+const sinksWithoutOrder = ({ orderedPairsBySink = {} }: SinkCounts): readonly string[] =>
   Object.keys(orderedPairsBySink).filter(sink => orderedPairsBySink[sink] === 0)
 
-function sinksWithoutIds({ state = [] }: PlaceCounts): readonly string[] {
+function sinksWithoutIds({ state = [] }: SinkCounts): readonly string[] {
   return [...new Set(state.flatMap(({ sink, canHideLoss }) => (canHideLoss ? sink : [])))]
 }
 
 /** A line for each sink, `table bills: 20 of 30 records, required; 10 late`, and indented lines about its values. */
-export function placeLines(counts: PlaceCounts): readonly string[] {
+export function sinkLines(counts: SinkCounts): readonly string[] {
   const { places, unchecked = [], orderedPairs, state = [], uncomparedRecords } = counts
   const lines = (counts.api && counts.records === 0 ? [] : places).flatMap(place => {
     const coverage = state.filter(({ sink }) => sink === place.place)

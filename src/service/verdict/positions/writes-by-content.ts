@@ -24,7 +24,7 @@ const wordsOf = (text: string): readonly string[] => [...new Set(text.match(WORD
 const textOf = ({ key, value, headers = {} }: LoggedRecord): string => [key, value, ...Object.values(headers)].join(' ')
 
 /** Returns a function that lists the writes for a record of the topic, in the order of their times. */
-export function workWithoutIds(outside: ReadonlyOutside): (topic: string, record: LoggedRecord) => readonly Write[] {
+export function writesByContent(outside: ReadonlyOutside): (topic: string, record: LoggedRecord) => readonly Write[] {
   const byTopic = new Map<string, ReadonlyMap<LoggedRecord | undefined, readonly Write[]>>()
   return (topic, record) => {
     if (!byTopic.has(topic)) byTopic.set(topic, workByRecord(outside, topic))
@@ -54,8 +54,8 @@ function writesIn(outside: ReadonlyOutside): readonly Write[] {
       .map(record => ({ sink, time, text: textOf(record) })),
   )
   // The path of a call may name the record, so the calls to a host count as one sink.
-  const calls = SIDE_EFFECTS.in(outside).flatMap(({ place, process, time, text }) =>
-    process === undefined || time === undefined ? [] : { sink: place.split('/', 3).join('/'), time, text },
+  const calls = SIDE_EFFECTS.in(outside).flatMap(({ sink, process, time, text }) =>
+    process === undefined || time === undefined ? [] : { sink: sink.split('/', 3).join('/'), time, text },
   )
   return [...produced, ...calls].sort((a, b) => a.time - b.time)
 }

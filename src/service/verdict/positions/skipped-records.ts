@@ -3,23 +3,23 @@ import type { AccountEvidence } from '../../../../checkers/evidence/of-services.
 import type { Operation } from '../../../history/operation.ts'
 import { endOf, type Reading } from '../../traffic/consumer-account.ts'
 import {
-  type AccountedRun,
-  isOfOneGroup,
+  type ConsumerRun,
+  hasSingleGroup,
   readingsBefore,
   recordsIn,
   topicOf,
-  type Unexplained,
-} from './accounted-run.ts'
-import { hasNewGroup } from './repeated-readings.ts'
+  type UnexplainedRecords,
+} from './consumer-run.ts'
+import { hasNewGroup } from './reread-records.ts'
 
 const subscriptionOf = ({ reader, partition }: Reading): string | null =>
   reader.lines.get(`subscribe ${topicOf(partition)}`) ?? null
 
 /** A consumer that only follows the end of a log has a reason to skip what was there before its group joined. */
-export function skippedRecords(run: AccountedRun, reading: Reading): Unexplained | undefined {
+export function skippedRecords(run: ConsumerRun, reading: Reading): UnexplainedRecords | undefined {
   const { reader, partition, group, from, committed = -1, beganAt: time } = reading
   const endAtJoin = run.account.endAtJoin(reading) ?? Infinity
-  if (from <= Math.max(endAtJoin, committed) || !isOfOneGroup(reading)) return undefined
+  if (from <= Math.max(endAtJoin, committed) || !hasSingleGroup(reading)) return undefined
   const reached = readingsBefore(run, reading).flatMap(one => (one.group === group ? endOf(one) : []))
   const records = recordsIn(run, partition, Math.max(endAtJoin, committed, ...reached), from)
   // Where instances share a topic of replies, each may skip those for the others.
@@ -32,7 +32,7 @@ export function skippedRecords(run: AccountedRun, reading: Reading): Unexplained
 }
 
 /** Whether an operation of the process, or a request, was in progress when the reading began, and did not succeed. */
-function hasWaitedInVain({ history }: AccountedRun, { reader, beganAt }: Reading): boolean {
+function hasWaitedInVain({ history }: ConsumerRun, { reader, beganAt }: Reading): boolean {
   const open = new Set<Operation['process']>()
   for (const { type, process, f, node, time } of history) {
     if (type === 'invoke' && time <= beganAt && (node === reader.host || f === 'request')) open.add(process)
@@ -44,7 +44,7 @@ function hasWaitedInVain({ history }: AccountedRun, { reader, beganAt }: Reading
 }
 
 /** Says why the group of this reading had no offset that it could use. `summary` fits into the title of a finding. */
-export function whyAtEnd(run: AccountedRun, reading: Reading): AccountEvidence & { readonly summary: string } {
+export function whyStartedAtEnd(run: ConsumerRun, reading: Reading): AccountEvidence & { readonly summary: string } {
   const { reader, partition, group, from, reset, beganAt: time } = reading
   const began = `so the service began at the end, offset ${from}`
   const at = { cause: 'begins-at-end', host: reader.host, time, source: subscriptionOf(reading) } as const

@@ -292,7 +292,7 @@ it('rounds the last digits of a sum of floating-point numbers', async () => {
 
 it('keeps two endpoints apart that only one run calls, if it calls them often', () => {
   const sinks = ['charges', 'refunds'].map(path => `POST http://pay.test/${path}`)
-  const state = sinks.flatMap(place => upTo(4).map(() => ({ place, text: '' })))
+  const state = sinks.flatMap(sink => upTo(4).map(() => ({ sink, text: '' })))
   expect(learnEndpoints([{ state }])).toEqual(sinks)
 })
 
