@@ -23,47 +23,50 @@ import type { DefaultVerdict } from './default-verdict.ts'
 import { shownBody } from '../shown-body.ts'
 import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 
-/** The calls of the baseline. Absent for real processes, whose runs begin with a baseline of their own. */
+/** Holds the calls of the baseline. It is absent for real processes, whose runs begin with a baseline of their own. */
 export const BASELINE_CALLS = optionalKey<readonly ApiCall[]>('service-baseline-calls')
 
-/** The operations whose `request` has skipped a call of the plan. */
+/** Holds the operations whose `request` function has skipped a call of the plan. */
 export const SKIPPED_CALLS = new OutsideKey('service-skipped-calls', () => new Set<string>())
 
-const MAX_SHOWN = 300
+const MAX_SHOWN_LENGTH = 300
 /**
  * A plan with fewer calls counts as shrunk. It may have a single write, which its fault hits, and must still be able to
  * pass as a regression test.
  */
-const FEW_CALLS = 8
+const MIN_UNSHRUNK_CALLS = 8
 
-/** @param made the calls of the trial; there are none if shrinking has removed them */
+/**
+ * Returns the verdict with the findings, unknown reason and counts of the API's calls.
+ * @param trialCalls the calls of the trial; there are none if shrinking has removed them
+ */
 export function withApiVerdict(
   verdict: DefaultVerdict,
   definition: ResolvedService,
-  made: readonly ApiCall[] | undefined,
+  trialCalls: readonly ApiCall[] | undefined,
   { context, outside }: { readonly context: CheckContext; readonly outside: ReadonlyOutside },
 ): DefaultVerdict {
   const api = apiOf(definition)
   const fewestCalls = definition.records?.[0] ?? Infinity
-  if (api === undefined || made === undefined) return verdict
+  if (api === undefined || trialCalls === undefined) return verdict
   const baseline = BASELINE_CALLS.in(outside) ?? []
-  const calls = api.checkedCalls(made, baseline)
-  const skipped = coded('calls-untested', whySkipped([...calls, ...baseline], outside))
+  const calls = api.checkedCalls(trialCalls, baseline)
+  const skipped = coded('calls-untested', whyOperationIsSkipped([...calls, ...baseline], outside))
   if (calls.length === 0) return skipped === undefined ? verdict : { ...verdict, whyPartlyChecked: skipped }
-  const misread = coded('calls-untested', whyMisread(api, [calls, baseline], outside))
-  const { findings, ...undecided } = misread
-    ? { findings: [], ...misread }
+  const unreadable = coded('calls-untested', whyNoReadSeesWrites(api, [calls, baseline], outside))
+  const { findings, ...checkerResult } = unreadable
+    ? { findings: [], ...unreadable }
     : api.ofUser('the model', () => checkCalls(calls, api, context))
-  const isShrunk = calls.filter(({ final }) => !final).length < Math.min(FEW_CALLS, fewestCalls)
+  const isShrunk = calls.filter(({ final }) => !final).length < Math.min(MIN_UNSHRUNK_CALLS, fewestCalls)
   const unknown =
-    reasonIn(undecided) ??
-    coded('requests-failed', whyNeverOk(api, calls, baseline, outside)) ??
-    coded('requests-failed', whyOneSided(api, isShrunk ? [...calls, ...baseline] : calls)) ??
+    reasonIn(checkerResult) ??
+    coded('requests-failed', whyOperationAlwaysFails(api, calls, baseline, outside)) ??
+    coded('requests-failed', whyReadsOrWritesAllFail(api, isShrunk ? [...calls, ...baseline] : calls)) ??
     skipped ??
-    coded('calls-untested', whyOneValue(api, [...calls, ...baseline])) ??
-    coded('calls-untested', whyDiscarded(api, calls)) ??
-    coded('requests-failed', whyUntested(api, [calls, baseline], outside)) ??
-    whyNotFinal(api, calls, outside)
+    coded('calls-untested', whyWritesAreEqual(api, [...calls, ...baseline])) ??
+    coded('calls-untested', whyReadsAreDiscarded(api, calls)) ??
+    coded('requests-failed', whyModelIsUntested(api, [calls, baseline], outside)) ??
+    whyFinalReadsAreMissing(api, calls, outside)
   return {
     ...verdict,
     findings: [...verdict.findings, ...findings],
@@ -86,27 +89,27 @@ function countsOf(api: ServiceApi, calls: readonly ApiCall[]): ApiCounts {
 }
 
 /** An operation that always fails puts no constraint on the order of calls, so it would pass unchecked. */
-function whyNeverOk(
+function whyOperationAlwaysFails(
   api: ServiceApi,
   calls: readonly ApiCall[],
   baseline: readonly ApiCall[],
   outside: ReadonlyOutside,
 ) {
   for (const f of api.functions) {
-    const own = calls.filter(call => call.f === f)
-    if (own.length > 0 && ![...own, ...baseline].some(call => call.f === f && isOk(call)))
-      return `no ${f} has succeeded; the last one got ${responseText(own, outside)}`
+    const ofOperation = calls.filter(call => call.f === f)
+    if (ofOperation.length > 0 && ![...ofOperation, ...baseline].some(call => call.f === f && isOk(call)))
+      return `no ${f} has succeeded; the last one got ${responseText(ofOperation, outside)}`
   }
   return undefined
 }
 
-function whySkipped(calls: readonly ApiCall[], outside: ReadonlyOutside): string | undefined {
+function whyOperationIsSkipped(calls: readonly ApiCall[], outside: ReadonlyOutside): string | undefined {
   const f = [...SKIPPED_CALLS.in(outside)].find(one => !calls.some(call => call.f === one && !call.final))
   return f && `no ${f} was sent, because its \`request\` has skipped every call`
 }
 
 /** If all writes have the same value, a service that ignores every write after the first would pass. */
-function whyOneValue(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
+function whyWritesAreEqual(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
   if (!api.isRegister && dataTypeOf(api) === undefined) return undefined
   const values = calls.filter(mayHaveWritten).map(writtenValue)
   return values.length > 1 && new Set(values).size === 1
@@ -125,7 +128,7 @@ function discardedReads(api: ServiceApi, calls: readonly ApiCall[]): readonly Ap
   return calls.filter(call => call.f === 'read' && hasStatus(call, 404) && isAfterWrite(call))
 }
 
-function whyDiscarded(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
+function whyReadsAreDiscarded(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
   return discardedReads(api, calls).length > 0
     ? 'the `outcome` of read has discarded a 404 that came after an acknowledged write, and that may be a stale ' +
         'read; let it return undefined for a 404'
@@ -133,20 +136,27 @@ function whyDiscarded(api: ServiceApi, calls: readonly ApiCall[]): string | unde
 }
 
 /** A consistency model is untested if all reads that would test it fail, as when the session's token is refused. */
-function whyUntested(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
+function whyModelIsUntested(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
   const keys = runs.flatMap(calls => readsByKey(calls, api))
-  const promise = api.consistency.find(
+  const untested = api.consistency.find(
     one => one !== 'linearizable' && one !== 'convergent' && !keys.some(reads => reads.hasTested(one)),
   )
   const failed = runs[0]!.filter(call => call.f === 'read' && !isOk(call))
-  return promise && `no read that would test ${promise} has succeeded${lastResponse(failed, outside)}`
+  return untested && `no read that would test ${untested} has succeeded${lastResponse(failed, outside)}`
 }
 
 const lastResponse = (failed: readonly ApiCall[], outside: ReadonlyOutside): string =>
   failed.length === 0 ? '' : `; the last one got ${responseText(failed, outside)}`
 
-/** The final reads after the faults come in rounds. Only an overdue round and the last round have to succeed. */
-function whyNotFinal(api: ServiceApi, calls: readonly ApiCall[], outside: ReadonlyOutside): UnknownReason | undefined {
+/**
+ * The final reads after the faults come in rounds. Only a round after the deadline for convergence, and the last round,
+ * have to succeed.
+ */
+function whyFinalReadsAreMissing(
+  api: ServiceApi,
+  calls: readonly ApiCall[],
+  outside: ReadonlyOutside,
+): UnknownReason | undefined {
   const finals = calls.flatMap(({ final }) => final ?? [])
   if (finals.length === 0 && api.consistency.includes('convergent'))
     return coded(
@@ -174,31 +184,35 @@ const hasSeenWrite = (api: ServiceApi, calls: readonly ApiCall[]): boolean =>
  * Detects that no read ever returns a written value. A wrong path or `result` in the definition would otherwise look
  * like a service that loses every write.
  */
-function whyMisread(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
+function whyNoReadSeesWrites(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
   const [calls = []] = runs
   const [write, read] = [
     calls.findLast(one => one.f !== 'read' && isOk(one)),
     calls.findLast(one => one.f === 'read' && isOk(one)),
   ]
   if (dataTypeOf(api) === undefined || !write || !read || runs.some(run => hasSeenWrite(api, run))) return undefined
-  const own = calls.findLast(one => one.f === 'read' && isOk(one) && one.key === write.key) ?? read
-  const [written, got] = [write, own].map(call => describeCall(api.model, call, call.f === 'read' ? call.result : null))
+  const readOfKey = calls.findLast(one => one.f === 'read' && isOk(one) && one.key === write.key) ?? read
+  const [written, got] = [write, readOfKey].map(call =>
+    describeCall(api.model, call, call.f === 'read' ? call.result : null),
+  )
   return (
     `no read has returned a written value, not even without faults. After ${written} came ${got}, ` +
-    `from the response ${responseText([own], outside)}. Check \`request\` and \`result\` of both operations`
+    `from the response ${responseText([readOfKey], outside)}. Check \`request\` and \`result\` of both operations`
   )
 }
 
-function whyOneSided(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
+/** Without both a successful write and a successful read, no history can violate a consistency model. */
+function whyReadsOrWritesAllFail(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
   const succeeds = (isRead: boolean): boolean =>
     api.functions.filter(f => api.isRead(f) === isRead).some(f => calls.some(call => call.f === f && isOk(call)))
   if (!succeeds(false) && !hasSeenWrite(api, calls)) return 'no write has succeeded'
   return api.functions.some(f => api.isRead(f)) && !succeeds(true) ? 'no read has succeeded' : undefined
 }
 
+/** Describes the response to the last of these calls that has reached an instance. */
 function responseText(calls: readonly ApiCall[], outside: ReadonlyOutside): string {
   const { id, completed } = calls.findLast(({ host }) => host !== null) ?? calls.at(-1)!
   const response = sentRequests(outside).find(request => request.id === id)?.response
   if (response === undefined) return `no response (${completed.error})`
-  return shortened(`${response.status} ${shownBody(response)}`.replace(/\s+/g, ' ').trim(), MAX_SHOWN)
+  return shortened(`${response.status} ${shownBody(response)}`.replace(/\s+/g, ' ').trim(), MAX_SHOWN_LENGTH)
 }

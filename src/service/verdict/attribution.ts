@@ -1,4 +1,7 @@
-/** Attributes findings about a service to what Kafka was permitted to do, or to a known bug of a client library. */
+/**
+ * Attributes findings about a service to causes outside its code: a loss or duplicate that Kafka's configuration
+ * permits (a breach), or a known bug of the service's client library.
+ */
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { type CheckFindingsOptions, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { ClientBugs } from '../traffic/client-libraries.ts'
@@ -13,26 +16,27 @@ import type { Finding } from '../../../checkers/contract.ts'
 const idOf = (finding: UserFinding): number | undefined => serviceEvidence(finding).id
 
 /**
- * Returns a function that finds the fault of Kafka, such as a lost or duplicated record, behind a finding of the
- * default check. The finding names an id, and the recorded traffic shows at which offsets that id has been.
+ * Returns a function that finds the breach, such as a lost or duplicated record, behind a finding of the default check.
+ * The finding names an id, and the recorded traffic shows at which offsets that id has been.
  */
 export function breachFinder(
   { records }: ServiceTraffic,
-  ofUser: readonly UserFinding[],
+  userFindings: readonly UserFinding[],
 ): NonNullable<CheckFindingsOptions['breachesOf']> {
   return (found, breaches, log) => {
     const id = idOf(found)
-    if (id === undefined || breaches.length === 0 || ofUser.includes(found)) return undefined
+    if (id === undefined || breaches.length === 0 || userFindings.includes(found)) return undefined
     // Any of the records that wrote a row or a key may explain its value.
     if ('difference' in serviceEvidence(found) || 'impossible' in serviceEvidence(found)) return undefined
-    const isLack = found.anomaly === 'never-handled' || found.anomaly === SKIPPED_BY_NEW_GROUP
-    return [isLack ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
+    const isLoss = found.anomaly === 'never-handled' || found.anomaly === SKIPPED_BY_NEW_GROUP
+    return [isLoss ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
   }
 }
 
-interface Observed {
+interface ObservedClients {
   readonly traffic: ServiceTraffic
   readonly activity: ServiceActivity
+  /** The entry file of each program, from which its installed client library is found. */
   readonly entries: ReadonlyMap<string, string>
   readonly outside?: ReadonlyOutside
 }
@@ -42,9 +46,9 @@ interface Observed {
  * @param stalls the built-in `no-progress` findings; a user's check may yield others with the same name
  */
 export function clientBugAttributor(
-  ofUser: readonly UserFinding[],
+  userFindings: readonly UserFinding[],
   stalls: readonly UserFinding[],
-  { traffic, activity: { failedPrograms }, entries, outside = new Map() }: Observed,
+  { traffic, activity: { failedPrograms }, entries, outside = new Map() }: ObservedClients,
 ): NonNullable<CheckFindingsOptions['attribute']> {
   const { sights, blockages, abortedIds, neverRead: unread = [], wasRebalancing, livelock } = traffic
   const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
@@ -53,18 +57,21 @@ export function clientBugAttributor(
     if (stalls.includes(found) && livelock !== undefined) return bugs.mention(finding)
     if (stalls.includes(found)) return bugs.ofStall(finding, { unread, failedPrograms, wasRebalancing })
     if (recovery.findings.some(one => one === found)) return attributeRefusals(finding, recovery.traffic!, entries)
-    if (ofUser.includes(found)) return bugs.ofOwnCheck(finding)
+    if (userFindings.includes(found)) return bugs.ofOwnCheck(finding)
     return (found.anomaly === 'handled-twice' || found.anomaly === 'commit-off-by-one') && idOf(found) !== undefined
       ? bugs.ofRepetition(finding, idOf(found)!)
       : bugs.mention(finding)
   }
 }
 
-/** A service cannot accept anything while its client keeps sending on a connection that has gone silent. */
+/**
+ * Adds known bugs of the client library to a finding about a service that keeps refusing its input. A service cannot
+ * accept anything while its client keeps sending on a connection that has gone silent.
+ */
 export function attributeRefusals(
   finding: Finding,
   { sights, blockages, abortedIds }: ServiceTraffic,
-  entries: Observed['entries'],
+  entries: ObservedClients['entries'],
 ) {
   const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
   const failedPrograms = [...sights].flatMap(([program, seen]) => (seen.has('silent connection') ? program : []))

@@ -20,31 +20,36 @@ import { repeatedUpdates } from './ids/repeated-updates.ts'
 import { findShortfalls } from './ids/topic-shortfalls.ts'
 import { topicsWithoutRole } from './exceptions/topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
-import { goodDeadLetters, wrongRejections, findAllowedLosses } from './acceptance/allowed-damage.ts'
+import { findAvoidableDeadLetters, findWrongRejections, findAllowedLosses } from './acceptance/allowed-damage.ts'
 import { findLateRepeat } from './ids/late-repeats.ts'
 import { findOvertaking } from './exceptions/overtaking-steps.ts'
+import type { Mutable } from '../../base/mutable.ts'
 
-/** @returns undefined if the verdict needs no comparison */
+/** Returns undefined if the user's `check` replaces the default check, so that the verdict needs no comparison. */
 export async function compareRun(
   definition: ResolvedService,
   trial: RunObservation,
-  given: ReferenceRuns,
+  givenRuns: ReferenceRuns,
   stateCheck: StateCheck = 'full',
 ): Promise<ServiceComparison | undefined> {
   if (!definition.defaultCheck && trial.gotInput) return undefined
-  // Shrinking changes the input and expects a difference, so a run in the planned order would be wasted.
-  const runs = stateCheck === 'full' ? given : { ...given, plannedIds: undefined }
+  // Only shrinking asks for less than the full check. It changes the input and expects a difference, so a reference run
+  // in the planned order, which other trials could share, would be wasted.
+  const runs = stateCheck === 'full' ? givenRuns : { ...givenRuns, plannedIds: undefined }
   const comparison = await compare(definition, trial, runs, stateCheck, {})
   const topics = topicsWithoutRole(definition, trial, comparison)
   if (topics.length === 0) return comparison
   // A topic that this input also reaches without faults holds a rare result, so it needs no role.
   const { writes } = await runs.serial(commitOrder(trial.steps.filter(isSent), trial.writes), 'quick')
-  const unused = topics.filter(topic => !writes.some(({ sink }) => sink === topic))
-  return unused.length === 0 ? comparison : compare(definition, trial, runs, stateCheck, { topicsWithoutRole: unused })
+  const onlyAfterFaults = topics.filter(topic => !writes.some(({ sink }) => sink === topic))
+  return onlyAfterFaults.length === 0
+    ? comparison
+    : compare(definition, trial, runs, stateCheck, { topicsWithoutRole: onlyAfterFaults })
 }
 
 const isSent = ({ record, request }: ObservedStep): boolean => (record ?? request) !== undefined
 
+/** Learns from the baseline what each step must do, finds the exceptions to the id check, and compares the state. */
 async function compare(
   definition: ResolvedService,
   trial: RunObservation,
@@ -60,13 +65,18 @@ async function compare(
   if (references.shared === undefined) {
     // The trial may have feeds and paths that the baseline lacks.
     const quick = await references.cheapest()
-    const unseen = { ...quick, steps: quick.steps.filter(({ source }) => !(source in baseline.usedBy)), intervals: [] }
+    const ofNewSources = {
+      ...quick,
+      steps: quick.steps.filter(({ source }) => !(source in baseline.usedBy)),
+      intervals: [],
+    }
     const endpoints = learnEndpoints([faultFree[0], trial, quick])
-    baseline = { ...learnBaseline(definition, [...faultFree, unseen], endpoints), ...assumed }
+    baseline = { ...learnBaseline(definition, [...faultFree, ofNewSources], endpoints), ...assumed }
     sinks = new Sinks(definition, baseline)
   }
   let exceptions =
     stateCheck === 'unconfirmed-ids' ? {} : await findIdExceptions(references, baseline, sinks, definition)
+  // Only a step that follows another step of its entity can overtake it.
   if (stateCheck !== 'unconfirmed-ids' && sinks.areDeclared && trial.steps.some(({ follows }) => follows)) {
     const { ignored, overtaken } = await findOvertaking(
       checkIds(trial, { baseline, exceptions }, sinks),
@@ -94,9 +104,10 @@ function referencesFor(compared: ComparedTrial, baselineRun: RunObservation, exc
   return new TrialReferences(trial, runs, selection, baselineRun)
 }
 
+/** Makes the comparisons that depend on the exceptions, and leaves out those that `stateCheck` does not ask for. */
 async function compareWith(
   exceptions: IdExceptions,
-  given: TrialReferences,
+  givenReferences: TrialReferences,
   compared: ComparedTrial,
   stateCheck: StateCheck,
 ): Promise<ServiceComparison> {
@@ -104,52 +115,51 @@ async function compareWith(
   const { allowed } = definition
   const checksState = definition.severities.wrongState === 'failure'
   // If a wrong state is only a warning, a repeated update still fails a simulated trial, as in earlier releases.
-  const hasUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
+  const checksUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
   const { lateDeadLetters = {}, ignored = {} } = exceptions
+  // Late dead letters and overtaking steps need no result, which changes the steps that reference runs must get.
   const hasOtherSteps = (exceptions.lateDeadLetters ?? exceptions.overtaken) !== undefined
   const references = hasOtherSteps
     ? referencesFor(compared, await runs.baseline(), { lateDeadLetters, ignored })
-    : given
+    : givenReferences
   // Shrinking needs no risks, so it saves this reference run unless a limit makes dead letters a failure.
   const needsDeadLetters = stateCheck === 'full' || definition.limits?.deadLetters !== undefined
   // A dead letter is a correct way to handle a response that the definition does not expect.
   const countsDeadLetters = needsDeadLetters && trial.hasUnlistedResponse !== true
-  const good = countsDeadLetters ? await goodDeadLetters(references, { baseline, exceptions }, sinks) : []
-  const byIds: ServiceComparison = {
-    baseline,
-    exceptions,
-    ...(good.length > 0 && { goodDeadLetters: good }),
-    ...(hasUpdates && { repeatedUpdates: repeatedUpdates(trial, await references.quick()) }),
-  }
-  if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return byIds
-  const checked = checkIds(trial, byIds, sinks)
-  const found = idFindings({ definition, run: trial, steps: checked, baseline, sinks })
-  // If a known bug explains a stall, the control run that proves this makes the remaining checks.
-  if ((trial.isStuck && !allowed.includes('no-progress')) || trial.realTime?.unknownReason !== undefined) return byIds
+  const avoidable = countsDeadLetters ? await findAvoidableDeadLetters(references, { baseline, exceptions }, sinks) : []
+  const idComparison: Mutable<ServiceComparison> = { baseline, exceptions }
+  if (avoidable.length > 0) idComparison.goodDeadLetters = avoidable
+  if (checksUpdates) idComparison.repeatedUpdates = repeatedUpdates(trial, await references.quick())
+  if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return idComparison
+  const checked = checkIds(trial, idComparison, sinks)
+  const findings = idFindings({ definition, run: trial, steps: checked, baseline, sinks })
+  // The state of an unfinished run proves nothing. If a known bug explains a stall, the control run that shows this
+  // makes the remaining checks.
+  if ((trial.isStuck && !allowed.includes('no-progress')) || trial.realTime?.unknownReason !== undefined)
+    return idComparison
   // A known bug may yet excuse these findings, so the results of all other steps are still compared.
   const reported = reportedSteps(
-    found.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP && !allowed.includes(anomaly)),
+    findings.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP && !allowed.includes(anomaly)),
   )
   const isFull = stateCheck === 'full'
   // Each further reference run of real processes would delay the report of a failure by seconds.
-  const confirms = isFull && (reported.size === 0 || trial.realTime === undefined)
-  const state = await compareState(references, sinks, definition, { confirms, reported })
-  const differs = confirms && (state.differences[0] ?? state.unknown) !== undefined
+  const seeksExplanations = isFull && (reported.size === 0 || trial.realTime === undefined)
+  const state = await compareState(references, sinks, definition, { seeksExplanations, reported })
+  const differs = seeksExplanations && (state.differences[0] ?? state.unknown) !== undefined
   const withLate = differs ? await withLateDeadLettersWithoutId(exceptions, references, sinks) : undefined
   if (withLate !== undefined) return compareWith(withLate, references, compared, stateCheck)
-  const shortfalls =
-    isFull && !allowed.includes('never-handled') ? await findShortfalls(checked, references, sinks) : []
-  const lateRepeat = isFull ? await findLateRepeat(checked, references, byIds, sinks) : undefined
-  const allowedLosses = isFull && state.hasAllowedLoss ? await findAllowedLosses(references, sinks, definition) : []
-  const rejections = isFull ? await wrongRejections(references, checked, baseline, state) : []
-  return {
-    ...byIds,
-    state,
-    ...(rejections.length > 0 && { wrongRejections: rejections }),
-    ...(lateRepeat && { lateRepeat }),
-    ...(allowedLosses.length > 0 && { allowedLosses }),
-    ...(shortfalls.length > 0 && { shortfalls }),
-  }
+  const comparison: Mutable<ServiceComparison> = { ...idComparison, state }
+  if (!isFull) return comparison
+
+  const shortfalls = allowed.includes('never-handled') ? [] : await findShortfalls(checked, references, sinks)
+  const lateRepeat = await findLateRepeat(checked, references, idComparison, sinks)
+  const allowedLosses = state.hasAllowedLoss ? await findAllowedLosses(references, sinks, definition) : []
+  const rejections = await findWrongRejections(references, checked, baseline, state)
+  if (rejections.length > 0) comparison.wrongRejections = rejections
+  if (lateRepeat !== undefined) comparison.lateRepeat = lateRepeat
+  if (allowedLosses.length > 0) comparison.allowedLosses = allowedLosses
+  if (shortfalls.length > 0) comparison.shortfalls = shortfalls
+  return comparison
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The default check of a service: turns the observation of a trial and its comparison with reference runs into
- * findings, warnings, risks, and reasons for an unknown verdict. It is the same for both runtimes.
+ * Makes the default check of a service. It turns the observation of a trial and its comparison with reference runs into
+ * findings, warnings, risks, and reasons for an unknown verdict. It is the same for simulated and real processes.
  */
 import type { Note, SinkCounts } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
@@ -10,10 +10,11 @@ import { Sinks, withoutCredentials } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { findAbsences, whyAbsenceIsUnexplained } from './accounting/absences.ts'
 import { checkIds } from './ids/check-ids.ts'
-import type { ServiceComparison } from './comparison.ts'
+import type { ServiceComparison, StateResult } from './comparison.ts'
 import { type CheckedRun, idFindings, repeatFindings } from './ids/id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP, skippedRecord } from './ids/record-findings.ts'
-import { countSinks, ownCheckWarnings, sinkWarnings } from './accounting/sink-counts.ts'
+import { countSinks } from './accounting/sink-counts.ts'
+import { ownCheckWarnings, sinkWarnings } from './accounting/sink-warnings.ts'
 import { stateFindings } from './state/state-findings.ts'
 import { shortfallWarnings, whyTopicLacksRecords } from './ids/topic-shortfalls.ts'
 import { whyRoleIsNeeded } from './exceptions/topics-without-role.ts'
@@ -25,6 +26,7 @@ import type { AllowedDamage } from '../../../checkers/exceptions.ts'
 import { lateRepeatVerdict } from './ids/late-repeats.ts'
 import { coded, type UnknownVerdict } from '../../../checkers/verdict.ts'
 import { overtakingVerdict } from './exceptions/overtaking-verdict.ts'
+import type { Mutable } from '../../base/mutable.ts'
 
 export interface DefaultVerdict {
   readonly findings: readonly UserFinding[]
@@ -43,15 +45,17 @@ export interface DefaultVerdict {
 
 /** Adds to a finding what the search for its cause must know about the baseline. */
 function withBaselineEvidence({ errors, hasCommits }: ServiceComparison['baseline'], run: RunObservation) {
-  const added = {
-    ...(errors.length > 0 && { baselineErrors: errors }),
-    ...(hasCommits === true && run.hasCommits === false && { onlyBaselineCommits: true }),
-  }
+  const added: { baselineErrors?: typeof errors; onlyBaselineCommits?: true } = {}
+  if (errors.length > 0) added.baselineErrors = errors
+  if (hasCommits === true && run.hasCommits === false) added.onlyBaselineCommits = true
   return (finding: UserFinding): UserFinding =>
     Object.keys(added).length === 0 ? finding : { ...finding, evidence: { ...serviceEvidence(finding), ...added } }
 }
 
-/** `waitsForLateWork` is false in plans of the first releases. */
+/**
+ * @param options `waitsForLateWork` is false in plans of the first releases. `isFaultFree` says that the trial had
+ * neither a fault nor a condition.
+ */
 export function defaultVerdict(
   definition: ResolvedService,
   run: RunObservation,
@@ -63,56 +67,68 @@ export function defaultVerdict(
   const checked = { definition, run, steps: checkIds(run, comparison, sinks), baseline, sinks, isFaultFree }
   const isDefault = definition.defaultCheck
   const checksState = definition.severities.wrongState === 'failure'
-  const skipped = allSkipped(checked)
+  const skipped = findingsIfAllSkipped(checked)
   const overtaking = overtakingVerdict(checked, comparison.exceptions)
   const found = isDefault
     ? [...overtaking.findings, ...idFindings(checked), ...(state && checksState ? stateFindings(state, sinks) : [])]
     : []
-  // The first finding names the failure of the trial.
+  // The first finding names the failure of the trial, so records that a new group has skipped come last.
   found.sort((a, b) => Number(a.anomaly === SKIPPED_BY_NEW_GROUP) - Number(b.anomaly === SKIPPED_BY_NEW_GROUP))
-  const broken = whyBaselineIsBroken(checked)
+  const others = skipped.length > 0 ? found.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP) : found
+
   const absences = findAbsences(checked, comparison)
-  const whole = state?.isPartial ? undefined : state
-  const unchecked = whyNothingChecked(checked, whole, waitsForLateWork)
   const accounted = accountForSteps(checked, absences)
   const damage = findDamage(accounted, checked, comparison)
-  const late = lateRepeatVerdict(comparison.lateRepeat, definition.allowed)
-  const incomplete =
+  const lateRepeat = lateRepeatVerdict(comparison.lateRepeat, definition.allowed)
+
+  const brokenBaseline = whyBaselineIsBroken(checked)
+  const nothingChecked = whyNothingChecked(checked, state?.isPartial ? undefined : state, waitsForLateWork)
+  let partlyChecked: UnknownVerdict | undefined =
     coded('sink-role-needed', whyRoleIsNeeded(checked)) ??
     whyIncomplete(checked, comparison) ??
-    coded('late-repeat', late.reason) ??
-    coded('sink-role-needed', whyTopicLacksRecords(shortfalls, sinks)) ??
-    (isDefault
-      ? (coded('sink-role-needed', whyGuessedSinkIsUnsafe(checked, comparison.exceptions)) ??
-        coded('unaccounted-record', whyAbsenceIsUnexplained(absences, isFaultFree)))
-      : undefined) ??
-    coded('unaccounted-record', whyUnexcused(accounted, found))
-  const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
-  const isStuck = state?.unknown?.code === 'reference-failed'
-  const hasValues = checksState && state?.hasComparedValues === true
-  const others = skipped.length > 0 ? found.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP) : found
+    coded('late-repeat', lateRepeat.reason) ??
+    coded('sink-role-needed', whyTopicLacksRecords(shortfalls, sinks))
+  if (isDefault) {
+    partlyChecked ??= coded('sink-role-needed', whyGuessedSinkIsUnsafe(checked, comparison.exceptions))
+    partlyChecked ??= coded('unaccounted-record', whyAbsenceIsUnexplained(absences, isFaultFree))
+  }
+  partlyChecked ??= coded('unaccounted-record', whyUnexcused(accounted, found))
+  if (partlyChecked !== undefined && state?.unknown?.code === 'reference-failed')
+    partlyChecked = { ...partlyChecked, isReferenceStuck: true }
+
   return {
     findings: [...skipped, ...others.map(withBaselineEvidence(baseline, run)), ...damage.findings],
     risks: [...damage.risks, ...overtaking.risks],
     acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
     isAllSkipped: skipped.length > 0,
-    whyNothingChecked: unchecked === undefined ? undefined : (broken ?? coded('no-side-effects', unchecked)),
-    whyPartlyChecked: broken ?? (incomplete && { ...incomplete, ...(isStuck && { isReferenceStuck: true }) }),
-    counts: {
-      ...countSinks(checked, absences),
-      ...countSteps(accounted),
-      ...(!definition.strict && { isStrict: false }),
-      ...(isDefault && uncheckedFeeds.length > 0 && { unchecked: uncheckedFeeds }),
-      ...((isDefault ? hasValues : run.effects.length > 0) && { hasOthers: true }),
-      ...(whole && { state: whole.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),
-    },
+    whyNothingChecked:
+      nothingChecked === undefined ? undefined : (brokenBaseline ?? coded('no-side-effects', nothingChecked)),
+    whyPartlyChecked: brokenBaseline ?? partlyChecked,
+    counts: { ...countSinks(checked, absences), ...countSteps(accounted), ...extentOfCheck(checked, state) },
     warnings: isDefault
-      ? [...sinkWarnings(checked, comparison), ...late.warnings, ...shortfallWarnings(shortfalls, sinks)]
+      ? [...sinkWarnings(checked, comparison), ...lateRepeat.warnings, ...shortfallWarnings(shortfalls, sinks)]
       : ownCheckWarnings(checked),
   }
 }
 
-function allSkipped({ run, steps }: CheckedRun): readonly UserFinding[] {
+type ExtentOfCheck = Pick<SinkCounts, 'isStrict' | 'unchecked' | 'hasOthers' | 'state'>
+
+/** Tells the summary what the trial has checked apart from ids, and what it has left out. */
+function extentOfCheck({ definition, run }: CheckedRun, state: StateResult | undefined): ExtentOfCheck {
+  const { strict, defaultCheck, feeds, severities } = definition
+  const extent: Mutable<ExtentOfCheck> = {}
+  if (!strict) extent.isStrict = false
+  const uncheckedFeeds = feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
+  if (defaultCheck && uncheckedFeeds.length > 0) extent.unchecked = uncheckedFeeds
+  const hasComparedValues = severities.wrongState === 'failure' && state?.hasComparedValues === true
+  if (defaultCheck ? hasComparedValues : run.effects.length > 0) extent.hasOthers = true
+  if (state !== undefined && !state.isPartial)
+    extent.state = state.coverage.map(coverage => ({ ...coverage, sink: withoutCredentials(coverage.sink) }))
+  return extent
+}
+
+/** Returns a finding for each record if new consumer groups began after all records, and otherwise none. */
+function findingsIfAllSkipped({ run, steps }: CheckedRun): readonly UserFinding[] {
   if (run.isStuck || (run.gotInput && steps.some(({ isRequired }) => isRequired))) return []
   return steps
     .filter(

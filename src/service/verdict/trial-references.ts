@@ -10,7 +10,7 @@ import type { RunObservation } from '../observation/observation.ts'
 import type { CheckedStep } from './ids/check-ids.ts'
 import { baselineFor } from '../baseline/shared-steps.ts'
 
-/** Which steps the final state must show. */
+/** Says which steps the final state must show, and which it may show. */
 export interface StepSelection {
   /** Steps that may have all, some or none of their effects: dead letters, failed requests, skipped records. */
   readonly optional: ReadonlySet<number>
@@ -20,7 +20,11 @@ export interface StepSelection {
   readonly possible: readonly CheckedStep[]
 }
 
-/** @param allowsLoss the definition accepts `never-handled` */
+/**
+ * Decides which steps a reference run gets. For example, a request with a 503 is optional. It is also effective if a
+ * row has its id, because the reference run must then write that row too.
+ * @param allowsLoss whether the definition accepts `never-handled`
+ */
 export function selectSteps(
   steps: readonly CheckedStep[],
   { writes, intermediate }: RunObservation,
@@ -30,36 +34,37 @@ export function selectSteps(
   const isResult = (sink: string): boolean => sinks.of(sink).role === 'result' && !intermediate.has(sink)
   const written = new Set(writes.flatMap(write => (write.hasChanged && isResult(write.sink) ? idsOf(write) : [])))
   const hasEffect = ({ id, results }: CheckedStep): boolean => results.size > 0 || written.has(id)
-  const followed = new Set(steps.filter(hasEffect).map(({ source }) => source))
-  const isFailedRun = ({ deadLetters, request, isAcknowledged, record, exception }: CheckedStep): boolean =>
+  const sourcesWithIds = new Set(steps.filter(hasEffect).map(({ source }) => source))
+  const hasFailed = ({ deadLetters, request, isAcknowledged, record, exception }: CheckedStep): boolean =>
     deadLetters.length > 0 ||
     exception === 'overtaking' ||
     exception === 'racing-steps' ||
     (request === undefined ? record === undefined : !isAcknowledged)
   const isOptional = (step: CheckedStep): boolean =>
-    isFailedRun(step) ||
+    hasFailed(step) ||
     step.isWaiting === true ||
     (step.missedBy ?? step.resetTo) !== undefined ||
-    (allowsLoss && step.outcome === 'lost' && followed.has(step.source))
-  const isLikely = (step: CheckedStep): boolean =>
-    !isFailedRun(step) && step.deliveries.length > 0 && !followed.has(step.source)
+    (allowsLoss && step.outcome === 'lost' && sourcesWithIds.has(step.source))
+  // If no step of a feed leaves its id, nothing shows an effect, so a delivered step is assumed to have had one.
+  const isProbablyHandled = (step: CheckedStep): boolean =>
+    !hasFailed(step) && step.deliveries.length > 0 && !sourcesWithIds.has(step.source)
   // A send that never reached the log is no input.
   const possible = steps.filter(
     step => (step.record ?? step.request) !== undefined || step.isAcknowledged || hasEffect(step),
   )
   return {
     optional: new Set(possible.filter(isOptional).map(({ id }) => id)),
-    effective: possible.filter(step => !isOptional(step) || hasEffect(step) || isLikely(step)),
+    effective: possible.filter(step => !isOptional(step) || hasEffect(step) || isProbablyHandled(step)),
     possible,
   }
 }
 
-/** Each further choice costs a reference run. */
-const MAX_SINGLE_CHOICES = 4
+/** The guess is reversed for at most this many optional steps, one at a time, because each costs a reference run. */
+const MAX_FLIPPED_STEPS = 4
 
 /**
  * Returns further selections to try: with the optional steps whose transactions have written one of the differing
- * sinks, with all optional steps, with none, and with the opposite guess for one.
+ * sinks, with all optional steps, with none, and with the opposite guess for a single step.
  */
 export function otherSelections(
   { optional, effective, possible }: StepSelection,
@@ -76,15 +81,15 @@ export function otherSelections(
     return steps.some(({ id }) => optional.has(id)) ? [steps] : []
   })
   const included = new Set(effective)
-  const open = possible.filter(step => optional.has(step.id) && (included.has(step) || !isAttributed))
-  const singles = open
-    .slice(0, MAX_SINGLE_CHOICES)
+  const uncertain = possible.filter(step => optional.has(step.id) && (included.has(step) || !isAttributed))
+  const withOneFlipped = uncertain
+    .slice(0, MAX_FLIPPED_STEPS)
     .map(one => possible.filter(step => included.has(step) !== (step === one)))
-  const all = [...bySink, possible, possible.filter(({ id }) => !optional.has(id)), ...singles]
+  const all = [...bySink, possible, possible.filter(({ id }) => !optional.has(id)), ...withOneFlipped]
   return all.filter(({ length }) => length !== effective.length)
 }
 
-/** A run that has not processed its input cannot say what the state should be. */
+/** Whether the run has not processed all its input, so that it cannot say what the state should be. */
 export const isFailedRun = ({ isStuck, steps }: RunObservation): boolean =>
   isStuck || steps.some(({ deliveries, checks }) => deliveries.length === 0 && checks === 'all')
 
@@ -98,8 +103,8 @@ export class TrialReferences {
   readonly shared: RunObservation | undefined
   /** The topics that the id check has left to the state comparison, because a cache combines their records. */
   cachedTopics: readonly CachedTopic[] = []
-  private readonly made = new Map<string, Promise<RunObservation>>()
-  private repeated: Promise<RunObservation> | undefined = undefined
+  private readonly serialRuns = new Map<string, Promise<RunObservation>>()
+  private longerRun: Promise<RunObservation> | undefined = undefined
 
   constructor(trial: RunObservation, runs: ReferenceRuns, selection: StepSelection, baseline: RunObservation) {
     this.shared = baselineFor(selection.effective, baseline)
@@ -109,12 +114,14 @@ export class TrialReferences {
     this.order = commitOrder(selection.effective, trial.writes)
   }
 
+  /** Sends the steps one at a time, at the given pace. Each run is made once, and then reused. */
   serial(pace: ReferencePace, order = this.order): Promise<RunObservation> {
     const key = `${pace} ${order.map(({ id }) => id)}`
-    if (!this.made.has(key)) this.made.set(key, this.runs.serial(order, pace))
-    return this.made.get(key)!
+    if (!this.serialRuns.has(key)) this.serialRuns.set(key, this.runs.serial(order, pace))
+    return this.serialRuns.get(key)!
   }
 
+  /** Makes the usual reference run, which waits as briefly for each step as the baseline allows. */
   quick(order = this.order): Promise<RunObservation> {
     return this.serial('quick', order)
   }
@@ -125,7 +132,7 @@ export class TrialReferences {
     return isFailedRun(run) ? undefined : run
   }
 
-  /** A run that other trials may have made already. It can confirm a state, but only `quick` can refute one. */
+  /** Returns a run that other trials may have made already. It can confirm a state, but only `quick` can refute one. */
   async cheapest(): Promise<RunObservation> {
     if (this.shared !== undefined) return this.shared
     const { plannedIds } = this.runs
@@ -134,11 +141,12 @@ export class TrialReferences {
     return planned && !isFailedRun(planned) ? planned : this.quick()
   }
 
-  /** Shows the service without input, for at least as long as the given run has lasted. */
+  /** Runs the service without input for at least as long as the given run, to reveal what its timers write. */
   idle({ endedAt }: RunObservation): Promise<RunObservation> {
     return this.runs.idle?.(endedAt) ?? this.serial('patient', [])
   }
 
+  /** Makes a run with the trial's pauses and length, so that the same timers fire and the same keys expire. */
   asTrial(): Promise<RunObservation> {
     return this.serial('as-trial')
   }
@@ -154,10 +162,13 @@ export class TrialReferences {
 
   /** Repeats the trial with a longer wait. Returns undefined if it has waited long already, or cannot be repeated. */
   async longer(): Promise<RunObservation | undefined> {
-    return this.trial.wasShort ? (this.repeated ??= this.runs.longer?.()) : undefined
+    return this.trial.wasShort ? (this.longerRun ??= this.runs.longer?.()) : undefined
   }
 }
 
+/**
+ * Names an output topic of Kafka Streams that gets only the latest value of each key from the cache of a state store.
+ */
 export interface CachedTopic {
   readonly topic: string
   /** Why the latest values of this topic cannot replace the check of ids. The trial is then unknown. */

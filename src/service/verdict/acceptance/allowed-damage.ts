@@ -1,6 +1,7 @@
 /**
- * Measures the damage that a trial tolerates without a finding, such as dead letters, allowed losses and allowed
- * duplicates. More than the usual amount is reported as a risk. More than the `limits` of the definition is a failure.
+ * Measures the damage of a trial: harm that is no violation by itself, such as dead letters, allowed losses and allowed
+ * duplicates. A step is an input record or request. More than the usual amount is reported as a risk. More than the
+ * `limits` of the definition is a failure.
  */
 import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../../checkers/exceptions.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
@@ -23,50 +24,59 @@ import { stoppedCommitsInRealTime } from '../progress/stopped-commits.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 
 export interface Damage extends AllowedDamage {
+  /** The key of `limits` that restricts this kind of damage. */
   readonly limit: keyof DamageLimits
   /** The input record or request that the report uses as its example. */
   readonly step: Pick<ObservedStep, 'id' | 'record'> | undefined
+  /** What the consumers' fetches and commits show about the cause. */
   readonly account?: AccountEvidence
 }
 
-/** Returns the ids of the valid steps that the trial has dead-lettered: a run without faults does not reject them. */
-export async function goodDeadLetters(
+/** Returns the ids of the steps that the trial has dead-lettered, although a run without faults accepts them. */
+export async function findAvoidableDeadLetters(
   references: TrialReferences,
   { baseline, exceptions: { lateDeadLetters = {} } }: ServiceComparison,
   sinks: Sinks,
 ) {
   const { trial, selection, runs } = references
-  const deadIn = (run: RunObservation, exceptions = {}) =>
+  const deadLettersIn = (run: RunObservation, exceptions = {}) =>
     checkIds(run, { baseline, exceptions }, sinks).filter(({ outcome }) => outcome === 'dead-lettered')
-  const dead = deadIn(trial, { lateDeadLetters })
+  const dead = deadLettersIn(trial, { lateDeadLetters })
   if (dead.length === 0) return []
-  // A sample that is only rejected because it came too early is a good record.
+  // The reference run keeps each entity's order, so that a record that was only rejected for coming early is accepted.
   const orderOf = dead.some(({ entity }) => entity !== undefined) ? entityOrder : commitOrder
   const reference =
     baselineFor(dead, await runs.baseline()) ?? (await references.quick(orderOf(selection.possible, trial.writes)))
-  const rejected = new Set(deadIn(reference).map(({ id }) => id))
+  const rejected = new Set(deadLettersIn(reference).map(({ id }) => id))
   return dead.flatMap(({ id }) => (rejected.has(id) ? [] : id))
 }
 
 /**
- * Returns, for each loss that `allowed` accepts, the ids of the steps that wrote the row. It compares again as if no
- * loss were allowed, so that another order or a batch is not mistaken for a loss.
+ * Returns, for each loss that `allowed` accepts, the ids of the steps that wrote the row; an empty list means that they
+ * are not known. It compares the state again as if no loss were allowed, so that another order or a batch is not
+ * mistaken for a loss.
  */
 export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
-  const options = { confirms: true, acceptsLoss: false }
+  const options = { seeksExplanations: true, acceptsLoss: false }
   const { differences, unknown } = await compareState(references, sinks, definition, options)
-  // The exceptions for entities cover other orders and failed steps, so only the allowed loss lets this trial pass.
-  const isBeyondExceptions = unknown?.code === 'order-unknown' || unknown?.code === 'indeterminate-step'
-  if (differences.length === 0 && isBeyondExceptions && references.trial.steps.some(one => one.isUnnamed)) return [[]]
+  // Other orders and failed steps have exceptions of their own. If the state is still unknown, only the allowed loss
+  // has let this trial pass, so it counts as one loss by an unknown step.
+  const isStillUnknown = unknown?.code === 'order-unknown' || unknown?.code === 'indeterminate-step'
+  if (differences.length === 0 && isStillUnknown && references.trial.steps.some(one => one.isUnnamed)) return [[]]
   return differences
     .filter(({ difference, drift }) => difference === 'missing' || (difference !== 'repeated' && drift !== 'surplus'))
     .map(({ writers }) => writers.map(({ id }) => id))
 }
 
-const isRejected = ({ request, isAcknowledged }: ObservedStep): boolean =>
+const gotClientError = ({ request, isAcknowledged }: ObservedStep): boolean =>
   !isAcknowledged && (request?.response?.status ?? 500) < 500
 
-const hasBegun = ({ id, results, source }: CheckedStep, { required }: ServiceBaseline, state?: StateResult): boolean =>
+/** Whether the step has at least one of its results, as the ids or the final state show. */
+const hasTakenEffect = (
+  { id, results, source }: CheckedStep,
+  { required }: ServiceBaseline,
+  state?: StateResult,
+): boolean =>
   state?.begun?.includes(id) === true || required.some(({ group, sink }) => group === source && results.has(sink))
 
 /**
@@ -74,7 +84,7 @@ const hasBegun = ({ id, results, source }: CheckedStep, { required }: ServiceBas
  * service may store an invalid request that it also rejects without faults, and it may reject the repeat of a request
  * that it has handled.
  */
-export async function wrongRejections(
+export async function findWrongRejections(
   references: TrialReferences,
   steps: readonly CheckedStep[],
   baseline: ServiceBaseline,
@@ -82,7 +92,11 @@ export async function wrongRejections(
 ): Promise<readonly number[]> {
   const { trial, selection, runs } = references
   const rejected = steps.filter(
-    one => one.checks === 'all' && isRejected(one) && one.repeatedBy === undefined && hasBegun(one, baseline, state),
+    one =>
+      one.checks === 'all' &&
+      gotClientError(one) &&
+      one.repeatedBy === undefined &&
+      hasTakenEffect(one, baseline, state),
   )
   if (rejected.length === 0) return []
   const ids = new Set([...selection.effective, ...rejected].map(({ id }) => id))
@@ -93,40 +107,43 @@ export async function wrongRejections(
   return rejected.flatMap(({ id }) => (accepted.has(id) ? id : []))
 }
 
-function ofSteps(
+/** Returns one entry that counts these steps and describes the first, or no entry if there are no steps. */
+function damageOf(
   limit: keyof DamageLimits,
   steps: readonly AccountedStep[],
-  happened: (first: AccountedStep) => string,
+  describe: (first: AccountedStep) => string,
 ): readonly Damage[] {
   const [step] = steps
   if (step === undefined) return []
   const subject = count(steps.length, step.request === undefined ? 'record' : 'request')
-  return [{ limit, amount: steps.length, step, text: `${subject}, such as ${step.id}, ${happened(step)}` }]
+  return [{ limit, amount: steps.length, step, text: `${subject}, such as ${step.id}, ${describe(step)}` }]
 }
 
 /**
  * Counts the losses that `allowed` accepts. A row that several steps write, such as a total, does not show which of
  * them it lacks, so it counts as one lost step.
  */
-function lostSteps(steps: readonly AccountedStep[], { allowedLosses = [] }: ServiceComparison): readonly Damage[] {
-  const byIds = steps.filter(({ account }) => account === 'allowed-loss')
-  const counted = new Set(byIds.map(({ id }) => id))
-  let further = 0
+function lostStepDamage(steps: readonly AccountedStep[], { allowedLosses = [] }: ServiceComparison): readonly Damage[] {
+  const lostByIds = steps.filter(({ category }) => category === 'allowed-loss')
+  const counted = new Set(lostByIds.map(({ id }) => id))
+  let lossesInState = 0
   for (const writers of allowedLosses.toSorted((a, b) => a.length - b.length)) {
-    if (writers.length === 0 ? counted.size + further > 0 : writers.some(id => counted.has(id))) continue
+    // The row adds no loss if a step that is counted already may explain it.
+    if (writers.length === 0 ? counted.size + lossesInState > 0 : writers.some(id => counted.has(id))) continue
     for (const id of writers) counted.add(id)
-    further++
+    lossesInState++
   }
-  if (further === 0) return ofSteps('lostRecords', byIds, () => 'lacked a result, which `allowed` accepts')
-  const amount = byIds.length + further
-  const step = byIds[0] ?? steps.find(({ id }) => counted.has(id))
+  if (lossesInState === 0) return damageOf('lostRecords', lostByIds, () => 'lacked a result, which `allowed` accepts')
+  const amount = lostByIds.length + lossesInState
+  const step = lostByIds[0] ?? steps.find(({ id }) => counted.has(id))
   const text = `the final state lacks a result of at least ${count(amount, 'step')}, which \`allowed\` accepts`
   return [{ limit: 'lostRecords', amount, step, text }]
 }
 
 const inMinutes = (ms: number): string => timeSpan(Math.round(Math.abs(ms) / 60_000) * 60_000)
 
-function shiftedTimes(steps: readonly AccountedStep[], { state }: ServiceComparison): readonly Damage[] {
+/** Counts the stored times, such as expiry dates, that have moved but are still within the tolerance. */
+function shiftedTimeDamage(steps: readonly AccountedStep[], { state }: ServiceComparison): readonly Damage[] {
   const all = state?.shiftedTimes ?? []
   return all.slice(0, 1).map(({ sink, ids, laterMs }) => ({
     limit: 'shiftedTimes',
@@ -138,6 +155,7 @@ function shiftedTimes(steps: readonly AccountedStep[], { state }: ServiceCompari
   }))
 }
 
+/** Returns the accepted repeat with the most copies, because `limits.copies` applies to each step by itself. */
 function mostCopies(checked: CheckedRun, { state }: ServiceComparison): readonly Damage[] {
   const all = checked.steps.flatMap(step =>
     step.repeats
@@ -158,6 +176,7 @@ function mostCopies(checked: CheckedRun, { state }: ServiceComparison): readonly
   return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
 }
 
+/** Returns the commit that has moved a group's offset back the furthest. */
 function largestRewind({ backwardCommits = [], steps }: RunObservation): readonly Damage[] {
   const all = backwardCommits.map(({ group, partition, from, to, seek }): Damage => ({
     limit: 'rewoundOffsets',
@@ -183,45 +202,46 @@ const isRepeatedBySeek = ({ record }: ObservedStep, { backwardCommits = [] }: Ru
   )
 
 function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
-  const lacks = (step: AccountedStep) => missedSinks(checked.baseline.required, step).map(withoutCredentials)
-  const having = (...accounts: AccountedStep['account'][]) => steps.filter(({ account }) => accounts.includes(account))
-  const isPartial = (step: AccountedStep): boolean =>
-    isRejected(step)
+  const missingSinks = (step: AccountedStep) => missedSinks(checked.baseline.required, step).map(withoutCredentials)
+  const stepsIn = (...categories: AccountedStep['category'][]) =>
+    steps.filter(({ category }) => categories.includes(category))
+  const isPartialRequest = (step: AccountedStep): boolean =>
+    gotClientError(step)
       ? comparison.wrongRejections?.includes(step.id) === true
-      : ['refused', 'no-response'].includes(step.account) &&
-        hasBegun(step, checked.baseline, comparison.state) &&
-        lacks(step).length > 0
+      : ['refused', 'no-response'].includes(step.category) &&
+        hasTakenEffect(step, checked.baseline, comparison.state) &&
+        missingSinks(step).length > 0
   const dead = steps.filter(({ id, deadLetters }) => deadLetters.length > 0 && comparison.goodDeadLetters?.includes(id))
   // The summary counts a step as dead-lettered only if it lacks a required result, so its number may be smaller.
-  const excused = having('dead-letter', 'guessed-dead-letter')
+  const excused = stepsIn('dead-letter', 'guessed-dead-letter')
   const others = dead.filter(step => !excused.includes(step)).length
-  const ofOthers = others === 0 ? '' : ` (${others} of them also took effect, or needed no result)`
+  const othersNote = others === 0 ? '' : ` (${others} of them also took effect, or needed no result)`
   const mismatches = new Map(comparison.state?.mismatches?.map(({ id, columns }) => [id, columns]))
   return [
-    ...ofSteps(
+    ...damageOf(
       'deadLetters',
       dead,
       ({ deadLetters }) =>
-        `ended in ${withoutCredentials(deadLetters[0]!)} only because of faults or conditions${ofOthers}`,
+        `ended in ${withoutCredentials(deadLetters[0]!)} only because of faults or conditions${othersNote}`,
     ),
-    ...ofSteps(
+    ...damageOf(
       'partialDeadLetters',
       dead.filter(({ id }) => comparison.state?.begun?.includes(id)),
       ({ deadLetters }) =>
         `changed the state without leaving an id, and then ended in ${withoutCredentials(deadLetters[0]!)}`,
     ),
-    ...lostSteps(steps, comparison),
-    ...ofSteps(
+    ...lostStepDamage(steps, comparison),
+    ...damageOf(
       'skippedRecords',
-      having('before-first-fetch').filter(one => one.resetTo === undefined && one.deliveries.length === 0),
+      stepsIn('before-first-fetch').filter(one => one.resetTo === undefined && one.deliveries.length === 0),
       ({ source }) => `stayed unread, because the service began to read ${source} at a later offset`,
     ),
-    ...ofSteps('partialRequests', steps.filter(isPartial), one =>
-      lacks(one).length > 0
-        ? `got no 2xx, and took effect only in part: ${lacks(one)[0]} lacks it`
+    ...damageOf('partialRequests', steps.filter(isPartialRequest), one =>
+      missingSinks(one).length > 0
+        ? `got no 2xx, and took effect only in part: ${missingSinks(one)[0]} lacks it`
         : `got ${one.request!.response!.status}, but took effect`,
     ),
-    ...ofSteps(
+    ...damageOf(
       'mismatchedValues',
       steps.filter(({ id }) => mismatches.has(id)),
       ({ id }) => {
@@ -229,15 +249,19 @@ function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, com
         return `had different values in ${columns.join(' and ')}, which are equal without faults`
       },
     ),
-    ...shiftedTimes(steps, comparison),
+    ...shiftedTimeDamage(steps, comparison),
     ...mostCopies(checked, comparison),
   ]
 }
 
+/** Measures all damage of a trial, and returns it as findings and risks. */
 export function findDamage(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
   const { limits, defaultCheck } = checked.definition
-  const ofDefault = defaultCheck ? damageOfSteps(steps, checked, comparison) : []
-  return checkDamage([...ofDefault, ...largestRewind(checked.run), ...stoppedCommitsInRealTime(checked.run)], limits)
+  const ofDefaultCheck = defaultCheck ? damageOfSteps(steps, checked, comparison) : []
+  return checkDamage(
+    [...ofDefaultCheck, ...largestRewind(checked.run), ...stoppedCommitsInRealTime(checked.run)],
+    limits,
+  )
 }
 
 /** Adds the risks and findings of further damage to a verdict. */
@@ -250,6 +274,7 @@ export function withDamage<Verdict extends Pick<DefaultVerdict, 'findings' | 'ri
   return { ...verdict, findings: [...verdict.findings, ...findings], risks: [...verdict.risks, ...risks] }
 }
 
+/** Damage above its limit becomes a finding. Without a limit, damage above the usual amount becomes a risk. */
 export function checkDamage(all: readonly Damage[], limits: DamageLimits = {}) {
   const risks = all.filter(({ limit, amount }) => limits[limit] === undefined && amount > USUAL_DAMAGE[limit])
   const findings = all
@@ -257,11 +282,12 @@ export function checkDamage(all: readonly Damage[], limits: DamageLimits = {}) {
     .map(({ limit, amount, text, step, account }): UserFinding => {
       const { record } = step ?? {}
       const position = record && { topic: record.topic, partition: record.partition, offset: record.offset }
+      const example = step && { id: step.id, ...position }
       return {
         anomaly: 'limit-exceeded',
         title: `${text[0]!.toUpperCase()}${text.slice(1)}.`,
         because: `\`limits.${limit}\` allows ${limits[limit]} in a trial.`,
-        evidence: { limit, amount, ...(step && { id: step.id }), ...position, ...(account && { account }) },
+        evidence: { limit, amount, ...example, ...(account && { account }) },
         records: position ? [position] : [],
       }
     })

@@ -11,9 +11,13 @@ import type { RunObservation } from '../../observation/observation.ts'
 import { entityStepsIn } from '../../observation/entity-effects.ts'
 import { acceptanceOf } from './sink-accepts.ts'
 
-/** `either` is for a total that records move both up and down, so that a loss and a repeat look alike. */
+/**
+ * Says whether a difference shows repeated or lost work. It is `either` for a total that records move both up and down,
+ * because a loss and a repeat then look alike.
+ */
 type Drift = NonNullable<StateEvidence['drift']> | 'either'
 
+/** Describes how the service writes a sink without faults, and how that sink is compared. */
 export interface SinkBehaviour {
   /** What the baseline did to the rows. Undefined for a topic or an endpoint. */
   readonly changes: SinkChanges | undefined
@@ -21,6 +25,7 @@ export interface SinkBehaviour {
   readonly isSummed: boolean
 }
 
+/** The anomaly that is reported for each kind of difference. */
 export const ANOMALY_OF = {
   missing: 'never-handled',
   repeated: 'handled-twice',
@@ -28,12 +33,14 @@ export const ANOMALY_OF = {
   changed: WRONG_STATE,
 } as const
 
+/** The anomalies that can have caused each drift. */
 const CAUSES_OF = {
   surplus: ['handled-twice'],
   deficit: ['never-handled'],
   either: ['handled-twice', 'never-handled'],
 } as const
 
+/** Returns undefined if neither a repeat nor a loss would explain the difference. */
 export function driftOf(difference: RowDifference, behaviour: SinkBehaviour): Drift | undefined {
   if (difference.kind === 'unexpected') return difference.expected === undefined ? undefined : 'surplus'
   const growth = difference.laterMs ?? difference.sumGrowth
@@ -43,6 +50,10 @@ export function driftOf(difference: RowDifference, behaviour: SinkBehaviour): Dr
   return drifts.size === 1 ? [...drifts][0] : undefined
 }
 
+/**
+ * Compares the error of a number with the direction in which the input moves it. For example, a stock that only falls
+ * is 7 instead of 8. That is a surplus, because one more order has been subtracted.
+ */
 function driftOfValue(value: ChangedValue, { changes, isSummed }: SinkBehaviour): Drift | undefined {
   const [expected, actual] = [Number(value.expected ?? NaN), Number(value.actual ?? NaN)]
   if (Number.isNaN(actual - expected)) return undefined
@@ -65,25 +76,30 @@ export function isAllowed(
   behaviour: SinkBehaviour,
   sink: Sink,
   trial: RunObservation,
-  ofService: readonly string[],
+  allowedByService: readonly string[],
 ): boolean {
   const anomaly = ANOMALY_OF[difference.kind]
-  if (acceptanceOf(difference.repeat ?? anomaly, sink, trial) || ofService.includes(anomaly)) return true
+  if (acceptanceOf(difference.repeat ?? anomaly, sink, trial) || allowedByService.includes(anomaly)) return true
   const drift = driftOf(difference, behaviour)
   // The sum over batches that are never updated grows and shrinks by whole rows.
-  const isOfRows = behaviour.isSummed && (behaviour.changes?.updates.size ?? 0) === 0
+  const isSumOfWholeRows = behaviour.isSummed && (behaviour.changes?.updates.size ?? 0) === 0
   const causes = drift === undefined ? [] : CAUSES_OF[drift]
-  return causes.some(cause => acceptanceOf(cause, sink, trial) ?? (isOfRows && ofService.includes(cause)))
+  return causes.some(
+    cause => acceptanceOf(cause, sink, trial) ?? (isSumOfWholeRows && allowedByService.includes(cause)),
+  )
 }
 
-/** A service that may lose whole steps may also lose an unnamed one, which shows only in the row of its entity. */
+/**
+ * Whether the service's `allowed` accepts the difference as the loss of a step that carries no id (`isUnnamed`). Such a
+ * loss shows only as a wrong row of the step's entity.
+ */
 export function isAllowedLossOfStep(
   difference: RowDifference,
   behaviour: SinkBehaviour,
   { steps }: RunObservation,
-  ofService: readonly string[],
+  allowedByService: readonly string[],
 ): boolean {
   const { kind, actual } = difference
-  if (!ofService.includes('never-handled') || kind === 'repeated' || actual === undefined) return false
+  if (!allowedByService.includes('never-handled') || kind === 'repeated' || actual === undefined) return false
   return driftOf(difference, behaviour) !== 'surplus' && entityStepsIn(steps)(actual.source).some(one => one.isUnnamed)
 }

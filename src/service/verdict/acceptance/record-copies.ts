@@ -10,15 +10,16 @@ import type { SideEffect } from '../../side-effects.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
 import { shortList } from '../../../base/short-list.ts'
 
+/** Holds the side effects that one input has in a sink, and how many it should have there. */
 export interface RepeatedRecords {
   readonly effects: readonly SideEffect[]
   readonly expected: number
 }
 
-/** A time in whole seconds may lie before the start of the run. */
+/** A time that is rounded down to whole seconds may lie this much before the start of the run. */
 const ROUNDING_MS = 1_000
 
-/** @returns a sentence, or undefined if each record beyond the expected number is a harmless copy */
+/** Returns a sentence that says why the surplus records are not harmless copies, or undefined if they are. */
 export function whyNotCopies(
   { effects, expected }: RepeatedRecords,
   { kind, ignore }: Sink,
@@ -34,7 +35,8 @@ export function whyNotCopies(
 }
 
 /**
- * Returns the fields in which the records differ because each has a new time. A key or a value of the input is none.
+ * Returns the fields in which the records differ only because each has a new timestamp. A time in the key, or one that
+ * was copied from the input, does not count.
  */
 export function differingTimes(
   records: readonly SideEffect[],
@@ -48,11 +50,11 @@ export function differingTimes(
     Number.isNaN(Number(cell))
       ? !Number.isNaN(clock.read(cell))
       : [0, ROUNDING_MS].some(ms => clock.isNow(clock.read(cell) + ms))
-  const all = records.map(cellsOf)
+  const cellsOfRecords = records.map(cellsOf)
   return differingFields(records, ignore).filter(
     field =>
       !isWithin(field, 'key') &&
-      all.map(cells => cells.get(field) ?? '').every(cell => isTime(cell) && !input.includes(cell)),
+      cellsOfRecords.map(cells => cells.get(field) ?? '').every(cell => isTime(cell) && !input.includes(cell)),
   )
 }
 
@@ -67,6 +69,7 @@ export function fieldsOfDifferingCopies({ effects, expected }: RepeatedRecords, 
   return contents.size > expected ? differingFields(effects, ignore) : []
 }
 
+/** Returns the fields, apart from the ignored ones, that are not equal in all records. */
 export function differingFields(records: readonly SideEffect[], ignore: readonly string[]): readonly string[] {
   const all = records.map(record => cellsWithout(record, ignore))
   return [...new Set(all.flatMap(cells => [...cells.keys()]))].filter(field =>
@@ -74,12 +77,15 @@ export function differingFields(records: readonly SideEffect[], ignore: readonly
   )
 }
 
-/** In a compacted topic, the records A, B, A of one key leave a stale value, but A, B, A, B do not. */
+/**
+ * Whether a copy of the record has replaced a newer value of its key. In a compacted topic, the records A, B, A of one
+ * key leave a stale value, but A, B, A, B do not.
+ */
 function replacesNewer(record: SideEffect, ignore: readonly string[], all: readonly SideEffect[]): boolean {
   if (record.replaces === undefined) return false
-  const own = contentOf(record, ignore)
-  const ofKey = all
+  const content = contentOf(record, ignore)
+  const contentsOfKey = all
     .filter(({ sink, replaces }) => sink === record.sink && replaces === record.replaces)
     .map(one => contentOf(one, ignore))
-  return ofKey.at(-1) === own && [...new Set(ofKey)].at(-1) !== own
+  return contentsOfKey.at(-1) === content && [...new Set(contentsOfKey)].at(-1) !== content
 }

@@ -1,6 +1,6 @@
 /**
- * Does the definition accept this loss or repeat? The check of ids and the comparison of state both ask `acceptanceOf`,
- * so the answer does not depend on whether a record holds the id of its input.
+ * Decides whether a sink's entry in the definition accepts a loss or a repeat. The id check and the state comparison
+ * both call `acceptanceOf`, so the answer does not depend on whether a record holds the id of its input.
  *
  * For example, a topic has `delivery: 'at-least-once'`, and gets `{ plan: 7, version: 2 }` once without faults.
  * 1. The trial has that record twice. The second is an `equal-copy`.
@@ -15,8 +15,8 @@ import type { RunObservation } from '../../observation/observation.ts'
 import { type RepeatedRecords, whyNotCopies } from './record-copies.ts'
 
 /**
- * @param deviation an anomaly, or the side effects of a repeat, which is `handled-twice`
- * @returns undefined if the sink does not accept it
+ * Returns on what grounds the sink accepts the deviation, or undefined if it does not.
+ * @param deviation the name of an anomaly, or the side effects of a repeat
  */
 export function acceptanceOf(
   deviation: Sink['allowed'][number] | RepeatedRecords,

@@ -17,13 +17,16 @@ export interface Absence {
   readonly reason: AbsenceReason
 }
 
+/** Lists, with a reason, each step that is missing from a sink which all such steps reach in the baseline. */
 export function findAbsences(checked: CheckedRun, comparison: ServiceComparison): readonly Absence[] {
   const { steps, baseline, sinks } = checked
   return steps.flatMap(step => {
     if (!step.isRequired) return []
     const reached = new Set(step.reached.map(sink => sinks.endpointOf(sink)))
-    const usual = (baseline.reachedByAll?.[step.source] ?? []).filter(sink => !reached.has(sinks.endpointOf(sink)))
-    const absent = [...new Set([...step.missed, ...usual])]
+    const usuallyReached = (baseline.reachedByAll?.[step.source] ?? []).filter(
+      sink => !reached.has(sinks.endpointOf(sink)),
+    )
+    const absent = [...new Set([...step.missed, ...usuallyReached])]
     return absent.map(sink => ({ id: step.id, sink, reason: whyAbsent(step, sink, checked, comparison) }))
   })
 }

@@ -15,16 +15,21 @@ import type { CheckedStep, RepeatedEffect } from '../ids/check-ids.ts'
 import { type CheckedRun, reportedSteps } from '../ids/id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP } from '../ids/record-findings.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import type { Mutable } from '../../../base/mutable.ts'
+
+type Category = StepException | 'checked' | 'unexcused'
 
 export interface AccountedStep extends CheckedStep {
   /** The exception that excuses the step. It is `checked` if none is needed, and `unexcused` if none applies. */
-  readonly account: StepException | 'checked' | 'unexcused'
+  readonly category: Category
 }
+
+type StepCounts = Required<Pick<SinkCounts, 'steps'>> & Pick<SinkCounts, 'copies' | 'filtered'>
 
 type Applies = (step: CheckedStep, checked: CheckedRun) => boolean
 
-/** The exceptions for a step that lacks a result. */
-const FOR_LACK = {
+/** Says when each exception applies to a step that lacks a result. The first one that applies is taken. */
+const FOR_MISSING_RESULT = {
   unchecked: ({ checks }) => checks !== 'all',
   'not-stored': ({ request, record, isAcknowledged }) => !request && (record === undefined || !isAcknowledged),
   refused: ({ request, isAcknowledged }) => request?.response !== undefined && !isAcknowledged,
@@ -42,34 +47,39 @@ const FOR_LACK = {
   'not-expected': ({ outcome, isRequired }) => outcome === 'handled' && isRequired,
 } satisfies Partial<Record<StepException, Applies>>
 
-type Account = AccountedStep['account']
+/** A step that falls into several categories is counted in the first of these. */
+const PRECEDENCE = ['unexcused', ...Object.keys(STEP_EXCEPTIONS)] as readonly Category[]
 
-const ORDER = ['unexcused', ...Object.keys(STEP_EXCEPTIONS)] as readonly Account[]
-
-function accountOfLack(step: CheckedStep, checked: CheckedRun): Account {
-  const entries = Object.entries<Applies>(FOR_LACK) as [StepException, Applies][]
+function categoryOfMissingResult(step: CheckedStep, checked: CheckedRun): Category {
+  const entries = Object.entries<Applies>(FOR_MISSING_RESULT) as [StepException, Applies][]
   return entries.find(([, applies]) => applies(step, checked))?.[0] ?? 'unexcused'
 }
 
 export function categoryOfRepeat(
   { sink, isAllowed, isCopy }: RepeatedEffect,
   { definition, run }: CheckedRun,
-): Account {
+): Category {
   if (run.intermediate.has(sink)) return 'intermediate-repeat'
   if (isCopy === true) return 'equal-copy'
   if (!definition.defaultCheck) return 'own-check'
   return isAllowed || definition.allowed.includes('handled-twice') ? 'allowed-repeat' : 'unexcused'
 }
 
-function accountsOfHarmlessRepeats({ results, intermediate }: CheckedStep): readonly Account[] {
-  const calls = [...results.values()].filter(all => withoutHarmlessRepeats(all, results.values()).length < all.length)
-  const topics = [...intermediate.values()].filter(all => new Set(all.map(({ text }) => text)).size < all.length)
+/** Covers the repeats that the id check does not list: those of idempotent calls, and those between two programs. */
+function categoriesOfHarmlessRepeats({ results, intermediate }: CheckedStep): readonly Category[] {
+  const calls = [...results.values()].filter(
+    effects => withoutHarmlessRepeats(effects, results.values()).length < effects.length,
+  )
+  const topics = [...intermediate.values()].filter(
+    effects => new Set(effects.map(({ text }) => text)).size < effects.length,
+  )
   return [
-    ...calls.map(([first]): Account => (first!.isInternal === true ? 'intermediate-repeat' : 'idempotent-repeat')),
-    ...topics.map((): Account => 'intermediate-repeat'),
+    ...calls.map(([first]): Category => (first!.isInternal === true ? 'intermediate-repeat' : 'idempotent-repeat')),
+    ...topics.map((): Category => 'intermediate-repeat'),
   ]
 }
 
+/** Assigns each step to exactly one category, so that the counts add up to the steps that were sent. */
 export function accountForSteps(checked: CheckedRun, absences: readonly Absence[]): readonly AccountedStep[] {
   const absent = new Set(absences.map(({ id }) => id))
   // The calls of an API are checked and counted by their responses.
@@ -78,36 +88,40 @@ export function accountForSteps(checked: CheckedRun, absences: readonly Absence[
     const { id, isRequired, outcome, results, repeats } = step
     const isComplete =
       checked.definition.defaultCheck && isRequired && outcome === 'handled' && results.size > 0 && !absent.has(id)
-    const accounts = [
-      ...(isComplete ? [] : [accountOfLack(step, checked)]),
+    const categories = [
+      ...(isComplete ? [] : [categoryOfMissingResult(step, checked)]),
       step.exception,
       ...repeats.map(repeat => categoryOfRepeat(repeat, checked)),
-      ...accountsOfHarmlessRepeats(step),
+      ...categoriesOfHarmlessRepeats(step),
     ]
     invariant(
-      accounts.every(one => one === undefined || ORDER.includes(one)),
+      categories.every(one => one === undefined || PRECEDENCE.includes(one)),
       'an exception outside the catalogue must not count as checked',
     )
-    return { ...step, account: ORDER.find(one => accounts.includes(one)) ?? 'checked' }
+    return { ...step, category: PRECEDENCE.find(one => categories.includes(one)) ?? 'checked' }
   })
 }
 
-export function countSteps(steps: readonly AccountedStep[]): Pick<SinkCounts, 'steps' | 'copies' | 'filtered'> {
-  const counts = [...groupBy(steps, ({ account }) => account)].map(([account, { length }]) => [account, length])
+/** Counts the steps of each category, the accepted copies, and the steps that the service has filtered out. */
+export function countSteps(steps: readonly AccountedStep[]): StepCounts {
+  const counts = [...groupBy(steps, ({ category }) => category)].map(([category, { length }]) => [category, length])
   const copies = steps
     .flatMap(({ repeats }) => repeats.filter(({ isCopy }) => isCopy))
     .reduce((sum, { effects, expected }) => sum + effects.length - expected, 0)
   const ignored = groupBy(
-    steps.filter(({ account }) => account === 'filtered'),
+    steps.filter(({ category }) => category === 'filtered'),
     ({ source, sample }) => (sample === undefined ? source : `sample ${sample} of ${source}`),
   )
   const filtered = Object.fromEntries([...ignored].map(([name, { length }]) => [name, length]))
-  return { steps: Object.fromEntries(counts), ...(ignored.size > 0 && { filtered }), ...(copies > 0 && { copies }) }
+  const result: Mutable<StepCounts> = { steps: Object.fromEntries(counts) }
+  if (ignored.size > 0) result.filtered = filtered
+  if (copies > 0) result.copies = copies
+  return result
 }
 
 /** Returns why the trial is unknown: it has a step that no exception excuses, and that no finding reports. */
 export function whyUnexcused(steps: readonly AccountedStep[], findings: readonly UserFinding[]): string | undefined {
   const reported = reportedSteps(findings)
-  const step = steps.find(({ id, account }) => account === 'unexcused' && !reported.has(id))
+  const step = steps.find(({ id, category }) => category === 'unexcused' && !reported.has(id))
   return step && `step ${step.id} of ${step.source} lacks a result or has one twice, and no exception covers that`
 }

@@ -1,27 +1,29 @@
 /**
- * Reports, beside the verdict, how a trial's conditions applied: which ones ran with a smaller value than was asked
- * for, and whether the service wrote its backlog in batches.
+ * Reports how the conditions of a trial (circumstances such as a backlog or an idle time) were applied: which ones ran
+ * with a smaller value than was asked for, and whether the service wrote its backlog in batches.
  */
 import type { CheckResult } from '../../../../checkers/contract.ts'
 import type { RunToCheck } from '../../../../workloads/contract.ts'
 import { REDUCED_CONDITIONS } from '../../../../workloads/outside.ts'
 import { LONGEST_PAUSE_MS } from '../../../config/conditions.ts'
 import { OPERATIONS } from '../../operation-log.ts'
+import type { Mutable } from '../../../base/mutable.ts'
 
 /** A write with this many ids counts as a batch. The write of a single record may also name a few other ids. */
-const MIN_BATCH = 10
+const MIN_BATCH_IDS = 10
 
-export function appliedConditions(run: RunToCheck): Pick<CheckResult, 'reducedConditions' | 'writesBatches'> {
+type AppliedConditions = Pick<CheckResult, 'reducedConditions' | 'writesBatches'>
+
+export function appliedConditions(run: RunToCheck): AppliedConditions {
   const { idleTime = 0, backlog } = run.facts.conditions
   const { longestPauseMs = LONGEST_PAUSE_MS } = run.facts
-  const reducedConditions = {
-    ...REDUCED_CONDITIONS.in(run.outside),
-    ...(idleTime > longestPauseMs && { idleTime: longestPauseMs }),
-  }
+  const applied: Mutable<AppliedConditions> = {}
+
+  const reduced = { ...REDUCED_CONDITIONS.in(run.outside) }
+  if (idleTime > longestPauseMs) reduced.idleTime = longestPauseMs
+  if (Object.keys(reduced).length > 0) applied.reducedConditions = reduced
+
   const { writes } = OPERATIONS.in(run.outside)
-  const writesBatches = backlog !== undefined && writes.some(({ ids }) => ids.size >= MIN_BATCH)
-  return {
-    ...(Object.keys(reducedConditions).length > 0 && { reducedConditions }),
-    ...(writesBatches && { writesBatches }),
-  }
+  if (backlog !== undefined && writes.some(({ ids }) => ids.size >= MIN_BATCH_IDS)) applied.writesBatches = true
+  return applied
 }

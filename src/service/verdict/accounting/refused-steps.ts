@@ -9,8 +9,8 @@ import type { ServiceBaseline } from '../../baseline/baseline.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { RECOVERY_VERDICT } from '../progress/recovery.ts'
 
-const MAX_SHOWN = 300
-/** Faults may well hit all requests of a route that has fewer requests than this. */
+const MAX_SHOWN_LENGTH = 300
+/** If a route has fewer requests than this, faults alone can explain that all of them have failed. */
 const MIN_REQUESTS = 5
 
 const statusOf = ({ outcome }: StepOutcome): number | undefined =>
@@ -22,23 +22,24 @@ const statusOf = ({ outcome }: StepOutcome): number | undefined =>
  * @param hadFaults if false, no fault can explain a missing response or a 5xx
  */
 export function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): string | undefined {
-  const all = STEP_OUTCOMES.in(outside)
-  const isAnyAccepted = all.some(step => isAccepted(statusOf(step)))
-  for (const route of new Set(all.map(step => step.route))) {
-    const own = all.filter(step => step.route === route)
-    const refusal = own.find(step => (statusOf(step) ?? 500) < 500)
-    if (own.some(step => isAccepted(statusOf(step))) || refusal?.isChecked === false) continue
-    if (refusal === undefined && hadFaults && isAnyAccepted && own.length < MIN_REQUESTS) continue
-    const { outcome } = refusal ?? own.at(-1)!
+  const outcomes = STEP_OUTCOMES.in(outside)
+  const isAnyAccepted = outcomes.some(step => isAccepted(statusOf(step)))
+  for (const route of new Set(outcomes.map(step => step.route))) {
+    const ofRoute = outcomes.filter(step => step.route === route)
+    const refusal = ofRoute.find(step => (statusOf(step) ?? 500) < 500)
+    if (ofRoute.some(step => isAccepted(statusOf(step))) || refusal?.isChecked === false) continue
+    if (refusal === undefined && hadFaults && isAnyAccepted && ofRoute.length < MIN_REQUESTS) continue
+    const { outcome } = refusal ?? ofRoute.at(-1)!
     const got = typeof outcome === 'string' ? `no response (${outcome})` : `${outcome.status} ${outcome.body}`
-    return `no step ${route} was accepted; one got ${shortened(got.replace(/\s+/g, ' ').trim(), MAX_SHOWN)}`
+    return `no step ${route} was accepted; one got ${shortened(got.replace(/\s+/g, ' ').trim(), MAX_SHOWN_LENGTH)}`
   }
   return undefined
 }
 
 /**
- * One outage may hit all requests of a route. The trial then still checks its other input, but only a request that is
- * accepted after the faults shows that the route is not broken. Real processes get no such request.
+ * Returns the routes whose requests may all fail without making the trial unknown, as one outage may hit them all. The
+ * trial must have other input to check, and the route must have accepted a request after the faults. Real processes get
+ * no such request, so none of their routes qualifies.
  */
 export function routesThatMayFail({ steps }: RunObservation, { usedBy }: ServiceBaseline, outside: ReadonlyOutside) {
   const { recovered = [] } = RECOVERY_VERDICT.in(outside)
@@ -56,21 +57,22 @@ export function whyNoneAccepted(
   mayAllFail: readonly string[],
 ) {
   const [sent, names] = [sentRequests(outside), routeNames(requests)]
-  const checked = requests.flatMap((request, at) =>
-    request.checked === false ? [] : { ...request, route: names[at]! },
+  const checked = requests.flatMap((request, index) =>
+    request.checked === false ? [] : { ...request, route: names[index]! },
   )
   for (const { route, service = name, port } of checked) {
-    const own = sent.filter(request => request.route === route)
+    const ofRoute = sent.filter(request => request.route === route)
     const ports = [...(LOAD_BALANCER.in(outside).ports.get(service) ?? [])]
     if (ports.length === 0) return `no request was sent, since ${service} never listened for HTTP`
     if (port !== undefined && !ports.includes(port))
       return `no request was sent, since ${service} listened at port ${ports.join(', ')}, not at ${port}`
     // Shrinking may have removed the requests of a route.
-    if (own.some(({ response }) => isAccepted(response?.status)) || (own.length === 0 && sent.length > 0)) continue
-    const last = own.findLast(({ response }) => response !== undefined) ?? own.at(-1)
+    if (ofRoute.some(({ response }) => isAccepted(response?.status)) || (ofRoute.length === 0 && sent.length > 0))
+      continue
+    const last = ofRoute.findLast(({ response }) => response !== undefined) ?? ofRoute.at(-1)
     if (last === undefined) return `no request was sent, since no instance of ${service} was up`
-    if (mayAllFail.includes(route) && own.every(({ response }) => (response?.status ?? 500) >= 500)) continue
-    const body = last.response && shortened(last.response.body.replace(/\s+/g, ' ').trim(), MAX_SHOWN)
+    if (mayAllFail.includes(route) && ofRoute.every(({ response }) => (response?.status ?? 500) >= 500)) continue
+    const body = last.response && shortened(last.response.body.replace(/\s+/g, ' ').trim(), MAX_SHOWN_LENGTH)
     const got = last.response ? `${last.response.status}${body ? `: ${body}` : ''}` : `no response (${last.error})`
     return `no request ${route} was accepted; the last one got ${got}`
   }

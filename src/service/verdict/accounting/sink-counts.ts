@@ -1,170 +1,72 @@
 /**
- * Computes the counts and warnings that accompany a verdict: how many steps (input records and requests) have reached
- * each sink, why the others have not, and which sinks the trial could not check.
+ * Counts, for the summary of a trial, how many steps (input records and requests) have reached each sink (a table,
+ * topic or endpoint), and why the others have not.
  */
-import type { Note, SinkCounts } from '../../../../checkers/contract.ts'
+import type { SinkCounts } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
+import type { Mutable } from '../../../base/mutable.ts'
 import { hostOf, sinkName } from '../../../base/sink-name.ts'
 import { isOwnTopic } from '../../definition/sinks.ts'
-import type { Absence } from './absences.ts'
-import type { ServiceComparison, StateResult } from '../comparison.ts'
+import type { CheckedStep } from '../ids/check-ids.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
-import { suggestedSinksEntry, differenceText } from '../state/state-findings.ts'
-import { count } from '../../../base/words.ts'
+import type { Absence } from './absences.ts'
 
-/** HTTP calls are counted by their host, because paths may differ for each record. */
-export function countSinks(
-  { definition, run, steps, baseline, sinks }: CheckedRun,
-  absences: readonly Absence[],
-): SinkCounts {
-  const required = steps.filter(({ isRequired }) => isRequired)
-  const expected = absences.filter(({ reason }) => reason !== 'not-expected')
-  const reasons = new Map(expected.map(({ id, sink, reason }) => [`${id} ${hostOf(sink)}`, reason]))
-  const demanded = new Set(
-    [...baseline.required, ...(baseline.requiredTopics ?? []), ...expected].map(({ sink }) => hostOf(sink)),
-  )
-  const reached = new Map(required.map(step => [step, new Set(step.reached.map(hostOf))]))
-  const written = definition.writes.map(({ name }) => sinkName('topic', name))
-  const all = new Set([...written, ...demanded, ...[...reached.values()].flatMap(own => [...own])])
-  const places = [...all].sort().map(place => {
-    const others = required.filter(step => !reached.get(step)!.has(place))
-    const byReason = groupBy(others, ({ id }) => reasons.get(`${id} ${place}`) ?? 'not-expected')
-    const absent = [...byReason].map(([reason, { length }]) => [reason, length])
-    const { role, entry } = sinks.of(place)
-    return {
-      place,
-      reached: required.length - others.length,
-      isRequired: demanded.has(place),
-      ...(role !== 'result' && entry !== undefined && { role }),
-      ...(demanded.has(place) && others.length > 0 && { absent: Object.fromEntries(absent) }),
-    }
-  })
+type SinkCount = SinkCounts['places'][number]
+
+export function countSinks(checked: CheckedRun, absences: readonly Absence[]): SinkCounts {
+  const { definition, steps } = checked
+  const requiredSteps = steps.filter(({ isRequired }) => isRequired)
+  const unfed = topicsWithoutInput(checked)
+  const counts: Mutable<SinkCounts> = {
+    ...(unfed.length > 0 && { unfed }),
+    records: requiredSteps.length,
+    places: countEachSink(checked, requiredSteps, absences),
+  }
   const hasRequests = (definition.requests ?? []).length > 0 || steps.some(({ request }) => request)
-  const requests = required.filter(({ request }) => request).length
+  if (hasRequests) counts.requests = requiredSteps.filter(({ request }) => request).length
   const allowed = Object.entries(definition.sinks).flatMap(([name, entry]) =>
     entry.allowed?.length ? [[name, entry.allowed]] : [],
   )
-  const filled = new Set([...written, ...run.writes.map(({ sink }) => sink)])
-  const unfed = (run.subscribedTopics ?? []).filter(
+  if (allowed.length > 0) counts.allowed = Object.fromEntries(allowed)
+  return counts
+}
+
+/** HTTP calls are counted by their host, because paths may differ for each record. */
+function countEachSink(
+  { definition, baseline, sinks }: CheckedRun,
+  steps: readonly CheckedStep[],
+  absences: readonly Absence[],
+): readonly SinkCount[] {
+  const missing = absences.filter(({ reason }) => reason !== 'not-expected')
+  const reasons = new Map(missing.map(({ id, sink, reason }) => [`${id} ${hostOf(sink)}`, reason]))
+  const requiredSinks = new Set(
+    [...baseline.required, ...(baseline.requiredTopics ?? []), ...missing].map(({ sink }) => hostOf(sink)),
+  )
+  const reached = new Map(steps.map(step => [step, new Set(step.reached.map(hostOf))]))
+  const outputTopics = definition.writes.map(({ name }) => sinkName('topic', name))
+  const all = new Set([...outputTopics, ...requiredSinks, ...[...reached.values()].flatMap(ofStep => [...ofStep])])
+  return [...all].sort().map(sink => {
+    const absent = steps.filter(step => !reached.get(step)!.has(sink))
+    const isRequired = requiredSinks.has(sink)
+    const count: Mutable<SinkCount> = { place: sink, reached: steps.length - absent.length, isRequired }
+    const { role, entry } = sinks.of(sink)
+    if (role !== 'result' && entry !== undefined) count.role = role
+    if (isRequired && absent.length > 0) {
+      const byReason = groupBy(absent, ({ id }) => reasons.get(`${id} ${sink}`) ?? 'not-expected')
+      count.absent = Object.fromEntries([...byReason].map(([reason, { length }]) => [reason, length]))
+    }
+    return count
+  })
+}
+
+/** Returns the topics that the service subscribes to, but that neither the trial nor the service writes. */
+function topicsWithoutInput({ definition, run }: CheckedRun): readonly string[] {
+  const outputTopics = definition.writes.map(({ name }) => sinkName('topic', name))
+  const written = new Set([...outputTopics, ...run.writes.map(({ sink }) => sink)])
+  return (run.subscribedTopics ?? []).filter(
     topic =>
       !isOwnTopic(topic, run.groups ?? []) &&
-      !filled.has(sinkName('topic', topic)) &&
+      !written.has(sinkName('topic', topic)) &&
       !definition.feeds.some(({ name }) => name === topic),
   )
-  return {
-    ...(unfed.length > 0 && { unfed }),
-    records: required.length,
-    places,
-    ...(hasRequests && { requests }),
-    ...(allowed.length > 0 && { allowed: Object.fromEntries(allowed) }),
-  }
-}
-
-const MAX_NAMED_RECORDS = 5
-
-/**
- * Warns of lost records that the user's `check` has passed, since a check that forgets to return or to assert passes
- * everything. There is no warning for a service whose results never contain ids.
- */
-export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readonly Note[] {
-  const lost = steps.filter(({ outcome, hasResult }) => outcome === 'lost' && !hasResult).map(({ id }) => id)
-  const keepsIds =
-    steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0) || run.writes.length === 0
-  if (definition.check === undefined || lost.length === 0 || !keepsIds) return []
-  const text =
-    `No result has the id of ${count(lost.length, 'record')}, ` +
-    `such as ${lost.slice(0, MAX_NAMED_RECORDS).join(', ')}. ` +
-    'Your `check` replaces the default check. Set `defaultCheck: true` to fail on this.'
-  return [{ kind: 'sink', amount: lost.length, text }]
-}
-
-export function sinkWarnings(checked: CheckedRun, comparison: ServiceComparison): readonly Note[] {
-  const { state } = comparison
-  return checked.sinks.areDeclared
-    ? [
-        ...unmatchedEntries(checked),
-        ...uncheckedReaders(checked),
-        ...timeWarnings(checked, state),
-        ...uncheckedLosses(checked, comparison),
-      ]
-    : withoutSinks(checked, state)
-}
-
-function uncheckedLosses({ steps }: CheckedRun, { exceptions, state }: ServiceComparison): readonly Note[] {
-  const unconfirmed = steps.filter(({ id }) => exceptions.unconfirmed?.includes(id))
-  const ofSources = [...groupBy(unconfirmed, ({ source }) => source)].map(([source, own]): Note => {
-    const isIgnored = own.every(({ exception, hasResult }) => exception === 'filtered' && hasResult)
-    const text = isIgnored
-      ? `The input of ${source} was not checked, because the results are the same without it. Give it ` +
-        '`checked: true` to fail on this, or `checked: false` if it only fills a cache.'
-      : `The trial could not check whether the service drops input of ${source} even without faults, because a timer ` +
-        "may have made the writes. Put the id of the input into its result, or give the timer's sink the role " +
-        "'bookkeeping' if it holds no results."
-    return { kind: 'sink', sink: own[0]!.request ? source : sinkName('topic', source), amount: own.length, text }
-  })
-  const ofSinks = (state?.indistinguishable ?? []).map(({ sink, amount }): Note => {
-    const text =
-      `${sink} was not fully checked for losses: some of its writes cannot be told apart, so a repeat of one can ` +
-      'hide the loss of another. Put the id of the input into each result.'
-    return { kind: 'sink', sink, amount, text }
-  })
-  return [...ofSources, ...ofSinks]
-}
-
-function timeWarnings({ sinks }: CheckedRun, state: StateResult | undefined): readonly Note[] {
-  return [...groupBy(state?.times ?? [], ({ place }) => place)].map(([sink, differences]) => {
-    const entry = sinks.line(sink, { ignore: differences.flatMap(({ values }) => values.map(({ column }) => column)) })
-    const text =
-      `${differenceText(differences[0]!)}. Add \`strict: true\` to fail on this, ` +
-      `or \`sinks: { ${entry} }\` if it is intended.`
-    return { kind: 'state', sink, amount: differences.length, text }
-  })
-}
-
-function uncheckedReaders({ run, baseline }: CheckedRun): readonly Note[] {
-  const results = [...new Set(Object.values(baseline.usedBy).flat())]
-  if (!results.every(sink => run.intermediate.has(sink))) return []
-  return results.map(sink => ({
-    kind: 'sink',
-    sink,
-    amount: 0,
-    text: `The writes to ${sink} were checked, but not what its reader does: it has no result that the trial can see.`,
-  }))
-}
-
-/** Warns of entries of `sinks` that match nothing, because a misspelled sink would otherwise seem to be checked. */
-function unmatchedEntries({ definition, run, baseline, sinks }: CheckedRun): readonly Note[] {
-  const seen = [...baseline.used, ...run.state.map(({ sink }) => sink), ...run.writes.map(({ sink }) => sink)]
-  const matched = new Set([...new Set(seen)].flatMap(sink => [sinks.of(sink).entry, hostOf(sink)]))
-  return Object.keys(definition.sinks)
-    .filter(entry => !matched.has(entry) && sinks.of(entry).role === 'result')
-    .map(sink => ({
-      kind: 'sink',
-      sink,
-      amount: 0,
-      text:
-        `\`sinks\` lists ${sink} as a result, but the baseline writes nothing there. ` +
-        'Check its name, its role and the input.',
-    }))
-}
-
-function withoutSinks({ steps, baseline: { problem }, sinks }: CheckedRun, state: StateResult | undefined): Note[] {
-  const excused = steps.filter(({ outcome }) => outcome === 'dead-lettered')
-  const notes = [...groupBy(excused, ({ deadLetters }) => deadLetters[0]!)].map(([sink, { length }]): Note => {
-    const text =
-      `${sink} was taken for a dead-letter sink, so its records needed no result. If it is one, add ` +
-      `\`sinks: { ${sinks.line(sink, { role: 'dead-letter' })} }\`. If not, add \`strict: true\`.`
-    return { kind: 'dead-letter', sink, amount: length, text }
-  })
-  for (const [sink, differences] of groupBy(state?.differences ?? [], ({ place }) => place)) {
-    const entry = suggestedSinksEntry(sink, state!, sinks)
-    const text =
-      `${differenceText(differences[0]!)}. Add \`strict: true\` to fail on this` +
-      (entry === '' ? '.' : `, or \`sinks: { ${entry} }\` if it is intended.`)
-    notes.push({ kind: 'state', sink, amount: differences.length, text })
-  }
-  if (state?.unknown !== undefined)
-    notes.push({ kind: 'sink', amount: 0, text: `The state could not be checked: ${state.unknown.text}.` })
-  if (problem?.isCertain === false) notes.push({ kind: 'sink', sink: problem.sink, amount: 0, text: problem.text })
-  return notes
 }

@@ -27,13 +27,13 @@ export function whyNotRun(
   if (refusal !== undefined)
     return { ...coded('unsupported', refusal), ...(!run.gotInput && !worksWithoutFaults && { isHopeless: true }) }
   if (!run.gotInput) {
-    const start =
+    const startFailure =
       !baseline.gotInput && failedPrograms.length > 0 ? `${failedPrograms.join(' and ')} cannot start, so ` : ''
     const reason =
       noneAccepted === undefined
-        ? `${start}no service ever got a record: ${beganLate(traffic)}${run.lastOutput}`
-        : `${start}${noneAccepted.reason}; ${run.lastOutput}`
-    const why = coded(start === '' ? (noneAccepted?.reasonCode ?? 'no-input') : 'start-failed', reason)
+        ? `${startFailure}no service ever got a record: ${lateStartHint(traffic)}${run.lastOutput}`
+        : `${startFailure}${noneAccepted.reason}; ${run.lastOutput}`
+    const why = coded(startFailure === '' ? (noneAccepted?.reasonCode ?? 'no-input') : 'start-failed', reason)
     return baseline.gotInput ? why : { ...why, isHopeless: true }
   }
   if (traffic.wasCutShort)
@@ -42,26 +42,28 @@ export function whyNotRun(
 }
 
 /** Returns a hint, with a trailing space, if consumers began at the end of a topic, as many clients do by default. */
-const beganLate = (traffic: ServiceTraffic): string =>
+const lateStartHint = (traffic: ServiceTraffic): string =>
   [...traffic.beginnings()].some(([partition, offset]) => offset > traffic.shapes.startOf(partition))
     ? 'they began to read at the end of the topics, after all records (see `trial explain begins-at-end`); '
     : ''
 
 /**
- * Returns why neither ids nor values could be checked, in which case no finding counts.
- * @param waitsForLateWork false in plans of the first releases
+ * Returns why neither ids nor values could be checked, in which case no finding counts. For example, the service writes
+ * nothing that holds an id, and its final state is not compared.
+ * @param waitsForLateWork is false in plans of the first releases
  */
 export function whyNothingChecked(checked: CheckedRun, state: StateResult | undefined, waitsForLateWork: boolean) {
   const { definition, run, steps, baseline, sinks } = checked
-  const end = `At the end, ${run.lastOutput}`
+  const lastOutputText = `At the end, ${run.lastOutput}`
   // The calls of an API are checked by their responses. Shrinking may have removed all other input.
   if (run.calls?.length && (!definition.defaultCheck || steps.every(({ checks }) => checks === 'none')))
     return undefined
   if (!definition.defaultCheck) {
     const isEmpty = run.realTime !== undefined && run.effects.length === 0 && storesOf(definition).length === 0
-    return isEmpty ? `the service had no side effect for \`check\` to look at. ${end}` : undefined
+    return isEmpty ? `the service had no side effect for \`check\` to look at. ${lastOutputText}` : undefined
   }
-  // Without ids, the state is not compared after a stall or after a record that was never fetched. Those still count.
+  // The state is not compared after a stall, or if a record was never fetched. Those findings must still count for a
+  // service whose writes hold no ids, so the baseline then says whether there are values to check.
   const hasValues =
     state === undefined ? baseline.hasUnnamedWrites : state.hasComparedValues || state.differences.length > 0
   const checksState = definition.severities.wrongState === 'failure'
@@ -77,29 +79,27 @@ export function whyNothingChecked(checked: CheckedRun, state: StateResult | unde
     if (topic !== undefined && (checksState || !baseline.hasUnnamedWrites))
       return (
         `the records reach ${topic}, but the service that reads it writes no result with their ids. If that topic is ` +
-        `the result, add to \`sinks\`: ${sinks.line(topic, {})}. ${undeclaredNote(run)}${end}`
+        `the result, add to \`sinks\`: ${sinks.line(topic, {})}. ${undeclaredNote(run)}${lastOutputText}`
       )
-    const hint = checksState
-      ? 'No value that the input changes could be compared either. '
-      : baseline.hasUnnamedWrites
-        ? 'Add `strict: true` to compare the final state. '
-        : ''
+    let hint = ''
+    if (checksState) hint = 'No value that the input changes could be compared either. '
+    else if (baseline.hasUnnamedWrites) hint = 'Add `strict: true` to compare the final state. '
     return (
       'no row, output record or successful HTTP call contains the id of a record. ' +
-      `${hint}${undeclaredNote(run)}${end}`
+      `${hint}${undeclaredNote(run)}${lastOutputText}`
     )
   }
   // A real process may reject these records, or write where the trial does not see it.
   const lacking = run.realTime ? required.filter(({ outcome }) => outcome !== 'handled') : []
-  const idle = [...new Set(lacking.map(({ source }) => source))].filter(source => !(source in baseline.usedBy))
-  if (idle.length === 0) return undefined
+  const withoutEffect = [...new Set(lacking.map(({ source }) => source))].filter(source => !(source in baseline.usedBy))
+  if (withoutEffect.length === 0) return undefined
   return (
-    `in the baseline run, no record of ${idle.join(' or ')} had a side effect: set \`feeds[].value\`, or ` +
-    `\`checked: false\` if they need none. ${end}`
+    `in the baseline run, no record of ${withoutEffect.join(' or ')} had a side effect: set \`feeds[].value\`, or ` +
+    `\`checked: false\` if they need none. ${lastOutputText}`
   )
 }
 
-/** Returns the reason if the baseline shows that the service does not work. */
+/** Returns why the trial is unknown if the baseline shows that the service does not work even without faults. */
 export function whyBaselineIsBroken({
   definition,
   run,

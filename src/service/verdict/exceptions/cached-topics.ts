@@ -1,6 +1,10 @@
 /**
  * Finds the output topics that get the updates of a table in Kafka Streams. Its cache sends only the latest value of
- * each key, so an id may be missing or repeated there without any fault. The state comparison checks these topics.
+ * each key, so an id may be missing or repeated there without any fault. The state comparison checks these topics
+ * instead, by the latest value of each key.
+ *
+ * For example, the orders 1, 2 and 3 of one customer arrive together, and the topic `totals` gets a single record, with
+ * the id 3. The orders 1 and 2 are not lost if that record has the same total as in a run without faults.
  */
 import { WRONG_STATE } from '../../../../checkers/sinks.ts'
 import { parseSink } from '../../../base/sink-name.ts'
@@ -24,16 +28,16 @@ import type { IdExceptions } from '../comparison.ts'
 import { type CachedTopic, isFailedRun, type TrialReferences } from '../trial-references.ts'
 
 const keyOf = ({ source }: StateRow): unknown => source.fields?.['key']
-const isOff = ({ outcome, repeats }: CheckedStep): boolean => outcome !== 'handled' || repeats.length > 0
+const isMissingOrRepeated = ({ outcome, repeats }: CheckedStep): boolean => outcome !== 'handled' || repeats.length > 0
 const haveSameLength = ([a, b]: RowsPair): boolean => a.length === b.length
-const storeUpdatesIn = ({ writes, groups = [] }: RunObservation): number =>
+const changelogRecordsIn = ({ writes, groups = [] }: RunObservation): number =>
   writes
     .filter(({ sink }) => isTopic(sink) && isChangelog(parseSink(sink).name, groups))
     .reduce((sum, { recordCount = 1 }) => sum + recordCount, 0)
 
 /**
- * Two runs without faults must differ in the number of records, both in such a topic and in the changelogs. If only the
- * topic has fewer, the service has dropped them itself.
+ * Returns the cached topics. As proof of a cache, two runs without faults must differ in the number of records, both in
+ * the topic and in the changelogs. If only the topic has fewer, the service has dropped them itself.
  * @param allowed the anomalies that the whole service allows
  */
 export async function findCachedTopics(
@@ -43,14 +47,14 @@ export async function findCachedTopics(
   allowed: readonly string[],
 ): Promise<readonly CachedTopic[]> {
   const { trial, runs } = references
-  if (trial.realTime === undefined || storeUpdatesIn(trial) === 0) return []
+  if (trial.realTime === undefined || changelogRecordsIn(trial) === 0) return []
   const rowsIn = (run: RunObservation, topic: string) => stateOf(run, sinks).get(topic) ?? []
   const quick = await references.cheapest()
   const suspects = [...new Set(steps.flatMap(({ results }) => [...results.keys()]))].filter(isTopic).filter(topic => {
     const rows = rowsIn(quick, topic)
     // A cache can only combine steps that share a key.
     const hasSharedKeys = new Set(rows.map(keyOf)).size < steps.length
-    return hasSharedKeys && (steps.some(isOff) || rows.length !== rowsIn(trial, topic).length)
+    return hasSharedKeys && (steps.some(isMissingOrRepeated) || rows.length !== rowsIn(trial, topic).length)
   })
   const atOnce = suspects.length === 0 ? undefined : await references.atOnce()
   if (atOnce === undefined) return []
@@ -58,29 +62,33 @@ export async function findCachedTopics(
     [await references.quick(), atOnce],
     [await runs.baseline(), await runs.repeatedBaseline()],
   ] as const
-  if (pairs.flat().some(isFailedRun) || pairs.every(([a, b]) => storeUpdatesIn(a) === storeUpdatesIn(b))) return []
+  if (pairs.flat().some(isFailedRun) || pairs.every(([a, b]) => changelogRecordsIn(a) === changelogRecordsIn(b)))
+    return []
   return suspects.flatMap(topic => {
     const rows = pairs.map(([a, b]): RowsPair => [rowsIn(a, topic), rowsIn(b, topic)])
     if (rows.every(haveSameLength) || !mayHoldLatestValues(rows, rows.flat(2))) return []
     const model = learnModel(sinks.of(topic), rows, rows.flat(2), true)
     if (model.method !== 'latest' && model.method !== undefined) return []
-    const doubt = whyLatestProvesNothing(model, rows.flat(2), topic, sinks, allowed)
-    if (doubt === undefined) return { topic }
+    const whyUnreliable = whyLatestProvesNothing(model, rows.flat(2), topic, sinks, allowed)
+    if (whyUnreliable === undefined) return { topic }
     const unknown =
       `the cache of a state store combines the records of ${topic}, so only the latest value of each key can be ` +
-      `checked, but ${doubt}. To have every record checked, give the application \`statestore.cache.max.bytes=0\``
-    const usual = rowsIn(quick, topic).flatMap(({ ids }) => ids)
+      `checked, but ${whyUnreliable}. ` +
+      'To have every record checked, give the application `statestore.cache.max.bytes=0`'
+    const idsWithoutFaults = rowsIn(quick, topic).flatMap(({ ids }) => ids)
     const isExcess = (id: number, { sink, isAllowed, effects }: CheckedStep['repeats'][number]): boolean =>
-      sink === topic && !isAllowed && effects.length > usual.filter(one => one === id).length
+      sink === topic && !isAllowed && effects.length > idsWithoutFaults.filter(one => one === id).length
     const needsException = ({ id, hasResult, missed, repeats }: CheckedStep): boolean =>
       !hasResult ||
       missed.includes(topic) ||
       (!allowed.includes('handled-twice') && repeats.some(one => isExcess(id, one)))
-    return steps.filter(isOff).some(needsException) ? { topic, unknown } : []
+    return steps.filter(isMissingOrRepeated).some(needsException) ? { topic, unknown } : []
   })
 }
 
-/** The latest values replace the check of ids, so their comparison must be able to show a loss. */
+/**
+ * Returns why comparing the latest values could not show a loss. It must be able to, since it replaces the id check.
+ */
 function whyLatestProvesNothing(
   model: SinkModel,
   rows: readonly StateRow[],
@@ -100,13 +108,15 @@ function whyLatestProvesNothing(
       `\`sinks\`: ${sinks.line(topic, { ignore: varying })}`
     )
   const keys = new Set(rows.map(keyOf)).size
-  const followsInput = (column: string): boolean =>
+  const dependsOnInput = (column: string): boolean =>
     rows.some(({ cells, ids }) => ids.some(id => idsIn(cells.get(column) ?? '').has(id))) ||
     new Set(rows.map(row => JSON.stringify([keyOf(row), row.cells.get(column)]))).size > keys
-  return compared.some(followsInput) ? undefined : 'the input changes none of the fields that are compared'
+  return compared.some(dependsOnInput) ? undefined : 'the input changes none of the fields that are compared'
 }
 
-/** Lets each step that the service has got be any number of times in the cached topics of its feed. */
+/**
+ * Adds exceptions so that each delivered step may be missing or repeated in the cached topics that its feed reaches.
+ */
 export function withCachedTopics(
   exceptions: IdExceptions,
   steps: readonly CheckedStep[],
@@ -117,10 +127,10 @@ export function withCachedTopics(
   const [notExpected, copies] = [{ ...exceptions.notExpected }, { ...exceptions.copies }]
   const withoutId = new Set(exceptions.withoutId)
   for (const { id, source, deliveries, results } of steps) {
-    const own = topics.filter(topic => deliveries.length > 0 && usedBy[source]?.includes(topic))
-    notExpected[id] = [...(notExpected[id] ?? []), ...own.filter(topic => !results.has(topic))]
-    copies[id] = { ...copies[id], ...Object.fromEntries(own.map(topic => [topic, results.get(topic)?.length ?? 1])) }
-    if (own.length > 0 && results.size === 0) withoutId.add(id)
+    const ofFeed = topics.filter(topic => deliveries.length > 0 && usedBy[source]?.includes(topic))
+    notExpected[id] = [...(notExpected[id] ?? []), ...ofFeed.filter(topic => !results.has(topic))]
+    copies[id] = { ...copies[id], ...Object.fromEntries(ofFeed.map(topic => [topic, results.get(topic)?.length ?? 1])) }
+    if (ofFeed.length > 0 && results.size === 0) withoutId.add(id)
   }
   return { ...exceptions, notExpected, copies, withoutId: [...withoutId] }
 }

@@ -19,19 +19,22 @@ type Steps = readonly ObservedStep[]
 /** The same write may come this much later in a control run. */
 const JITTER_US = msToUs(100)
 
-export interface Effect {
+/** Says how a run with some steps differs from the control run without them. */
+export interface StepsEffect {
   /** How the final states with and without the steps compare. */
   readonly state: 'same' | 'different' | 'unknown'
   /** How many more changes there are with the steps. This shows values that are overwritten or not compared. */
   readonly extraWrites: number
-  /** The same up to the end of the last step. This counts the writes of handlers, and fewer of those of timers. */
-  readonly extraPromptWrites: number
-  /** A value that is not compared differs, such as a rate. That may be an effect, or chance. */
+  /**
+   * Counts like `extraWrites`, but only until the last step ends. So it has the handlers' writes, and few of timers.
+   */
+  readonly extraWritesDuringInput: number
+  /** A value that is not compared differs, such as a rate. That may be an effect of the steps, or randomness. */
   readonly hasOtherValues?: boolean
 }
 
 /** Lists the numbers and ignored values in the rows that belong to no step, apart from times and generated keys. */
-function valuesIn(run: RunObservation, sink: string, comparer: SinkComparer): string {
+function uncheckedValuesIn(run: RunObservation, sink: string, comparer: SinkComparer): string {
   const model = comparer.modelOf(sink)
   return comparer
     .rowsOf(run, sink)
@@ -44,46 +47,47 @@ function valuesIn(run: RunObservation, sink: string, comparer: SinkComparer): st
 }
 
 export class ControlRuns {
-  private readonly whole: RunObservation
+  private readonly fullRun: RunObservation
   private readonly runs: ReferenceRuns
   private readonly sinks: Sinks
-  private readonly written: readonly string[] | undefined
+  private readonly watchedSinks: readonly string[] | undefined
 
   /**
-   * @param whole the baseline, or a `patient` reference run
-   * @param written the sinks to look at; by default, all results
+   * @param fullRun the baseline, or a `patient` reference run
+   * @param watchedSinks the sinks to compare; if it is undefined, all results are compared
    */
-  constructor(whole: RunObservation, runs: ReferenceRuns, sinks: Sinks, written: readonly string[] | undefined) {
-    this.whole = whole
+  constructor(fullRun: RunObservation, runs: ReferenceRuns, sinks: Sinks, watchedSinks: readonly string[] | undefined) {
+    this.fullRun = fullRun
     this.runs = runs
     this.sinks = sinks
-    this.written = written && [...new Set(written)]
+    this.watchedSinks = watchedSinks && [...new Set(watchedSinks)]
   }
 
+  /** Makes the control run without these steps. A `short` one sends the other steps without pauses, and then ends. */
   async without(steps: Steps, length: 'same' | 'short' = 'same'): Promise<RunObservation> {
-    const { whole, runs } = this
-    if (steps.length === 0) return whole
-    const others = repeatedOrder(whole, 0, 0).filter(({ id }) => !steps.some(step => step.id === id))
-    if (length === 'short') return runs.control(whole, others, 0)
-    const times = new Map(whole.intervals.map(({ id, from }) => [id, from]))
+    const { fullRun, runs } = this
+    if (steps.length === 0) return fullRun
+    const others = repeatedOrder(fullRun, 0, 0).filter(({ id }) => !steps.some(step => step.id === id))
+    if (length === 'short') return runs.control(fullRun, others, 0)
+    const times = new Map(fullRun.intervals.map(({ id, from }) => [id, from]))
     const timed = others.map(step => ({ ...step, at: times.get(step.id)! }))
-    return runs.control(whole, timed, whole.endedAt)
+    return runs.control(fullRun, timed, fullRun.endedAt)
   }
 
-  /** @param absent the steps that both runs lack */
-  async effectOf(steps: Steps, absent: Steps = []): Promise<Effect> {
+  /** Measures the effect of `steps`. If `absent` is given, both runs also lack those steps. */
+  async effectOf(steps: Steps, absent: Steps = []): Promise<StepsEffect> {
     const leftOut = [...absent, ...steps]
     const [run, control] = [await this.without(absent), await this.without(leftOut)]
-    if (isFailedRun(run) || isFailedRun(control)) return { state: 'unknown', extraWrites: 0, extraPromptWrites: 0 }
+    if (isFailedRun(run) || isFailedRun(control)) return { state: 'unknown', extraWrites: 0, extraWritesDuringInput: 0 }
     const found = await this.compare(run, control, leftOut)
-    const { intervals, endedAt } = this.whole
+    const { intervals, endedAt } = this.fullRun
     const endOfInput = (): Micros => intervals.at(-1)?.until ?? 0
     // If both runs have sent the same, a late record is from a relay, and not one more heartbeat.
     const endOfControl = (sink: string) => (found.state === 'same' && !isStored(sink) ? Infinity : endedAt + JITTER_US)
     return {
       ...found,
       extraWrites: this.countChanges(run, () => endedAt) - this.countChanges(control, endOfControl),
-      extraPromptWrites: this.countChanges(run, endOfInput) - this.countChanges(control, endOfInput),
+      extraWritesDuringInput: this.countChanges(run, endOfInput) - this.countChanges(control, endOfInput),
     }
   }
 
@@ -91,7 +95,7 @@ export class ControlRuns {
     run: RunObservation,
     control: RunObservation,
     leftOut: Steps,
-  ): Promise<Pick<Effect, 'state' | 'hasOtherValues'>> {
+  ): Promise<Pick<StepsEffect, 'state' | 'hasOtherValues'>> {
     const { sinks, runs } = this
     const ofControl = this.changedSinks(control)
     if (this.changedSinks(run).some(sink => !this.isAmong(ofControl, sink))) return { state: 'different' }
@@ -99,7 +103,7 @@ export class ControlRuns {
     const comparer = new SinkComparer(sinks, run, baseline)
     comparer.learn(baseline, await runs.repeatedBaseline())
     const compared = [...comparer.sinksIn([run, control]), ...run.undeclared].filter(
-      sink => sinks.of(sink).role === 'result' && this.isAmong(this.written, sink),
+      sink => sinks.of(sink).role === 'result' && this.isAmong(this.watchedSinks, sink),
     )
     const differs = (): boolean => compared.some(sink => comparer.differences(sink, run, control).length > 0)
     // No two runs end at the same instant. A shorter control run shows which values depend on that.
@@ -108,13 +112,18 @@ export class ControlRuns {
     if (differs()) return { state: 'different' }
     return {
       state: compared.every(sink => comparer.modelOf(sink).method === 'rows') ? 'same' : 'unknown',
-      hasOtherValues: compared.some(sink => valuesIn(run, sink, comparer) !== valuesIn(control, sink, comparer)),
+      hasOtherValues: compared.some(
+        sink => uncheckedValuesIn(run, sink, comparer) !== uncheckedValuesIn(control, sink, comparer),
+      ),
     }
   }
 
-  /** Counts from the first step of the whole run, on its clock. A real process may have started earlier or later. */
+  /**
+   * Counts the changes from the first step of the full run until `endOf`. A real process may have started earlier or
+   * later, so the times are shifted to the clock of the full run.
+   */
   private countChanges(run: RunObservation, endOf: (sink: string) => Micros): number {
-    const { intervals } = this.whole
+    const { intervals } = this.fullRun
     const [first] = run.intervals
     const shift = first === undefined ? 0 : first.from - intervals.find(({ id }) => id === first.id)!.from
     return this.changesIn(run)
@@ -127,7 +136,7 @@ export class ControlRuns {
   }
 
   private changesIn(run: RunObservation) {
-    return resultChanges(run, this.sinks).filter(({ sink }) => this.isAmong(this.written, sink))
+    return resultChanges(run, this.sinks).filter(({ sink }) => this.isAmong(this.watchedSinks, sink))
   }
 
   private isAmong(names: readonly string[] | undefined, sink: string): boolean {

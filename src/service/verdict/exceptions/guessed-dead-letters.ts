@@ -16,9 +16,13 @@ import type { CheckedRun } from '../ids/id-findings.ts'
 const isIdentifiers = (text: string): boolean => text.split(ITEM_SEPARATOR).every(item => /^[\w.:/@#-]+$/.test(item))
 
 /** A service may parse a value and serialize it again with other white space. */
-const withoutBlanks = (text: string): string => text.replace(/\s/g, '')
+const withoutWhitespace = (text: string): string => text.replace(/\s/g, '')
 
-function holdsStep(effect: SideEffect, { id, record, request }: ObservedStep): boolean {
+/**
+ * Whether the step can be recovered from the side effect, because it holds the id as a field of its own, the step's
+ * value, or the record's topic, partition and offset.
+ */
+function identifiesStep(effect: SideEffect, { id, record, request }: ObservedStep): boolean {
   const fields = [...cellsOf(effect).values()]
   const withId = fields.filter(text => idsIn(text).has(id))
   // If no field shows the id, it was found in encoded bytes, a header, or a key that stands for it.
@@ -26,18 +30,20 @@ function holdsStep(effect: SideEffect, { id, record, request }: ObservedStep): b
   const value = record?.value ?? request?.body ?? ''
   const ofInput = [...cellsOf({ sink: '', text: '', fields: { value } }).values()]
   const hasValue = withId.some(
-    text => ofInput.includes(text) || (value !== '' && withoutBlanks(text).includes(withoutBlanks(value))),
+    text => ofInput.includes(text) || (value !== '' && withoutWhitespace(text).includes(withoutWhitespace(value))),
   )
-  const position = record && [record.topic, String(record.partition), String(record.offset)]
-  return hasValue || position?.every(part => fields.includes(part)) === true
+  const coordinates = record && [record.topic, String(record.partition), String(record.offset)]
+  return hasValue || coordinates?.every(part => fields.includes(part)) === true
 }
 
+/** Whether all dead letters of the step only have its id inside a sentence, as a log message does. */
 export function isOnlyMentioned(step: CheckedStep, sinks: Sinks): boolean {
   const { deadLetters, deadLetterEffects, results, intermediate } = step
   const substitutes = [...results, ...intermediate].filter(([sink]) => deadLetters.includes(sinks.endpointOf(sink)))
-  return ![...deadLetterEffects, ...substitutes].some(([, all]) => all.some(effect => holdsStep(effect, step)))
+  return ![...deadLetterEffects, ...substitutes].some(([, all]) => all.some(effect => identifiesStep(effect, step)))
 }
 
+/** Returns why the trial is unknown if a step without a result is only mentioned in a guessed dead-letter sink. */
 export function whyGuessedSinkIsUnsafe({ definition, steps, sinks }: CheckedRun, { lateDeadLetters }: IdExceptions) {
   if (sinks.areDeclared || definition.allowed.includes('never-handled')) return undefined
   const mentioned = steps.filter(

@@ -35,6 +35,7 @@ import { withoutOversizedSteps } from './large-records.ts'
 import { confirmExceptions } from './confirm-exceptions.ts'
 import { findIgnoredSteps } from './ignored-steps.ts'
 
+/** Tries the harmless reasons one after the other. Each looks only at the steps that still lack a result. */
 export async function findIdExceptions(
   references: TrialReferences,
   baseline: ServiceBaseline,
@@ -49,49 +50,50 @@ export async function findIdExceptions(
   if (sinks.areDeclared) {
     references.cachedTopics = await findCachedTopics(steps, references, sinks, definition.allowed)
     const cached = references.cachedTopics.map(({ topic }) => topic)
-    const open =
+    const unexplained =
       cached.length === 0
         ? steps
         : checkIds(trial, { baseline, exceptions: withCachedTopics({}, steps, cached, baseline) }, sinks)
-    const serial = await explainedSerially(open.filter(lacksResult), references, baseline, sinks)
+    const serial = await exceptionsFromSerialRuns(unexplained.filter(lacksResult), references, baseline, sinks)
     exceptions = withCachedTopics(
-      { ...serial, copies: await copiesOf(open, references, sinks) },
+      { ...serial, copies: await allowedCopiesOf(unexplained, references, sinks) },
       steps,
       cached,
       baseline,
     )
   } else if (lacking.some(({ results }) => results.size > 0))
-    exceptions = await explainedConcurrently(lacking, references, baseline, sinks)
+    exceptions = await exceptionsFromConcurrentRuns(lacking, references, baseline, sinks)
   exceptions = withoutOversizedSteps(await withBatchedTopics(exceptions, references, baseline, sinks), trial)
   if (!sinks.areDeclared && trial.realTime)
     exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
   const checked = () => checkIds(trial, { baseline, exceptions }, sinks)
   exceptions = { ...exceptions, ...(await findIgnoredSteps(checked(), references, sinks)) }
   exceptions = await confirmExceptions(exceptions, references, baseline, sinks, definition)
-  const left = checked().filter(lacksResult)
+  const stillLacking = checked().filter(lacksResult)
   // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
-  const longer = left.length === 0 ? undefined : await references.longer()
+  const longer = stillLacking.length === 0 ? undefined : await references.longer()
   if (longer === undefined) return exceptions
-  const later = new Map(checkIds(longer, { baseline, exceptions }, sinks).map(step => [step.id, step]))
-  const late = left.flatMap(({ id, missed }) => {
-    const step = later.get(id)
+  const afterWaiting = new Map(checkIds(longer, { baseline, exceptions }, sinks).map(step => [step.id, step]))
+  const late = stillLacking.flatMap(({ id, missed }) => {
+    const step = afterWaiting.get(id)
     if (step === undefined || !step.isRequired || step.outcome === 'dead-lettered') return []
     const arrived = missed.filter(sink => !step.missed.includes(sink))
+    // An empty list says that the step has reached all its sinks.
     if (step.outcome === 'handled') return [[id, []]]
     return arrived.length > 0 || !lacksResult(step) ? [[id, arrived]] : []
   })
-  const dead = left.flatMap(({ id }) => {
-    const step = later.get(id)
+  const deadLetters = stillLacking.flatMap(({ id }) => {
+    const step = afterWaiting.get(id)
     if (step?.outcome !== 'dead-lettered') return []
     return [[id, { sink: step.deadLetters[0]!, isMention: isOnlyMentioned(step, sinks) }] as const]
   })
-  const lateDeadLetters = dead.length > 0 && { lateDeadLetters: Object.fromEntries(dead) }
-  return { ...exceptions, late: Object.fromEntries(late), ...lateDeadLetters }
+  exceptions = { ...exceptions, late: Object.fromEntries(late) }
+  return deadLetters.length === 0 ? exceptions : { ...exceptions, lateDeadLetters: Object.fromEntries(deadLetters) }
 }
 
 /**
- * Adds the unnamed steps that become dead letters if the trial waits longer. Only a difference in the state shows that
- * such a step lacks its result.
+ * Adds the steps that carry no id (`isUnnamed`) and become dead letters if the trial waits longer. Only a difference in
+ * the state shows that such a step lacks its result.
  * @returns undefined if there are none
  */
 export async function withLateDeadLettersWithoutId(
@@ -110,10 +112,14 @@ export async function withLateDeadLettersWithoutId(
 }
 
 /**
- * Returns the required sinks that each step misses in a run without faults. That reveals a filter which no record of
- * the baseline has met.
+ * Returns the required sinks that each step misses in a run without faults. That reveals a filter that no record of the
+ * baseline has triggered.
  */
-function missedIn(run: RunObservation, baseline: ServiceBaseline, sinks: Sinks): Record<number, readonly string[]> {
+function missedSinksIn(
+  run: RunObservation,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Record<number, readonly string[]> {
   const missed = locateSteps(run, sinks).map(step => {
     const results = step.results.size > 0 ? missedSinks(baseline.required, step) : []
     const topics = step.isRequired && !run.isStuck ? missedTopics(baseline.requiredTopics, step) : []
@@ -123,10 +129,13 @@ function missedIn(run: RunObservation, baseline: ServiceBaseline, sinks: Sinks):
 }
 
 /**
- * Adds exceptions for batched intermediate topics. A changelog may get only the latest value of each key in a batch. A
- * step needs no record there if the topic has fewer ids when all steps come at once, and the service has written the
- * step's key after it got the step. A later record with another key or none may be a notification for the batch, or
- * unrelated, so it leaves the step uncertain.
+ * Adds exceptions for intermediate topics (those that the service also reads) that get only the latest value of each
+ * key in a batch, as a changelog may. The topic must have fewer ids when all steps come at once without faults.
+ *
+ * For example, order 7 has the key A in such a topic without faults, and is missing there in the trial.
+ * 1. After it got order 7, the service wrote another record with the key A. The topic is `notExpected` for order 7.
+ * 2. It only wrote records with other keys or none. One may stand for the whole batch, so order 7 is `uncertain`.
+ * 3. It wrote nothing there afterwards. Order 7 gets no exception.
  */
 async function withBatchedTopics(
   exceptions: IdExceptions,
@@ -139,9 +148,9 @@ async function withBatchedTopics(
     step => lacksResult(step) && step.hasResult && step.missed.every(sink => isRequiredTopic(sink, baseline)),
   )
   if (suspects.length === 0) return exceptions
-  const missedBy = (run: RunObservation) => Object.values(missedIn(run, baseline, sinks)).flat()
+  const missedTopicsIn = (run: RunObservation) => Object.values(missedSinksIn(run, baseline, sinks)).flat()
   const quick = await references.quick()
-  const [serial, atOnce] = [missedBy(quick), missedBy((await references.atOnce()) ?? quick)]
+  const [serial, atOnce] = [missedTopicsIn(quick), missedTopicsIn((await references.atOnce()) ?? quick)]
   const isBatched = (topic: string): boolean =>
     atOnce.filter(sink => sink === topic).length > serial.filter(sink => sink === topic).length
   const notExpected = { ...exceptions.notExpected }
@@ -160,10 +169,11 @@ async function withBatchedTopics(
   return { ...exceptions, notExpected, uncertain }
 }
 
+/** Returns the writes to the sink since the service first got the step. */
 const writesAfter = ({ deliveries }: ObservedStep, sink: string, { writes }: RunObservation) =>
   writes.filter(write => isSameSink(write.sink, sink) && write.time >= (deliveries[0] ?? Infinity))
 
-/** Looks up the keys of the records that a step has in an intermediate topic. */
+/** Returns a function that lists the keys of the records that a step has in an intermediate topic. */
 function keysIn(run: RunObservation, sinks: Sinks): (id: number, topic: string) => readonly unknown[] {
   const records = new Map(locateSteps(run, sinks).map(({ id, intermediate }) => [id, intermediate]))
   return (id, topic) => (records.get(id)?.get(topic) ?? []).map(({ fields }) => fields?.['key'] ?? null)
@@ -205,7 +215,7 @@ async function withBatchedResults(
  * Finds the exceptions for a definition without `sinks`. It cannot declare a sink that gets one id for each batch, so
  * runs with concurrent input decide which sinks are required.
  */
-async function explainedConcurrently(
+async function exceptionsFromConcurrentRuns(
   lacking: readonly CheckedStep[],
   references: TrialReferences,
   baseline: ServiceBaseline,
@@ -214,7 +224,7 @@ async function explainedConcurrently(
   const { runs, trial } = references
   // If a condition has added batches, the trial without faults would have them too, and lose the same records.
   const faultFree = trial.hasAddedBatches ? undefined : runs.withoutFaults?.()
-  const notExpected = missedIn(await (faultFree ?? references.quick()), baseline, sinks)
+  const notExpected = missedSinksIn(await (faultFree ?? references.quick()), baseline, sinks)
   const concurrent = await runs.concurrentBaseline?.()
   const steps = concurrent === undefined ? [] : locateSteps(concurrent, sinks).filter(({ isRequired }) => isRequired)
   const required = requiredSinks(steps)
@@ -226,8 +236,11 @@ async function explainedConcurrently(
   return { notExpected }
 }
 
-/** Tries the reference run that trials with the same input share, before the trial gets runs in its own order. */
-async function explainedSerially(
+/**
+ * Finds the exceptions for a definition with `sinks`. It first tries the reference run that trials with the same input
+ * share, because a run in this trial's own order serves no other trial.
+ */
+async function exceptionsFromSerialRuns(
   lacking: readonly CheckedStep[],
   references: TrialReferences,
   baseline: ServiceBaseline,
@@ -235,25 +248,30 @@ async function explainedSerially(
 ): Promise<IdExceptions> {
   if (lacking.length === 0) return {}
   if (references.shared === undefined && references.runs.plannedIds !== undefined) {
-    const exceptions = await explainedBy('shared', lacking, references, baseline, sinks)
-    const left = checkIds(references.trial, { baseline, exceptions }, sinks).filter(lacksResult)
-    if (left.length === 0) return exceptions
+    const exceptions = await exceptionsFromRun('shared', lacking, references, baseline, sinks)
+    const stillLacking = checkIds(references.trial, { baseline, exceptions }, sinks).filter(lacksResult)
+    if (stillLacking.length === 0) return exceptions
     // A step that the baseline ignores gets its exception later, whatever the order is.
     const filtered = filteredContents(await references.runs.baseline(), sinks)
-    if (left.every(step => step.mayBeFiltered && !step.hasResult && filtered.get(contentOfStep(step))))
+    if (stillLacking.every(step => step.mayBeFiltered && !step.hasResult && filtered.get(contentOfStep(step))))
       return exceptions
   }
-  return explainedBy('own', lacking, references, baseline, sinks)
+  return exceptionsFromRun('own', lacking, references, baseline, sinks)
 }
 
-async function explainedBy(
-  runs: 'shared' | 'own',
+/**
+ * Excuses a missing result if the step also misses that sink without faults, if its row was written and later
+ * overwritten or expired, or if the step only makes writes without its id.
+ * @param which whether to use the reference run that trials share, or runs in this trial's own order
+ */
+async function exceptionsFromRun(
+  which: 'shared' | 'own',
   lacking: readonly CheckedStep[],
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
 ): Promise<IdExceptions> {
-  const quick = await (runs === 'shared' ? references.cheapest() : references.quick())
+  const quick = await (which === 'shared' ? references.cheapest() : references.quick())
   const written = writtenSinks(references.trial)
   const hasWritten = (id: number, sink: string): boolean => written.get(id)?.some(one => isSameSink(one, sink)) === true
   const transient = [await references.runs.baseline(), quick].flatMap(run => transientSinks(run, sinks))
@@ -261,49 +279,52 @@ async function explainedBy(
   // A key may expire later than the baseline has ended.
   if (lacking.some(({ id, missed }) => missed.some(sink => hasWritten(id, sink) && !isTransient(sink))))
     transient.push(...transientSinks(await references.asTrial(), sinks))
-  const [filtered, unnamed] = [
-    missedIn(quick, baseline, sinks),
+  const [missedWithoutFaults, writingWithoutId] = [
+    missedSinksIn(quick, baseline, sinks),
     await stepsWithoutId(quick, references, baseline, sinks),
   ]
   // If other steps miss the sink in the reference run, the order may decide which ones do.
-  for (const sink of new Set(runs === 'own' ? Object.values(filtered).flat() : []))
+  for (const sink of new Set(which === 'own' ? Object.values(missedWithoutFaults).flat() : []))
     for (const order of ordersFor(sink, references.selection.effective, references.trial.writes))
-      if (lacking.some(({ id, missed }) => missed.includes(sink) && !filtered[id]?.includes(sink)))
-        Object.assign(filtered, missedIn(await references.quick(order), baseline, sinks))
+      if (lacking.some(({ id, missed }) => missed.includes(sink) && !missedWithoutFaults[id]?.includes(sink)))
+        Object.assign(missedWithoutFaults, missedSinksIn(await references.quick(order), baseline, sinks))
   const notExpected: Record<number, readonly string[]> = {}
   const withoutId: number[] = []
   for (const { id, missed, deliveries } of lacking) {
-    const gone = missed.filter(sink => hasWritten(id, sink) && isTransient(sink))
-    notExpected[id] = [...(filtered[id] ?? []), ...gone]
+    const removed = missed.filter(sink => hasWritten(id, sink) && isTransient(sink))
+    notExpected[id] = [...(missedWithoutFaults[id] ?? []), ...removed]
     const results = missed.filter(sink => !isRequiredTopic(sink, baseline))
-    const isAllGone =
-      results.some(sink => gone.includes(sink)) && results.every(sink => notExpected[id]!.includes(sink))
-    if (isAllGone || (unnamed.has(id) && deliveries.length > 0)) withoutId.push(id)
+    const haveAllExpired =
+      results.some(sink => removed.includes(sink)) && results.every(sink => notExpected[id]!.includes(sink))
+    if (haveAllExpired || (writingWithoutId.has(id) && deliveries.length > 0)) withoutId.push(id)
   }
   return { notExpected, withoutId }
 }
 
-/** By the id of a step, the tables, keys and intermediate topics that have accepted a write with that id. */
+/** Returns, for each step, the tables, keys and intermediate topics that have accepted a write with its id. */
 function writtenSinks({ writes, intermediate }: RunObservation): ReadonlyMap<number, readonly string[]> {
   const byId = writesById(writes.filter(({ sink }) => isStored(sink) || intermediate.has(sink)))
   return new Map([...byId].map(([id, own]) => [id, own.map(({ sink }) => sink)]))
 }
 
-/** The sinks that lose ids without any fault, because rows are overwritten or deleted, or keys or records expire. */
+/**
+ * Returns the sinks that lose ids without any fault, because rows are overwritten or deleted, or keys or records
+ * expire.
+ */
 function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
   const written = writtenSinks(run)
-  const gone = locateSteps(run, sinks).flatMap(({ id, results, intermediate }) => {
+  const removed = locateSteps(run, sinks).flatMap(({ id, results, intermediate }) => {
     const kept = [...results, ...intermediate].map(([sink, [effect]]) => effect!.seeded?.sink ?? sink)
     return (written.get(id) ?? []).filter(sink => !kept.some(one => isSameSink(one, sink)))
   })
-  return [...new Set(gone)]
+  return [...new Set(removed)]
 }
 
 /**
  * Returns how many distinct side effects each step may have in a sink. A debit and a credit are two side effects of one
  * record. Rows that differ only in times or random keys count as one.
  */
-async function copiesOf(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
+async function allowedCopiesOf(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
   const copies: Record<number, Record<string, number>> = {}
   const repeated = new Set(
     steps.flatMap(({ repeats }) => repeats.flatMap(({ sink, isAllowed }) => (isAllowed ? [] : sink))),
@@ -311,14 +332,14 @@ async function copiesOf(steps: readonly CheckedStep[], references: TrialReferenc
   for (const sink of repeated) {
     const rowsIn = (run: RunObservation) => stateOf(run, sinks).get(sink) ?? []
     const rows = rowsIn(await references.cheapest())
-    const named = rows.flatMap(({ ids }) => ids)
-    if (new Set(named).size === named.length) continue
+    const idsInRows = rows.flatMap(({ ids }) => ids)
+    if (new Set(idsInRows).size === idsInRows.length) continue
     const pair = [rowsIn(await references.runs.baseline()), rowsIn(await references.runs.repeatedBaseline())] as const
     const model = learnModel(sinks.of(sink), [pair], rows, false)
     const distinctIn = (all: typeof rows) => {
       const signed = comparedRows(model, all).flatMap(row => row.ids.map(id => ({ id, signature: signatureOf(row) })))
       const byId = groupBy(signed, ({ id }) => id)
-      return [...byId].map(([id, own]) => ({ id, count: new Set(own.map(({ signature }) => signature)).size }))
+      return [...byId].map(([id, ofStep]) => ({ id, count: new Set(ofStep.map(({ signature }) => signature)).size }))
     }
     // Which step has how many may depend on the order. The state comparison decides that.
     const most = Math.max(1, ...distinctIn(rows).map(({ count }) => count))

@@ -12,7 +12,7 @@ import type { IdExceptions } from '../comparison.ts'
 import { isFailedRun, type TrialReferences } from '../trial-references.ts'
 import { withoutUnrelatedWrites } from './steps-without-id.ts'
 
-/** @param steps have all other exceptions */
+/** @param steps the checked steps, with all other exceptions already applied */
 export async function findIgnoredSteps(
   steps: readonly CheckedStep[],
   references: TrialReferences,
@@ -24,24 +24,29 @@ export async function findIgnoredSteps(
   // A service that keeps no ids has all its steps excused, but the summary must still name those that it ignores.
   const withoutId = steps.filter(step => step.mayBeFiltered && step.hasResult && step.results.size === 0)
   const filtered = await filteredSteps([...mayBeFiltered, ...withoutId], references, sinks)
-  const open = mayBeFiltered.filter(step => !filtered.includes(step))
-  filtered.push(...(await filteredBesideTimers(open, references, sinks)))
+  const candidates = mayBeFiltered.filter(step => !filtered.includes(step))
+  filtered.push(...(await filteredDespiteTimers(candidates, references, sinks)))
   // If the step that creates an entity has failed, the later steps find nothing to change.
-  const incomplete = new Set(trial.steps.flatMap(({ id, entity }) => (selection.optional.has(id) ? entity : [])))
-  const orphans = delivered.filter(({ entity, isUnnamed }) => isUnnamed && incomplete.has(entity))
-  const idle = orphans.length === 0 ? [] : stepsWithoutEffect(await references.quick(), sinks)
+  const incompleteEntities = new Set(
+    trial.steps.flatMap(({ id, entity }) => (selection.optional.has(id) ? entity : [])),
+  )
+  const orphans = delivered.filter(({ entity, isUnnamed }) => isUnnamed && incompleteEntities.has(entity))
+  const withoutEffect = orphans.length === 0 ? [] : stepsWithoutEffect(await references.quick(), sinks)
   const entries = [
-    ...idle.flatMap(({ id }) => (orphans.some(one => one.id === id) ? [[id, 'incomplete-entity']] : [])),
+    ...withoutEffect.flatMap(({ id }) => (orphans.some(one => one.id === id) ? [[id, 'incomplete-entity']] : [])),
     ...filtered.map(({ id }) => [id, 'filtered']),
   ]
   return entries.length === 0 ? {} : { ignored: Object.fromEntries(entries) }
 }
 
-/** A timer may happen to write only while steps are in progress. A run without these steps shows that it is one. */
-async function filteredBesideTimers(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
+/**
+ * Returns the steps that are filtered out, although a write without an id happens during them. A timer may have made
+ * that write, which a run without these steps shows.
+ */
+async function filteredDespiteTimers(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
   const suspects = await filteredSteps(steps, references, sinks, run => {
-    const unnamed = new Set(writesWithoutId(run, run.writes))
-    return { ...run, writes: run.writes.filter(write => !unnamed.has(write)) }
+    const withoutId = new Set(writesWithoutId(run, run.writes))
+    return { ...run, writes: run.writes.filter(write => !withoutId.has(write)) }
   })
   if (suspects.length === 0) return []
   // Equal steps are left out too, because the service may handle some of them and wrongly drop the others.
@@ -49,34 +54,36 @@ async function filteredBesideTimers(steps: readonly CheckedStep[], references: T
   const others = references.selection.effective.filter(step => !contents.has(contentOfStep(step)))
   const control = await references.serial('patient', commitOrder(others, references.trial.writes))
   if (isFailedRun(control)) return []
-  const reduce = await withoutUnrelatedWrites(await references.quick(), control, references, sinks)
-  return filteredSteps(suspects, references, sinks, reduce)
+  const withoutUnrelated = await withoutUnrelatedWrites(await references.quick(), control, references, sinks)
+  return filteredSteps(suspects, references, sinks, withoutUnrelated)
 }
 
 /**
- * A service that filters ignores every step with the same content. Only a step of an input variant may also be ignored
- * because of earlier steps, such as an order after the stock has run out: the trial has made that sequence up.
- * @param reduce removes from a run the writes that do not count
+ * Returns the steps that the service also ignores without faults. A filter must ignore every step with the same
+ * content. Only a step of an input variant (input that the trial has made up) may also be ignored because of earlier
+ * steps, such as an order after the stock has run out.
+ * @param withoutUnrelated removes from a run the writes that no step has made
  */
 async function filteredSteps(
   steps: readonly CheckedStep[],
   references: TrialReferences,
   sinks: Sinks,
-  reduce = (run: RunObservation) => run,
+  withoutUnrelated = (run: RunObservation) => run,
 ) {
   if (steps.length === 0) return []
-  const inBaseline = filteredContents(reduce(await references.runs.baseline()), sinks)
-  const known = steps.filter(step => inBaseline.get(contentOfStep(step)) === true)
-  let open = steps.filter(
-    step => !known.includes(step) && !step.hasResult && (step.isVaried || !inBaseline.has(contentOfStep(step))),
+  const inBaseline = filteredContents(withoutUnrelated(await references.runs.baseline()), sinks)
+  const filteredInBaseline = steps.filter(step => inBaseline.get(contentOfStep(step)) === true)
+  let candidates = steps.filter(
+    step =>
+      !filteredInBaseline.includes(step) && !step.hasResult && (step.isVaried || !inBaseline.has(contentOfStep(step))),
   )
   const order = commitOrder(references.selection.possible, references.trial.writes)
   // A quick run may have ended a step before its write.
   for (const pace of ['quick', 'patient'] as const) {
-    if (open.length === 0) break
-    const run = reduce(await references.serial(pace, order))
+    if (candidates.length === 0) break
+    const run = withoutUnrelated(await references.serial(pace, order))
     const [ignored, contents] = [ignoredSteps(run, sinks), filteredContents(run, sinks)]
-    open = open.filter(step => ignored.has(step.id) && (step.isVaried || contents.get(contentOfStep(step))))
+    candidates = candidates.filter(step => ignored.has(step.id) && (step.isVaried || contents.get(contentOfStep(step))))
   }
-  return [...known, ...open]
+  return [...filteredInBaseline, ...candidates]
 }

@@ -14,7 +14,9 @@ import type { IdExceptions } from '../comparison.ts'
 import type { CheckResult } from '../../../../checkers/contract.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 
-/** True if the service does not process a large record in a reference run either, and no size error explains that. */
+/**
+ * Is true if the service does not process a large record in a reference run either, and no size error explains that.
+ */
 export const REJECTS_LARGE = new OutsideKey('service-rejects-large-records', () => false)
 export const REJECTED_LARGE = 'the service does not accept the text that makes a record large'
 
@@ -29,31 +31,38 @@ export function isUnknownForLargeRecords(service: ResolvedService, { findings }:
 }
 
 /** The error codes for excess size of Kafka, HTTP, PostgreSQL and MySQL. */
-const TOO_LARGE: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', '413', '54000', '1153'])
+const SIZE_ERROR_CODES: ReadonlySet<string> = new Set([
+  'MESSAGE_TOO_LARGE',
+  'RECORD_LIST_TOO_LARGE',
+  '413',
+  '54000',
+  '1153',
+])
 
 const sizeErrors = ({ steps, errors }: RunObservation): readonly SinkError[] =>
-  steps.some(({ isLarge }) => isLarge) ? errors.filter(({ code }) => TOO_LARGE.has(code)) : []
+  steps.some(({ isLarge }) => isLarge) ? errors.filter(({ code }) => SIZE_ERROR_CODES.has(code)) : []
 
-/** Removes the exceptions for sinks that have refused a step for its size, whatever the reference run shows. */
+/** Removes a step's exceptions in the sinks that have refused it as too large. That is a loss, even without faults. */
 export function withoutOversizedSteps(exceptions: IdExceptions, trial: RunObservation): IdExceptions {
   const errors = sizeErrors(trial)
   if (errors.length === 0) return exceptions
-  const refusing = (id: number) => errors.flatMap(({ ids, sink }) => (ids.has(id) ? (sink ?? []) : []))
+  const sinksRefusing = (id: number) => errors.flatMap(({ ids, sink }) => (ids.has(id) ? (sink ?? []) : []))
   const notExpected = Object.entries(exceptions.notExpected ?? {}).map(
-    ([id, sinks]) => [id, sinks.filter(sink => !refusing(Number(id)).some(one => isSameSink(one, sink)))] as const,
+    ([id, sinks]) => [id, sinks.filter(sink => !sinksRefusing(Number(id)).some(one => isSameSink(one, sink)))] as const,
   )
-  const withoutId = (exceptions.withoutId ?? []).filter(id => refusing(id).length === 0)
+  const withoutId = (exceptions.withoutId ?? []).filter(id => sinksRefusing(id).length === 0)
   return { ...exceptions, notExpected: Object.fromEntries(notExpected), withoutId }
 }
 
+/** Whether a large record lacks a result both in the trial and without faults, and no size error explains that. */
 export async function rejectsLarge(trial: RunObservation, runs: ReferenceRuns): Promise<boolean> {
-  if (sizeErrors(trial).length > 0 || !missesLarge(trial)) return false
+  if (sizeErrors(trial).length > 0 || !hasMissedLargeRecord(trial)) return false
   const sent = trial.steps.filter(({ record, request }) => (record ?? request) !== undefined)
-  return missesLarge(await runs.serial(commitOrder(sent, trial.writes), 'quick'))
+  return hasMissedLargeRecord(await runs.serial(commitOrder(sent, trial.writes), 'quick'))
 }
 
 /** Whether a large record has missed a sink that all other records of its topic have reached. */
-function missesLarge({ steps, writes, isStuck, realTime }: RunObservation): boolean {
+function hasMissedLargeRecord({ steps, writes, isStuck, realTime }: RunObservation): boolean {
   const large = steps.filter(({ isLarge }) => isLarge)
   if (large.length === 0 || isStuck) return large.length > 0
   const written = writesById(writes)
@@ -63,7 +72,10 @@ function missesLarge({ steps, writes, isStuck, realTime }: RunObservation): bool
     // A real process that is stuck at this record misses the later ones too.
     if (realTime?.uncommitted.has(id) === true && !written.has(id)) return true
     const others = steps.filter(one => one.source === source && !one.isLarge).map(one => sinksOf(one.id))
-    const usual = others[0]?.filter(sink => others.every(own => own.includes(sink))) ?? []
-    return (!written.has(id) && others.every(own => own.length > 0)) || usual.some(sink => !sinksOf(id).includes(sink))
+    const reachedByAll = others[0]?.filter(sink => others.every(reached => reached.includes(sink))) ?? []
+    return (
+      (!written.has(id) && others.every(reached => reached.length > 0)) ||
+      reachedByAll.some(sink => !sinksOf(id).includes(sink))
+    )
   })
 }

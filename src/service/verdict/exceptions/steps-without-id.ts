@@ -23,32 +23,36 @@ export async function stepsWithoutId(
   sinks: Sinks,
 ) {
   const steps = locateSteps(run, sinks)
-  const open = steps.filter(({ results }) => results.size === 0)
-  if (open.length === 0) return new Set<number>()
+  const withoutResult = steps.filter(({ results }) => results.size === 0)
+  if (withoutResult.length === 0) return new Set<number>()
   const isResult = (sink: string): boolean =>
     sinks.of(sink).role === 'result' && !run.intermediate.has(sink) && !run.undeclared.includes(sink)
   const resultsIn = ({ writes }: RunObservation) => writes.filter(({ sink }) => isResult(sink))
-  const unnamed = writesWithoutId(run, resultsIn(run))
-  const byTime = stepWrites(run, unnamed)
+  const anonymousWrites = writesWithoutId(run, resultsIn(run))
+  const byTime = stepWrites(run, anonymousWrites)
   // A timer writes between the steps, or during only some of them. Only then is a run without input worth its cost.
-  const mayBePeriodic =
-    steps.flatMap(byTime.of).length < unnamed.length || (unnamed.length > 0 && open.some(one => !byTime.of(one)[0]))
-  const idle = mayBePeriodic ? await references.idle(run) : undefined
-  const reduce = idle && (await withoutUnrelatedWrites(run, idle, references, sinks))
-  const written = stepWrites(run, resultsIn(reduce?.(run) ?? run))
-  const handled = [...groupBy(steps, ({ source }) => source)].flatMap(([source, own]) => {
+  const mayHaveTimer =
+    steps.flatMap(byTime.of).length < anonymousWrites.length ||
+    (anonymousWrites.length > 0 && withoutResult.some(one => !byTime.of(one)[0]))
+  const idle = mayHaveTimer ? await references.idle(run) : undefined
+  const withoutUnrelated = idle && (await withoutUnrelatedWrites(run, idle, references, sinks))
+  const written = stepWrites(run, resultsIn(withoutUnrelated?.(run) ?? run))
+  const handled = [...groupBy(steps, ({ source }) => source)].flatMap(([source, ofSource]) => {
     // An update may find no row, but not for all records of a feed.
-    const works = [...own.flatMap(written.of), ...written.deferred].some(({ hasChanged }) => hasChanged)
-    return own.filter(step => step.results.size === 0 && (source in usedBy ? written.of(step).length > 0 : works))
+    const hasAnyChange = [...ofSource.flatMap(written.of), ...written.deferred].some(({ hasChanged }) => hasChanged)
+    return ofSource.filter(
+      step => step.results.size === 0 && (source in usedBy ? written.of(step).length > 0 : hasAnyChange),
+    )
   })
   return new Set(handled.map(({ id }) => id))
 }
 
 /**
- * Returns a function that removes from a run the writes that some steps have certainly not made: those without an id to
- * a sink that is also written, and ends the same, without these steps. Polls that change nothing are removed too.
+ * Returns a function that removes from a run the writes that some steps have certainly not made. These are the writes
+ * without an id to a sink that is also written, and ends the same, without those steps. Polls that change nothing are
+ * removed too.
  * @param quick a reference run with all steps
- * @param control a reference run without these steps
+ * @param control a reference run without those steps
  */
 export async function withoutUnrelatedWrites(
   quick: RunObservation,
@@ -64,8 +68,10 @@ export async function withoutUnrelatedWrites(
     comparer.learn(baseline, await references.runs.repeatedBaseline())
   const differing = comparer.sinksIn([control, quick]).filter(sink => comparer.differences(sink, control, quick)[0])
   return (run: RunObservation): RunObservation => {
-    const unnamed = writesWithoutId(run, run.writes).filter(({ sink }) => isAmong(written, sink))
-    const unrelated = new Set(unnamed.filter(({ sink, hasChanged }) => !hasChanged || !isAmong(differing, sink)))
+    const anonymousWrites = writesWithoutId(run, run.writes).filter(({ sink }) => isAmong(written, sink))
+    const unrelated = new Set(
+      anonymousWrites.filter(({ sink, hasChanged }) => !hasChanged || !isAmong(differing, sink)),
+    )
     return { ...run, writes: run.writes.filter(write => !unrelated.has(write)) }
   }
 }

@@ -15,43 +15,50 @@ import type { ServiceComparison } from '../comparison.ts'
 import { type CheckedRun, idFindings } from '../ids/id-findings.ts'
 import { entityStepsIn } from '../../observation/entity-effects.ts'
 
+/**
+ * Returns the topics that neither `sinks` nor the baseline has, and that hold a step which is lost or repeated. With
+ * the role `dead-letter`, that step would pass.
+ */
 export function topicsWithoutRole(definition: ResolvedService, run: RunObservation, comparison: ServiceComparison) {
   const { baseline, state } = comparison
   const { feeds, writes, allowed } = definition
   const sinks = new Sinks(definition, baseline)
   if (!sinks.areDeclared) return []
-  const named = new Set([...feeds, ...writes].map(({ name }) => sinkName('topic', name)))
+  const declaredTopics = new Set([...feeds, ...writes].map(({ name }) => sinkName('topic', name)))
   const isNew = (sink: string): boolean =>
     isTopic(sink) && sinks.of(sink).entry === undefined && !baseline.used.includes(sink)
   const steps = checkIds(run, comparison, sinks)
-  const unnamedIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
+  const stepsWithoutIdIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
   const differs = (state?.differences[0] ?? state?.unknown) !== undefined
-  const ofUnnamed = new Set(
-    run.effects.flatMap(one => (differs && isNew(one.sink) && unnamedIn(one).length > 0 ? one.sink : [])),
+  // A step that carries no id can only be lost in the state, so any difference there may need the topic's role.
+  const ofStepsWithoutId = new Set(
+    run.effects.flatMap(one => (differs && isNew(one.sink) && stepsWithoutIdIn(one).length > 0 ? one.sink : [])),
   )
-  for (const topic of run.intermediate) ofUnnamed.delete(topic)
-  if (!steps.some(({ reached }) => reached.some(isNew))) return [...ofUnnamed]
+  for (const topic of run.intermediate) ofStepsWithoutId.delete(topic)
+  if (!steps.some(({ reached }) => reached.some(isNew))) return [...ofStepsWithoutId]
   const losses = idFindings({ definition, run, steps, baseline, sinks }).filter(
     ({ anomaly }) => anomaly === 'never-handled' && !allowed.includes(anomaly),
   )
   const isLost = ({ id }: CheckedStep): boolean => losses.some(loss => serviceEvidence(loss).id === id)
-  const decides = (topic: string, step: CheckedStep): boolean => {
+  const decidesVerdict = (topic: string, step: CheckedStep): boolean => {
     // The definition names this topic as the input of a service, so that service must bring the record to its result.
-    if (named.has(topic) && run.intermediate.has(topic))
+    if (declaredTopics.has(topic) && run.intermediate.has(topic))
       return isLost(step) && step.hasResult && step.missed.every(sink => isRequiredTopic(sink, baseline))
     // After a write with an unknown outcome, a record may be both stored and dead-lettered.
     const isSurplus =
       state?.differences.some(({ place }) => place === topic) === true ||
       step.repeats.some(({ sink, isAllowed }) => sink === topic && !isAllowed && !allowed.includes('handled-twice'))
-    return isLost(step) || (isSurplus && !named.has(topic))
+    return isLost(step) || (isSurplus && !declaredTopics.has(topic))
   }
   const topics = steps.flatMap(step => {
     // A record passes the retry topics before it reaches the dead-letter topic.
     const writtenAt = (topic: string) => run.writes.findLastIndex(({ sink, ids }) => sink === topic && ids.has(step.id))
-    const own = step.reached.filter(isNew).sort((a, b) => writtenAt(b) - writtenAt(a))
-    return own.filter((topic, at) => (at === 0 || !run.intermediate.has(topic)) && decides(topic, step))
+    const newestFirst = step.reached.filter(isNew).sort((a, b) => writtenAt(b) - writtenAt(a))
+    return newestFirst.filter(
+      (topic, index) => (index === 0 || !run.intermediate.has(topic)) && decidesVerdict(topic, step),
+    )
   })
-  return [...new Set([...topics, ...ofUnnamed])]
+  return [...new Set([...topics, ...ofStepsWithoutId])]
 }
 
 export function whyRoleIsNeeded({ steps, baseline, sinks }: CheckedRun): string | undefined {

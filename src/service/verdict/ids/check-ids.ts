@@ -23,6 +23,7 @@ import type { ServiceComparison } from '../comparison.ts'
 import { acceptanceOf } from '../acceptance/sink-accepts.ts'
 import type { StepException } from '../../../../checkers/exceptions.ts'
 
+/** Describes a sink in which a step has more side effects than the `expected` number. */
 export interface RepeatedEffect {
   readonly sink: string
   readonly effects: readonly SideEffect[]
@@ -36,15 +37,16 @@ export interface RepeatedEffect {
 export interface CheckedStep extends LocatedStep {
   /**
    * A `lost` step lacks all its results, or those in `missed`. A `pending` step lacks them too, but a run on a real
-   * clock has ended before its offset was committed. An `accepted` step lacks only results that the sinks allow to be
-   * lost.
+   * clock has ended before its offset was committed. A `late` step gets its results if the trial waits longer. An
+   * `accepted` step lacks only results that the sinks allow to be lost.
    */
   readonly outcome: 'handled' | 'dead-lettered' | 'late' | 'pending' | 'accepted' | 'lost'
+  /** The required sinks that the step has not reached. */
   readonly missed: readonly string[]
   /** True if the step has a result, or is not expected to leave its id in one. */
   readonly hasResult: boolean
   readonly repeats: readonly RepeatedEffect[]
-  /** An exception that the comparison with reference runs has granted by its name. */
+  /** The exception under which the step is counted, if reference runs have shown that it is ignored or has raced. */
   readonly exception: StepException | undefined
 }
 
@@ -58,10 +60,10 @@ export function checkIds(run: RunObservation, comparison: ServiceComparison, sin
     const step = { ...located, hasResult }
     const repeats = repeatsOf(step, run, comparison, sinks)
     const exception = comparison.exceptions.ignored?.[step.id] ?? comparison.state?.excused?.[step.id]
-    const found = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats, exception }
-    invariant(found.outcome !== 'lost' || !hasResult || found.missed.length > 0, 'a partial loss names its sinks')
-    const mayCome = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
-    return found.outcome === 'lost' && mayCome ? { ...found, outcome: 'pending' } : found
+    const checked = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats, exception }
+    invariant(checked.outcome !== 'lost' || !hasResult || checked.missed.length > 0, 'a partial loss names its sinks')
+    const mayStillArrive = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
+    return checked.outcome === 'lost' && mayStillArrive ? { ...checked, outcome: 'pending' } : checked
   })
 }
 
@@ -69,6 +71,7 @@ export function checkIds(run: RunObservation, comparison: ServiceComparison, sin
 export const sinkEntryName = (sink: string, { required }: ServiceBaseline): string =>
   required.find(one => one.sink === sink)?.table ?? sink
 
+/** Decides whether the step has all its results. If not, the first explanation that applies gives its outcome. */
 function outcomeOf(
   step: LocatedStep & Pick<CheckedStep, 'hasResult'>,
   run: RunObservation,
@@ -86,19 +89,20 @@ function outcomeOf(
   if (lacking.length === 0 && hasResult) return { outcome: 'handled', missed: [] }
   if (deadLetters.length > 0) return { outcome: 'dead-lettered', missed: lacking }
   // A saga may report a failure to its next program instead of a success.
-  const failures =
+  const failureTopics =
     hasResult && lackingResults.length === 0 ? [...step.intermediate.keys()].filter(suggestsDeadLetters) : []
   const substitute = sinks.areDeclared
     ? undefined
-    : (substituteFor(lacking, step, baseline) ?? failures.find(topic => !baseline.used.includes(topic)))
+    : (substituteFor(lacking, step, baseline) ?? failureTopics.find(topic => !baseline.used.includes(topic)))
   if (substitute !== undefined) {
     const isSameEndpoint = lacking.some(sink => sinks.endpointOf(sink) === sinks.endpointOf(substitute))
     return isSameEndpoint
       ? { outcome: 'handled', missed: [] }
       : { outcome: 'dead-lettered', missed: lacking, deadLetters: [sinks.endpointOf(substitute)] }
   }
-  const givenUp = exceptions.lateDeadLetters?.[id]
-  if (givenUp !== undefined) return { outcome: 'dead-lettered', missed: lacking, deadLetters: [givenUp.sink] }
+  const lateDeadLetter = exceptions.lateDeadLetters?.[id]
+  if (lateDeadLetter !== undefined)
+    return { outcome: 'dead-lettered', missed: lacking, deadLetters: [lateDeadLetter.sink] }
   const late = exceptions.late?.[id]
   if (late?.length === 0) return { outcome: 'late', missed: lacking }
   const isAllowed = (sink: string) => acceptanceOf('never-handled', sinks.of(sinkEntryName(sink, baseline)), run)
@@ -119,21 +123,24 @@ function substituteFor(missed: readonly string[], { source, results }: LocatedSt
     .find(sink => (isCall(sink) ? missed.every(isCall) : isTopic(sink) || suggestsDeadLetters(sink)))
 }
 
+/** Returns the sinks in which the step has more side effects than it should. */
 function repeatsOf(step: LocatedStep, run: RunObservation, comparison: ServiceComparison, sinks: Sinks) {
   const { id, checks, results, deadLetterEffects, times } = step
   // A topic of `writes` that the baseline did not reach is only guessed to be for failures. It may be a rare result.
   const guessed = sinks.areDeclared ? [] : [...deadLetterEffects].filter(([sink]) => !suggestsDeadLetters(sink))
-  return (checks === 'none' ? [] : [...results, ...guessed]).flatMap(([sink, all]): RepeatedEffect | [] => {
-    const [first] = all as readonly [SideEffect]
-    const updates = Array.from({ length: (comparison.repeatedUpdates?.[id]?.[sink] ?? 1) - 1 }, (_, at) => ({
+  return (checks === 'none' ? [] : [...results, ...guessed]).flatMap(([sink, inSink]): RepeatedEffect | [] => {
+    const [first] = inSink as readonly [SideEffect]
+    // An update that was applied twice leaves a single row, so each further application is added as a side effect.
+    const updates = Array.from({ length: (comparison.repeatedUpdates?.[id]?.[sink] ?? 1) - 1 }, (_, index) => ({
       ...first,
-      name: `${first.name} (update ${at + 2})`,
+      name: `${first.name} (update ${index + 2})`,
     }))
-    const effects = [...withoutHarmlessRepeats(all, results.values()), ...updates]
+    const effects = [...withoutHarmlessRepeats(inSink, results.values()), ...updates]
     const expected = times[sink] ?? comparison.exceptions.copies?.[id]?.[sink] ?? 1
     if (effects.length <= expected) return []
     const acceptance = acceptanceOf({ effects, expected }, sinks.of(first.seeded?.sink ?? sink), run)
     const isAllowed = acceptance !== undefined || run.intermediate.has(sink)
-    return { sink, effects, expected, isAllowed, ...(acceptance === 'equal-copy' && { isCopy: true }) }
+    const repeat = { sink, effects, expected, isAllowed }
+    return acceptance === 'equal-copy' ? { ...repeat, isCopy: true } : repeat
   })
 }

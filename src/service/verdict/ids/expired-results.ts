@@ -4,7 +4,7 @@ import type { UserFinding } from '../../../../workloads/user/scripts/finished-tr
 import type { RunObservation } from '../../observation/observation.ts'
 import type { CheckedStep } from './check-ids.ts'
 
-/** @returns undefined if retention has removed no record that the step lacks */
+/** Returns the reworded finding, or undefined if retention has removed no record that the step lacks. */
 export function asExpired(loss: UserFinding, step: CheckedStep, run: RunObservation): UserFinding | undefined {
   const { id, missed, hasResult, request } = step
   const { writes, expiredSegments = [] } = run

@@ -23,8 +23,9 @@ import { whyNotCopies, differingFields, differingTimes, fieldsOfDifferingCopies 
 import { groupBy } from '../../../base/group-by.ts'
 import type { SinkDefinition } from '../../definition/definition.ts'
 import { shortList } from '../../../base/short-list.ts'
+import type { Mutable } from '../../../base/mutable.ts'
 
-/** A run whose ids have been checked. */
+/** Holds a run with the result of its id check, and what is needed to interpret that result. */
 export interface CheckedRun {
   readonly definition: ResolvedService
   readonly run: RunObservation
@@ -36,8 +37,9 @@ export interface CheckedRun {
 }
 
 /** Matches the topic configs that make Kafka remove records. */
-const REMOVES = /^(?:retention\.|cleanup\.policy$)/
+const RETENTION_CONFIGS = /^(?:retention\.|cleanup\.policy$)/
 
+/** Reports the lost steps, the repeats that no sink accepts, and the results of records that were never committed. */
 export function idFindings(checked: CheckedRun): readonly UserFinding[] {
   const { definition, steps } = checked
   const handled = othersHandledText(steps)
@@ -46,63 +48,69 @@ export function idFindings(checked: CheckedRun): readonly UserFinding[] {
     const finding = step.request === undefined ? lostRecord(step, checked, handled) : lostRequest(step, checked)
     if (finding === undefined) return []
     if (finding.anomaly === SKIPPED_BY_NEW_GROUP) return finding
-    return asExpired(finding, step, checked.run) ?? accepting(finding, lineForLoss(step, checked))
+    return asExpired(finding, step, checked.run) ?? withSuggestion(finding, suggestionForLoss(step, checked))
   })
-  const isKept = !definition.feeds.some(({ configs = {} }) => Object.keys(configs).some(name => REMOVES.test(name)))
+  // A record that retention or compaction has removed would look as if it had never been committed.
+  const keepsAllRecords = !definition.feeds.some(({ configs = {} }) =>
+    Object.keys(configs).some(name => RETENTION_CONFIGS.test(name)),
+  )
   const uncommitted = steps.filter(
     ({ record, request, isAcknowledged, checks, results }) =>
-      isKept && (record ?? request) === undefined && !isAcknowledged && checks !== 'none' && results.size > 0,
+      keepsAllRecords && (record ?? request) === undefined && !isAcknowledged && checks !== 'none' && results.size > 0,
   )
   return [...losses, ...repeatFindings(checked, false), ...uncommitted.map(handledUncommitted)]
 }
 
-/** @param isAllowed true selects the repeats that their sinks accept, and false the others */
+/**
+ * Returns a finding for each repeat that its sink accepts if `isAllowed` is true, and otherwise for each other repeat.
+ */
 export function repeatFindings({ run, steps, sinks }: CheckedRun, isAllowed: boolean): readonly UserFinding[] {
-  const wanted = steps.flatMap(step =>
+  const repeats = steps.flatMap(step =>
     step.repeats
       .filter(repeat => repeat.isAllowed === isAllowed)
       .map(repeat => ({ step, repeat, times: differingTimes(repeat.effects, step, sinks.of(repeat.sink), run) })),
   )
-  // The entry that is offered must accept all repeats of its sink.
+  // The suggested entry must accept all repeats of its sink, with as few ignored fields as possible.
   const entries = new Map<string, SinkDefinition>()
-  for (const [name, all] of groupBy(wanted, ({ repeat }) => repeat.sink)) {
+  for (const [name, ofSink] of groupBy(repeats, ({ repeat }) => repeat.sink)) {
     const sink = sinks.of(name)
-    const suffices = (more: readonly string[]): boolean =>
-      all.every(({ repeat }) => whyNotCopies(repeat, { ...sink, ignore: [...sink.ignore, ...more] }, run) === undefined)
-    const ignore = [[], [...new Set(all.flatMap(({ times }) => times))]].find(suffices)
+    const areCopiesWithout = (fields: readonly string[]): boolean =>
+      ofSink.every(
+        ({ repeat }) => whyNotCopies(repeat, { ...sink, ignore: [...sink.ignore, ...fields] }, run) === undefined,
+      )
+    const ignore = [[], [...new Set(ofSink.flatMap(({ times }) => times))]].find(areCopiesWithout)
     // Copies with different values contradict each other, and `allowed` would hide that.
-    const differ = all.some(({ repeat, times }) =>
+    const differ = ofSink.some(({ repeat, times }) =>
       fieldsOfDifferingCopies(repeat, sink).some(one => !times.includes(one)),
     )
     if (ignore !== undefined) entries.set(name, { delivery: 'at-least-once', ignore })
     else if (!differ) entries.set(name, { allowed: ['handled-twice'] })
   }
-  return wanted.map(({ step, repeat, times }) => {
+  return repeats.map(({ step, repeat, times }) => {
     const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
     const [sink, entry] = [sinks.of(repeat.sink), entries.get(repeat.sink)]
     const difference =
       entry?.ignore?.length && times.length > 0
         ? `The records differ only in ${shortList(times)}.`
-        : differenceOf(repeat, sink, run)
+        : describeDifference(repeat, sink, run)
     const because = [finding.because, difference].filter(Boolean).join(' ')
     const differsIn = fieldsOfDifferingCopies(repeat, sink)
-    const evidence = {
-      ...serviceEvidence(finding),
-      ...(entry?.delivery !== undefined && { areCopies: true }),
-      ...(differsIn.length > 0 && { differsIn }),
-    }
+    const evidence: Mutable<ReturnType<typeof serviceEvidence>> = { ...serviceEvidence(finding) }
+    if (entry?.delivery !== undefined) evidence.areCopies = true
+    if (differsIn.length > 0) evidence.differsIn = differsIn
     const endpoint = sinks.endpointOf(repeat.effects[0]!.seeded?.sink ?? repeat.sink)
-    return accepting({ ...finding, because, evidence }, entry === undefined ? '' : sinks.line(endpoint, entry))
+    return withSuggestion({ ...finding, because, evidence }, entry === undefined ? '' : sinks.line(endpoint, entry))
   })
 }
 
-function differenceOf(repeat: RepeatedEffect, sink: Sink, run: RunObservation): string | undefined {
+function describeDifference(repeat: RepeatedEffect, sink: Sink, run: RunObservation): string | undefined {
   if (sink.kind === 'topic') return whyNotCopies(repeat, sink, run)
   const fields =
     repeat.expected === 1 ? differingFields(repeat.effects, sink.ignore) : fieldsOfDifferingCopies(repeat, sink)
   return fields.length === 0 ? undefined : `The duplicates differ in ${shortList(fields)}.`
 }
 
+/** Returns the ids of the steps that these findings are about. */
 export const reportedSteps = (findings: readonly UserFinding[]): ReadonlySet<number> =>
   new Set(findings.flatMap(finding => serviceEvidence(finding).id ?? []))
 
@@ -112,7 +120,8 @@ export function withAnomaly(finding: UserFinding, anomaly: string, because: stri
   return { ...finding, anomaly, because, evidence }
 }
 
-const accepting = (finding: UserFinding, accept: string): UserFinding => ({
+/** Adds the entry of `sinks` that would accept the finding. An empty string says that none should. */
+const withSuggestion = (finding: UserFinding, accept: string): UserFinding => ({
   ...finding,
   evidence: { ...serviceEvidence(finding), accept },
 })
@@ -130,16 +139,16 @@ function hasEndedIn(topic: string, id: number, { writes, errors }: RunObservatio
  * Returns the entry of `sinks` to suggest for a lost record, or an empty string. A sink that has the record only after
  * a fault may be a dead-letter sink, which the user must decide.
  */
-function lineForLoss({ id, results, intermediate, missed, hasResult }: CheckedStep, checked: CheckedRun): string {
+function suggestionForLoss({ id, results, intermediate, missed, hasResult }: CheckedStep, checked: CheckedRun): string {
   const { run, baseline, sinks, isFaultFree } = checked
-  const used = new Set(baseline.used.map(sink => sinks.endpointOf(sink)))
+  const usedByBaseline = new Set(baseline.used.map(sink => sinks.endpointOf(sink)))
   const unread = run.undeclared.filter(sink => isTopic(sink) && !run.intermediate.has(sink))
-  const other = [
+  const possibleDeadLetterSink = [
     ...[...results].map(([sink, [effect]]) => sinks.endpointOf(effect!.seeded?.sink ?? sink)),
     ...unread.filter(sink => run.writes.some(write => write.sink === sink && write.ids.has(id))),
     ...[...intermediate.keys()].filter(topic => hasEndedIn(topic, id, run)),
-  ].find(sink => !used.has(sink))
-  if (other !== undefined) return sinks.line(other, { role: 'dead-letter' })
+  ].find(sink => !usedByBaseline.has(sink))
+  if (possibleDeadLetterSink !== undefined) return sinks.line(possibleDeadLetterSink, { role: 'dead-letter' })
   // An entry for records that a filter drops would also accept every record that a fault loses.
   if (isFaultFree !== true || !hasResult) return ''
   const lacking = new Set(missed.map(sink => sinks.endpointOf(sinkEntryName(sink, baseline))))

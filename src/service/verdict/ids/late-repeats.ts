@@ -1,8 +1,8 @@
 /**
  * Finds duplicates that would only appear after the end of a trial. A trial ends soon after its last result has
  * arrived. If a timer wrote that result, the next tick may write it again, as with a list of retries that is never
- * emptied. Only a longer run of the trial shows that. A plan with `waitsForTimers` mostly needs none, because it has
- * waited for that tick already.
+ * emptied. Only a longer run of the trial shows that. A plan with `waitsForTimers` rarely needs that run, because it
+ * has waited for that tick already.
  */
 import type { Note } from '../../../../checkers/contract.ts'
 import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
@@ -15,6 +15,7 @@ import type { TrialReferences } from '../trial-references.ts'
 const copiesIn = ({ repeats }: CheckedStep, sink: string): number =>
   repeats.find(one => one.sink === sink)?.effects.length ?? 1
 
+/** Returns a repeat that grows in the longer run. It prefers one that its sink does not accept. */
 export async function findLateRepeat(
   steps: readonly CheckedStep[],
   references: TrialReferences,
@@ -28,15 +29,15 @@ export async function findLateRepeat(
   )
   const longer = late.length === 0 ? undefined : await references.longer()
   if (longer === undefined) return undefined
-  const all = checkIds(longer, comparison, sinks).flatMap(({ id, repeats }) => {
-    const before = late.find(step => step.id === id)
+  const grown = checkIds(longer, comparison, sinks).flatMap(({ id, repeats }) => {
+    const inTrial = late.find(step => step.id === id)
     return repeats.flatMap(({ sink, effects: { length }, isAllowed }) =>
-      before && length > copiesIn(before, sink) && !longer.intermediate.has(sink)
+      inTrial && length > copiesIn(inTrial, sink) && !longer.intermediate.has(sink)
         ? { id, sink, length, isAllowed }
         : [],
     )
   })
-  return all.find(({ isAllowed }) => !isAllowed) ?? all[0]
+  return grown.find(({ isAllowed }) => !isAllowed) ?? grown[0]
 }
 
 /** A late repeat makes the trial unknown, not invalid: the trial itself has no duplicate that a report could show. */

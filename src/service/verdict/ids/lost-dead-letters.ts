@@ -1,6 +1,7 @@
 /**
- * Checks a run whose fault is aimed at the write of a dead letter for a broken record. A service may skip a broken
- * record. But if it keeps the record in the same run without faults, the fault must not lose it.
+ * Finds dead letters that a fault has lost. It applies to a run whose fault is aimed at the write of a dead letter for
+ * a broken (malformed) input record. A service may skip such a record. But if it dead-letters the record in the same
+ * run without faults, the fault must not make it lose the record.
  */
 import { withoutHost } from '../../../../workloads/injection/point-survey.ts'
 import type { RunToCheck } from '../../../../workloads/contract.ts'
@@ -17,6 +18,7 @@ import { lostDeadLetter } from './record-findings.ts'
 
 type Losses = readonly ServiceFinding<'never-handled'>[]
 
+/** Passes the findings to the verdict, which cannot await the reference runs that they need. */
 export const LOST_DEAD_LETTERS = new OutsideKey<Losses>('service-lost-dead-letters', () => [])
 
 export async function lostDeadLetters(
@@ -25,22 +27,25 @@ export async function lostDeadLetters(
   { facts, outside }: RunToCheck,
   references: ReferenceRuns,
 ): Promise<Losses> {
-  const [broken, awaited = []] = [BROKEN_IDS.in(outside), facts.awaitedPoints]
-  if (!definition.defaultCheck || broken.size === 0 || run.isStuck || references.withoutFaults === undefined) return []
+  const [brokenIds, targetedPoints = []] = [BROKEN_IDS.in(outside), facts.awaitedPoints]
+  if (!definition.defaultCheck || brokenIds.size === 0 || run.isStuck || references.withoutFaults === undefined)
+    return []
   const sinks = new Sinks(definition)
-  const usual = new Set((await references.baseline()).writes.map(({ sink }) => sink))
-  const isForErrors = (sink: string): boolean => !usual.has(sink) && sinks.of(sink).role !== 'bookkeeping'
-  const isAwaited = (point: string) =>
-    awaited.some(one => fitsPoint(withoutHost(point), withoutHost(basePointName(one))))
-  const hit = [...SENT_WRITES.in(outside)].flatMap(([point, sink]) =>
-    isAwaited(point) && isForErrors(sink) && !sinks.of(sink).allowed.includes('never-handled') ? sink : [],
+  const baselineSinks = new Set((await references.baseline()).writes.map(({ sink }) => sink))
+  const isDeadLetterSink = (sink: string): boolean => !baselineSinks.has(sink) && sinks.of(sink).role !== 'bookkeeping'
+  const isTargeted = (point: string) =>
+    targetedPoints.some(one => fitsPoint(withoutHost(point), withoutHost(basePointName(one))))
+  const targetedSinks = [...SENT_WRITES.in(outside)].flatMap(([point, sink]) =>
+    isTargeted(point) && isDeadLetterSink(sink) && !sinks.of(sink).allowed.includes('never-handled') ? sink : [],
   )
-  if (hit.length === 0) return []
-  const expected = (await references.withoutFaults()).writes.filter(({ sink }) => hit.includes(sink))
-  const kept = new Set(run.writes.flatMap(({ sink, ids }) => (isForErrors(sink) ? [...ids] : [])))
+  if (targetedSinks.length === 0) return []
+  const expected = (await references.withoutFaults()).writes.filter(({ sink }) => targetedSinks.includes(sink))
+  const deadLettered = new Set(run.writes.flatMap(({ sink, ids }) => (isDeadLetterSink(sink) ? [...ids] : [])))
   return run.steps.flatMap(step => {
     const sink = expected.find(({ ids }) => ids.has(step.id))?.sink
     const wasRead = step.record !== undefined && step.deliveries.length > 0
-    return sink !== undefined && wasRead && broken.has(step.id) && !kept.has(step.id) ? lostDeadLetter(step, sink) : []
+    return sink !== undefined && wasRead && brokenIds.has(step.id) && !deadLettered.has(step.id)
+      ? lostDeadLetter(step, sink)
+      : []
   })
 }

@@ -5,31 +5,37 @@ import { parseSink } from '../../../base/sink-name.ts'
 import { isTopic } from '../../observation/locate-steps.ts'
 import type { LoggedInput, ObservedStep, RunObservation } from '../../observation/observation.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
+import { invariant } from '../../../base/assert.ts'
 
-const MAX_NAMED = 4
+const MAX_LISTED = 4
 export const SKIPPED_BY_NEW_GROUP = 'skipped-by-new-group'
 
-const nameOf = ({ topic, partition, offset }: LoggedInput): string =>
+const describeRecord = ({ topic, partition, offset }: LoggedInput): string =>
   `${partitionName(topic, partition)} at offset ${offset}`
 
-const positionOf = ({ topic, partition, offset }: LoggedInput) => ({ topic, partition, offset })
+const partitionAndOffset = ({ topic, partition, offset }: LoggedInput) => ({ topic, partition, offset })
 
-function about<More extends object>({ id, record }: ObservedStep, more: More) {
-  return { evidence: { id, record: nameOf(record!), ...record!, ...more }, records: [positionOf(record!)] }
+/** Returns the parts of a finding that identify the step's record, with further evidence. */
+function evidenceAndRecords<More extends object>({ id, record }: ObservedStep, more: More) {
+  invariant(record !== undefined, 'a finding about a record needs a record that is in the log')
+  return { evidence: { id, record: describeRecord(record), ...record, ...more }, records: [partitionAndOffset(record)] }
 }
 
 /** Returns a sentence such as `2 of 3 records had a side effect (table bills), but this one had none.` */
 export function othersHandledText(steps: readonly CheckedStep[]): string {
   const records = steps.filter(({ record }) => record !== undefined)
   const handled = records.filter(({ results }) => results.size > 0)
-  const where = [...new Set(handled.flatMap(({ results }) => [...results.keys()]))]
-  const sinks = where.length === 0 ? '' : ` (${listed(where)})`
+  const reached = [...new Set(handled.flatMap(({ results }) => [...results.keys()]))]
+  const sinks = reached.length === 0 ? '' : ` (${listed(reached)})`
   // The baseline has side effects, so a run without any only shows that shrinking has removed the other records.
   if (handled.length === 0) return ''
   return `${handled.length} of ${records.length} records had a side effect${sinks}, but this one had none.`
 }
 
-/** @param handled the sentence from `othersHandledText` */
+/**
+ * Reports a record that lacks some or all of its results.
+ * @param handled the sentence from `othersHandledText`
+ */
 export function lostRecord(
   step: CheckedStep,
   { run, isFaultFree }: { readonly run: RunObservation; readonly isFaultFree?: boolean },
@@ -37,7 +43,7 @@ export function lostRecord(
 ): ServiceFinding<'never-handled' | 'skipped-by-new-group'> {
   const { id, source, record, hasResult, intermediate } = step
   if (step.resetTo !== undefined) return skippedRecord(step)
-  if (hasResult) return lostResult(step)
+  if (hasResult) return partlyHandledRecord(step)
   return {
     anomaly: 'never-handled',
     title:
@@ -46,14 +52,14 @@ export function lostRecord(
         ? `it only got as far as ${listed([...intermediate.keys()])}.`
         : 'no row, output record or successful HTTP call contains its id.'),
     because: [
-      `Kafka acknowledged it, in ${nameOf(record!)}.`,
+      `Kafka acknowledged it, in ${describeRecord(record!)}.`,
       handled,
       undeclaredNote(run).trim(),
       isFaultFree && ON_PURPOSE,
     ]
       .filter(Boolean)
       .join(' '),
-    ...about(step, {}),
+    ...evidenceAndRecords(step, {}),
   }
 }
 
@@ -64,7 +70,7 @@ export function overtakingRecord(step: ObservedStep, earlier: ObservedStep): Ser
       `Record ${step.id} of topic ${step.source} lost its result by overtaking ` +
       `record ${earlier.id} of topic ${earlier.source}.`,
     because: 'Without faults, it has that result only if the earlier step of its entity is handled first.',
-    ...about(step, { overtaken: { id: earlier.id, ...positionOf(earlier.record!) } }),
+    ...evidenceAndRecords(step, { overtaken: { id: earlier.id, ...partitionAndOffset(earlier.record!) } }),
   }
 }
 
@@ -72,8 +78,10 @@ export function lostDeadLetter(step: ObservedStep, sink: string): ServiceFinding
   return {
     anomaly: 'never-handled',
     title: `The broken record ${step.id} of topic ${step.source} was lost on its way to ${sink}.`,
-    because: `Kafka acknowledged it, in ${nameOf(step.record!)}. Without faults, the service keeps it in ${sink}.`,
-    ...about(step, { reached: [], missed: [sink] }),
+    because:
+      `Kafka acknowledged it, in ${describeRecord(step.record!)}. ` +
+      `Without faults, the service keeps it in ${sink}.`,
+    ...evidenceAndRecords(step, { reached: [], missed: [sink] }),
   }
 }
 
@@ -83,28 +91,30 @@ export function skippedRecord(step: ObservedStep): ServiceFinding<'skipped-by-ne
     anomaly: SKIPPED_BY_NEW_GROUP,
     title: `Record ${id} of topic ${source} was skipped: the group had no committed offset and started after it.`,
     because:
-      `It is ${nameOf(record!)}. The group had no valid offset for ${partitionName(source, record!.partition)}, ` +
+      `It is ${describeRecord(record!)}. ` +
+      `The group had no valid offset for ${partitionName(source, record!.partition)}, ` +
       `so the service began at offset ${resetTo}.`,
-    ...about(step, { beganAt: resetTo! }),
+    ...evidenceAndRecords(step, { beganAt: resetTo! }),
   }
 }
 
-function lostResult(step: CheckedStep): ServiceFinding<'never-handled'> {
+function partlyHandledRecord(step: CheckedStep): ServiceFinding<'never-handled'> {
   const { id, source, kind, record, results, missed } = step
   const reached = [...results.keys()]
-  const short = missed.find(sink => results.has(sink))
-  const lack =
-    short === undefined
+  const sinkWithTooFew = missed.find(sink => results.has(sink))
+  const whatIsMissing =
+    sinkWithTooFew === undefined
       ? `it is ${reached.length === 0 ? '' : `in ${listed(reached)}, but `}not in ${listed(missed, ' or ')}`
-      : `${short} has it ${times(results.get(short)!.length)}, not ${times(step.times[short]!)}`
+      : `${sinkWithTooFew} has it ${timesText(results.get(sinkWithTooFew)!.length)}, ` +
+        `not ${timesText(step.times[sinkWithTooFew]!)}`
   return {
     anomaly: 'never-handled',
-    title: `Record ${id} of topic ${source} was handled only in part: ${lack}.`,
+    title: `Record ${id} of topic ${source} was handled only in part: ${whatIsMissing}.`,
     because:
-      `Kafka acknowledged it, in ${nameOf(record!)}. In the baseline run, every ` +
+      `Kafka acknowledged it, in ${describeRecord(record!)}. In the baseline run, every ` +
       `${kind === undefined ? `record of ${source}` : 'such step'} reaches ` +
       `${missed.length === 1 ? missed[0] : 'these sinks, or one of them if they exclude each other'}.`,
-    ...about(step, { reached, missed }),
+    ...evidenceAndRecords(step, { reached, missed }),
   }
 }
 
@@ -113,35 +123,36 @@ export function repeatedRecord(
   { sink, effects, expected }: RepeatedEffect,
 ): ServiceFinding<'handled-twice'> {
   const { length } = effects
+  const where =
+    record === undefined ? { record: null } : { record: describeRecord(record), ...partitionAndOffset(record) }
+  const copies = effects.map(({ name, text }) => name ?? text)
+  const subject = record === undefined ? 'It' : `It is the record in ${describeRecord(record)}, and`
   return {
     anomaly: 'handled-twice',
-    title: `Record ${id} was handled ${times(Math.ceil(length / expected))}: ${sink} has it ${times(length)}.`,
-    because: `${record ? `It is the record in ${nameOf(record)}, and` : 'It'} must be there only ${times(expected)}.`,
-    evidence: {
-      id,
-      record: record ? nameOf(record) : null,
-      ...(record && positionOf(record)),
-      place: sink,
-      ...(repeatedBy && { repeatedBy }),
-      copies: effects.map(({ name, text }) => name ?? text),
-    },
-    records: record ? [positionOf(record)] : [],
+    title: `Record ${id} was handled ${timesText(Math.ceil(length / expected))}: ${sink} has it ${timesText(length)}.`,
+    because: `${subject} must be there only ${timesText(expected)}.`,
+    evidence: { id, ...where, place: sink, ...(repeatedBy && { repeatedBy }), copies },
+    records: record ? [partitionAndOffset(record)] : [],
   }
 }
 
-/** Kafka may lose records that it has not acknowledged, but no consumer may then have received them. */
+/**
+ * Reports the result of a record that is not in the log. Kafka may lose a record that it has not acknowledged, but no
+ * consumer may then have received it.
+ */
 export function handledUncommitted({ id, results, isAborted }: CheckedStep): ServiceFinding<'handled-uncommitted'> {
-  const places = [...results.keys()]
+  const sinks = [...results.keys()]
   return {
     anomaly: 'handled-uncommitted',
     title: `Record ${id} was handled, but ${isAborted ? 'its transaction was aborted' : 'it is in no topic'}.`,
     because:
-      `${listed(places)} ${places.length === 1 ? 'has' : 'have'} its id, so the service got a record that was never ` +
+      `${listed(sinks)} ${sinks.length === 1 ? 'has' : 'have'} its id, so the service got a record that was never ` +
       'committed.',
-    evidence: { id, places },
+    evidence: { id, places: sinks },
   }
 }
 
+/** Returns the topics that the service has written, but that the definition does not name and no service reads. */
 export const undeclaredTopics = ({ undeclared, intermediate }: RunObservation): readonly string[] =>
   undeclared.filter(sink => isTopic(sink) && !intermediate.has(sink)).map(sink => parseSink(sink).name)
 
@@ -154,9 +165,9 @@ export function undeclaredNote(run: RunObservation): string {
         '`writes` or `sinks`; a topic that a service should read does not, because that would hide its unread records. '
 }
 
-export const times = (count: number): string => ['once', 'twice'][count - 1] ?? `${count} times`
+export const timesText = (count: number): string => ['once', 'twice'][count - 1] ?? `${count} times`
 
-function listed(names: readonly string[], between = ', '): string {
-  const named = names.slice(0, MAX_NAMED).join(between)
-  return names.length > MAX_NAMED ? `${named} and ${names.length - MAX_NAMED} more` : named
+function listed(names: readonly string[], separator = ', '): string {
+  const named = names.slice(0, MAX_LISTED).join(separator)
+  return names.length > MAX_LISTED ? `${named} and ${names.length - MAX_LISTED} more` : named
 }

@@ -9,38 +9,40 @@ import type { SentRequest } from '../../../../workloads/user/scripts/sent-reques
 import { isResultRow, isTopic } from '../../observation/locate-steps.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 import type { CheckedRun } from './id-findings.ts'
-import { SKIPPED_BY_NEW_GROUP, times, undeclaredTopics } from './record-findings.ts'
+import { SKIPPED_BY_NEW_GROUP, timesText, undeclaredTopics } from './record-findings.ts'
 import { shortened } from '../../../base/shortened.ts'
 
-const MAX_SHOWN = 300
+const MAX_SHOWN_LENGTH = 300
 
-const hasRecord = ({ reached }: CheckedStep): boolean => reached.some(isTopic)
+const hasOutputRecord = ({ reached }: CheckedStep): boolean => reached.some(isTopic)
 
+/** Returns the finding for a request that lacks a result, or undefined if it needs none. */
 export function lostRequest(step: CheckedStep, checked: CheckedRun): UserFinding | undefined {
   const { source, missed, results, intermediate } = step
   // The request's record still waits for a stuck consumer, which is reported separately.
-  if (checked.run.isStuck && hasRecord(step)) return undefined
+  if (checked.run.isStuck && hasOutputRecord(step)) return undefined
   if (step.resetTo !== undefined) return skippedByNewGroup(step.request!, step.resetTo)
   const accepted = checked.steps.filter(one => one.source === source && one.isAcknowledged)
   if (step.isAcknowledged) return notHandled(step, accepted, checked)
   // The request's record may be input for another service. Then `missed` only has the results of that service.
-  const isHalfWritten = hasRecord(step)
+  const isHalfWritten = hasOutputRecord(step)
     ? missed.some(sink => isResultRow(sink, checked.sinks))
-    : missed.some(isTopic) || (accepted.length > 0 && accepted.every(hasRecord))
+    : missed.some(isTopic) || (accepted.length > 0 && accepted.every(hasOutputRecord))
   return isHalfWritten && results.size + intermediate.size > 0 ? halfWritten(step) : undefined
 }
 
 const evidenceOf = ({ id, route, body, host, response }: SentRequest) => ({
   id,
   request: route,
-  value: shortened(body, MAX_SHOWN),
+  value: shortened(body, MAX_SHOWN_LENGTH),
   host,
   status: response?.status ?? null,
 })
 
+/** Reports a request that got a 2xx, but lacks some or all of its results. */
 function notHandled(
   step: CheckedStep,
-  others: readonly CheckedStep[],
+  accepted: readonly CheckedStep[],
   { definition, run }: CheckedRun,
 ): ServiceFinding<'never-handled'> {
   const { reached, missed, hasResult: isPartial } = step
@@ -48,14 +50,14 @@ function notHandled(
   const undeclared = undeclaredTopics(run)
   const start = `Request ${id} (${route}) got ${response!.status}, but`
   const where = reached.length === 0 ? '' : `in ${reached.join(', ')}, but `
-  const working = others.filter(one => one.reached.length > 0)
-  const usual = [...new Set(working.flatMap(one => one.reached))].slice(0, 4).join(', ')
-  const compared = ` ${working.length} of ${others.length} accepted requests had a side effect (${usual}).`
+  const withEffects = accepted.filter(one => one.reached.length > 0)
+  const usualSinks = [...new Set(withEffects.flatMap(one => one.reached))].slice(0, 4).join(', ')
+  const comparison = ` ${withEffects.length} of ${accepted.length} accepted requests had a side effect (${usualSinks}).`
   // The trial need not read the topics between programs.
-  const isHandedOn = definition.services !== undefined && run.writes.some(one => isTopic(one.sink) && one.ids.has(id))
-  const inKafka = hasRecord(step) || isHandedOn ? ' Its record is in Kafka.' : ''
+  const isForwarded = definition.services !== undefined && run.writes.some(one => isTopic(one.sink) && one.ids.has(id))
+  const inKafka = hasOutputRecord(step) || isForwarded ? ' Its record is in Kafka.' : ''
   const unread =
-    undeclared.length === 0 || isHandedOn ? '' : ` The trial does not read ${undeclared.join(', ')}: see \`writes\`.`
+    undeclared.length === 0 || isForwarded ? '' : ` The trial does not read ${undeclared.join(', ')}: see \`writes\`.`
   return {
     anomaly: 'never-handled',
     title: isPartial
@@ -63,11 +65,12 @@ function notHandled(
       : reached.length === 0
         ? `${start} was never handled: no row, output record or successful HTTP call contains its id.`
         : `${start} was never handled: it only got as far as ${reached.join(', ')}.`,
-    because: `Its caller will not send it again.${working.length === 0 ? '' : compared}${inKafka}${unread}`,
+    because: `Its caller will not send it again.${withEffects.length === 0 ? '' : comparison}${inKafka}${unread}`,
     evidence: { ...evidenceOf(step.request!), reached, ...(isPartial && { missed }) },
   }
 }
 
+/** Reports a dual write: a request without a response has written a row or a record, but not both. */
 function halfWritten({ id, source: route, request, reached, missed }: CheckedStep): ServiceFinding<'never-handled'> {
   return {
     anomaly: 'never-handled',
@@ -81,20 +84,20 @@ function halfWritten({ id, source: route, request, reached, missed }: CheckedSte
 
 export function repeatedRequest(
   step: CheckedStep,
-  { sink: place, effects: same, expected }: RepeatedEffect,
+  { sink, effects, expected }: RepeatedEffect,
 ): ServiceFinding<'handled-twice'> {
   const { repeatedBy } = step
   const request = step.request!
   const sent = repeatedBy === undefined ? 'once, but' : 'twice, and'
   return {
     anomaly: 'handled-twice',
-    title: `Request ${request.id} (${request.route}) was sent ${sent} ${place} has it ${same.length} times.`,
-    because: `The request must take effect only ${times(expected)} there.`,
+    title: `Request ${request.id} (${request.route}) was sent ${sent} ${sink} has it ${effects.length} times.`,
+    because: `The request must take effect only ${timesText(expected)} there.`,
     evidence: {
       ...evidenceOf(request),
       ...(repeatedBy && { repeatedBy }),
-      place,
-      copies: same.map(({ name, text }) => name ?? text),
+      place: sink,
+      copies: effects.map(({ name, text }) => name ?? text),
     },
   }
 }

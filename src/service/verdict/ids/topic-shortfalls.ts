@@ -1,8 +1,8 @@
 /**
- * Finds the steps (input records or requests) that have fewer records in an intermediate topic than without faults. The
- * id check misses these if a filter precedes the topic, or if the topic gets several records for a step. They are no
- * failure, because what a service writes for its own consumers may depend on order, batches and its memory. If `sinks`
- * lists the topic, the state comparison checks it instead.
+ * Finds the steps (input records or requests) that have fewer records in an intermediate topic (one that the service
+ * also reads) than without faults. The id check misses these if a filter precedes the topic, or if the topic gets
+ * several records for a step. They are no failure, because what a service writes for its own consumers may depend on
+ * order, batches and its memory. If `sinks` lists the topic, the state comparison checks it instead.
  */
 import type { Note } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
@@ -26,14 +26,16 @@ export async function findShortfalls(
   let suspects = steps
     .filter(({ id, isRequired, outcome }) => isRequired && outcome === 'handled' && !selection.optional.has(id))
     .flatMap(({ id }) => topics.map(topic => ({ id, topic })))
-  const keepShort = (actual: RunObservation, expected: RunObservation): void => {
-    const [has, needs] = [counterOf(actual, sinks), counterOf(expected, sinks)]
-    suspects = suspects.filter(({ id, topic }) => has(id, topic) < needs(id, topic))
+  const keepIfFewer = (actual: RunObservation, expected: RunObservation): void => {
+    const [actualCount, expectedCount] = [recordCounterOf(actual, sinks), recordCounterOf(expected, sinks)]
+    suspects = suspects.filter(({ id, topic }) => actualCount(id, topic) < expectedCount(id, topic))
   }
-  if (suspects.length > 0) keepShort(trial, cheapest)
-  if (suspects.length > 0) keepShort(trial, await references.quick())
-  if (suspects.length > 0) keepShort(trial, (await references.atOnce()) ?? cheapest)
-  if (suspects.length > 0) keepShort((await references.longer()) ?? trial, await references.quick())
+  // Each further run rules out one harmless cause, and is only made if suspects remain: the order of the input,
+  // batches, and late work.
+  if (suspects.length > 0) keepIfFewer(trial, cheapest)
+  if (suspects.length > 0) keepIfFewer(trial, await references.quick())
+  if (suspects.length > 0) keepIfFewer(trial, (await references.atOnce()) ?? cheapest)
+  if (suspects.length > 0) keepIfFewer((await references.longer()) ?? trial, await references.quick())
   return suspects.map(({ id, topic }) => {
     const [refused, stored] = [trial.errors, trial.writes].map(
       all => all.findLast(({ sink, ids }) => sink === topic && ids.has(id))?.time ?? -1,
@@ -42,23 +44,24 @@ export async function findShortfalls(
   })
 }
 
-function counterOf(run: RunObservation, sinks: Sinks): (id: number, topic: string) => number {
+function recordCounterOf(run: RunObservation, sinks: Sinks): (id: number, topic: string) => number {
   const byId = new Map(locateSteps(run, sinks).map(step => [step.id, step]))
   return (id, topic) => (byId.get(id)?.intermediate.get(topic) ?? byId.get(id)?.results.get(topic))?.length ?? 0
 }
 
-const textOf = ({ id, topic, wasRefused }: TopicShortfall, sinks: Sinks): string =>
+const describeShortfall = ({ id, topic, wasRefused }: TopicShortfall, sinks: Sinks): string =>
   `${topic} has fewer records with the id ${id} than without faults` +
   `${wasRefused ? ', and the service gave up a send that Kafka had refused' : ''}. To check that topic, add ` +
   `${sinks.line(topic, { allowed: ['handled-twice'] })} to \`sinks\``
 
+/** A missing record makes the trial unknown only if Kafka refused its last send, since that suggests a loss. */
 export function whyTopicLacksRecords(shortfalls: readonly TopicShortfall[], sinks: Sinks): string | undefined {
   const refused = shortfalls.find(({ wasRefused }) => wasRefused)
-  return refused && textOf(refused, sinks)
+  return refused && describeShortfall(refused, sinks)
 }
 
 export function shortfallWarnings(shortfalls: readonly TopicShortfall[], sinks: Sinks): readonly Note[] {
   return [...groupBy(shortfalls, ({ topic }) => topic)]
-    .filter(([, own]) => !own.some(({ wasRefused }) => wasRefused))
-    .map(([sink, [first]]) => ({ kind: 'sink', sink, amount: 0, text: `${textOf(first!, sinks)}.` }))
+    .filter(([, ofTopic]) => !ofTopic.some(({ wasRefused }) => wasRefused))
+    .map(([sink, [first]]) => ({ kind: 'sink', sink, amount: 0, text: `${describeShortfall(first!, sinks)}.` }))
 }

@@ -3,13 +3,17 @@
  * ordered-steps.ts defines. In each sink (a table, topic or endpoint) only the first side effect of a step counts, so a
  * redelivery is not a reordering. If steps overwrite a row, the row must end with the write of the last step.
  *
- * All feeds (input topics) and HTTP routes are checked in every trial. The definition's `ordered` option names those
- * whose order matters. A reordering in the others is only a risk, unless the option names no feed and the trial has the
- * condition `ordered`. For them, output records with different keys are not compared. A result that also stems from
- * other input, the result of a request, and an overwritten row are compared only if they contain the step's key.
+ * For example, the records A and B have one key, and A has the lower offset.
+ * 1. Calls in the order A, B, A, B pass, since the first calls are in order.
+ * 2. Calls in the order B, A are a reordering.
+ * 3. So are the upserts A, B, A of one row, which leave A in it.
  *
- * For example, the records A and B have one key, and A has the lower offset. Calls in the order A, B, A, B pass this
- * check, since the first calls are in order. B, A fails. So do the upserts A, B, A of one row, which leave A in it.
+ * All feeds (input topics) and HTTP routes are checked in every trial. A reordering is a failure in those that the
+ * definition's `ordered` option names. It is also one in any feed if the option names none and the trial has the
+ * condition `ordered`. Otherwise it is a risk.
+ *
+ * For input that `ordered` does not name, fewer side effects are compared. Output records must have equal keys. A
+ * result that also stems from other input, the result of a request, and an overwritten row must contain the step's key.
  */
 import { invariant } from '../../../base/assert.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
@@ -36,14 +40,15 @@ import {
 
 export const OUT_OF_ORDER = 'out-of-order'
 
-interface Effect {
-  readonly place: string
+/** Describes a side effect or a write to a database, with the ids of the steps that it belongs to. */
+interface OrderedEffect {
+  readonly sink: string
   /** The scope within which effects are ordered: a table, a called address, or one partition of a topic. */
-  readonly lane: string
+  readonly scope: string
   readonly ids: ReadonlySet<number>
   readonly time?: Micros
-  /** Absent for a write to a database. */
-  readonly trace?: SideEffect
+  /** It is absent for a write to a database. */
+  readonly sideEffect?: SideEffect
 }
 
 interface Pair {
@@ -61,126 +66,147 @@ export interface KeyOrder {
   readonly risks: readonly AllowedDamage[]
   /** How often a side effect was compared with that of an earlier or a later step of its key. */
   readonly pairs: number
-  /** The pairs of records in each sink with results of records. The order in a sink with none was not checked. */
+  /** Counts the compared pairs of records in each result sink. If a sink has none, its order was not checked. */
   readonly pairsBySink: Readonly<Record<string, number>>
 }
 
 /**
- * Returns the side effects, in the order in which they happened within each lane. No sorting is needed, because calls
+ * Returns the side effects, in the order in which they happened within each scope. No sorting is needed, because calls
  * are recorded as they take effect, and each partition is read in offset order at the end of the trial.
  */
-function effectsIn(outside: ReadonlyOutside): readonly Effect[] {
-  const sent = SIDE_EFFECTS.in(outside).flatMap(trace => {
-    const { sink, name = '', text } = trace
-    const lane = sink.startsWith('topic ') ? name.replace(/ at offset.*/, '') : sink
-    return isStored(sink) ? [] : [{ place: sink, lane, ids: idsIn(text), trace }]
+function effectsIn(outside: ReadonlyOutside): readonly OrderedEffect[] {
+  const sent = SIDE_EFFECTS.in(outside).flatMap(sideEffect => {
+    const { sink, name = '', text } = sideEffect
+    const scope = sink.startsWith('topic ') ? name.replace(/ at offset.*/, '') : sink
+    return isStored(sink) ? [] : [{ sink, scope, ids: idsIn(text), sideEffect }]
   })
   const rows = ROW_WRITES.in(outside).ofRecords.flatMap(({ table, ids, time, hasChanged }) =>
-    hasChanged ? [{ place: isStored(table) ? table : `table ${table}`, lane: `table ${table}`, ids, time }] : [],
+    hasChanged ? [{ sink: isStored(table) ? table : `table ${table}`, scope: `table ${table}`, ids, time }] : [],
   )
   return [...sent, ...rows]
 }
 
-export const wordsOf = (text: string): string =>
+/** Returns the words of a text with a space around each, so that `includes` matches only whole words. */
+export const spacedWords = (text: string): string =>
   ` ${text
     .split(/[^\p{L}\d]+/u)
     .join(' ')
     .trim()} `
 
-/** Returns the subject of a side effect: the key of an output record, or `key` if a row or call contains it. */
-function subjectOf({ position, fields, row }: SideEffect, key: string): string | undefined {
+/**
+ * Returns the key within which a side effect is ordered: that of an output record, or `key` if a row or call contains
+ * it. A side effect without such a key is not compared.
+ */
+function orderingKeyOf({ position, fields, row }: SideEffect, key: string): string | undefined {
   if (position !== undefined) return (fields?.['key'] as string | null | undefined) ?? undefined
-  return wordsOf(toJson(Object.values(row ?? fields ?? {}), () => '')).includes(wordsOf(key)) ? key : undefined
+  return spacedWords(toJson(Object.values(row ?? fields ?? {}), () => '')).includes(spacedWords(key)) ? key : undefined
 }
 
+/** @param isResult tells the sinks that hold results from those for dead letters, bookkeeping or other programs */
 export function checkKeyOrder(
   definition: WithFeeds,
   { history, facts, outside }: RunToCheck,
   isResult = (_sink: string): boolean => true,
 ): KeyOrder {
   const [feeds, routes] = [orderedFeedsOf(definition).map(({ name }) => name), orderedRoutesOf(definition)]
-  const isTried = feeds.length === 0 && facts.conditions.ordered !== undefined
-  const isNamed = ({ route, position }: OrderedStep): boolean =>
+  const hasOrderedCondition = feeds.length === 0 && facts.conditions.ordered !== undefined
+  const isDeclaredOrdered = ({ route, position }: OrderedStep): boolean =>
     route === undefined ? feeds.includes(position!.topic) : routes.includes(route)
-  const hasAllFeeds = isTried || definition.conditions?.ordered !== false
+  const checksAllFeeds = hasOrderedCondition || definition.conditions?.ordered !== false
   const sources = sourcesOfSteps(definition, outside)
-  const subjectIn = (trace: SideEffect | undefined, step: OrderedStep): string | undefined => {
+  const orderingKeyIn = (sideEffect: SideEffect | undefined, step: OrderedStep): string | undefined => {
     // Kafka keeps order only per key, so the output records of requests are compared only if their keys are equal.
-    if (step.route !== undefined && trace?.position !== undefined && isNamed(step)) return subjectOf(trace, step.key)
+    if (step.route !== undefined && sideEffect?.position !== undefined && isDeclaredOrdered(step))
+      return orderingKeyOf(sideEffect, step.key)
     if (step.route !== undefined && step.key === '') return undefined
-    return isNamed(step) ? step.key : trace && isResult(trace.sink) ? subjectOf(trace, step.key) : undefined
+    if (isDeclaredOrdered(step)) return step.key
+    if (sideEffect === undefined || !isResult(sideEffect.sink)) return undefined
+    return orderingKeyOf(sideEffect, step.key)
   }
-  // A result with the id of other input may only quote the record, as after a lookup, at any later time.
-  const isOwnResult = ({ place, ids, trace }: Effect, { position }: OrderedStep): boolean =>
+  // Whether the result stems from this record's feed alone, so that it is ordered even if it lacks the key. A result
+  // with the id of other input may only quote the record, as after a lookup, at any later time.
+  const isOwnResult = ({ sink, ids, sideEffect }: OrderedEffect, { position }: OrderedStep): boolean =>
     position !== undefined &&
-    isResult(place) &&
-    (trace?.position === undefined || (trace.fields?.['key'] ?? null) === null) &&
+    isResult(sink) &&
+    (sideEffect?.position === undefined || (sideEffect.fields?.['key'] ?? null) === null) &&
     [...ids].every(id => !sources.has(id) || sources.get(id) === position.topic)
+
+  // First find all reorderings: side effects that came too early, and rows that an older step has overwritten.
   const sequences = [
-    ...recordSequences(hasAllFeeds ? { ...definition, ordered: true } : definition, outside),
+    ...recordSequences(checksAllFeeds ? { ...definition, ordered: true } : definition, outside),
     ...requestSequences(definition, outside, history),
   ]
-  const isSorted = (steps: Sequence): boolean => steps.slice(1).every((step, at) => steps[at]!.from <= step.from)
+  const isSorted = (steps: Sequence): boolean => steps.slice(1).every((step, index) => steps[index]!.from <= step.from)
   invariant(sequences.every(isSorted), 'the steps of a key are in the order of the input')
   const effects = effectsIn(outside)
   const { overtaken, pairs } = compareEffects(sequences, effects, (effect, step) =>
-    isOwnResult(effect, step) ? step.key : subjectIn(effect.trace, step),
+    isOwnResult(effect, step) ? step.key : orderingKeyIn(effect.sideEffect, step),
   )
-  const stale = overwrittenTables(sequences, outside).flatMap(({ row, stays, gone }): Reordering[] => {
-    const newer = gone.findLast(one => precedes(stays.step, one.step))
-    if (newer === undefined || subjectIn(row, stays.step) === undefined) return []
-    const writes = { place: row.sink, times: [newer.write.time, stays.write.time], isOverwrite: true } as const
-    return [{ earlier: stays.step, later: newer.step, writes }]
+  const stale = overwrittenTables(sequences, outside).flatMap(({ row, survivor, superseded }): Reordering[] => {
+    const newer = superseded.findLast(one => precedes(survivor.step, one.step))
+    if (newer === undefined || orderingKeyIn(row, survivor.step) === undefined) return []
+    const writes = { place: row.sink, times: [newer.write.time, survivor.write.time], isOverwrite: true } as const
+    return [{ earlier: survivor.step, later: newer.step, writes }]
   })
-  const all = [...stale, ...overtaken]
+
+  // Then divide them into failures and risks, and count what was compared.
+  const reorderings = [...stale, ...overtaken]
   const fails = ({ earlier, later }: Pair) =>
-    (isTried && earlier.route === undefined) || (isNamed(earlier) && isNamed(later))
-  const risky = all.filter(one => !fails(one))
+    (hasOrderedCondition && earlier.route === undefined) || (isDeclaredOrdered(earlier) && isDeclaredOrdered(later))
+  const risky = reorderings.filter(one => !fails(one))
   // If `ordered` is set, pairs of other routes are not counted. They would hide that its order was never checked.
   const counted = pairs.filter(one => fails(one) || (feeds.length + routes.length === 0 && one.earlier.route))
-  const risks = [...groupBy(risky, ({ earlier }) => earlier.route === undefined).values()].map(same =>
-    riskOf(same, feeds, routes),
+  const risks = [...groupBy(risky, ({ earlier }) => earlier.route === undefined).values()].map(ofKind =>
+    riskOf(ofKind, feeds, routes),
   )
-  const checkedFeeds = definition.feeds.flatMap(({ name, checked }) => (hasAllFeeds && checked !== false ? name : []))
+  const checkedFeeds = definition.feeds.flatMap(({ name, checked }) =>
+    checksAllFeeds && checked !== false ? name : [],
+  )
   const pairsBySink: Record<string, number> = {}
-  for (const [place, own] of groupBy(effects, effect => effect.place))
-    if (isResult(place) && own.some(({ ids }) => [...ids].some(id => checkedFeeds.includes(sources.get(id)!))))
-      pairsBySink[withoutCredentials(place)] = pairs.filter(one => one.place === place && one.earlier.position).length
-  return { findings: all.filter(fails).map(findingOf), risks, pairs: counted.length, pairsBySink }
+  for (const [sink, inSink] of groupBy(effects, effect => effect.sink))
+    if (isResult(sink) && inSink.some(({ ids }) => [...ids].some(id => checkedFeeds.includes(sources.get(id)!))))
+      pairsBySink[withoutCredentials(sink)] = pairs.filter(one => one.sink === sink && one.earlier.position).length
+  return { findings: reorderings.filter(fails).map(findingOf), risks, pairs: counted.length, pairsBySink }
 }
 
+/**
+ * Compares each side effect with the latest earlier one of its key and scope. Returns all pairs and the reordered ones.
+ */
 function compareEffects(
   sequences: readonly Sequence[],
-  effects: readonly Effect[],
-  subjectIn: (effect: Effect, step: OrderedStep) => string | undefined,
+  effects: readonly OrderedEffect[],
+  orderingKeyIn: (effect: OrderedEffect, step: OrderedStep) => string | undefined,
 ) {
-  const known = new Map(sequences.flatMap((steps, index) => steps.map(step => [step.id, { step, index }])))
+  const stepsById = new Map(sequences.flatMap((steps, index) => steps.map(step => [step.id, { step, index }])))
   const overtaken: Reordering[] = []
-  const pairs: (Pair & Pick<Effect, 'place'>)[] = []
+  const pairs: (Pair & Pick<OrderedEffect, 'sink'>)[] = []
   const seen = new Set<string>()
-  /** For each lane and key, the step that is latest in the input order among those that have taken effect. */
-  const furthest = new Map<string, { readonly step: OrderedStep; readonly effect: Effect }>()
-  const lanes = new Map<string, Set<string>>()
-  for (const { place, lane, ids } of effects)
-    for (const id of ids) lanes.set(`${place} ${id}`, (lanes.get(`${place} ${id}`) ?? new Set<string>()).add(lane))
+  /** For each scope and key, the step that is latest in the input order among those that have taken effect. */
+  const latestApplied = new Map<string, { readonly step: OrderedStep; readonly effect: OrderedEffect }>()
+  const scopesOfSteps = new Map<string, Set<string>>()
+  for (const { sink, scope, ids } of effects)
+    for (const id of ids)
+      scopesOfSteps.set(`${sink} ${id}`, (scopesOfSteps.get(`${sink} ${id}`) ?? new Set<string>()).add(scope))
   for (const effect of effects) {
     // The steps of one statement or call take effect together, so they are sorted to count as being in order.
-    const own = [...effect.ids].flatMap(id => known.get(id) ?? []).sort((a, b) => a.step.from - b.step.from)
-    for (const { step, index } of own) {
+    const stepsOfEffect = [...effect.ids]
+      .flatMap(id => stepsById.get(id) ?? [])
+      .sort((a, b) => a.step.from - b.step.from)
+    for (const { step, index } of stepsOfEffect) {
       // A step whose output is in several partitions is skipped, because nothing shows which copy was written first.
-      if (seen.has(`${effect.lane} ${step.id}`) || lanes.get(`${effect.place} ${step.id}`)!.size > 1) continue
-      seen.add(`${effect.lane} ${step.id}`)
-      const subject = subjectIn(effect, step)
-      if (subject === undefined) continue
-      const queue = `${effect.lane} ${index} ${subject}`
-      const before = furthest.get(queue)
-      if (before === undefined || before.step.from < step.from) furthest.set(queue, { step, effect })
+      if (seen.has(`${effect.scope} ${step.id}`) || scopesOfSteps.get(`${effect.sink} ${step.id}`)!.size > 1) continue
+      seen.add(`${effect.scope} ${step.id}`)
+      const orderingKey = orderingKeyIn(effect, step)
+      if (orderingKey === undefined) continue
+      const sequenceInScope = `${effect.scope} ${index} ${orderingKey}`
+      const before = latestApplied.get(sequenceInScope)
+      if (before === undefined || before.step.from < step.from) latestApplied.set(sequenceInScope, { step, effect })
       // Concurrent requests may take effect in any order.
       if (before === undefined || !(precedes(before.step, step) || precedes(step, before.step))) continue
-      pairs.push({ earlier: before.step, later: step, place: effect.place })
+      pairs.push({ earlier: before.step, later: step, sink: effect.sink })
       const times = effect.time === undefined ? {} : { times: [before.effect.time!, effect.time] as const }
       if (precedes(step, before.step))
-        overtaken.push({ earlier: step, later: before.step, writes: { place: effect.place, ...times } })
+        overtaken.push({ earlier: step, later: before.step, writes: { place: effect.sink, ...times } })
     }
   }
   return { overtaken, pairs }
@@ -197,36 +223,37 @@ interface Overwritten {
   /** The row that holds the id of that step. */
   readonly row: SideEffect
   /** The step whose id remains in the table. */
-  readonly stays: WrittenStep
+  readonly survivor: WrittenStep
   /**
-   * The other steps of the key that `stays` has superseded. Either `stays` overwrote what they wrote, or they precede
-   * `stays` in the input and their own write changed nothing.
+   * The other steps of the key. Either the survivor overwrote what they wrote, or they precede it in the input and
+   * their own write changed nothing.
    */
-  readonly gone: readonly WrittenStep[]
+  readonly superseded: readonly WrittenStep[]
 }
 
+/** Finds, for each key, the tables in which its steps have overwritten each other. */
 function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOutside): Overwritten[] {
   if (sequences.length === 0) return []
   const { ofRecords: committed } = ROW_WRITES.in(outside)
   return [...new Set(committed.flatMap(({ table, overwrites }) => (overwrites ? [table] : [])))].flatMap(table => {
     const rows = new Map<number, SideEffect>()
-    for (const trace of SIDE_EFFECTS.in(outside))
-      if (tableOf(trace.sink) === table && trace.row !== undefined)
-        for (const id of idsIn(trace.text)) rows.set(id, trace)
+    for (const sideEffect of SIDE_EFFECTS.in(outside))
+      if (tableOf(sideEffect.sink) === table && sideEffect.row !== undefined)
+        for (const id of idsIn(sideEffect.text)) rows.set(id, sideEffect)
     const last = new Map<number, RowWrite>()
     for (const write of committed)
       for (const id of write.table === table ? write.ids : [])
         if (write.hasChanged || last.get(id)?.hasChanged !== true) last.set(id, write)
     return sequences.flatMap(steps => {
       const written = steps.flatMap(step => (last.has(step.id) ? [{ step, write: last.get(step.id)! }] : []))
-      const [stays, ...others] = written.filter(({ step }) => rows.has(step.id))
-      if (stays === undefined || others.length > 0) return []
-      const isAfter = ({ write }: WrittenStep): boolean =>
-        write.hasChanged && stays.write.overwrites && committed.indexOf(write) <= committed.indexOf(stays.write)
-      const hasYielded = ({ step, write }: WrittenStep): boolean =>
-        !write.hasChanged && write.overwrites && precedes(step, stays.step)
-      const gone = written.filter(one => one !== stays && (isAfter(one) || hasYielded(one)))
-      return [{ row: rows.get(stays.step.id)!, stays, gone }]
+      const [survivor, ...others] = written.filter(({ step }) => rows.has(step.id))
+      if (survivor === undefined || others.length > 0) return []
+      const wasOverwritten = ({ write }: WrittenStep): boolean =>
+        write.hasChanged && survivor.write.overwrites && committed.indexOf(write) <= committed.indexOf(survivor.write)
+      const wasSkippedAsOlder = ({ step, write }: WrittenStep): boolean =>
+        !write.hasChanged && write.overwrites && precedes(step, survivor.step)
+      const superseded = written.filter(one => one !== survivor && (wasOverwritten(one) || wasSkippedAsOlder(one)))
+      return [{ row: rows.get(survivor.step.id)!, survivor, superseded }]
     })
   })
 }
@@ -236,22 +263,22 @@ function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOuts
  * record is not in the table, so the verdict would otherwise report the record as lost.
  */
 export function addOverwrittenEffects(definition: WithFeeds, outside: Outside): void {
-  for (const { row, stays, gone } of overwrittenTables(recordSequences(definition, outside), outside))
-    for (const { step } of gone)
+  for (const { row, survivor, superseded } of overwrittenTables(recordSequences(definition, outside), outside))
+    for (const { step } of superseded)
       SIDE_EFFECTS.of(outside).push({
         sink: row.sink,
         text: String(step.id),
-        name: `overwritten by ${stays.step.id}`,
+        name: `overwritten by ${survivor.step.id}`,
       })
 }
 
-/** Returns a sentence without its full stop. */
-function textOf({ earlier, later, writes: { place, isOverwrite } }: Reordering): string {
+/** Describes the reordering in a sentence without a full stop. */
+function textOf({ earlier, later, writes: { place: sink, isOverwrite } }: Reordering): string {
   const noun = earlier.route === undefined ? 'record' : 'request'
-  const [first, second, sink] = [`${noun} ${earlier.id}`, `${noun} ${later.id}`, withoutCredentials(place)]
-  if (isOverwrite) return `${first} overwrote ${second} in ${sink}, although that one is newer`
+  const [first, second, shownSink] = [`${noun} ${earlier.id}`, `${noun} ${later.id}`, withoutCredentials(sink)]
+  if (isOverwrite) return `${first} overwrote ${second} in ${shownSink}, although that one is newer`
   const order = earlier.route === undefined ? 'follows it and has the same key' : 'was sent after its response'
-  return `${first} reached ${sink} after ${second}, which ${order}`
+  return `${first} reached ${shownSink} after ${second}, which ${order}`
 }
 
 function findingOf(reordering: Reordering): ServiceFinding<'out-of-order'> {
@@ -263,7 +290,8 @@ function findingOf(reordering: Reordering): ServiceFinding<'out-of-order'> {
       ...common,
       because:
         `Both requests are about ${key === '' ? 'one key of that topic' : `the entity ${key}`}, and request ${id} ` +
-        `was acknowledged before request ${later.id} was sent. \`ordered\` demands that they take effect in that order.`,
+        `was acknowledged before request ${later.id} was sent. ` +
+        '`ordered` demands that they take effect in that order.',
       evidence: { id, key, request: earlier.route!, later: { id: later.id }, ...writes },
     }
   return {
@@ -276,10 +304,11 @@ function findingOf(reordering: Reordering): ServiceFinding<'out-of-order'> {
   }
 }
 
-/** @param all either of records or of requests */
+/** @param all the reorderings of records, or those of requests, but not both */
 function riskOf(all: readonly Reordering[], feeds: readonly string[], routes: readonly string[]): AllowedDamage {
   const sources = all.flatMap(({ earlier, later }) => [earlier, later].map(one => one.route ?? one.position!.topic))
-  // The field `ordered` is refused if only an input variant repeats keys, so the condition is advised where possible.
+  // The risk suggests the condition `ordered` where possible, because the option `ordered` is refused if only an input
+  // variant repeats keys.
   const needsList = all[0]!.earlier.route !== undefined || feeds.length + routes.length > 0
   const ordered = [...new Set([...feeds, ...routes, ...sources])]
   const text = `${textOf(all[0]!)} (${OUT_OF_ORDER})`

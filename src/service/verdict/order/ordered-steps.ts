@@ -24,13 +24,16 @@ export interface OrderedStep {
   readonly from: number
   /** The offset of a record, or the index at which a request was acknowledged. It is infinite without a 2xx. */
   readonly until: number
+  /** The topic, partition and offset of a record. */
   readonly position?: { readonly topic: string; readonly partition: number; readonly offset: number }
+  /** The route of a request. */
   readonly route?: string
 }
 
 /** The steps of one key or entity, sorted by `from`. */
 export type Sequence = readonly OrderedStep[]
 
+/** Whether `one` must take effect before `other`. Of two concurrent requests, neither precedes the other. */
 export const precedes = (one: OrderedStep, other: OrderedStep): boolean => one.until < other.from
 
 /** Returns the feed or the route of each step, by its id. A copy in another feed does not change it. */
@@ -55,9 +58,9 @@ export function recordSequences(definition: WithFeeds, outside: ReadonlyOutside)
     for (const { id, key, offset } of topics.has(topic) ? records : []) {
       if (typeof id !== 'number' || typeof key !== 'string' || seen.has(FIRST_ID + id)) continue
       seen.add(FIRST_ID + id)
-      const same = byKey.get(`${name} ${key}`) ?? []
-      byKey.set(`${name} ${key}`, same)
-      same.push({ id: FIRST_ID + id, key, from: offset, until: offset, position: { topic, partition, offset } })
+      const ofKey = byKey.get(`${name} ${key}`) ?? []
+      byKey.set(`${name} ${key}`, ofKey)
+      ofKey.push({ id: FIRST_ID + id, key, from: offset, until: offset, position: { topic, partition, offset } })
     }
   }
   return [...byKey.values()].filter(({ length }) => length > 1)
@@ -65,26 +68,26 @@ export function recordSequences(definition: WithFeeds, outside: ReadonlyOutside)
 
 /** Returns the requests of each entity. Requests without a known entity count only if `ordered` names their route. */
 export function requestSequences(definition: WithFeeds, outside: ReadonlyOutside, history: History): Sequence[] {
-  const indexes = (type: string): ReadonlyMap<Json | undefined, number> =>
+  const historyIndexes = (type: string): ReadonlyMap<Json | undefined, number> =>
     new Map(
       history.flatMap(one => (one.f === 'request' && one.type === type ? [[(one.value as Json[])[1], one.index]] : [])),
     )
   const requests = sentRequests(outside)
   if (requests.length === 0) return []
-  const [sent, acknowledged] = [indexes('invoke'), indexes('ok')]
-  const [named, isEntity] = [orderedRoutesOf(definition), entityNumbers(definition)]
+  const [sent, acknowledged] = [historyIndexes('invoke'), historyIndexes('ok')]
+  const [orderedRoutes, isEntity] = [orderedRoutesOf(definition), entityNumberTest(definition)]
   const steps = requests.flatMap(request => {
     const { id, route } = request
     const { entity, key } = entityOf(request, isEntity)
     const from = sent.get(id)
-    if (from === undefined || (key === '' && !named.includes(route))) return []
+    if (from === undefined || (key === '' && !orderedRoutes.includes(route))) return []
     return { entity, id, key, route, from, until: acknowledged.get(id) ?? Infinity }
   })
   steps.sort((a, b) => a.from - b.from)
   return [...groupBy(steps, ({ entity }) => entity).values()].filter(({ length }) => length > 1)
 }
 
-/** Matches a number of seven digits, with the rest of the word in which it stands. */
+/** Matches a number of seven digits, with the rest of the word that contains it. */
 const NUMBERED_WORD = /(?<![a-z\d-])(?:[a-z\d-]{0,60}?[a-z-])?(?<!\d\.)(\d{7})(?!\d)[a-z\d-]*/gi
 
 /**
@@ -92,13 +95,14 @@ const NUMBERED_WORD = /(?<![a-z\d-])(?:[a-z\d-]{0,60}?[a-z-])?(?<!\d\.)(\d{7})(?
  * entity into the fields that its requests share. A number that the user has written, such as a large amount in a
  * sample, names no entity.
  */
-function entityNumbers({ requests = [] }: WithFeeds): (number: number) => boolean {
+function entityNumberTest({ requests = [] }: WithFeeds): (number: number) => boolean {
   const samples = requests.flatMap(request => loadedSamplesOf(request)?.samples ?? [])
   const written = samples.flatMap(sample => [...fieldsOfSample(sample).values()]).join(' ')
   const mayShare = samples.length > 0 || requests.some(({ vary }) => vary)
   return number => mayShare && number >= FIRST_ENTITY && number <= SHARED_NUMBERS[2] && !hasNumber(written, number)
 }
 
+/** Returns the entity of a request: its explicit key, or else the first entity number in its body, path or headers. */
 function entityOf({ key, path, headers, body }: SentRequest, isEntity: (number: number) => boolean) {
   if (key !== undefined) return { entity: `key ${key}`, key }
   const words = [...[body, path, ...Object.values(headers)].join(' ').matchAll(NUMBERED_WORD)]

@@ -1,6 +1,7 @@
 /**
- * Checks that outputs without a key keep the records of one input key in one partition. Otherwise their readers get
- * these records in any order. A reference run cannot show this, because the service does the same without faults.
+ * Detects a service that loses the order of a key by producing records without a key. The outputs for one input key
+ * then go to different partitions, so their readers get them in any order. A reference run cannot show this, because
+ * the service does the same without faults.
  */
 import type { AllowedDamage } from '../../../../checkers/exceptions.ts'
 import { groupBy } from '../../../base/group-by.ts'
@@ -12,7 +13,7 @@ import type { ServiceFinding } from '../../service-finding.ts'
 import { idsIn, type SideEffect } from '../../side-effects.ts'
 import type { VariedFeed } from '../../variants/variation.ts'
 import type { OrderedStep, Sequence } from './ordered-steps.ts'
-import { wordsOf } from './key-order.ts'
+import { spacedWords } from './key-order.ts'
 
 /** Two records of one key whose outputs in a topic have no partition in common. */
 interface SplitKey {
@@ -29,7 +30,7 @@ export function checkSplitKeys(
   sequences: readonly Sequence[],
   isResult: (sink: string) => boolean,
 ) {
-  // The keys that a trial makes up for a feed say nothing about production. An entity that the user wrote has a key.
+  // Only a key that the user has defined counts, for a feed or an entity. Generated keys say nothing about production.
   const hasStatedKey = ([first]: Sequence): boolean => {
     const feed: VariedFeed = definition.feeds.find(({ name }) => name === first!.position!.topic)!
     if (feed.key !== undefined && !feed.hasDefaultKey) return true
@@ -39,33 +40,37 @@ export function checkSplitKeys(
   const all = [...groupBy(records, ({ sink }) => sink)].flatMap(([sink, outputs]) =>
     splitKeysIn(sink, outputs, sequences.filter(hasStatedKey)),
   )
-  const [named, isStated] = [orderedFeedsOf(definition).map(({ name }) => name), definition.conditions?.ordered]
+  const [orderedFeeds, isStated] = [orderedFeedsOf(definition).map(({ name }) => name), definition.conditions?.ordered]
   const fails = ({ earlier }: SplitKey): boolean =>
-    named.length > 0 ? named.includes(earlier.position!.topic) : isStated === true
+    orderedFeeds.length > 0 ? orderedFeeds.includes(earlier.position!.topic) : isStated === true
   const risky = isStated === false ? [] : all.filter(one => !fails(one))
   return {
     findings: all.filter(fails).map(findingOf),
-    risks: risky.length === 0 ? [] : [riskOf(risky, [...named, ...orderedRoutesOf(definition)])],
+    risks: risky.length === 0 ? [] : [riskOf(risky, [...orderedFeeds, ...orderedRoutesOf(definition)])],
   }
 }
 
 function splitKeysIn(sink: string, outputs: readonly SideEffect[], sequences: readonly Sequence[]): SplitKey[] {
-  const named = outputs.flatMap(({ text, position, fields }) =>
+  const outputsWithIds = outputs.flatMap(({ text, position, fields }) =>
     [...idsIn(text)].map(id => ({ id, partition: position!.partition, key: fields?.['key'] ?? null })),
   )
-  const byId = groupBy(named, ({ id }) => id)
+  const byId = groupBy(outputsWithIds, ({ id }) => id)
   return sequences.flatMap((sequence): SplitKey[] => {
-    // An output with an unrelated key is partitioned anew on purpose. A record's keyless outputs count before its keyed
-    // ones.
+    // A record's outputs without a key are compared, or else those whose key contains its own. An output with an
+    // unrelated key is repartitioned on purpose.
     const compared = new Map(
       sequence.map(({ id, key }) => {
         const byKey = groupBy(byId.get(id) ?? [], one => one.key)
-        return [id, byKey.get(null) ?? [...byKey].find(([own]) => wordsOf(String(own)).includes(wordsOf(key)))?.[1]]
+        return [
+          id,
+          byKey.get(null) ??
+            [...byKey].find(([outputKey]) => spacedWords(String(outputKey)).includes(spacedWords(key)))?.[1],
+        ]
       }),
     )
     const written = sequence.filter(({ id }) => compared.get(id))
-    for (const [at, later] of written.slice(1).entries()) {
-      const earlier = written[at]!
+    for (const [index, later] of written.slice(1).entries()) {
+      const earlier = written[index]!
       const [first, second] = [compared.get(earlier.id)!, compared.get(later.id)!]
       if (first[0]!.key !== null && second[0]!.key !== null) continue
       // A service that sends each record to every partition keeps their order.
@@ -91,11 +96,12 @@ function findingOf(split: SplitKey): ServiceFinding<'out-of-order'> {
   }
 }
 
-function riskOf(all: readonly SplitKey[], named: readonly string[]): AllowedDamage {
-  const ordered = [...new Set([...named, ...all.map(({ earlier }) => earlier.position!.topic)])]
+function riskOf(all: readonly SplitKey[], alreadyOrdered: readonly string[]): AllowedDamage {
+  const ordered = [...new Set([...alreadyOrdered, ...all.map(({ earlier }) => earlier.position!.topic)])]
   const amount = new Set(all.map(({ earlier }) => earlier.key)).size
   const cause = 'output-without-key'
   const text = `the order of ${count(amount, 'key')} is lost: records ${textOf(all[0]!)} (${cause})`
-  // The field `ordered` is refused if only an input variant repeats keys, so the condition is advised where possible.
-  return { limit: 'ordered', cause, ...(named.length > 0 && { ordered }), amount, text }
+  // The risk suggests the condition `ordered` where possible, because the option `ordered` is refused if only an input
+  // variant repeats keys.
+  return { limit: 'ordered', cause, ...(alreadyOrdered.length > 0 && { ordered }), amount, text }
 }

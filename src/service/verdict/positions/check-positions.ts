@@ -1,11 +1,12 @@
 /**
- * Asks of each record that a consumer has skipped or got again whether the trial has a reason for it. What has none is
- * a risk, even if the results are right or duplicates are allowed.
+ * Checks the positions of a service's consumers. Each record that a consumer has skipped or got again needs a reason,
+ * such as a crash or a failed commit. Without one it is a risk, even if the results are right or duplicates are
+ * allowed.
  *
  * For example, a process handles the offsets 0 to 4 of orders-0, and its successor gets them again.
- * - If it was killed before its next commit, or that commit failed, there is a reason.
- * - If its next commit named only orders-1, there is none: omitted-partitions.ts.
- * - If the successor has a new group id, there is none, unless it writes nothing for them: reread-records.ts.
+ * 1. The process was killed before its next commit, or that commit failed. That is a reason.
+ * 2. Its next commit named only orders-1. That is a risk (omitted-partitions.ts).
+ * 3. The successor has a new group id. That is a risk if it repeats their writes (reread-records.ts).
  */
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
@@ -29,7 +30,7 @@ import { repeatedRecords, whyRewound } from './reread-records.ts'
 
 type Definition = Pick<ResolvedService, 'feeds' | 'allowed' | 'defaultCheck'>
 
-/** Returns what lacks a reason in a trial with feeds or requests, and the `explainer` of its findings. */
+/** Returns the skips and redeliveries that have no reason, and a function that adds their causes to findings. */
 export function checkPositions(
   definition: Definition,
   trial: RunToCheck,
@@ -59,6 +60,7 @@ export function consumerRunOf(
   }
 }
 
+/** Counts the records that a consumer has skipped by starting at the end of a partition. */
 export function unexplainedSkips({ feeds, allowed, defaultCheck }: Definition, run: ConsumerRun): readonly Damage[] {
   if (allowed.includes(SKIPPED_BY_NEW_GROUP)) return []
   // The default check reports each record of these feeds that lacks its result.
@@ -70,6 +72,7 @@ export function unexplainedSkips({ feeds, allowed, defaultCheck }: Definition, r
   )
 }
 
+/** Counts the records that were left uncommitted or handled again, although no fault explains that. */
 export function unexplainedRereads({ allowed }: Definition, run: ConsumerRun): readonly Damage[] {
   const all = run.account.readings.flatMap(one =>
     [omittedRecords(run, one) ?? [], repeatedRecords(run, one) ?? []].flat(),
@@ -82,7 +85,7 @@ export function unexplainedRereads({ allowed }: Definition, run: ConsumerRun): r
   )
 }
 
-const HARMS: Readonly<Record<AccountEvidence['cause'], string>> = {
+const CONSEQUENCES: Readonly<Record<AccountEvidence['cause'], string>> = {
   'begins-at-end': 'skipped',
   'commit-omits-partition': 'handled and not committed',
   'new-group-id': 'handled again',
@@ -90,26 +93,29 @@ const HARMS: Readonly<Record<AccountEvidence['cause'], string>> = {
   'seeks-back': 'handled again',
 }
 
+/** Returns one entry for each cause, with the first such record as its example. */
 function damageOf(limit: Damage['limit'], all: readonly UnexplainedRecords[]): readonly Damage[] {
-  return [...groupBy(all, ({ cause }) => cause)].map(([cause, same]) => {
-    const { partition, records, ...account } = same[0]!
-    const amount = new Set(same.flatMap(one => one.records.map(({ offset }) => `${one.partition} ${offset}`))).size
+  return [...groupBy(all, ({ cause }) => cause)].map(([cause, ofCause]) => {
+    const { partition, records, ...account } = ofCause[0]!
+    const amount = new Set(ofCause.flatMap(one => one.records.map(({ offset }) => `${one.partition} ${offset}`))).size
     const why = account.text[0]!.toLowerCase() + account.text.slice(1)
     const where = account.source === null ? cause : `${cause}, ${account.source}`
-    const text = `${count(amount, 'record')} ${amount === 1 ? 'was' : 'were'} ${HARMS[cause]}: ${why} (${where})`
+    const text = `${count(amount, 'record')} ${amount === 1 ? 'was' : 'were'} ${CONSEQUENCES[cause]}: ${why} (${where})`
     const [topic, { offset, value = null }, id] = [topicOf(partition), records[0]!, idOf(records[0]!)]
     const record = { topic, partition: Number(partition.slice(topic.length + 1)), offset, value }
     return { limit, cause, amount, text, account, step: id === undefined ? undefined : { id, record } }
   })
 }
 
-/** Returns a function that adds to a finding about a skipped or repeated record what the account shows about it. */
+/**
+ * Returns a function that adds to a finding why the consumer skipped or repeated its record, if the commits show it.
+ */
 export function findingExplainer(run: ConsumerRun): (finding: UserFinding) => UserFinding {
   const omitted = new Map<string, readonly UnexplainedRecords[]>()
-  const whyAgain = (partition: string, offset: number): AccountEvidence | undefined => {
+  const whyRedelivered = (partition: string, offset: number): AccountEvidence | undefined => {
     const readings = run.account.readingsOf(partition)
-    const [, ...again] = readings.filter(one => deliveredAt(one, offset) !== undefined)
-    if (again.length === 0) return undefined
+    const [, ...redeliveries] = readings.filter(one => deliveredAt(one, offset) !== undefined)
+    if (redeliveries.length === 0) return undefined
     if (!omitted.has(partition))
       omitted.set(
         partition,
@@ -117,8 +123,9 @@ export function findingExplainer(run: ConsumerRun): (finding: UserFinding) => Us
       )
     const omission = omitted
       .get(partition)!
-      .find(({ records, time }) => time < again.at(-1)!.beganAt && records.some(one => one.offset === offset))
-    if (omission === undefined) return again.map(one => whyRewound(run, one)).find(one => one?.cause === 'new-group-id')
+      .find(({ records, time }) => time < redeliveries.at(-1)!.beganAt && records.some(one => one.offset === offset))
+    if (omission === undefined)
+      return redeliveries.map(one => whyRewound(run, one)).find(one => one?.cause === 'new-group-id')
     const { partition: _name, records: _records, ...account } = omission
     return account
   }
@@ -127,7 +134,7 @@ export function findingExplainer(run: ConsumerRun): (finding: UserFinding) => Us
     if (record === undefined) return finding
     const partition = partitionName(record.topic, record.partition)
     if (finding.anomaly === 'handled-twice' || finding.anomaly === 'never-commits') {
-      const account = whyAgain(partition, record.offset)
+      const account = whyRedelivered(partition, record.offset)
       return account === undefined ? finding : { ...finding, evidence: { ...evidence, account } }
     }
     const start = run.account.readingsOf(partition).find(({ reset, from }) => reset && from === evidence.beganAt)

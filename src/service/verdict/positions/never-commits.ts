@@ -14,6 +14,10 @@ import type { DefaultVerdict } from '../default-verdict.ts'
 import { withAnomaly } from '../ids/id-findings.ts'
 import { STORE_OFFSET_US } from './reread-records.ts'
 
+/**
+ * Returns one finding if a process has started a partition from its beginning, and has repeated its first record and at
+ * least one more, although an earlier process had finished them.
+ */
 export function findNeverCommits(
   verdict: Pick<DefaultVerdict, 'findings' | 'acceptedRepeats'>,
   { account, shapes }: Pick<ServiceTraffic, 'account' | 'shapes'>,
@@ -28,19 +32,20 @@ export function findNeverCommits(
   const delayUs = postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? 0 : STORE_OFFSET_US
   for (const reading of account.readings.filter(({ isAtLogStart }) => isAtLogStart)) {
     const { partition } = reading
-    const end = Math.max(0, ...account.readingsOf(partition).map(one => passedBefore(reading, one, delayUs)))
+    const end = Math.max(0, ...account.readingsOf(partition).map(one => offsetReachedBefore(reading, one, delayUs)))
     const repeated = new Map(
       findings.flatMap(finding => {
         const record = finding.anomaly === 'handled-twice' ? finding.records?.[0] : undefined
-        const isOwn = record && partitionName(record.topic, record.partition) === partition && record.offset < end
-        return isOwn ? [[record.offset, finding] as const] : []
+        const wasDoneBefore =
+          record && partitionName(record.topic, record.partition) === partition && record.offset < end
+        return wasDoneBefore ? [[record.offset, finding] as const] : []
       }),
     )
     const first = repeated.get(shapes.nextRecord(partition, 0))
     if (first === undefined || repeated.size < 2) continue
     const because =
-      `No process ever asked to commit an offset, and one began ${partition} anew: ${repeated.size} records that were ` +
-      'long done were handled again. So each restart and each rebalance repeats all that the topic holds.'
+      `No process ever asked to commit an offset, and one began ${partition} anew: ${repeated.size} records that ` +
+      'were long done were handled again. So each restart and each rebalance repeats all that the topic holds.'
     return [withAnomaly(first, 'never-commits', because)]
   }
   return []
@@ -53,8 +58,10 @@ const keepsOffsets = (account: ConsumerAccount): boolean =>
     one => !one.isAtLogStart && account.readingsOf(one.partition).find(({ reader }) => reader === one.reader) === one,
   )
 
-/** The offset that `earlier` had reached `delayUs` before its last fetch, when `reading` began. */
-function passedBefore({ beganAt }: Reading, earlier: Reading, delayUs: number): number {
+/**
+ * Returns the offset that `earlier` had reached `delayUs` before it stopped fetching, or before the new reading began.
+ */
+function offsetReachedBefore({ beganAt }: Reading, earlier: Reading, delayUs: number): number {
   const until = Math.min(beganAt, earlier.fetchedAt) - delayUs
   return earlier.positions.findLast(({ time }) => time <= until)?.offset ?? 0
 }

@@ -7,6 +7,7 @@ import type { UserFinding } from '../../../../workloads/user/scripts/finished-tr
 import { partitionName } from '../../../base/partition-name.ts'
 import { withAnomaly } from '../ids/id-findings.ts'
 
+/** Returns the first duplicate that such a commit explains, under the anomaly `commit-off-by-one`. */
 export function findOffByOne(findings: readonly UserFinding[], commits: OwnOffsetCommits): readonly UserFinding[] {
   for (const duplicate of findings) {
     const record = duplicate.anomaly === 'handled-twice' ? duplicate.records?.[0] : undefined

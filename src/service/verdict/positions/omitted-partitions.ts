@@ -1,6 +1,11 @@
 /**
- * Finds records that a process had finished, and then left out of its commits. No crash or rebalance is a reason to
- * deliver them again, because they came after a commit that should have covered them.
+ * Finds records that a process had finished, and then left out of its commits. A later crash or rebalance does not
+ * excuse their redelivery, because an earlier commit should have covered them.
+ *
+ * For example, a process handles a record of orders-0 and one of orders-1, and then commits only orders-1.
+ * 1. It goes on fetching for 20 seconds, and never commits orders-0. The record was omitted.
+ * 2. It is killed two seconds after the write, and no fault has delayed its handler. The record was omitted.
+ * 3. It is killed right after the write. Its handler may not have returned yet, so that is no omission.
  */
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { type Commit, endOf, type Reading } from '../../traffic/consumer-account.ts'
@@ -18,17 +23,17 @@ import {
 } from './consumer-run.ts'
 
 /** A handler returns within this time after its last write, if no fault or condition delays the response. */
-const RETURNS_US = msToUs(1_000)
-/** At the end of a trial nothing is in progress, and this is longer than the usual intervals between commits. */
-const RESTS_US = msToUs(20_000)
+const HANDLER_RETURN_US = msToUs(1_000)
+/** A process that has fetched for this long after a record is idle. That is longer than the usual commit intervals. */
+const IDLE_US = msToUs(20_000)
 
 export function omittedRecords(run: ConsumerRun, reading: Reading): UnexplainedRecords | undefined {
   const { reader, partition, group } = reading
   if (!hasSingleGroup(reading)) return undefined
   const commits = commitsDuring(run, reading)
-  const asked = commits.reduce((most, { offsets }) => Math.max(most, offsets.get(partition) ?? 0), reading.from)
+  const committedUpTo = commits.reduce((most, { offsets }) => Math.max(most, offsets.get(partition) ?? 0), reading.from)
   // A service need not commit a record that it ignores.
-  const records = recordsIn(run, partition, asked, endOf(reading)).filter(record =>
+  const records = recordsIn(run, partition, committedUpTo, endOf(reading)).filter(record =>
     idOf(record) === undefined
       ? !run.feeds.includes(topicOf(partition))
       : writesForRecord(run, partition, record).length > 0,
@@ -37,27 +42,27 @@ export function omittedRecords(run: ConsumerRun, reading: Reading): UnexplainedR
   const [first] = records
   if (first === undefined) return undefined
   const [since, until] = [deliveredAt(reading, first.offset)!, ownedUntil(run, reading)]
-  const work = writesForRecord(run, partition, first)
-  const own = work.filter(({ time }) => time >= since && time <= until)
-  const doneAt = idOf(first) === undefined ? since : own.at(-1)?.time
+  const allWrites = writesForRecord(run, partition, first)
+  const ownWrites = allWrites.filter(({ time }) => time >= since && time <= until)
+  const doneAt = idOf(first) === undefined ? since : ownWrites.at(-1)?.time
   if (doneAt === undefined) return undefined
-  const later = commits.filter(({ time }) => time >= doneAt)
-  if (later.some(({ offsets }) => offsets.has(partition))) return undefined
+  const laterCommits = commits.filter(({ time }) => time >= doneAt)
+  if (laterCommits.some(({ offsets }) => offsets.has(partition))) return undefined
   // Another topic of the group may be a table, which is read from its start on purpose.
-  const commit = later.find(
+  const commit = laterCommits.find(
     ({ offsets, isStored, time }) =>
       isStored &&
       [...offsets.keys()].some(name => topicOf(name) === topicOf(partition)) &&
       hasToCommit(run, reading, first.offset, time),
   )
   if (commit === undefined || reading.positions.at(-1)!.offset <= first.offset) return undefined
-  const isLeft = successorOf(run, reading) === undefined && reading.fetchedAt - doneAt >= RESTS_US
+  const staysUncommitted = successorOf(run, reading) === undefined && reading.fetchedAt - doneAt >= IDLE_US
   const wasFinished =
-    own.length > 0 &&
-    work.every(({ sink }) => own.some(write => write.sink === sink)) &&
-    until - doneAt >= RETURNS_US + run.latencyUs &&
+    ownWrites.length > 0 &&
+    allWrites.every(({ sink }) => ownWrites.some(write => write.sink === sink)) &&
+    until - doneAt >= HANDLER_RETURN_US + run.latencyUs &&
     !hasFaultDuring(run, since, commit.time)
-  if (!isLeft && !wasFinished) return undefined
+  if (!staysUncommitted && !wasFinished) return undefined
   const text =
     `Group ${group} had handled offset ${first.offset} of ${partition}, and ` +
     `its later commits omitted this partition, although they succeeded for ${[...commit.offsets.keys()].join(', ')}`
@@ -73,11 +78,11 @@ function hasToCommit({ account }: ConsumerRun, reading: Reading, offset: number,
   return !account.isReassigned(reading, at) && !account.membersOf(reading.group).some(one => one.commits.some(covers))
 }
 
-/** They include those after the loss of the partition, which the coordinator has refused. */
+/** Returns the process's commits until its next reading of the partition, including those that Kafka has refused. */
 function commitsDuring({ account }: ConsumerRun, reading: Reading): readonly Commit[] {
   const { reader, partition, group, beganAt } = reading
-  const own = account.readingsOf(partition).filter(one => one.reader === reader)
-  const until = own[own.indexOf(reading) + 1]?.beganAt ?? Infinity
+  const ofProcess = account.readingsOf(partition).filter(one => one.reader === reader)
+  const until = ofProcess[ofProcess.indexOf(reading) + 1]?.beganAt ?? Infinity
   return reader.commits.filter(one => one.group === group && one.time >= beganAt && one.time <= until)
 }
 

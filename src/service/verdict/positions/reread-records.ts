@@ -1,6 +1,7 @@
 /**
- * Finds readings that begin before the place that their program had reached, for another reason than a missing commit.
- * Such a reading is harmless if it only rebuilds the memory of a process, so it counts only if it repeats writes.
+ * Finds records that a program reads again for another reason than a missing commit: it seeks back, has a new group id
+ * at each start, or never commits. That is harmless if it only rebuilds the memory of a process, so it counts only if
+ * writes are repeated. A `Reading` is what one process reads of one partition until its position jumps.
  */
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
 import type { LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
@@ -19,19 +20,19 @@ import {
   writesForRecord,
 } from './consumer-run.ts'
 
-/** A process that stores its position elsewhere has done so within this time after its work. */
+/** A process that stores its offsets outside Kafka has done so within this time after its work. */
 export const STORE_OFFSET_US = msToUs(10_000)
 /** A write that follows a delivery by more than this may come from a timer. */
-const PROMPT_US = msToUs(10_000)
+const MAX_HANDLING_US = msToUs(10_000)
 
 const writesFor = (run: ConsumerRun, partition: string, record: LoggedRecord) =>
   run.writesByContent?.(topicOf(partition), record) ?? writesForRecord(run, partition, record)
 
-const hasOwnGroup = ({ account }: ConsumerRun, { group }: Reading): boolean => account.membersOf(group).length === 1
+const isOnlyMember = ({ account }: ConsumerRun, { group }: Reading): boolean => account.membersOf(group).length === 1
 
 /** Whether another process of the program has read the partition before, and each of the two has a group to itself. */
 export const hasNewGroup = (run: ConsumerRun, reading: Reading): boolean =>
-  hasOwnGroup(run, reading) &&
+  isOnlyMember(run, reading) &&
   run.account
     .readingsOf(reading.partition)
     .some(
@@ -39,29 +40,34 @@ export const hasNewGroup = (run: ConsumerRun, reading: Reading): boolean =>
         one.beganAt <= reading.beganAt &&
         one.reader !== reading.reader &&
         one.reader.program === reading.reader.program &&
-        hasOwnGroup(run, one),
+        isOnlyMember(run, one),
     )
 
-/** Returns undefined if the group's offset explains where the reading begins. */
+/**
+ * Returns why the reading starts at an earlier offset than it should, or undefined if the group's offset explains it.
+ */
 export function whyRewound(run: ConsumerRun, reading: Reading): AccountEvidence | undefined {
   const { reader, partition, group, from, committed = -1, beganAt: time } = reading
   if (!hasSingleGroup(reading)) return undefined
-  const at = { host: reader.host, time, source: null }
+  const common = { host: reader.host, time, source: null }
   if (from < committed) {
     const text = `Group ${group} went back to offset ${from} of ${partition}, behind its commit of ${committed}`
-    return { ...at, cause: 'seeks-back', text }
+    return { ...common, cause: 'seeks-back', text }
   }
   if (!reading.isAtLogStart) return undefined
   if (hasNewGroup(run, reading)) {
     const text = `Each process has a new group id, so each start reads the whole of ${partition} again`
-    return { ...at, cause: 'new-group-id', text, source: reader.lines.get(`create ${group}`) ?? null }
+    return { ...common, cause: 'new-group-id', text, source: reader.lines.get(`create ${group}`) ?? null }
   }
   // A fault can stop a correct service before its first commit, so the trial alone is no proof.
   if (run.usuallyCommits || run.account.hasCommits) return undefined
   const text = `No process ever asked to commit an offset, so each start reads the whole of ${partition} again`
-  return { ...at, cause: 'never-commits', text }
+  return { ...common, cause: 'never-commits', text }
 }
 
+/**
+ * Returns the records that an earlier process had long finished, if this reading has repeated the writes of them all.
+ */
 export function repeatedRecords(run: ConsumerRun, reading: Reading): UnexplainedRecords | undefined {
   const why = whyRewound(run, reading)
   if (why === undefined) return undefined
@@ -79,16 +85,24 @@ export function repeatedRecords(run: ConsumerRun, reading: Reading): Unexplained
   return records.length >= 2 && records.length === done.length ? { ...why, partition, records } : undefined
 }
 
+/** Whether this reading has written the record to a sink again. Each write must follow a delivery closely. */
 function isRepeatedBy(run: ConsumerRun, reading: Reading, record: LoggedRecord): boolean {
-  const holders = run.account.readingsOf(reading.partition).filter(one => deliveredAt(one, record.offset) !== undefined)
-  const others = holders.filter(one => !hasSingleGroup(one) || (one.group !== reading.group && !hasOwnGroup(run, one)))
+  const deliveringReadings = run.account
+    .readingsOf(reading.partition)
+    .filter(one => deliveredAt(one, record.offset) !== undefined)
+  const others = deliveringReadings.filter(
+    one => !hasSingleGroup(one) || (one.group !== reading.group && !isOnlyMember(run, one)),
+  )
   // The writes may come from another group, which has got the record again after a crash.
   if ([...groupBy(others, ({ reader }) => reader.program).values()].some(({ length }) => length > 1)) return false
-  const [since, times] = [deliveredAt(reading, record.offset)!, holders.map(one => deliveredAt(one, record.offset)!)]
+  const [since, times] = [
+    deliveredAt(reading, record.offset)!,
+    deliveringReadings.map(one => deliveredAt(one, record.offset)!),
+  ]
   return [...groupBy(writesFor(run, reading.partition, record), ({ sink }) => sink).values()].some(
     writes =>
       writes[0]!.time < since &&
-      writes.some(({ time }) => time >= since && time - since <= PROMPT_US) &&
-      writes.every(({ time }) => times.some(delivery => time >= delivery && time - delivery <= PROMPT_US)),
+      writes.some(({ time }) => time >= since && time - since <= MAX_HANDLING_US) &&
+      writes.every(({ time }) => times.some(delivery => time >= delivery && time - delivery <= MAX_HANDLING_US)),
   )
 }

@@ -1,7 +1,7 @@
 /**
- * Finds the work for the records of generated operations, which have no ids. A call or a produced record is work for a
- * record if it has a word that only this record of the topic has, and no such word of another record. One that names
- * several records may be a snapshot of the process's memory.
+ * Finds the writes that belong to a record without an id, such as one of a generated operation, by their content. A
+ * call or a produced record belongs to a record if it has a word that only this record of the topic has, and no such
+ * word of another record. One that names several records may be a snapshot of the process's memory.
  */
 import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { DRAINED_LOG, type LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
@@ -16,7 +16,7 @@ interface Write {
   readonly text: string
 }
 
-/** A shorter word, such as a small amount, may stand in any write. */
+/** A shorter word, such as a small amount, may occur in any write by coincidence. */
 const WORDS = /[\p{L}\p{N}]{3,}/gu
 
 const wordsOf = (text: string): readonly string[] => [...new Set(text.match(WORDS))]
@@ -27,21 +27,22 @@ const textOf = ({ key, value, headers = {} }: LoggedRecord): string => [key, val
 export function writesByContent(outside: ReadonlyOutside): (topic: string, record: LoggedRecord) => readonly Write[] {
   const byTopic = new Map<string, ReadonlyMap<LoggedRecord | undefined, readonly Write[]>>()
   return (topic, record) => {
-    if (!byTopic.has(topic)) byTopic.set(topic, workByRecord(outside, topic))
+    if (!byTopic.has(topic)) byTopic.set(topic, writesByRecord(outside, topic))
     return byTopic.get(topic)!.get(record) ?? []
   }
 }
 
-function workByRecord(outside: ReadonlyOutside, topic: string) {
-  const owners = new Map<string, LoggedRecord | undefined>()
+function writesByRecord(outside: ReadonlyOutside, topic: string) {
+  // A word that several records share maps to undefined.
+  const recordOfWord = new Map<string, LoggedRecord | undefined>()
   for (const [partition, records] of Object.entries(DRAINED_LOG.in(outside).records))
     for (const record of partition.replace(/-\d+$/, '') === topic ? records : [])
-      for (const word of wordsOf(textOf(record))) owners.set(word, owners.has(word) ? undefined : record)
+      for (const word of wordsOf(textOf(record))) recordOfWord.set(word, recordOfWord.has(word) ? undefined : record)
   return groupBy(
     writesIn(outside).filter(({ sink }) => sink !== `topic ${topic}`),
     ({ text }) => {
-      const named = new Set(wordsOf(text).flatMap(word => owners.get(word) ?? []))
-      return named.size === 1 ? [...named][0] : undefined
+      const mentioned = new Set(wordsOf(text).flatMap(word => recordOfWord.get(word) ?? []))
+      return mentioned.size === 1 ? [...mentioned][0] : undefined
     },
   )
 }

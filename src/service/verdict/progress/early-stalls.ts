@@ -1,6 +1,7 @@
 /**
- * Finds a consumer that has died early. Within one trial it looks like one that has loaded a table, but the baseline
- * shows that its program follows the topic. The trial has not waited for it, so it is repeated with that wait.
+ * Detects a consumer that stopped reading a topic early in a trial. Within that trial it looks like one that loads a
+ * table at its start and then leaves the topic, so the trial has not waited for it. If the baseline shows that its
+ * program keeps reading the topic, the trial is repeated with that wait.
  */
 import type { ControlRuns, RunToCheck } from '../../../../workloads/contract.ts'
 import { OutsideKey } from '../../../../workloads/outside.ts'
@@ -13,6 +14,7 @@ import { noProgress } from './no-progress.ts'
 
 type Stalls = readonly ServiceFinding<'no-progress'>[]
 
+/** Passes the findings to the verdict, which cannot await the runs that they need. */
 export const EARLY_STALLS = new OutsideKey<Stalls>('service-early-stalls', () => [])
 
 export async function earlyStalls(
@@ -21,14 +23,14 @@ export async function earlyStalls(
   runs: Pick<ControlRuns, 'again'>,
   baseline: () => Promise<RunObservation>,
 ): Promise<Stalls> {
-  const left = TRAFFIC.in(outside)?.loadedTopics?.outcome.left ?? []
-  if (isStuck || left.length === 0) return []
+  const abandoned = TRAFFIC.in(outside)?.loadedTopics?.outcome.left ?? []
+  if (isStuck || abandoned.length === 0) return []
   const { followedTopics = [] } = await baseline()
-  const due = followedTopics.filter(one =>
-    left.some(({ program, topic }) => one.program === program && one.topic === topic),
+  const mustFollow = followedTopics.filter(one =>
+    abandoned.some(({ program, topic }) => one.program === program && one.topic === topic),
   )
-  if (due.length === 0) return []
-  const repeated = (await runs.again(MUST_FOLLOW.given(due))).outside
+  if (mustFollow.length === 0) return []
+  const repeated = (await runs.again(MUST_FOLLOW.given(mustFollow))).outside
   const traffic = TRAFFIC.in(repeated)
   return traffic?.neverRead?.length ? [noProgress(traffic, SERVICE_ACTIVITY.in(repeated))] : []
 }

@@ -9,9 +9,9 @@ import { SERVICE_ACTIVITY } from '../../service-activity.ts'
 
 export function neverStarted(run: RunObservation, baseline: ServiceBaseline, { facts, outside }: RunToCheck): boolean {
   const { startWithoutKafka, startWithoutDatabase, lateTopics } = facts.conditions
-  const wasHarder = (startWithoutKafka ?? startWithoutDatabase ?? lateTopics) !== undefined
-  const isRefused = SERVICE_ACTIVITY.in(outside).refusal !== undefined
+  const hadHardStart = (startWithoutKafka ?? startWithoutDatabase ?? lateTopics) !== undefined
+  const isUnsupported = SERVICE_ACTIVITY.in(outside).refusal !== undefined
   // Real processes get conditions only after they have worked without them.
   const isStuck = (baseline.gotInput && run.isStuck) || run.realTime?.stall?.evidence !== undefined
-  return wasHarder && !isRefused && !run.gotInput && isStuck
+  return hadHardStart && !isUnsupported && !run.gotInput && isStuck
 }

@@ -7,18 +7,14 @@ import { type ServiceTraffic } from '../../traffic/service-traffic.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import type { ServiceComparison } from '../comparison.ts'
 
+/** Reports a simulated service that has left records unread, keeps exiting, or never finishes a rebalance. */
 export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): ServiceFinding<'no-progress'> {
   const neverRead = (traffic.neverRead ?? []).map(({ text }) => text)
   const { failedPrograms, lastOutput } = activity
   const { livelock } = traffic
   return {
     anomaly: 'no-progress',
-    title:
-      neverRead.length > 0
-        ? `The services never read all records of ${neverRead.join(', ')}.`
-        : failedPrograms.length > 0
-          ? `The services did not stay up: all processes of ${failedPrograms.join(' and ')} ended with an error.`
-          : 'The group of the services was still in a rebalance when their time was over.',
+    title: stallTitle(neverRead, failedPrograms),
     because:
       livelock === undefined
         ? `All faults had ended, and the cluster worked; however, ${lastOutput}.`
@@ -32,7 +28,14 @@ export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): 
   }
 }
 
-const BECAUSE: Readonly<Record<StallEvidence, string>> = {
+function stallTitle(neverRead: readonly string[], failedPrograms: readonly string[]): string {
+  if (neverRead.length > 0) return `The services never read all records of ${neverRead.join(', ')}.`
+  if (failedPrograms.length > 0)
+    return `The services did not stay up: all processes of ${failedPrograms.join(' and ')} ended with an error.`
+  return 'The group of the services was still in a rebalance when their time was over.'
+}
+
+const STALL_REASONS: Readonly<Record<StallEvidence, string>> = {
   'stopped-fetching': 'the process runs, and its consumer sends no more requests',
   'repeats-error': 'the service keeps getting the same error',
   'repeats-batch': 'its batch outlasts a timeout of the group, so the service repeats it and never commits it',
@@ -40,20 +43,23 @@ const BECAUSE: Readonly<Record<StallEvidence, string>> = {
   'recovery-time': 'the service has not recovered within its `recoveryMs`',
 }
 
-/** A stall without evidence is no failure. Its finding then only tells the report which step to show. */
+/**
+ * Reports the step at which a real process has stalled. A stall without evidence is no failure, and its finding only
+ * tells the report which step to show.
+ */
 export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
   const { id, partition, offset, waitedMs, evidence, isRequest, refusal } = stall
   const unread = partition === undefined || offset === undefined ? [] : [{ partition, offset }]
   const where = unread.length === 0 ? '' : `, at offset ${offset} of ${partition},`
-  const fate = refusal === undefined ? 'still waits' : `has ended with ${refusal}`
-  const what = isRequest === true ? `it has not accepted request ${id}` : `record ${id}${where} ${fate}`
+  const state = refusal === undefined ? 'still waits' : `has ended with ${refusal}`
+  const what = isRequest === true ? `it has not accepted request ${id}` : `record ${id}${where} ${state}`
   return {
     anomaly: 'no-progress',
     title: `The service made no progress for ${timeSpan(waitedMs)}: ${what}.`,
     because:
       evidence === undefined
         ? 'All faults had ended. That is a failure only if `recoveryMs` limits the time for a recovery.'
-        : `All faults had ended, and the cluster worked; however, ${BECAUSE[evidence]}.`,
+        : `All faults had ended, and the cluster worked; however, ${STALL_REASONS[evidence]}.`,
     evidence: { id, neverRead: [], unread, failedPrograms: [], stall: { ...stall } },
   }
 }

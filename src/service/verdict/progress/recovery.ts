@@ -29,8 +29,10 @@ import type { IdExceptions } from '../comparison.ts'
 import type { DefaultVerdict } from '../default-verdict.ts'
 import { apiOf } from '../../api/service-api.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
+import type { Stall } from '../../../../checkers/stall.ts'
+import type { Mutable } from '../../../base/mutable.ts'
 
-/** What a service has done with a step. */
+/** Records whether the service has accepted or refused one step. */
 export interface Attempt {
   readonly id: number
   /** The step's route, its topic, or its name in `entities`. */
@@ -59,9 +61,10 @@ export interface RecoveryVerdict {
 
 export const NO_RECOVERY_PROBLEM: RecoveryVerdict = { findings: [], warnings: [] }
 
-/** Only simulated trials set this verdict. */
+/** Passes the result of the recovery check to the verdict. Only simulated trials set it. */
 export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () => NO_RECOVERY_PROBLEM)
 
+/** Adds the findings, warnings, risks and unknown reason of the recovery check to a verdict. */
 export function withRecovery(
   verdict: DefaultVerdict,
   definition: ResolvedService,
@@ -87,7 +90,7 @@ export function attemptsIn(
   { lateDeadLetters = {} }: IdExceptions = {},
 ): readonly Attempt[] {
   const steps = checkIds(run, { baseline, exceptions: { lateDeadLetters } }, new Sinks(definition, baseline))
-  const unheard = history.flatMap(({ f, error, value, time }): readonly Attempt[] => {
+  const withoutListener = history.flatMap(({ f, error, value, time }): readonly Attempt[] => {
     if (f !== 'request' || error !== NO_LISTENER) return []
     const [kind, id] = value as readonly [string, number]
     if (definition.api?.operations[kind] !== undefined) return []
@@ -97,20 +100,24 @@ export function attemptsIn(
   })
   const api = apiOf(definition)
   const writes = api?.functions.filter(f => !api.isRead(f)) ?? []
-  const own = steps.flatMap(step =>
+  const received = steps.flatMap(step =>
     step.request && writes.includes(step.source) ? attemptOfWrite(step) : (attemptOf(step, baseline) ?? []),
   )
-  return [...own, ...unheard].sort((a, b) => a.time - b.time)
+  return [...received, ...withoutListener].sort((a, b) => a.time - b.time)
 }
 
-/** A write of an API may rightly fail, as a compare-and-set does. Only a status that asks for a retry is a refusal. */
+/**
+ * A write of an API may fail in a correct service, as a compare-and-set does. Only a status that asks for a retry is a
+ * refusal.
+ */
 function attemptOfWrite({ id, source: kind, request, deliveries }: CheckedStep): Attempt {
-  const { host: place, response, error } = request!
+  const { host: receiver, response, error } = request!
   const isAccepted = response !== undefined && response.status < 500 && response.status !== 429
   const refusal = isAccepted ? undefined : response ? `status ${response.status}` : `no response (${error})`
-  return { id, kind, receiver: place, isRequest: true, time: deliveries[0]!, isAccepted, refusal }
+  return { id, kind, receiver, isRequest: true, time: deliveries[0]!, isAccepted, refusal }
 }
 
+/** Returns undefined for a step that needs no result, since it says nothing about recovery. */
 function attemptOf(step: CheckedStep, { usedBy }: ServiceBaseline): Attempt | undefined {
   const { id, source, kind = source, request, record, deliveries, outcome, isAcknowledged } = step
   if (step.checks !== 'all') return undefined
@@ -124,52 +131,73 @@ function attemptOf(step: CheckedStep, { usedBy }: ServiceBaseline): Attempt | un
   }
   if (record === undefined || !(step.isRequired || step.isWaiting)) return undefined
   const isUnfinished = step.isWaiting === true || (outcome === 'lost' && source in usedBy)
-  const place = partitionName(record.topic, record.partition)
-  return { ...common, receiver: place, isAccepted: deadLetter === undefined && !isUnfinished, refusal: deadLetter }
+  const receiver = partitionName(record.topic, record.partition)
+  return { ...common, receiver, isAccepted: deadLetter === undefined && !isUnfinished, refusal: deadLetter }
 }
 
-const byTarget = (attempts: readonly Attempt[]) => [...groupBy(attempts, one => `${one.kind} ${one.receiver}`).values()]
+const byKindAndReceiver = (attempts: readonly Attempt[]) => [
+  ...groupBy(attempts, one => `${one.kind} ${one.receiver}`).values(),
+]
 
-const clears = (accepted: Attempt, { kind, receiver: place = accepted.receiver }: Attempt): boolean =>
-  accepted.isAccepted && accepted.kind === kind && accepted.receiver === place
+/**
+ * Whether the first attempt was accepted, and has the kind and receiver of the second. If no instance listened for the
+ * second, any instance counts.
+ */
+const provesRecovery = (accepted: Attempt, { kind, receiver = accepted.receiver }: Attempt): boolean =>
+  accepted.isAccepted && accepted.kind === kind && accepted.receiver === receiver
 
 /**
  * Returns, for each instance or partition, the first of the refusals after which it has accepted no step of that kind.
- * @param usual the baseline's attempts. The input explains as many consecutive equal refusals as the baseline has.
+ * @param withoutFaults the baseline's attempts. A streak of refusals that is no longer than one in the baseline is put
+ * down to invalid input.
  */
-export function lastingRefusals(attempts: readonly Attempt[], usual: readonly Attempt[] = []): readonly Attempt[] {
+export function lastingRefusals(
+  attempts: readonly Attempt[],
+  withoutFaults: readonly Attempt[] = [],
+): readonly Attempt[] {
   const lasting = attempts.filter(
-    (one, at) => one.refusal !== undefined && attempts.findLastIndex(later => clears(later, one)) < at,
+    (one, index) => one.refusal !== undefined && attempts.findLastIndex(later => provesRecovery(later, one)) < index,
   )
-  const longestRow = ({ kind, refusal }: Attempt): number => {
+  const longestStreak = ({ kind, refusal }: Attempt): number => {
     let [longest, length] = [0, 0]
-    for (const one of usual.filter(other => other.kind === kind))
+    for (const one of withoutFaults.filter(other => other.kind === kind))
       longest = Math.max(longest, (length = one.refusal === refusal ? length + 1 : 0))
     return longest
   }
-  return byTarget(lasting).flatMap(own => (own.some(one => own.length > longestRow(one)) ? own[0]! : []))
+  return byKindAndReceiver(lasting).flatMap(ofReceiver =>
+    ofReceiver.some(one => ofReceiver.length > longestStreak(one)) ? ofReceiver[0]! : [],
+  )
 }
 
-/** The attempts of each instance or partition that has accepted none of that kind. */
+/** Returns the attempts of each instance or partition that has accepted none of that kind. */
 export const neverAccepted = (attempts: readonly Attempt[]): readonly (readonly Attempt[])[] =>
-  byTarget(attempts).filter(([first]) => !attempts.some(one => clears(one, first!)))
+  byKindAndReceiver(attempts).filter(([first]) => !attempts.some(one => provesRecovery(one, first!)))
 
-/** The refused attempts whose status or dead-letter sink no step of that kind has in `usual`. */
-const unusualRefusals = (attempts: readonly Attempt[], usual: readonly Attempt[]): readonly Attempt[] =>
+/** Returns the refusals with a status or dead-letter sink that no step of that kind has without faults. */
+const unusualRefusals = (attempts: readonly Attempt[], withoutFaults: readonly Attempt[]): readonly Attempt[] =>
   attempts.filter(
-    ({ kind, refusal }) => refusal !== undefined && !usual.some(one => one.kind === kind && one.refusal === refusal),
+    ({ kind, refusal }) =>
+      refusal !== undefined && !withoutFaults.some(one => one.kind === kind && one.refusal === refusal),
   )
 
 /**
  * Returns the last refusal of each instance or partition that keeps refusing steps between accepted ones, as if it had
  * locked out one tenant. The refusals count as ended if more than twice as many steps follow them as lie between any
  * two of them.
+ *
+ * For example, an instance refuses the steps 1 and 3 and accepts step 2. The refusals have ended once it has accepted
+ * the steps 4 to 6.
  */
-export function recurringRefusals(attempts: readonly Attempt[], usual: readonly Attempt[] = []): readonly Attempt[] {
-  return byTarget(attempts).flatMap(own => {
-    const refused = unusualRefusals(own, usual).map(one => own.indexOf(one))
-    const longestGap = Math.max(0, ...refused.slice(1).map((at, index) => at - refused[index]! - 1))
-    return longestGap > 0 && own.length - 1 - refused.at(-1)! <= 2 * longestGap ? own[refused.at(-1)!]! : []
+export function recurringRefusals(
+  attempts: readonly Attempt[],
+  withoutFaults: readonly Attempt[] = [],
+): readonly Attempt[] {
+  return byKindAndReceiver(attempts).flatMap(ofReceiver => {
+    const refused = unusualRefusals(ofReceiver, withoutFaults).map(one => ofReceiver.indexOf(one))
+    const longestGap = Math.max(0, ...refused.slice(1).map((position, index) => position - refused[index]! - 1))
+    return longestGap > 0 && ofReceiver.length - 1 - refused.at(-1)! <= 2 * longestGap
+      ? ofReceiver[refused.at(-1)!]!
+      : []
   })
 }
 
@@ -202,33 +230,31 @@ interface RecoveryRuns {
   readonly recoveryMs: Millis
 }
 
+/**
+ * Fails a service that refuses new steps until the time for recovery is over, although it accepts them without faults.
+ */
 export function recoveryVerdict({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
   const accepted = new Set(reference.flatMap(({ id, isAccepted }) => (isAccepted ? id : [])))
-  // If only a leader accepts requests, a fault may rightly make another instance the leader.
+  // If only a leader accepts requests, a fault may make another instance the leader.
   const isStandby = ({ kind, isRequest }: Attempt): boolean =>
     isRequest &&
     neverAccepted(reference).some(([first]) => first!.kind === kind) &&
     attempts.some(one => one.kind === kind && one.isAccepted)
-  const required = neverAccepted(attempts).flatMap(own => {
-    const last = own.filter(({ id }) => final.has(id))
-    return (last.length > 0 ? last : own).filter(one => accepted.has(one.id) && !isStandby(one))
+  const required = neverAccepted(attempts).flatMap(ofReceiver => {
+    const last = ofReceiver.filter(({ id }) => final.has(id))
+    return (last.length > 0 ? last : ofReceiver).filter(one => accepted.has(one.id) && !isStandby(one))
   })
   if (required.length === 0) return NO_RECOVERY_PROBLEM
   const refused = required.find(({ id, refusal }) => final.has(id) && refusal !== undefined)
   if (refused === undefined)
     return recoveryUnknown(`it accepted no new step of ${required[0]!.kind} at ${required[0]!.receiver}`)
-  const { kind, receiver: place, isRequest, refusal = '' } = refused
+  const { kind, receiver, isRequest, refusal = '' } = refused
   // The report and shrinking need a step of the trial itself.
   invariant(refusals[0] !== undefined, 'recovery is only checked after a lasting refusal')
-  const { id } = refusals.find(one => one.kind === kind && one.receiver === place) ?? refusals[0]
-  const stall = {
-    id,
-    waitedMs: recoveryMs,
-    evidence: 'recovery-time',
-    refusal,
-    ...(isRequest && { isRequest }),
-  } as const
-  const steps = isRequest ? `requests ${kind} to one instance` : `records in ${place}`
+  const { id } = refusals.find(one => one.kind === kind && one.receiver === receiver) ?? refusals[0]
+  const stall: Mutable<Stall> = { id, waitedMs: recoveryMs, evidence: 'recovery-time', refusal }
+  if (isRequest) stall.isRequest = true
+  const steps = isRequest ? `requests ${kind} to one instance` : `records in ${receiver}`
   const finding: ServiceFinding<'no-progress'> = {
     anomaly: 'no-progress',
     title: `The service did not recover: it goes on refusing its ${isRequest ? 'requests' : 'records'}.`,

@@ -27,17 +27,17 @@ const fetchedByPartition = ({ steps }: Run) =>
     partitionOf,
   )
 
-/** Returns the lag of each group in the topics that it commits in `usual`, which is a run without faults. */
-function lagIn(run: Run, usual: Run): readonly Lag[] {
-  return [...(usual.groupOffsets ?? [])].flatMap(([group, committed]) => {
+/** Returns the lag of each group in the topics that it commits in the baseline, a run without faults. */
+function lagIn(run: Run, baseline: Run): readonly Lag[] {
+  return [...(baseline.groupOffsets ?? [])].flatMap(([group, committed]) => {
     const topics = new Set(
-      usual.steps.flatMap(one => (one.record && committed.has(partitionOf(one)) ? one.source : [])),
+      baseline.steps.flatMap(one => (one.record && committed.has(partitionOf(one)) ? one.source : [])),
     )
-    // A service may choose a new group id at each start, and that group takes the place of the old one.
-    const own = [...(run.groupOffsets ?? [])].filter(([name]) => name === group || !usual.groupOffsets!.has(name))
+    // A service may choose a new group id at each start, and that group replaces the old one.
+    const groups = [...(run.groupOffsets ?? [])].filter(([name]) => name === group || !baseline.groupOffsets!.has(name))
     return [...fetchedByPartition(run)].flatMap(([partition, fetched]) => {
-      const next = Math.max(0, ...own.map(([, offsets]) => offsets.get(partition) ?? 0))
-      const steps = fetched.filter(({ source, record }) => topics.has(source) && record!.offset >= next)
+      const committedUpTo = Math.max(0, ...groups.map(([, offsets]) => offsets.get(partition) ?? 0))
+      const steps = fetched.filter(({ source, record }) => topics.has(source) && record!.offset >= committedUpTo)
       return steps.length === 0 ? [] : { group, partition, steps }
     })
   })
@@ -45,9 +45,9 @@ function lagIn(run: Run, usual: Run): readonly Lag[] {
 
 /** Returns the lag that exceeds what the group also leaves without faults, as one does that commits in batches. */
 export function unusualLag(trial: Run, baseline: Run): readonly Lag[] {
-  const usual = lagIn(baseline, baseline)
+  const baselineLag = lagIn(baseline, baseline)
   return lagIn(trial, baseline).filter(({ group, steps }) =>
-    usual.every(one => one.group !== group || one.steps.length < steps.length),
+    baselineLag.every(one => one.group !== group || one.steps.length < steps.length),
   )
 }
 
@@ -61,7 +61,10 @@ export function uncommittedSteps(run: Run, baseline: Run, isNew: (step: Observed
   return lagIn(recovery, baseline).filter(({ partition, steps }) => steps.length === fetched.get(partition)!.length)
 }
 
-/** @param step the record of the trial that the report uses as its example */
+/**
+ * Describes recovery steps that were fetched and never committed.
+ * @param step the record of the trial that the report uses as its example
+ */
 export function stoppedCommits(steps: readonly ObservedStep[], waitedMs: Millis, step = steps[0]): readonly Damage[] {
   if (steps.length === 0) return []
   const [cause, partitions] = ['commits-stopped' as const, [...new Set(steps.map(partitionOf))].sort()]
@@ -72,7 +75,7 @@ export function stoppedCommits(steps: readonly ObservedStep[], waitedMs: Millis,
 }
 
 /**
- * Checks the recovery steps for whose commit a run of real processes has waited in vain. A later commit shows that the
+ * Checks the recovery steps that real processes did not commit while the run waited. A later commit shows that the
  * service was only slow, unless a restart or a rebalance has delivered the record again before it.
  */
 export function stoppedCommitsInRealTime({ steps, realTime }: Pick<RunObservation, 'steps' | 'realTime'>) {

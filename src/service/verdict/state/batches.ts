@@ -19,20 +19,27 @@ interface ComparedSink {
   atOnce(): Promise<RunObservation | undefined>
 }
 
-/** Returns true for a difference that may come from batching, which leaves the trial unknown. */
+/** Tells whether a difference may come from batching, which leaves the trial unknown. */
 export type MayBeBatched = (difference: RowDifference) => boolean
 
-/** Tells the comparer if the rows of the sink are batches. Returns a test for the differences that stay in doubt. */
+/**
+ * Finds out whether the rows of the sink are batches, and if so tells the comparer to compare them as batches. Returns
+ * a test for the differences that batching may explain without proof.
+ *
+ * For example, a serial run has three rows with one order each.
+ * 1. The trial has one row with all three, and so has the run that sends them at once. The items are compared.
+ * 2. The trial has two of the rows unchanged. No row was merged, so the third order is lost.
+ */
 export async function explainBatches(
   compared: ComparedSink,
   differences: readonly RowDifference[],
 ): Promise<MayBeBatched | undefined> {
   const { sink, comparer, trial, serial, isUpdated } = compared
   // The caller has left out the rows of excused steps, but such a row may be the batch that holds the other steps.
-  const ungrouped = comparer
+  const regrouped = comparer
     .differences(sink, serial, trial)
     .filter(one => one.expected?.ids.join() !== one.actual?.ids.join())
-  const sharesRows = ungrouped.some(one => rowsOf(one).some(({ ids }) => ids.length > 1))
+  const sharesRows = regrouped.some(one => rowsOf(one).some(({ ids }) => ids.length > 1))
   const mayHaveFewer = differences.some(one => (hasNoId(one) && one.kind !== 'repeated') || hasMoreItems(one))
   if (isUpdated || (!sharesRows && !mayHaveFewer)) return batchedColumns(compared, differences)
   const atOnce = await compared.atOnce()
@@ -55,18 +62,18 @@ const hasMoreItems = ({ expected, actual }: RowDifference): boolean =>
   expected !== undefined && actual !== undefined && itemsOf(actual).length > itemsOf(expected).length
 
 /**
- * Finds the columns that also change when the steps are batched without faults. They stay in doubt, because no run can
- * tell a count of batches from a total that loses a record of each batch.
+ * Finds the columns that also change when the steps are batched without faults. They leave the trial unknown, because
+ * no run can tell a count of batches from a total that loses a record of each batch.
  */
 async function batchedColumns(
   { sink, comparer, trial, serial, atOnce }: ComparedSink,
-  found: readonly RowDifference[],
+  differences: readonly RowDifference[],
 ) {
   const sent = new Set(trial.steps.map(({ id }) => id))
   const hasBatches = trial.writes.some(
     ({ ids, transactionIds = ids }) => [...transactionIds].filter(id => sent.has(id)).length > 1,
   )
-  const run = hasBatches && found.some(({ kind }) => kind === 'changed') ? await atOnce() : undefined
+  const run = hasBatches && differences.some(({ kind }) => kind === 'changed') ? await atOnce() : undefined
   if (run === undefined) return undefined
   const changed = comparer.differences(sink, serial, run).flatMap(changedValues)
   const columns = new Set(changed.map(({ column }) => column))

@@ -1,78 +1,73 @@
 /**
- * The state comparison: the final state of a trial's sinks must be one that the service also reaches without faults,
- * when it gets one step (input record or request) at a time. Most trials equal their first reference run. For the
- * others, each stage tries one harmless explanation, and only a difference that none of them explains is reported.
+ * Makes the state comparison: the final state of a trial's sinks (tables, topics and endpoints) must be one that the
+ * service also reaches without faults, when it gets one step (input record or request) at a time. Most trials equal
+ * their first reference run. For the others, each stage tries one harmless explanation, and only a difference that none
+ * of them explains is reported.
  *
  * For example, two partitions have orders for the last seat. The trial gives it to order 8, and the first reference run
  * to order 7. The stage `tryOrders` sends order 8 first, and gets the trial's state, so the trial is valid. If both
  * orders have the seat, no stage gets that state, and the row is reported.
  */
 import { invariant } from '../../../base/assert.ts'
-import type { SinkCoverage } from '../../../../checkers/sinks.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { areWritesAttributed, commitOrder, oppositeOrders, ordersFor } from '../../baseline/commit-order.ts'
-import { isSumColumn } from '../../baseline/summed-fields.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour, isAllowedLossOfStep } from '../acceptance/allowed-differences.ts'
 import { type MayBeBatched, explainBatches } from './batches.ts'
-import type { ShiftedTime, StateResult } from '../comparison.ts'
+import type { StateResult } from '../comparison.ts'
 import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { writersOf } from './state-evidence.ts'
 import { isFailedRun, otherSelections, type TrialReferences } from '../trial-references.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { findMismatches } from './shared-values.ts'
 import { learnPositions, withTrialOffsets } from './stored-positions.ts'
-import { classifyDifferences } from './classify-differences.ts'
+import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
 import { isPerProcessCall } from './process-calls.ts'
-import { copiesWithoutId } from './copies-without-id.ts'
 
 interface ComparisonOptions {
   /** If false, differences are reported without the search for a harmless explanation. */
-  readonly confirms: boolean
+  readonly seeksExplanations: boolean
   /** The steps that the id check has reported. Their rows are left out, and other differences may follow from them. */
   readonly reported?: ReadonlySet<number>
+  /** If false, a loss is reported even if the definition allows it. */
   readonly acceptsLoss?: boolean
 }
 
 export async function compareState(
-  given: TrialReferences,
+  givenReferences: TrialReferences,
   sinks: Sinks,
   definition: ResolvedService,
   options: ComparisonOptions,
 ) {
-  const references = options.confirms ? await withTrialOffsets(given, sinks) : given
+  const references = options.seeksExplanations ? await withTrialOffsets(givenReferences, sinks) : givenReferences
   const { order, selection } = references
   invariant(order.length === selection.effective.length, 'a reference run gets each effective step once')
   const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
-  return new StateComparison(references, sinks, definition, runs, options).run(options.confirms)
+  return new StateComparison(references, sinks, definition, runs, options).run(options.seeksExplanations)
 }
 
 const withoutLoss = <T extends string>(allowed: readonly T[]) => allowed.filter(one => one !== 'never-handled')
 
-class StateComparison {
-  private readonly references: TrialReferences
-  private readonly sinks: Sinks
-  private readonly allowed: readonly string[]
-  /** Earlier releases did not compare clock times, so these only cause a warning for a definition of such a release. */
-  private readonly warnsOfTimes: boolean
+class StateComparison implements ComparedState {
+  readonly references: TrialReferences
+  readonly sinks: Sinks
+  readonly allowed: readonly string[]
+  readonly warnsOfTimes: boolean
   private readonly acceptsLoss: boolean
-  private readonly hasFindings: boolean
-  private hasAllowedLoss = false
-  private readonly comparer: SinkComparer
-  private readonly baseline: RunObservation
-  /** The ids of the optional, reported and unchecked steps, whose rows may hold anything. */
-  private readonly excused: ReadonlySet<number>
-  private actual: RunObservation
-  /** The reference run in the order of the commits. */
-  private expected: RunObservation
-  private readonly inOtherOrders = new Set<RunObservation>()
-  private readonly withOtherSteps = new Set<RunObservation>()
-  private readonly batched = new Map<string, MayBeBatched | undefined>()
+  readonly hasFindings: boolean
+  hasAllowedLoss = false
+  readonly comparer: SinkComparer
+  readonly baseline: RunObservation
+  readonly excusedIds: ReadonlySet<number>
+  actual: RunObservation
+  expected: RunObservation
+  readonly inOtherOrders = new Set<RunObservation>()
+  readonly withOtherSteps = new Set<RunObservation>()
+  readonly mayBeBatched = new Map<string, MayBeBatched | undefined>()
   private idle: RunObservation | undefined = undefined
-  private failed: RunObservation | undefined = undefined
+  failedRun: RunObservation | undefined = undefined
 
   constructor(
     references: TrialReferences,
@@ -87,10 +82,11 @@ class StateComparison {
     this.allowed = allowed
     this.acceptsLoss = acceptsLoss
     this.hasFindings = reported.size > 0
+    // Earlier releases did not compare clock times, so these only cause a warning for a definition of such a release.
     this.warnsOfTimes = severities.wrongTime !== severities.wrongState
     this.comparer = new SinkComparer(sinks, trial, runs.baseline, allowed)
     this.baseline = runs.baseline
-    this.excused = new Set([
+    this.excusedIds = new Set([
       ...selection.optional,
       ...reported,
       ...trial.steps.flatMap(one => (one.checks === 'none' ? one.id : [])),
@@ -99,57 +95,59 @@ class StateComparison {
     this.expected = runs.first
   }
 
-  async run(confirms: boolean): Promise<StateResult> {
-    if (isFailedRun(this.expected)) this.expected = this.checked(await this.references.serial('patient'))
+  async run(seeksExplanations: boolean): Promise<StateResult> {
+    if (isFailedRun(this.expected)) this.expected = this.noteIfFailed(await this.references.serial('patient'))
     const { cachedTopics } = this.references
     if (cachedTopics.length > 0 || this.differ(this.expected, this.actual))
       this.learn(this.baseline, await this.references.runs.repeatedBaseline())
+    // A cached topic is compared by the latest value of each key, like any sink that gets batches.
     for (const { topic } of cachedTopics)
       this.comparer.learnBatches(topic, await this.references.quick(), (await this.references.atOnce())!)
     // A run with an equal state is proof, whereas leaving out a column or a sink weakens the check. So the stages that
     // seek such a run come early, and among them the short runs come before the long ones.
     const stages = [
-      this.followProcesses,
-      // A shared run has another order or other steps, so it cannot be the base of the later stages.
-      this.runQuickly,
+      this.excludeProcessCalls,
+      // The first run may be shared with other trials, and have another order, so the later stages cannot build on it.
+      this.useOwnOrder,
       // Stored offsets would differ in every further run, and hide one that is otherwise equal.
-      this.followPositions,
+      this.learnStoredOffsets,
       // Rows of a failed step could be mistaken for a batch, and no order explains a batch.
       this.tryOtherSteps,
       this.tryBatches,
       this.tryOrders,
-      // These two take as long as the trial. Late work may remove the difference, and then no column is given up.
+      // These two take as long as the trial. Late work may remove the difference, and then no column need be left out.
       this.waitLonger,
-      this.keepTimes,
+      this.useTrialTiming,
       // These leave out dates and whole sinks. They need the run with the trial's timing and the writers of its rows.
-      this.followDates,
-      this.watchIdle,
+      this.learnChangedDates,
+      this.excludeIdleWrites,
       // The longer trial may have further writes, which suggest new orders.
       this.tryOrders,
       // These orders are unlikely. They mainly show what depends on the order, and so makes the verdict unknown.
       this.tryOppositeOrders,
     ]
     let suspects = this.suspects()
-    for (const stage of confirms ? stages : []) {
-      if (suspects.size === 0 || this.failed !== undefined) break
+    for (const stage of seeksExplanations ? stages : []) {
+      if (suspects.size === 0 || this.failedRun !== undefined) break
       await stage.call(this, suspects)
       suspects = this.suspects()
     }
-    return this.result(suspects)
+    return stateResult(this, suspects)
   }
 
-  private async followProcesses(suspects: Suspects): Promise<void> {
+  /** Excludes the calls that each process makes once, such as a login, since a trial has more processes. */
+  private async excludeProcessCalls(suspects: Suspects): Promise<void> {
     const { comparer, baseline, expected, actual } = this
     for (const sink of suspects.keys())
       if (isPerProcessCall(run => comparer.rowsOf(run, sink), { baseline, expected, actual }))
         comparer.exclude(sink, 'per-process')
   }
 
-  private async runQuickly(): Promise<void> {
+  private async useOwnOrder(): Promise<void> {
     if (this.expected === (await this.references.cheapest())) this.expected = await this.references.quick()
   }
 
-  private followPositions(suspects: Suspects): Promise<void> {
+  private learnStoredOffsets(suspects: Suspects): Promise<void> {
     return learnPositions([...suspects.keys()], this.references, this.comparer, this.sinks)
   }
 
@@ -166,7 +164,10 @@ class StateComparison {
     const atOnce = () => this.references.atOnce()
     for (const [sink, differences] of suspects) {
       const isUpdated = (this.behaviourOf(sink).changes?.updates.size ?? 0) > 0
-      this.batched.set(sink, await explainBatches({ sink, comparer, trial, serial, isUpdated, atOnce }, differences))
+      this.mayBeBatched.set(
+        sink,
+        await explainBatches({ sink, comparer, trial, serial, isUpdated, atOnce }, differences),
+      )
     }
   }
 
@@ -176,6 +177,7 @@ class StateComparison {
         if (this.unexplained(sink).length > 0) this.addOrder(await this.references.quick(order))
   }
 
+  /** Replaces the trial with a repetition that waits longer, so that late work is not taken for a loss. */
   private async waitLonger(): Promise<void> {
     this.actual = (await this.references.longer()) ?? this.actual
   }
@@ -184,19 +186,19 @@ class StateComparison {
    * Repeats the reference run with the trial's timing. This input may lead to values that vary, or depend on time,
    * where the baseline had none.
    */
-  private async keepTimes(): Promise<void> {
+  private async useTrialTiming(): Promise<void> {
     const quick = this.expected
     // Such a run takes as long as the trial, so an earlier one is reused if its order leads to the same state.
     const known = this.references.runs.timedOrder?.(this.references.order)
     const order = known && !this.differ(quick, await this.references.quick(known)) ? known : undefined
-    this.expected = this.checked(await this.references.serial('as-trial', order))
+    this.expected = this.noteIfFailed(await this.references.serial('as-trial', order))
     this.inOtherOrders.add(quick)
     if (!this.differ(quick, this.expected) || this.suspects().size === 0) return
     this.learn(await this.references.serial('patient', order), this.expected)
   }
 
   /** A date from the clock is the same in all runs until a day ends in one of them. */
-  private async followDates(suspects: Suspects): Promise<void> {
+  private async learnChangedDates(suspects: Suspects): Promise<void> {
     for (const sink of suspects.keys()) this.comparer.learnDates(sink, this.expected, this.actual)
   }
 
@@ -204,13 +206,13 @@ class StateComparison {
    * Excludes the sinks that the service writes the same way without any input. A trial has more instances and more
    * starts than a reference run, and each may announce itself there.
    */
-  private async watchIdle(suspects: Suspects): Promise<void> {
+  private async excludeIdleWrites(suspects: Suspects): Promise<void> {
     const { comparer, expected, baseline } = this
-    const hasNoWriter = (one: RowDifference): boolean => hasNoId(one) && writersOf(one, expected).length === 0
+    const belongsToNoStep = (one: RowDifference): boolean => hasNoId(one) && writersOf(one, expected).length === 0
     for (const [sink, differences] of suspects) {
-      if (!differences.some(hasNoWriter)) continue
+      if (!differences.some(belongsToNoStep)) continue
       const mayBeRepeated = (): boolean =>
-        this.unexplained(sink).some(one => one.kind === 'repeated' && hasNoWriter(one))
+        this.unexplained(sink).some(one => one.kind === 'repeated' && belongsToNoStep(one))
       if (!mayBeRepeated() && comparer.differences(sink, baseline, expected).length > 0) continue
       const isSame = this.excludeIfIdle(sink, (this.idle ??= await this.references.idle(baseline)))
       // A timer that has not fired yet can only explain a repeated row, or a sink that the input does not change.
@@ -243,8 +245,9 @@ class StateComparison {
     if (!isFailedRun(first) && !isFailedRun(second)) this.comparer.learn(first, second)
   }
 
-  private checked(run: RunObservation): RunObservation {
-    if (isFailedRun(run)) this.failed ??= run
+  /** Remembers a reference run that did not finish its input, which makes the comparison unknown. */
+  private noteIfFailed(run: RunObservation): RunObservation {
+    if (isFailedRun(run)) this.failedRun ??= run
     return run
   }
 
@@ -269,22 +272,28 @@ class StateComparison {
     return all.find(differences => differences.every(({ laterMs }) => laterMs !== undefined)) ?? found
   }
 
-  private differencesFrom(reference: RunObservation, sink: string): readonly RowDifference[] {
+  /** Compares the trial with one reference run, and leaves out the differences that are excused or allowed. */
+  differencesFrom(reference: RunObservation, sink: string): readonly RowDifference[] {
     const { comparer, idle, actual } = this
-    const ofIdle = new Set(
+    const idleRows = new Set(
       idle && this.isWritten(sink, idle) ? comparer.comparedRowsOf(idle, sink).map(signatureOf) : [],
     )
     const behaviour = this.behaviourOf(sink)
     return comparer.differences(sink, reference, actual).filter(one => {
+      // An excused step excuses its own row, but not a row that other steps update too, such as a total.
       const isOwnRow = one.kind !== 'changed' || behaviour.changes?.hasSharedRows !== true
-      if (isOwnRow && [...rowsOf(one), ...(one.rivals ?? [])].some(({ ids }) => ids.some(id => this.excused.has(id))))
+      if (
+        isOwnRow &&
+        [...rowsOf(one), ...(one.keyHolders ?? [])].some(({ ids }) => ids.some(id => this.excusedIds.has(id)))
+      )
         return false
-      if (one.kind === 'repeated' && ofIdle.has(signatureOf(one.actual!))) return false
-      const own = this.sinks.of(sink)
-      const lossless = { ...own, allowed: withoutLoss(own.allowed) }
+      if (one.kind === 'repeated' && idleRows.has(signatureOf(one.actual!))) return false
+      // An allowed loss is tested last, because it must be remembered and counted as a risk.
+      const settings = this.sinks.of(sink)
+      const lossless = { ...settings, allowed: withoutLoss(settings.allowed) }
       if (isAllowed(one, behaviour, lossless, actual, withoutLoss(this.allowed))) return false
       const isLoss =
-        isAllowed(one, behaviour, own, actual, this.allowed) ||
+        isAllowed(one, behaviour, settings, actual, this.allowed) ||
         isAllowedLossOfStep(one, behaviour, actual, this.allowed)
       if (!this.acceptsLoss || !isLoss) return true
       this.hasAllowedLoss = true
@@ -292,107 +301,13 @@ class StateComparison {
     })
   }
 
-  private behaviourOf(sink: string): SinkBehaviour {
+  behaviourOf(sink: string): SinkBehaviour {
     const changes = this.baseline.rowHistory?.changes.get(sink) ?? this.expected.rowHistory?.changes.get(sink)
     return { changes, isSummed: this.comparer.modelOf(sink).method === 'sums' }
   }
 
-  private isWritten(sink: string, run: RunObservation): boolean {
+  isWritten(sink: string, run: RunObservation): boolean {
     if (!isStored(sink)) return this.comparer.rowsOf(run, sink).length > 0
     return [...new Set(run.writes.map(write => write.sink))].some(written => isSameSink(written, sink))
   }
-
-  private result(suspects: Suspects): StateResult {
-    const { comparer, actual: trial, expected: reference, failed } = this
-    if (failed !== undefined) {
-      const text = `the service did not finish the input of this trial without faults: ${failed.lastOutput}`
-      const unknown = { code: 'reference-failed', text } as const
-      return { differences: [], coverage: [], hasComparedValues: false, unused: [], unknown }
-    }
-    const { differences, times, excused, unknown } = this.classify(suspects)
-    // Tables of reference data are compared too, but listing them would suggest that the input has tested them.
-    const written = comparer
-      .sinksIn([reference, trial])
-      .filter(sink => this.behaviourOf(sink).changes ?? (this.isWritten(sink, trial) || suspects.has(sink)))
-    const coverage = [...new Set([...written, ...trial.undeclared])].map(sink =>
-      comparer.coverageOf(sink, [reference, trial]),
-    )
-    const isUnused = (sink: string): boolean =>
-      [this.baseline, reference].every(run => !this.isWritten(sink, run) && comparer.rowsOf(run, sink).length === 0)
-    const hasComparedValues = coverage.some(one => this.showsWork(one))
-    const unused = [...suspects.keys()].filter(isUnused)
-    const begun = this.begunSteps()
-    const references = [reference, ...this.inOtherOrders, ...this.withOtherSteps]
-    const copies = unknown === undefined ? copiesWithoutId(comparer, this.sinks, references, trial) : []
-    const shiftedTimes = written.flatMap(sink => this.shiftedTimesIn(sink))
-    const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
-    const indistinguishable = written
-      .map(sink => ({ sink, amount: comparer.countIndistinguishable(sink, reference, trial) }))
-      .filter(({ amount }) => amount > 0)
-    return {
-      differences,
-      ...(indistinguishable.length > 0 && { indistinguishable }),
-      ...(this.hasFindings && { isPartial: true }),
-      ...(excused.size > 0 && { excused: Object.fromEntries(excused) }),
-      ...(copies.length > 0 && { copies }),
-      ...(begun.length > 0 && { begun }),
-      ...(shiftedTimes.length > 0 && { shiftedTimes }),
-      ...(mismatches.length > 0 && { mismatches }),
-      ...(times.length > 0 && { times }),
-      ...(this.hasAllowedLoss && { hasAllowedLoss: true }),
-      coverage,
-      hasComparedValues,
-      unused,
-      unknown,
-    }
-  }
-
-  private classify(suspects: Suspects) {
-    const { comparer, sinks, hasFindings, warnsOfTimes, actual: trial, expected: reference } = this
-    const { selection, cachedTopics } = this.references
-    const [inOtherOrders, withOtherSteps] = [[...this.inOtherOrders], [...this.withOtherSteps]]
-    const runs = { trial, reference, sinks, selection, inOtherOrders, withOtherSteps }
-    const all = [...suspects].map(([sink, found]) => {
-      return { sink, found, behaviour: this.behaviourOf(sink), mayBeBatch: this.batched.get(sink) }
-    })
-    return classifyDifferences(all, runs, { comparer, cachedTopics, hasFindings, warnsOfTimes })
-  }
-
-  private shiftedTimesIn(sink: string): readonly ShiftedTime[] {
-    const own = this.sinks.of(sink)
-    const shifted = own.role === 'result' ? this.comparer.shiftedTimes(sink, this.expected, this.actual) : []
-    return shifted
-      .filter(one => !isAllowed(one, this.behaviourOf(sink), own, this.actual, this.allowed))
-      .map(({ actual, laterMs }) => ({ sink, ids: actual!.ids, laterMs: laterMs! }))
-      .filter(({ ids }) => !ids.some(id => this.excused.has(id)))
-  }
-
-  private begunSteps(): readonly number[] {
-    const { expected, inOtherOrders, withOtherSteps } = this
-    const effective = new Set(this.references.selection.effective.map(({ id }) => id))
-    return (withOtherSteps.size === 0 ? [] : this.comparer.sinksIn([expected, this.actual])).flatMap(sink => {
-      const runs = [expected, ...inOtherOrders, ...withOtherSteps]
-      const explaining = runs.find(run => this.differencesFrom(run, sink).length === 0)
-      const steps = explaining !== undefined && withOtherSteps.has(explaining) ? explaining.steps : []
-      return steps.flatMap(({ id }) => (effective.has(id) ? [] : id))
-    })
-  }
-
-  /**
-   * Whether comparing this sink would show lost or repeated work. Where the input updates rows, comparing only their
-   * keys and the times of the updates would not.
-   */
-  private showsWork({ sink, method, compared: all }: SinkCoverage): boolean {
-    const compared = all.filter(column => !this.comparer.modelOf(sink).times?.includes(column))
-    const { changes } = this.behaviourOf(sink)
-    if (method === undefined) return false
-    if (changes !== undefined)
-      return changes.updates.size === 0 || compared.some(column => changes.updates.has(column) || isSumColumn(column))
-    const { writes, intervals } = this.baseline
-    const start = intervals[1]?.from ?? intervals[0]?.from ?? 0
-    return !isStored(sink) && writes.some(write => write.time >= start && this.sinks.endpointOf(write.sink) === sink)
-  }
 }
-
-/** The differences that are not yet explained, by sink. */
-type Suspects = ReadonlyMap<string, readonly RowDifference[]>

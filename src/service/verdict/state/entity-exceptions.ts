@@ -1,7 +1,11 @@
 /**
- * The exceptions for the row of an entity whose writes carry no ids. Such writes show neither the order of racing steps
- * nor which failed steps took effect, so no single reference run may explain a whole sink. The row of each entity is
- * then compared by itself with the outcomes that its steps permit.
+ * Excuses a differing row of an entity (the steps about one thing, such as an account) if the writes carry no ids. Such
+ * writes show neither the order of racing steps nor which failed steps took effect, so no single reference run may
+ * explain a whole sink. The row of each entity is then compared by itself with the outcomes that its steps permit.
+ *
+ * For example, an account gets steps from two partitions.
+ * 1. Two concurrent steps set its name. The row may have either name (`racing-steps`).
+ * 2. Two credits of 5 and 7 got no response. The balance may have risen by 0 to 12 (`incomplete-entity`).
  */
 import { areWritesAttributed, queuesOf, isDoneBefore } from '../../baseline/commit-order.ts'
 import { entityStepsIn } from '../../observation/entity-effects.ts'
@@ -9,9 +13,9 @@ import type { ObservedStep, RunObservation } from '../../observation/observation
 import { inputFields } from '../../observation/rows.ts'
 import type { EntityException, StateUnknown } from '../comparison.ts'
 import { changedValues, type RowDifference, rowsOf } from './row-differences.ts'
-import { type ComparedRuns, subjectOf } from './state-uncertainty.ts'
+import { type ComparedRuns, differenceKey } from './state-uncertainty.ts'
 
-interface Excuse {
+interface GrantedException {
   readonly exception: EntityException
   readonly steps: readonly ObservedStep[]
 }
@@ -19,30 +23,32 @@ interface Excuse {
 /** Returns a function that excuses a difference which would otherwise leave the trial unknown for the given reason. */
 export function entityExceptionFinder(
   runs: ComparedRuns,
-): (one: RowDifference, reason?: StateUnknown) => Excuse | undefined {
+): (one: RowDifference, reason?: StateUnknown) => GrantedException | undefined {
   const { trial, selection, inOtherOrders, withOtherSteps, differences } = runs
   if (areWritesAttributed(trial)) return () => undefined
   const stepsIn = entityStepsIn(selection.possible)
-  const subjectsIn = (run: RunObservation) => new Map(differences(run, trial).map(one => [subjectOf(one), one]))
-  const [ofOrders, ofSelections] = [inOtherOrders.map(subjectsIn), withOtherSteps.map(subjectsIn)]
+  const differencesByKey = (run: RunObservation) =>
+    new Map(differences(run, trial).map(one => [differenceKey(one), one]))
+  const [ofOrders, ofSelections] = [inOtherOrders.map(differencesByKey), withOtherSteps.map(differencesByKey)]
   return (difference, reason) => {
     const steps = rowsOf(difference).flatMap(({ source }) => stepsIn(source))
     if (new Set(steps.map(({ entity }) => entity)).size !== 1) return undefined
     const lastSteps = queuesOf(steps).map(queue => queue.at(-1)!)
     const mayBeLast = lastSteps.filter(step => !lastSteps.some(other => other !== step && isDoneBefore(step, other)))
-    const inOthers = (all: typeof ofOrders) => all.map(found => found.get(subjectOf(difference)))
+    const sameDifferenceIn = (all: typeof ofOrders) => all.map(found => found.get(differenceKey(difference)))
     if (reason === 'order-unknown' && lastSteps.length > 1) {
-      const isPermitted = inOthers(ofOrders).includes(undefined) || isWrittenByOneOf(mayBeLast, difference)
+      const isPermitted = sameDifferenceIn(ofOrders).includes(undefined) || isWrittenByOneOf(mayBeLast, difference)
       return isPermitted ? { exception: 'racing-steps', steps } : undefined
     }
     const failed = steps.filter(({ id }) => selection.optional.has(id))
     if (reason !== 'indeterminate-step' || failed.length === 0) return undefined
-    const others = inOthers(ofSelections)
-    const isPermitted = others.includes(undefined) || isBetween(difference, others, failed)
+    const others = sameDifferenceIn(ofSelections)
+    const isPermitted = others.includes(undefined) || isReachableWithFailedSteps(difference, others, failed)
     return isPermitted ? { exception: 'incomplete-entity', steps } : undefined
   }
 }
 
+/** Whether all changed values of the row are fields of one of these steps. */
 const isWrittenByOneOf = (steps: readonly ObservedStep[], difference: RowDifference): boolean =>
   difference.kind === 'changed' &&
   steps.some(step => changedValues(difference).every(({ actual }) => inputFields(step).includes(actual!)))
@@ -51,7 +57,7 @@ const isWrittenByOneOf = (steps: readonly ObservedStep[], difference: RowDiffere
  * Whether some of the failed steps can have led to each value. A number must lie between those of the reference runs,
  * as in Jepsen's checker for counters. Any other value must depend on the failed steps, and be a field of one of them.
  */
-function isBetween(
+function isReachableWithFailedSteps(
   difference: RowDifference,
   others: readonly (RowDifference | undefined)[],
   failed: readonly ObservedStep[],

@@ -1,6 +1,10 @@
 /**
- * Limits the exceptions for entities, which look at one row at a time. Each row may be right in some reference run
- * although no run has them together: a record is lost, or two entities have got the same seat.
+ * Limits the exceptions of entity-exceptions.ts, which look at one row at a time. Each row may be right in some
+ * reference run although no run has them all together.
+ *
+ * For example, two members race for the seats 1 and 2.
+ * 1. They have the seats the other way round than in the reference run. That is excused.
+ * 2. Both have seat 1. Each row is right in some order, but no order gives out a seat twice, so that is not excused.
  */
 import { entityStepsIn } from '../../observation/entity-effects.ts'
 import type { ObservedStep } from '../../observation/observation.ts'
@@ -12,20 +16,23 @@ type Differences = readonly RowDifference[]
 
 /** Returns a function that tells whether a difference in a row of the entity with these steps may be excused. */
 export function entityLimitCheck({ trial, reference, inOtherOrders, withOtherSteps, differences }: ComparedRuns) {
-  const ofTrial = [reference, ...inOtherOrders, ...withOtherSteps].map(run => differences(run, trial))
-  const ofRuns = [...inOtherOrders, ...withOtherSteps].map(run => differences(reference, run))
+  const trialDifferences = [reference, ...inOtherOrders, ...withOtherSteps].map(run => differences(run, trial))
+  const referenceDifferences = [...inOtherOrders, ...withOtherSteps].map(run => differences(reference, run))
   return (difference: RowDifference, steps: readonly ObservedStep[]): boolean => {
     if (difference.kind === 'changed') {
       const fields = steps.flatMap(inputFields)
       return changedValues(difference).every(({ column, actual }) => {
-        const isScarce = !fields.includes(actual!) && ofRuns.every(all => onlyMovesValues(all, column))
-        return !isScarce || surplus(ofTrial[0]!, hasValue(column, actual)) <= 0
+        // A value that no step carries, and that other orders only give to other rows, must not occur more often.
+        const isHandedOut = !fields.includes(actual!) && referenceDifferences.every(all => onlyMovesValues(all, column))
+        return !isHandedOut || extraRows(trialDifferences[0]!, hasValue(column, actual)) <= 0
       })
     }
-    const hasFixedSize = ofRuns.every(all => surplus(all) === 0)
-    if (difference.kind === 'unexpected' && hasFixedSize && surplus(ofTrial[0]!) > 0) return false
+    // If all reference runs have equally many rows, the trial must not have more.
+    const hasFixedSize = referenceDifferences.every(all => extraRows(all) === 0)
+    if (difference.kind === 'unexpected' && hasFixedSize && extraRows(trialDifferences[0]!) > 0) return false
+    // The entity's number of rows must lie between the smallest and the largest in the reference runs.
     const stepsIn = entityStepsIn(steps)
-    const counts = ofTrial.map(all => surplus(all, ({ source }) => stepsIn(source).length > 0))
+    const counts = trialDifferences.map(all => extraRows(all, ({ source }) => stepsIn(source).length > 0))
     return Math.min(...counts) <= 0 && Math.max(...counts) >= 0
   }
 }
@@ -34,14 +41,18 @@ const hasValue = (column: string, value: string | null) => (row: StateRow) => (r
 
 /** Whether both runs have the same values in the column, and only give them to other rows. */
 const onlyMovesValues = (differences: Differences, column: string): boolean =>
-  surplus(differences) === 0 &&
+  extraRows(differences) === 0 &&
   differences
     .flatMap(changedValues)
-    .every(one => one.column !== column || surplus(differences, hasValue(column, one.actual)) === 0)
+    .every(one => one.column !== column || extraRows(differences, hasValue(column, one.actual)) === 0)
 
-/** How many more such rows the second run has than the first. Repeats are left out, so they cannot offset a loss. */
-function surplus(differences: Differences, isCounted = (_row: StateRow): boolean => true): number {
+/**
+ * Counts how many more such rows the second run has than the first. Repeats are left out, so they cannot offset a loss.
+ */
+function extraRows(differences: Differences, isCounted = (_row: StateRow): boolean => true): number {
   const added = differences.flatMap(({ kind, actual }) => (kind === 'changed' || kind === 'unexpected' ? actual! : []))
-  const gone = differences.flatMap(({ kind, expected }) => (kind === 'changed' || kind === 'missing' ? expected! : []))
-  return added.filter(isCounted).length - gone.filter(isCounted).length
+  const removed = differences.flatMap(({ kind, expected }) =>
+    kind === 'changed' || kind === 'missing' ? expected! : [],
+  )
+  return added.filter(isCounted).length - removed.filter(isCounted).length
 }

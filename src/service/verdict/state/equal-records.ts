@@ -1,7 +1,12 @@
 /**
- * Records that hold no id of an input, and are equal in the compared columns, are compared by their number. So are
- * rows and calls. A repeat of one could then make up for the loss of another. The transaction that has written a row
- * may show that, and so may a stored id of the event, or the time of a send (missing-sends.ts).
+ * Finds a loss that a repeat hides. Output records, rows and calls that hold no id of an input, and are equal in the
+ * compared columns, can only be compared by their number. A repeat of one then makes up for the loss of another.
+ *
+ * For example, three orders each cause an equal record, and a trial loses one and repeats another. Any of these shows
+ * it:
+ * 1. Two records have the same generated event id, and an outbox holds a third id that was never sent.
+ * 2. The records are rows, and one order's transaction has written two of them.
+ * 3. No record was sent after the service got the last order (missing-sends.ts).
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
@@ -13,6 +18,7 @@ import { type RowDifference, signatureOf } from './row-differences.ts'
 
 type Rows = readonly StateRow[]
 
+/** Returns the row, and one more for each copy that was merged into it. */
 export const withCopies = (row: StateRow): Rows => [
   row,
   ...(row.copies ?? []).map(({ source }) => ({ ...row, source })),
@@ -24,25 +30,29 @@ export function equalRecords(rows: Rows, content: (row: StateRow) => string = si
   return [...groups.values()].filter(({ length }) => length > 1).flat()
 }
 
-/** Equal compared rows of which the trial has enough, but too few distinct ones. */
-interface ShortGroup {
+/** Describes a group of equal rows of which the trial has enough, but too few that differ in their generated values. */
+interface EqualGroup {
   readonly expected: Rows
   /** The rows of the trial, grouped by what identifies them. */
   readonly actual: readonly Rows[]
 }
 
-/** @param skipped the columns that do not identify a record */
+/**
+ * Returns the groups of equal rows that are all distinct without faults, as by an event id, but not in the trial.
+ * @param skipped the columns that do not identify a record
+ */
 export function groupsLackingDistinctRows(
   expected: Rows,
   actual: Rows,
   skipped: readonly string[],
-): readonly ShortGroup[] {
+): readonly EqualGroup[] {
   const distinct = (rows: Rows) => [...groupBy(rows, ({ source }) => contentOf(source, skipped)).values()]
   const found = groupBy(actual, signatureOf)
-  return [...groupBy(expected, signatureOf)].flatMap(([signature, equals]) => {
+  return [...groupBy(expected, signatureOf)].flatMap(([signature, equalRows]) => {
     const rows = found.get(signature) ?? []
-    if (equals.length === 1 || rows.length < equals.length || distinct(equals).length < equals.length) return []
-    return distinct(rows).length < equals.length ? { expected: equals, actual: distinct(rows) } : []
+    if (equalRows.length === 1 || rows.length < equalRows.length || distinct(equalRows).length < equalRows.length)
+      return []
+    return distinct(rows).length < equalRows.length ? { expected: equalRows, actual: distinct(rows) } : []
   })
 }
 
@@ -60,10 +70,10 @@ export function lacksStoredValue(expected: StoredAndSent, actual: StoredAndSent)
   const valuesOf = (rows: Rows, column: string) => new Set(rows.flatMap(({ cells }) => cells.get(column) ?? []))
   const storedIn = (run: StoredAndSent, sink: string) => run.stored.find(([name]) => name === sink)?.[1] ?? []
   return columnsOf(expected.sent).some(column => {
-    const [usual, sent] = [valuesOf(expected.sent, column), valuesOf(actual.sent, column)]
+    const [withoutFaults, sent] = [valuesOf(expected.sent, column), valuesOf(actual.sent, column)]
     const isSource = (values: ReadonlySet<string>) =>
-      values.size === usual.size && [...values].every(one => usual.has(one))
-    if (usual.size < expected.sent.length) return false
+      values.size === withoutFaults.size && [...values].every(one => withoutFaults.has(one))
+    if (withoutFaults.size < expected.sent.length) return false
     return expected.stored.some(([sink, rows]) =>
       columnsOf(rows).some(name => {
         const stored = valuesOf(storedIn(actual, sink), name)
@@ -73,11 +83,12 @@ export function lacksStoredValue(expected: StoredAndSent, actual: StoredAndSent)
   })
 }
 
-export const missingRowAmong = (equals: Rows): RowDifference => ({
+/** Returns the difference that says that one of these equal rows is missing. */
+export const missingRowAmong = (equalRows: Rows): RowDifference => ({
   kind: 'missing',
-  expected: equals[0],
+  expected: equalRows[0],
   actual: undefined,
-  equals,
+  equalRows,
   key: [],
 })
 
@@ -92,18 +103,26 @@ export function stepsReplacedByRepeats(sink: string, expected: RunObservation, a
     const writers = changes.map(write => idsOf(write).filter(id => sent.has(id)))
     return writers.every(({ length }) => length === 1) ? writers.flat() : []
   }
-  const [usual, found] = [writersIn(expected), writersIn(actual)]
-  const [required, written] = [new Set(usual), new Set(found)]
-  if (required.size < usual.length || found.length < usual.length || found.some(id => !required.has(id))) return []
-  return usual.filter(id => !written.has(id))
+  const [withoutFaults, found] = [writersIn(expected), writersIn(actual)]
+  const [required, written] = [new Set(withoutFaults), new Set(found)]
+  if (
+    required.size < withoutFaults.length ||
+    found.length < withoutFaults.length ||
+    found.some(id => !required.has(id))
+  )
+    return []
+  return withoutFaults.filter(id => !written.has(id))
 }
 
-/** Returns the rows of such steps as missing. @param rows the compared rows of a table that only gets inserts */
+/**
+ * Returns a missing row for each step that `stepsReplacedByRepeats` has found.
+ * @param rows the compared rows of a table that only gets inserts
+ */
 export function rowsOfReplacedSteps(steps: readonly number[], rows: Rows, { rowHistory }: RunObservation) {
   const groups = [...groupBy(steps.length === 0 ? [] : rows, signatureOf).values()].filter(({ length }) => length > 1)
   return steps.flatMap((id): RowDifference | [] => {
-    const own = groups.flat().find(({ source }) => rowHistory?.writersOf(source).includes(id))
-    const equals = own === undefined ? groups[0] : [own]
-    return equals ? missingRowAmong(equals) : []
+    const rowOfStep = groups.flat().find(({ source }) => rowHistory?.writersOf(source).includes(id))
+    const equalRows = rowOfStep === undefined ? groups[0] : [rowOfStep]
+    return equalRows ? missingRowAmong(equalRows) : []
   })
 }

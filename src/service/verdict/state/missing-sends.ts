@@ -15,23 +15,25 @@ import { sentAt } from '../../observation/step-writes.ts'
 import { equalRecords, withCopies } from './equal-records.ts'
 
 /** A run with the compared records or calls of one sink. */
-interface Sent {
+interface RunWithSends {
   readonly run: RunObservation
   readonly rows: readonly StateRow[]
 }
 
-/** A record whose response was lost has no time, so it may be the result of any step. */
-const sendsOf = ({ run, rows }: Sent) =>
+/**
+ * Returns the sends in the order of their times. One whose response was lost has no time, so it counts as the latest.
+ */
+const sendsOf = ({ run, rows }: RunWithSends) =>
   rows
     .flatMap(withCopies)
     .map(row => ({ row, time: sentAt(row.source, run.writes) ?? Number.MAX_VALUE }))
     .sort((a, b) => a.time - b.time)
 
 /**
- * Returns the sends of each step of the feeds and routes whose steps all send equally often in both runs. If only some
- * steps send, their order may decide which ones.
+ * Returns what each step sends in the reference run. A feed or route is left out unless all its steps send equally
+ * often in both runs, because otherwise the order may decide which steps send.
  */
-function usualSends(baseline: Sent, reference: Sent): ReadonlyMap<number, readonly StateRow[]> {
+function sendsPerStep(baseline: RunWithSends, reference: RunWithSends): ReadonlyMap<number, readonly StateRow[]> {
   const steps = [baseline, reference].map(sent => {
     const during = byStep(sent.run.intervals, sendsOf(sent))
     return sent.run.steps.flatMap(({ id, source, checks }) => {
@@ -46,7 +48,10 @@ function usualSends(baseline: Sent, reference: Sent): ReadonlyMap<number, readon
   return new Map(regular.map(({ id, rows }) => [id, rows]))
 }
 
-/** The service may have got a repeated step from its other copy, and a dead letter may hold any unnamed step. */
+/**
+ * Whether a send must follow the step's delivery. It need not if the step was sent twice, since the service may have
+ * handled the other copy, nor if the step carries no id, since any dead letter may hold it.
+ */
 const needsSend = (step: LocatedStep): boolean =>
   step.isRequired &&
   step.isAcknowledged &&
@@ -55,19 +60,25 @@ const needsSend = (step: LocatedStep): boolean =>
   (step.missedBy ?? step.resetTo ?? step.repeatedBy ?? step.isUnnamed) === undefined
 
 /** For each send that the trial lacks, returns the records or calls of the reference run that it may be. */
-export function missingSends(baseline: Sent, reference: Sent, trial: Sent, sinks: Sinks): readonly StateRow[][] {
-  const usual = usualSends(baseline, reference)
+export function missingSends(
+  baseline: RunWithSends,
+  reference: RunWithSends,
+  trial: RunWithSends,
+  sinks: Sinks,
+): readonly StateRow[][] {
+  const expectedSends = sendsPerStep(baseline, reference)
   const equal = new Set(equalRecords(reference.rows).map(({ source }) => source))
-  const named = writesById(trial.run.writes)
+  const writtenIds = writesById(trial.run.writes)
   // Kafka may have delivered the record at another offset before it truncated the log.
-  const gotAt = ({ id, deliveries }: LocatedStep): Micros =>
-    Math.min(deliveries[0]!, named.get(id)?.[0]?.time ?? Infinity)
+  const receivedAt = ({ id, deliveries }: LocatedStep): Micros =>
+    Math.min(deliveries[0]!, writtenIds.get(id)?.[0]?.time ?? Infinity)
   // Steps with distinct records count too, or one of their sends could stand in for a lost one.
   const needed = locateSteps(trial.run, sinks)
     .filter(needsSend)
-    .flatMap(step => (usual.get(step.id) ?? []).map(row => ({ row, from: gotAt(step) })))
+    .flatMap(step => (expectedSends.get(step.id) ?? []).map(row => ({ row, from: receivedAt(step) })))
   const sends = sendsOf(trial)
   const missing: StateRow[][] = []
+  // Starting with the latest step, each step takes the latest send that is left, if that came after its delivery.
   for (const { from } of needed.toSorted((a, b) => b.from - a.from)) {
     if ((sends.at(-1)?.time ?? -1) >= from) sends.pop()
     else missing.push(needed.flatMap(one => (one.from >= from && equal.has(one.row.source) ? one.row : [])))

@@ -10,48 +10,53 @@ import { cellsOf, inputFields, type StateRow } from '../../observation/rows.ts'
 
 type Runs = Readonly<Record<'baseline' | 'expected' | 'actual', RunObservation>>
 
-/** A shorter value of the input, such as `1`, may stand in any call. */
-const MIN_LENGTH = 3
+/** A shorter value of the input, such as `1`, may occur in any call by coincidence. */
+const MIN_VALUE_LENGTH = 3
 
-/** The default keys have two characters, so a key of that length counts unless it is a number. */
-function valuesOf(step: ObservedStep): readonly string[] {
+/** Returns the step's values that could identify it. The default keys have two characters, so such a key counts too. */
+function inputValuesOf(step: ObservedStep): readonly string[] {
   const keys = [...cellsOf({ sink: '', text: '', fields: { key: step.key } }).values()]
-  const shortKeys = keys.filter(key => key.length === MIN_LENGTH - 1 && Number.isNaN(Number(key)))
-  return [...shortKeys, ...[...keys, ...inputFields(step)].filter(({ length }) => length >= MIN_LENGTH)]
+  const shortKeys = keys.filter(key => key.length === MIN_VALUE_LENGTH - 1 && Number.isNaN(Number(key)))
+  return [...shortKeys, ...[...keys, ...inputFields(step)].filter(({ length }) => length >= MIN_VALUE_LENGTH)]
 }
 
 const hasId = ({ ids, unnamed = [] }: StateRow): boolean => ids.length + unnamed.length > 0
 
-/** A value of the input may be a part of a path or of a text, and may be escaped there. */
+/** Reduces a text to its words, because a value of the input may be escaped inside a path or a longer text. */
 const asWords = (text: string): string => ` ${(unescape(text).match(/[\p{L}\p{N}]+/gu) ?? []).join(' ')} `
 
-/** @param rowsIn the rows of one sink */
+/**
+ * Whether the calls to a sink belong to processes. They must hold no value of the input. Unless they fetch a token, a
+ * run without faults must make exactly one, during its first step.
+ * @param rowsIn returns the calls that a run has made to the sink
+ */
 export function isPerProcessCall(rowsIn: (run: RunObservation) => readonly StateRow[], runs: Runs): boolean {
   const { baseline, expected, actual } = runs
-  const [usual, calls] = [rowsIn(baseline), rowsIn(actual)]
+  const [baselineCalls, calls] = [rowsIn(baseline), rowsIn(actual)]
   // A service may fetch a token as often as it likes, and may renew it at an endpoint that only this trial needs.
   const issuers = [baseline, actual].flatMap(run => run.tokenIssuers ?? [])
-  const all = [...usual, ...calls]
+  const all = [...baselineCalls, ...calls]
   const hasInput = (): boolean => {
-    const values = new Set(actual.steps.flatMap(valuesOf))
+    const values = new Set(actual.steps.flatMap(inputValuesOf))
     const input = [...values].map(asWords).filter(words => words.trim() !== '')
     const isInput = (cell: string): boolean => values.has(cell) || input.some(words => asWords(cell).includes(words))
     return all.some(row => hasId(row) || [...row.cells.values()].some(isInput))
   }
   // Any endpoint may return the token too, so one that gets values of the input still does the work of records.
   if (all.length > 0 && all.every(row => issuers.includes(row.source.sink))) return !hasInput()
-  if (usual.length !== 1 || rowsIn(expected).length !== 1 || calls.length === 0) return false
-  const { process, sink, time = Infinity } = usual[0]!.source
+  if (baselineCalls.length !== 1 || rowsIn(expected).length !== 1 || calls.length === 0) return false
+  const { process, sink, time = Infinity } = baselineCalls[0]!.source
   if (process === undefined || !isOfFirstStep(time, baseline) || hasInput()) return false
   // A process logs in again whenever its credential is refused or has expired.
   if (baseline.logins?.includes(sink) === true) return true
+  // Otherwise each process may make the call once, and once more for each response that a fault has lost.
   const lost = actual.lostResponses?.filter(one => one.sink === sink) ?? []
   return [...groupBy(calls, ({ source }) => source.process)].every(
     ([caller, { length }]) => length <= 1 + lost.filter(one => one.process === caller).length,
   )
 }
 
-/** Whether later steps of the same kind have done without the call. One that only a later step makes is its work. */
+/** Whether the call came during the first of several similar steps. One that only a later step makes is its result. */
 function isOfFirstStep(time: Micros, { intervals, steps }: RunObservation): boolean {
   const inOrder = intervals.flatMap(({ id }) => steps.find(step => step.id === id) ?? [])
   const step = inOrder.find(({ id }) => id === intervals.findLast(({ from }) => from <= time)?.id)

@@ -16,9 +16,9 @@ export interface RowDifference {
   readonly expected: StateRow | undefined
   readonly actual: StateRow | undefined
   /** The expected rows that equal `expected`, including that row. The difference may be in any of them. */
-  readonly equals: Rows
+  readonly equalRows: Rows
   /** Set if a record's row has different keys in the two runs: the rows that hold these keys in the other run. */
-  readonly rivals?: Rows
+  readonly keyHolders?: Rows
   /** Set for a repeated record: all actual records that equal it in the compared columns. */
   readonly repeat?: RepeatedRecords
   /** The columns that tell this row from the others. */
@@ -29,15 +29,22 @@ export interface RowDifference {
   readonly sumGrowth?: number
 }
 
+/** Returns the expected and the actual row, as far as they exist. */
 export const rowsOf = ({ expected, actual }: RowDifference): Rows => [expected ?? [], actual ?? []].flat()
 export const hasNoId = (difference: RowDifference): boolean => rowsOf(difference).every(({ ids }) => ids.length === 0)
 
+/** Returns a text that is the same for two rows exactly if their cells are equal. */
 export function signatureOf({ cells }: StateRow): string {
   return JSON.stringify([...cells].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
+/**
+ * Pairs the equal rows first. A surplus row that equals an expected one is a repeat. The others are paired by their ids
+ * and keys as changed rows, and what is left over is missing or unexpected.
+ */
 export function rowDifferences(expected: Rows, actual: Rows): readonly RowDifference[] {
   let [missing, surplus] = [expected, actual]
+  // Removes the rows with equal keys from `missing` and `surplus`, and returns them in pairs.
   const pairBy = (keyOf: (row: StateRow) => string | undefined) => {
     const waiting = groupBy(missing.toReversed(), keyOf)
     waiting.delete(undefined)
@@ -65,37 +72,44 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
     ...pairBy(({ ids }) => (key.length === 0 && ids.length === 0 ? '' : undefined)),
   ]
   const byIds = new Map(expected.map(row => [row.ids.join(), row]))
-  const sibling = (row: StateRow) => (row.ids.length === 0 ? undefined : byIds.get(row.ids.join()))
+  const rowOfSameRecord = (row: StateRow) => (row.ids.length === 0 ? undefined : byIds.get(row.ids.join()))
   const keyed = (rows: Rows) => new Map(rows.map(row => [valuesIn(row, key), row]))
   const byKey = { expected: keyed(expected), actual: keyed(actual) }
-  const difference = (kind: RowDifference['kind'], before: StateRow | undefined, row: StateRow | undefined) => {
-    const isMoved = kind === 'changed' && valuesIn(before!, key) !== valuesIn(row!, key)
-    const equals = before ? originals.get(signatureOf(before))! : []
-    if (!isMoved) return { kind, expected: before, actual: row, equals, key }
-    const rivals = [
+  const difference = (kind: RowDifference['kind'], expectedRow: StateRow | undefined, row: StateRow | undefined) => {
+    const isMoved = kind === 'changed' && valuesIn(expectedRow!, key) !== valuesIn(row!, key)
+    const equalRows = expectedRow ? originals.get(signatureOf(expectedRow))! : []
+    if (!isMoved) return { kind, expected: expectedRow, actual: row, equalRows, key }
+    const keyHolders = [
       byKey.expected.get(valuesIn(row!, key)) ?? [],
-      byKey.actual.get(valuesIn(before!, key)) ?? [],
+      byKey.actual.get(valuesIn(expectedRow!, key)) ?? [],
     ].flat()
-    const column = idColumn(before!, row!)
-    return { kind, expected: before, actual: row, equals, rivals, key: column === undefined ? key : [column] }
+    const column = idColumn(expectedRow!, row!)
+    return {
+      kind,
+      expected: expectedRow,
+      actual: row,
+      equalRows,
+      keyHolders,
+      key: column === undefined ? key : [column],
+    }
   }
-  const sources = groupBy(repeated.length === 0 ? [] : actual, signatureOf)
+  const actualBySignature = groupBy(repeated.length === 0 ? [] : actual, signatureOf)
   const repetition = (row: StateRow): RowDifference => {
-    const [usual, all] = [originals.get(signatureOf(row))!, sources.get(signatureOf(row))!]
-    const repeat = { effects: all.map(({ source }) => source), expected: usual.length }
+    const [expectedRows, all] = [originals.get(signatureOf(row))!, actualBySignature.get(signatureOf(row))!]
+    const repeat = { effects: all.map(({ source }) => source), expected: expectedRows.length }
     // The items of one batch share its fields, and no delivery repeats an item within a record.
     const areSeparate = new Set(all.map(({ source }) => source.row ?? source.fields)).size === all.length
-    return { ...difference('repeated', usual[0], row), ...(areSeparate && { repeat }) }
+    return { ...difference('repeated', expectedRows[0], row), ...(areSeparate && { repeat }) }
   }
   return [
     ...missing.map(row => difference('missing', row, undefined)),
-    ...changed.map(([before, row]) => difference('changed', before, row)),
-    ...surplus.map(row => difference('unexpected', sibling(row), row)),
+    ...changed.map(([expectedRow, row]) => difference('changed', expectedRow, row)),
+    ...surplus.map(row => difference('unexpected', rowOfSameRecord(row), row)),
     ...repeated.map(repetition),
   ]
 }
 
-/** For a row whose key differs: the first column that has the id of its record on both sides. */
+/** Returns the first column that has the record's id in both rows. It identifies a row whose key differs. */
 const idColumn = (expected: StateRow, actual: StateRow): string | undefined =>
   [...expected.cells].find(
     ([column, cell]) => cell === actual.cells.get(column) && expected.ids.some(id => cell.includes(String(id))),
@@ -112,8 +126,8 @@ export function keyColumns(expected: Rows, actual: Rows): readonly string[] {
   const { key: primary = [] } = (expected[0] ?? actual[0])!.source
   const usable = [primary, ...columnsOf(expected).map(column => [column])].flatMap(columns => {
     const values = new Set(expected.map(row => valuesIn(row, columns)))
-    const isShown = [...expected, ...actual].every(({ cells }) => columns.every(one => isValue(cells.get(one))))
-    if (columns.length === 0 || !isShown || values.size < expected.length) return []
+    const isAlwaysPresent = [...expected, ...actual].every(({ cells }) => columns.every(one => isValue(cells.get(one))))
+    if (columns.length === 0 || !isAlwaysPresent || values.size < expected.length) return []
     const shared = new Set(actual.map(row => valuesIn(row, columns)).filter(value => values.has(value))).size
     return columns === primary ? { columns, shared: Infinity } : shared > 0 ? { columns, shared } : []
   })

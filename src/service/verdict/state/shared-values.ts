@@ -2,6 +2,9 @@
  * Checks values that differ from run to run, such as random codes and generated keys, which the state comparison must
  * skip. If two sinks have the same value for each step (input record or request) without faults, they should also have
  * the same value in a trial.
+ *
+ * For example, a service stores a random voucher code and mails it. If a retry generates a new code for the mail, no
+ * compared column differs, but the customer's code is not the stored one.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { columnsOf, whyUncompared } from '../../baseline/sink-model.ts'
@@ -10,7 +13,7 @@ import type { RunObservation } from '../../observation/observation.ts'
 import type { Mismatch } from '../comparison.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 
-/** With fewer steps, two columns may be equal by chance. */
+/** With fewer steps, two columns may be equal by coincidence. */
 const MIN_STEPS = 3
 /** The largest average gap between the values of a counter. An ORM may reserve a block of keys at a time. */
 const MAX_INCREMENT = 100
@@ -23,7 +26,7 @@ interface Column {
 /** The values of one column, by the id of a step. */
 type Values = ReadonlyMap<number, ReadonlySet<string>>
 
-/** @returns one entry for each step that has a mismatch */
+/** Returns one entry for each step that has different values in two such columns. */
 export function findMismatches(
   comparer: SinkComparer,
   sinks: Sinks,
@@ -35,19 +38,20 @@ export function findMismatches(
     .flatMap(sink => uncomparedColumns(comparer, sink, trial))
     .map(one => ({
       ...one,
-      usual: references.map(run => valuesOf(comparer, one, run)),
+      withoutFaults: references.map(run => valuesOf(comparer, one, run)),
       actual: valuesOf(comparer, one, trial),
     }))
-    .filter(({ usual }) => usual.every(isUniqueToSteps))
+    .filter(({ withoutFaults }) => withoutFaults.every(isUniqueToSteps))
   const found = new Map<number, Mismatch>()
-  for (const [at, a] of columns.entries())
-    for (const b of columns.slice(at + 1)) {
+  for (const [index, a] of columns.entries())
+    for (const b of columns.slice(index + 1)) {
       if (a.sink === b.sink) continue
-      const usual = a.usual.map((values, run) => agreements(values, b.usual[run]!))
-      if (usual.every(({ length }) => length < MIN_STEPS) || usual.flat().some(({ agrees }) => !agrees)) continue
+      const withoutFaults = a.withoutFaults.map((values, run) => agreements(values, b.withoutFaults[run]!))
+      if (withoutFaults.every(({ length }) => length < MIN_STEPS) || withoutFaults.flat().some(({ agrees }) => !agrees))
+        continue
       // Two counters agree without faults too, until one of them has a gap. But neither gives out a number twice.
       const mayDrift = (id: number): boolean =>
-        a.usual.every(isCounter) && [a, b].every(({ actual }) => !isShared(actual, id))
+        a.withoutFaults.every(isCounter) && [a, b].every(({ actual }) => !isSharedWithOtherStep(actual, id))
       for (const { id, agrees } of agreements(a.actual, b.actual))
         if (!agrees && !mayDrift(id))
           found.set(id, { id, columns: [a, b].map(({ sink, column }) => ({ sink, column })) })
@@ -66,26 +70,27 @@ function uncomparedColumns(comparer: SinkComparer, sink: string, run: RunObserva
 function valuesOf(comparer: SinkComparer, { sink, column }: Column, run: RunObservation): Values {
   const rows = comparer.rowsOf(run, sink).filter(({ ids, cells }) => ids.length === 1 && cells.has(column))
   const byStep = [...groupBy(rows, ({ ids }) => ids[0]!)]
-  return new Map(byStep.map(([id, own]) => [id, new Set(own.map(({ cells }) => cells.get(column)!))]))
+  return new Map(byStep.map(([id, ofStep]) => [id, new Set(ofStep.map(({ cells }) => cells.get(column)!))]))
 }
 
-/** A value that several steps have, such as the name of an instance, may rightly change between two attempts. */
+/** A value that several steps have, such as the name of an instance, may change between two attempts. */
 function isUniqueToSteps(values: Values): boolean {
-  const all = [...values.values()].flatMap(own => [...own])
+  const all = [...values.values()].flatMap(ofStep => [...ofStep])
   return new Set(all).size === all.length
 }
 
+/** Whether the values are integers that lie close together, as those of a sequence do. */
 function isCounter(values: Values): boolean {
-  const all = [...values.values()].flatMap(own => [...own].map(Number))
+  const all = [...values.values()].flatMap(ofStep => [...ofStep].map(Number))
   return all.every(Number.isInteger) && Math.max(...all) - Math.min(...all) <= MAX_INCREMENT * all.length
 }
 
-const isShared = (values: Values, id: number): boolean =>
-  [...values].some(([other, own]) => other !== id && [...own].some(value => values.get(id)!.has(value)))
+const isSharedWithOtherStep = (values: Values, id: number): boolean =>
+  [...values].some(([other, ofStep]) => other !== id && [...ofStep].some(value => values.get(id)!.has(value)))
 
 /**
  * Says for each step with values in both columns whether they agree. An allowed repeat may add values, so one common
  * value is enough.
  */
 const agreements = (a: Values, b: Values) =>
-  [...a].flatMap(([id, own]) => (b.has(id) ? { id, agrees: [...own].some(value => b.get(id)!.has(value)) } : []))
+  [...a].flatMap(([id, ofStep]) => (b.has(id) ? { id, agrees: [...ofStep].some(value => b.get(id)!.has(value)) } : []))

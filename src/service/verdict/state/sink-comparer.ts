@@ -1,6 +1,7 @@
 /**
  * Compares the contents of a sink in two runs, for the state comparison. It learns from pairs of runs without faults
- * which columns vary anyway, such as timestamps and generated keys, and leaves those out.
+ * which columns vary anyway, such as timestamps and generated keys, and leaves those out. What it has learned about a
+ * sink is that sink's model.
  */
 import type { SinkCoverage, UncomparedReason } from '../../../../checkers/sinks.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
@@ -31,19 +32,25 @@ import { type RowDifference, rowDifferences } from './row-differences.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
 import { clockColumns, roundedColumns, timeDifferences, type TimedPair } from './time-differences.ts'
+import type { Mutable } from '../../../base/mutable.ts'
 
-type Compared = readonly [expected: RunObservation, actual: RunObservation, differences: readonly RowDifference[]]
+type CachedComparison = readonly [
+  expected: RunObservation,
+  actual: RunObservation,
+  differences: readonly RowDifference[],
+]
 
 export class SinkComparer {
   private readonly sinks: Sinks
   private readonly allowed: readonly string[]
   private readonly runs: { readonly trial: RunObservation; readonly baseline: RunObservation }
   private readonly states = new Map<RunObservation, RunState>()
-  private readonly pairs: (readonly [RunObservation, RunObservation])[] = []
+  private readonly faultFreePairs: (readonly [RunObservation, RunObservation])[] = []
   /** For each sink that gets batches, the pairs of runs that group its records differently. */
   private readonly batched = new Map<string, readonly RowsPair[]>()
   /**
-   * For each sink that stores offsets or partitions, the pairs of runs that have the records at different positions.
+   * For each sink that stores offsets or partitions, the pairs of runs that have the records at other offsets or
+   * partitions.
    */
   private readonly moved = new Map<string, readonly RowsPair[]>()
   private readonly excluded = new Map<string, UncomparedReason>()
@@ -51,7 +58,7 @@ export class SinkComparer {
   private readonly dates = new Map<string, readonly string[]>()
   private readonly models = new Map<string, SinkModel>()
   /** Each stage of the comparison asks for the same differences again. They hold until the sink gets a new model. */
-  private readonly compared = new Map<SinkModel, readonly Compared[]>()
+  private readonly cachedDifferences = new Map<SinkModel, readonly CachedComparison[]>()
 
   constructor(sinks: Sinks, trial: RunObservation, baseline: RunObservation, allowed: readonly string[] = []) {
     this.sinks = sinks
@@ -76,28 +83,31 @@ export class SinkComparer {
 
   /** Learns what varies from two runs without faults that got the same steps in the same order. */
   learn(first: RunObservation, second: RunObservation): void {
-    this.pairs.push([first, second])
+    this.faultFreePairs.push([first, second])
     this.models.clear()
   }
 
+  /** Learns how to compare a sink that gets batches, from a serial run and one that got all steps at once. */
   learnBatches(sink: string, serial: RunObservation, atOnce: RunObservation): void {
     this.batched.set(sink, [[this.rowsOf(serial, sink), this.rowsOf(atOnce, sink)]])
     this.models.delete(sink)
   }
 
+  /** Stops comparing the values of columns with a date from the clock, if a day has ended during the trial. */
   learnDates(sink: string, reference: RunObservation, trial: RunObservation): void {
-    for (const pair of this.timed(sink, reference, trial)) {
+    for (const pair of this.withClocks(sink, reference, trial)) {
       const columns = roundedColumns(this.modelOf(sink), pair)
       if (columns.length === 0) return
       this.dates.set(sink, columns)
       this.models.delete(sink)
-      // Totals for each day are split where the day has ended.
+      // A total for each day has a further row once the day has ended, so such a sink cannot be compared.
       const [expected, actual] = pair.rows.map(rows => rows.filter(({ ids }) => ids.length !== 1).length)
       if (actual! > expected!) this.exclude(sink, 'varies')
     }
   }
 
-  learnMove(sink: string, reference: RunObservation, moved: RunObservation): void {
+  /** Learns which columns hold an offset or a partition, from a run in which the input records were moved. */
+  learnMovedOffsets(sink: string, reference: RunObservation, moved: RunObservation): void {
     this.moved.set(sink, [[this.rowsOf(reference, sink), this.rowsOf(moved, sink)]])
     this.models.delete(sink)
   }
@@ -111,21 +121,23 @@ export class SinkComparer {
     this.excluded.set(sink, reason)
   }
 
+  /** Returns how the sink is compared, according to all that has been learned so far. */
   modelOf(sink: string): SinkModel {
     const reason = this.excluded.get(sink)
     if (reason !== undefined) return uncomparable(reason)
     if (!this.models.has(sink)) {
-      const pairs = this.pairsOf(sink)
+      const faultFreePairs = this.pairsOf(sink)
       const seen = [...this.states.values()].flatMap(state => state.get(sink) ?? [])
-      const model = learnModel(this.sinks.of(sink), pairs, seen, this.batched.has(sink), this.isNumbered)
-      const timed = this.pairs.flatMap(pair => this.timed(sink, ...pair))
+      const model = learnModel(this.sinks.of(sink), faultFreePairs, seen, this.batched.has(sink), this.hasGeneratedKeys)
+      const timedPairs = this.faultFreePairs.flatMap(pair => this.withClocks(sink, ...pair))
       const dates = this.dates.get(sink) ?? []
-      const times = [...new Set([...clockColumns(model, timed), ...dates])]
+      const times = [...new Set([...clockColumns(model, timedPairs), ...dates])]
       this.models.set(sink, { ...model, times, onlyNullness: new Set([...model.onlyNullness, ...dates]) })
     }
     return this.models.get(sink)!
   }
 
+  /** Returns the rows without the columns that the model leaves out. A sink that holds no results has none. */
   comparedRowsOf(run: RunObservation, sink: string): readonly StateRow[] {
     const rows = this.rowsOf(run, sink)
     return this.sinks.of(sink).role === 'result' ? comparedRows(this.modelOf(sink), rows) : []
@@ -133,10 +145,10 @@ export class SinkComparer {
 
   differences(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
     if (this.sinks.of(sink).role !== 'result') return []
-    // A new model learns from the rows of all runs that have been read.
+    // The run is read first, because a new model learns from the rows of all runs that have been read.
     this.stateOf(expected)
     const model = this.modelOf(sink)
-    const earlier = this.compared.get(model) ?? []
+    const earlier = this.cachedDifferences.get(model) ?? []
     const known = earlier.find(([a, b]) => a === expected && b === actual)
     if (known !== undefined) return known[2]
     const rows: RowsPair = [this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink)]
@@ -146,16 +158,16 @@ export class SinkComparer {
       // The sink may accept the repeats, so they must not hide a loss.
       ...(ofRows.every(({ kind }) => kind === 'repeated') ? this.missingCopies(sink, expected, actual) : []),
       ...this.hiddenLosses(sink, expected, actual, rows),
-      ...this.timed(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
+      ...this.withClocks(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
       ...this.changedTexts(sink, expected, actual),
     ]
-    this.compared.set(model, [...earlier, [expected, actual, found]])
+    this.cachedDifferences.set(model, [...earlier, [expected, actual, found]])
     return found
   }
 
   /** Returns the rows whose times are within the tolerance for backoffs, but further apart than the clocks explain. */
   shiftedTimes(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
-    return this.timed(sink, expected, actual).flatMap(pair =>
+    return this.withClocks(sink, expected, actual).flatMap(pair =>
       timeDifferences(this.modelOf(sink), pair, (a, b) => pair.clock.needNoBackoff(a, b) || !pair.clock.areClose(a, b)),
     )
   }
@@ -174,6 +186,7 @@ export class SinkComparer {
     return equalRecords(given, ({ source }) => contentOf(source, skipped)).length
   }
 
+  /** Says which columns of the sink were compared, and why the others were not. */
   coverageOf(sink: string, runs: readonly RunObservation[]): SinkCoverage {
     const { role } = this.sinks.of(sink)
     if (role !== 'result') return { sink, role, compared: [], uncompared: [] }
@@ -181,20 +194,22 @@ export class SinkComparer {
     const { method, reason } = model
     const rows = method === undefined ? [] : runs.flatMap(run => this.rowsOf(run, sink))
     const compared = new Set(columnsOf(runs.flatMap(run => this.comparedRowsOf(run, sink))))
-    const reasons = [...new Set([...columnsOf(rows), ...compared])].map(column => ({
+    const columns = [...new Set([...columnsOf(rows), ...compared])].map(column => ({
       column,
       reason: model.times?.includes(column)
         ? undefined
         : (whyUncompared(model, column) ?? (compared.has(column) ? undefined : reason)),
     }))
+    const how: Mutable<Pick<SinkCoverage, 'method' | 'reason' | 'canHideLoss'>> = {}
+    if (method !== undefined) how.method = method
+    if (reason !== undefined) how.reason = reason
+    if (runs.some(run => this.canHideLoss(sink, run))) how.canHideLoss = true
     return {
       sink,
       role,
-      ...(method && { method }),
-      ...(reason && { reason }),
-      ...(runs.some(run => this.canHideLoss(sink, run)) && { canHideLoss: true }),
-      compared: reasons.flatMap(one => (one.reason === undefined ? one.column : [])),
-      uncompared: reasons.flatMap(one => (one.reason === undefined ? [] : { ...one, reason: one.reason })),
+      ...how,
+      compared: columns.flatMap(one => (one.reason === undefined ? one.column : [])),
+      uncompared: columns.flatMap(one => (one.reason === undefined ? [] : { ...one, reason: one.reason })),
     }
   }
 
@@ -206,7 +221,7 @@ export class SinkComparer {
   }
 
   private pairsOf(sink: string): readonly RowsPair[] {
-    const repeated = this.pairs.map(([a, b]): RowsPair => [this.rowsOf(a, sink), this.rowsOf(b, sink)])
+    const repeated = this.faultFreePairs.map(([a, b]): RowsPair => [this.rowsOf(a, sink), this.rowsOf(b, sink)])
     return [...repeated, ...(this.moved.get(sink) ?? []), ...(this.batched.get(sink) ?? [])]
   }
 
@@ -216,7 +231,10 @@ export class SinkComparer {
     return textDifferences(this.modelOf(sink), rows, { pairs: this.pairsOf(sink), runs })
   }
 
-  /** Records that are equal even without faults may be different events, as in `on`, `off`, `on`. None may be lost. */
+  /**
+   * Finds a missing one among records that are equal even without faults. They may be different events, as in `on`,
+   * `off`, `on`, so none may be lost.
+   */
   private missingCopies(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
     if (!this.rowsOf(expected, sink).some(({ copies = [] }) => copies.length > 0)) return []
     const allIn = (run: RunObservation) =>
@@ -227,7 +245,10 @@ export class SinkComparer {
     return rowDifferences(allIn(expected), allIn(actual)).filter(({ kind }) => kind === 'missing')
   }
 
-  /** @param rows the compared rows of the two runs */
+  /**
+   * Finds the losses that a repeat of an equal row hides (see equal-records.ts).
+   * @param rows the compared rows of the two runs
+   */
   private hiddenLosses(sink: string, expected: RunObservation, actual: RunObservation, rows: RowsPair) {
     const { delivery, allowed } = this.sinks.of(sink)
     const { method } = this.modelOf(sink)
@@ -235,9 +256,11 @@ export class SinkComparer {
     if (method === 'items' || this.isUpdated(sink)) return []
     // A surplus passes only because readers can discard equal records, so the distinct ones must suffice.
     const discardsCopies = delivery === 'at-least-once' && ![...allowed, ...this.allowed].includes('handled-twice')
-    const short = isStored(sink) ? [] : groupsLackingDistinctRows(...rows, this.incidentalColumns(sink, rows[0]))
-    // Otherwise two events may rightly share a value, such as a fallback.
-    const lost = short.filter(
+    const lackingGroups = isStored(sink)
+      ? []
+      : groupsLackingDistinctRows(...rows, this.incidentalColumns(sink, rows[0]))
+    // Without such a surplus or a stored value that was never sent, two events may share a value, such as a fallback.
+    const lost = lackingGroups.filter(
       group =>
         (discardsCopies && group.actual.flat().length > group.expected.length) ||
         this.lacksStoredValue(sink, expected, actual),
@@ -259,7 +282,7 @@ export class SinkComparer {
     return lacksStoredValue(rowsIn(expected), rowsIn(actual))
   }
 
-  /** The columns in which a repeat may differ from its original, so that they do not tell events apart. */
+  /** Returns the columns in which a repeat may differ from its original, so that they do not tell events apart. */
   private incidentalColumns(sink: string, [row]: readonly StateRow[]): readonly string[] {
     const { times = [] } = this.modelOf(sink)
     return [...this.sinks.of(sink).ignore, ...times, ...Object.keys(row?.source.generated ?? {})]
@@ -270,7 +293,7 @@ export class SinkComparer {
   }
 
   /** Whether the database or the service generates the keys of a table, as the new rows of the baseline show. */
-  private readonly isNumbered = (table: string): boolean => {
+  private readonly hasGeneratedKeys = (table: string): boolean => {
     const { trial, baseline } = this.runs
     const sink = this.sinksIn([baseline]).find(one => isSameSink(one, table)) ?? table
     const changes = baseline.rowHistory?.changes.get(sink)
@@ -279,7 +302,7 @@ export class SinkComparer {
   }
 
   /** Pairs the rows of two runs with their clocks. The result is empty if the clocks of a run are not known. */
-  private timed(sink: string, a: RunObservation, b: RunObservation): readonly TimedPair[] {
+  private withClocks(sink: string, a: RunObservation, b: RunObservation): readonly TimedPair[] {
     if (a.clocks === undefined || b.clocks === undefined) return []
     return [{ rows: [this.rowsOf(a, sink), this.rowsOf(b, sink)], clock: new ClockTimes(...a.clocks, ...b.clocks) }]
   }

@@ -20,24 +20,29 @@ import { driftOf, type SinkBehaviour } from '../acceptance/allowed-differences.t
 import { changedValues, type RowDifference } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 import type { ComparedRuns } from './state-uncertainty.ts'
+import type { Mutable } from '../../../base/mutable.ts'
 
-const MAX_COLUMNS = 12
+const MAX_DIFF_COLUMNS = 12
+/** A row without a key is identified by at most this many of its columns. */
 const MAX_NAMING_COLUMNS = 3
 
 /** Returns the ids of the steps that wrote the row in the reference run. If there are none, any step may have. */
-export function writersOf({ expected, actual, equals }: RowDifference, reference: RunObservation): readonly number[] {
+export function writersOf(
+  { expected, actual, equalRows }: RowDifference,
+  reference: RunObservation,
+): readonly number[] {
   const { ids } = (expected ?? actual)!
   if (expected === undefined) return ids
-  const byTime = (ids.length === 0 ? equals : [expected]).flatMap(({ source }) =>
+  const byTime = (ids.length === 0 ? equalRows : [expected]).flatMap(({ source }) =>
     source.row === undefined ? sendersOf(source, reference) : (reference.rowHistory?.writersOf(source) ?? []),
   )
   return byTime.length > 1 || ids.length === 0 ? [...new Set(byTime)] : ids
 }
 
 /** Counts the writes to the sink that may belong to these steps. */
-const countWrites = ({ writes }: RunObservation, place: string, steps: ReadonlySet<number>): number =>
+const countWrites = ({ writes }: RunObservation, sink: string, steps: ReadonlySet<number>): number =>
   writes
-    .filter(({ sink, hasChanged }) => hasChanged && isSameSink(sink, place))
+    .filter(({ sink: written, hasChanged }) => hasChanged && isSameSink(written, sink))
     .filter(({ ids }) => ids.size === 0 || steps.size === 0 || [...ids].some(id => steps.has(id))).length
 
 /** A shorter value of the input may be part of another text by coincidence. */
@@ -49,25 +54,25 @@ const MIN_CONTAINED_LENGTH = 4
  */
 function comesFromInput(
   { column, expected }: ChangedValue,
-  place: string,
+  sink: string,
   { changes, isSummed }: SinkBehaviour,
   { state, steps }: RunObservation,
 ): boolean {
   const isTotal = changes?.updates.has(column) === true && (changes.hasSharedRows || changes.inserts.size === 0)
-  const values = new Set(state.flatMap(row => (row.sink === place ? cellsOf(row).get(column) : [])))
+  const values = new Set(state.flatMap(row => (row.sink === sink ? cellsOf(row).get(column) : [])))
   if (isTotal || isSummed || values.size > 1) return true
   const fields = steps.flatMap(inputFields)
   return fields.some(field => field === expected || (field.length >= MIN_CONTAINED_LENGTH && expected?.includes(field)))
 }
 
-/** Two rows that differ only in the time of their insertion do not contradict each other. */
+/** Returns the fields in which repeated rows contradict each other. The time of their insertion does not count. */
 function contradictingFields(repeat: RepeatedRecords, sink: Sink, trial: RunObservation): readonly string[] {
   const times = isStored(repeat.effects[0]!.sink) ? differingTimes(repeat.effects, trial.steps, sink, trial) : []
   return fieldsOfDifferingCopies(repeat, { ...sink, ignore: [...sink.ignore, ...times] })
 }
 
 export function evidenceOf(
-  place: string,
+  sink: string,
   difference: RowDifference,
   behaviour: SinkBehaviour,
   { trial, reference, sinks }: ComparedRuns,
@@ -83,37 +88,36 @@ export function evidenceOf(
     .sort((a, b) => b.deliveries - a.deliveries || a.id - b.id)
   const values = changedValues(difference)
   const drift = driftOf(difference, behaviour)
+  // A value may be stale if an update is missing. No entry of `sinks` is then suggested, since it would hide a loss.
   const mayBeStale =
     kind !== 'repeated' &&
     drift !== 'surplus' &&
     (values.some(value => value.actual === null || behaviour.changes?.updates.has(value.column)) ||
       // The history of a row misses an update within the step that has inserted it.
-      countWrites(trial, place, ids) < countWrites(reference, place, ids))
+      countWrites(trial, sink, ids) < countWrites(reference, sink, ids))
   const { cells } = (actual ?? expected)!
-  const equal = columnsOf([(actual ?? expected)!]).filter(
+  const equalColumns = columnsOf([(actual ?? expected)!]).filter(
     column => cells.get(column) !== ANY_VALUE && !values.some(value => value.column === column),
   )
-  const naming = key.length > 0 ? key : equal.slice(0, MAX_NAMING_COLUMNS)
-  const sink = sinks.of(place)
-  const differsIn = repeat === undefined ? [] : contradictingFields(repeat, sink, trial)
+  const namingColumns = key.length > 0 ? key : equalColumns.slice(0, MAX_NAMING_COLUMNS)
+  const settings = sinks.of(sink)
+  const differsIn = repeat === undefined ? [] : contradictingFields(repeat, settings, trial)
+  const row = Object.fromEntries(namingColumns.map(column => [column, cells.get(column) ?? null]))
+
+  // The report uses these hints to name the cause, and to suggest an entry of `sinks`.
+  const hints: Mutable<Pick<StateEvidence, 'drift' | 'areCopies' | 'differsIn' | 'mayBeStale' | 'isFromInput'>> = {}
+  if (drift !== undefined && drift !== 'either') hints.drift = drift
+  if (repeat !== undefined && whyNotCopies(repeat, settings, trial) === undefined) hints.areCopies = true
+  if (differsIn.length > 0) hints.differsIn = differsIn
+  if (mayBeStale) hints.mayBeStale = true
+  if (values.some(value => comesFromInput(value, expected!.source.sink, behaviour, reference))) hints.isFromInput = true
+
   const sign = kind === 'changed' ? ' ' : kind === 'missing' ? '-' : '+'
-  return {
-    ...writers[0],
-    place,
-    difference: kind,
-    row: Object.fromEntries(naming.map(column => [column, cells.get(column) ?? null])),
-    values,
-    ...(drift !== undefined && drift !== 'either' && { drift }),
-    ...(repeat && whyNotCopies(repeat, sink, trial) === undefined && { areCopies: true }),
-    ...(differsIn.length > 0 && { differsIn }),
-    ...(mayBeStale && { mayBeStale }),
-    ...(values.some(one => comesFromInput(one, expected!.source.sink, behaviour, reference)) && { isFromInput: true }),
-    writers,
-    diff: [
-      ...equal.slice(0, MAX_COLUMNS).map(column => `${sign} ${column}: ${cells.get(column)}`),
-      ...values.flatMap(value => [`- ${value.column}: ${value.expected}`, `+ ${value.column}: ${value.actual}`]),
-    ],
-  }
+  const diff = [
+    ...equalColumns.slice(0, MAX_DIFF_COLUMNS).map(column => `${sign} ${column}: ${cells.get(column)}`),
+    ...values.flatMap(value => [`- ${value.column}: ${value.expected}`, `+ ${value.column}: ${value.actual}`]),
+  ]
+  return { ...writers[0], place: sink, difference: kind, row, values, ...hints, writers, diff }
 }
 
 /**
@@ -124,9 +128,9 @@ export function shortTopics(
   comparer: SinkComparer,
   { trial, reference }: ComparedRuns,
 ): Pick<StateEvidence, 'shortTopics'> {
-  const short = [...trial.intermediate].flatMap(place => {
-    const [expected, actual] = [comparer.rowsOf(reference, place).length, comparer.rowsOf(trial, place).length]
-    return actual < expected ? { place, expected, actual } : []
+  const short = [...trial.intermediate].flatMap(sink => {
+    const [expected, actual] = [comparer.rowsOf(reference, sink).length, comparer.rowsOf(trial, sink).length]
+    return actual < expected ? { place: sink, expected, actual } : []
   })
   return short.length === 0 ? {} : { shortTopics: short }
 }

@@ -12,41 +12,46 @@ import type { StateResult } from '../comparison.ts'
 import { shortList } from '../../../base/short-list.ts'
 
 const NOUNS = { table: 'row', collection: 'document', key: 'entry', topic: 'record', call: 'call' }
-const MAX_SHOWN = 200
+const MAX_SHOWN_LENGTH = 200
 
 /** A long value is left out whole, because a secret that is cut in two would not be masked. */
 const shown = (value: string | null): string =>
-  value === '' ? 'empty' : (value?.length ?? 0) > MAX_SHOWN ? `a text of ${value!.length} characters` : String(value)
+  value === ''
+    ? 'empty'
+    : (value?.length ?? 0) > MAX_SHOWN_LENGTH
+      ? `a text of ${value!.length} characters`
+      : String(value)
 
 /** Returns a text such as `balances.amount of account 7 is 24, expected 12`. */
-export function differenceText({ place, difference, row, values }: StateEvidence): string {
-  const { kind, name } = parseSink(place)
+export function differenceText({ place: sink, difference, row, values }: StateEvidence): string {
+  const { kind, name } = parseSink(sink)
   const names = Object.entries(row).map(([column, value]) => `${column} ${shown(value)}`)
-  const which = `${NOUNS[kind]}${names.length === 0 ? '' : ` with ${names.join(', ')}`}`
-  if (difference === 'missing') return `${place} lacks one ${which}`
-  if (difference === 'repeated') return `${place} has one ${which} too many`
-  if (difference === 'unexpected') return `${place} has an unexpected ${which}`
+  const rowName = `${NOUNS[kind]}${names.length === 0 ? '' : ` with ${names.join(', ')}`}`
+  if (difference === 'missing') return `${sink} lacks one ${rowName}`
+  if (difference === 'repeated') return `${sink} has one ${rowName} too many`
+  if (difference === 'unexpected') return `${sink} has an unexpected ${rowName}`
   const { column, expected, actual } = values[0]!
-  const subject = kind === 'table' && !name.includes(' ') ? `${name}.${column}` : `${column} in ${place}`
-  const of = names.length === 0 ? '' : ` of ${names.join(', ')}`
-  return `${subject}${of} is ${shown(actual)}, expected ${shown(expected)}`
+  const subject = kind === 'table' && !name.includes(' ') ? `${name}.${column}` : `${column} in ${sink}`
+  const ofRow = names.length === 0 ? '' : ` of ${names.join(', ')}`
+  return `${subject}${ofRow} is ${shown(actual)}, expected ${shown(expected)}`
 }
 
 /** Returns one entry of `sinks` that accepts all differences of the sink, or '' if any of them may be harmful. */
 export function suggestedSinksEntry(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
   if (unused.includes(sink)) return sinks.line(sink, { role: 'bookkeeping' })
-  const own = differences.filter(({ place }) => place === sink)
-  if (own.some(one => one.difference === 'missing' || one.drift === 'deficit' || one.mayBeStale || one.shortTopics))
+  const ofSink = differences.filter(({ place }) => place === sink)
+  // No entry may hide a loss, a wrong value from the input, or copies that contradict each other.
+  if (ofSink.some(one => one.difference === 'missing' || one.drift === 'deficit' || one.mayBeStale || one.shortTopics))
     return ''
-  if (own.some(({ isFromInput, drift }) => isFromInput && drift !== 'surplus')) return ''
-  if (own.some(({ differsIn }) => differsIn)) return ''
-  if (own.every(({ areCopies }) => areCopies)) return sinks.line(sink, { delivery: 'at-least-once' })
-  const allowed = own.flatMap(({ difference, drift, isFromInput }): NonNullable<SinkDefinition['allowed']> => {
+  if (ofSink.some(({ isFromInput, drift }) => isFromInput && drift !== 'surplus')) return ''
+  if (ofSink.some(({ differsIn }) => differsIn)) return ''
+  if (ofSink.every(({ areCopies }) => areCopies)) return sinks.line(sink, { delivery: 'at-least-once' })
+  const allowed = ofSink.flatMap(({ difference, drift, isFromInput }): NonNullable<SinkDefinition['allowed']> => {
     if (isFromInput) return ['handled-twice']
     if (difference === 'unexpected') return [drift === 'surplus' ? 'handled-twice' : WRONG_STATE]
     return difference === 'changed' ? [] : [ANOMALY_OF[difference]]
   })
-  const ignore = own.flatMap(({ values, isFromInput }) => (isFromInput ? [] : values.map(({ column }) => column)))
+  const ignore = ofSink.flatMap(({ values, isFromInput }) => (isFromInput ? [] : values.map(({ column }) => column)))
   return sinks.line(sink, { allowed, ignore })
 }
 

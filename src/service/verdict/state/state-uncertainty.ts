@@ -1,5 +1,5 @@
 /**
- * The last stage of the state comparison: decides whether a difference that no reference run explains proves a bug. The
+ * Decides, at the end of the state comparison, whether a difference that no reference run explains proves a bug. The
  * verdict is unknown instead if the order of the input, a half-done step or unfinished work may have caused it.
  */
 import type { StateEvidence } from '../../../../checkers/sinks.ts'
@@ -24,33 +24,36 @@ export interface ComparedRuns {
   readonly reference: RunObservation
   readonly selection: StepSelection
   readonly sinks: Sinks
+  /** The reference runs that got the same steps in other orders. */
   readonly inOtherOrders: readonly RunObservation[]
+  /** The reference runs that got another selection of the failed steps. */
   readonly withOtherSteps: readonly RunObservation[]
   differences(expected: RunObservation, actual: RunObservation): readonly RowDifference[]
 }
 
 /** Identifies a difference across reference runs: the row that the trial has, or the one that it lacks. */
-export function subjectOf({ expected, actual, key }: RowDifference): string {
+export function differenceKey({ expected, actual, key }: RowDifference): string {
   if (actual !== undefined) return `has ${signatureOf(actual)}`
   const name = expected!.ids.join() || key.map(column => expected!.cells.get(column)).join()
   return `lacks ${name || signatureOf(expected!)}`
 }
 
+/** Returns a function that says why a difference may be harmless, or returns undefined if it proves a bug. */
 export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) => Uncertainty | undefined {
   const { trial, reference, selection, inOtherOrders, withOtherSteps, differences } = runs
   const isAttributed = areWritesAttributed(trial)
-  const subjects = inOtherOrders.map(run => new Set(differences(run, trial).map(subjectOf)))
+  const keysInOtherOrders = inOtherOrders.map(run => new Set(differences(run, trial).map(differenceKey)))
   const reordered = inOtherOrders.flatMap(run => differences(reference, run))
   const reorderedColumns = new Set(reordered.flatMap(changedValues).map(({ column }) => column))
   const dependsOnOrder = (difference: RowDifference): boolean =>
     reordered.some(({ kind }) => kind !== 'changed') ||
     (difference.kind === 'changed' && changedValues(difference).every(({ column }) => reorderedColumns.has(column)))
-  const partial = selection.effective.flatMap(({ id }) =>
+  const halfDone = selection.effective.flatMap(({ id }) =>
     selection.optional.has(id) && !(isAttributed && hasAllWrites(id, trial, reference)) ? id : [],
   )
   // If every write names its step, the steps that were left out have certainly had no effect.
-  const ofLeftOut = isAttributed ? [] : withOtherSteps.flatMap(run => differences(reference, run))
-  const touched = new Set(ofLeftOut.map(({ expected }) => expected && signatureOf(expected)))
+  const effectsOfFailedSteps = isAttributed ? [] : withOtherSteps.flatMap(run => differences(reference, run))
+  const rowsOfFailedSteps = new Set(effectsOfFailedSteps.map(({ expected }) => expected && signatureOf(expected)))
   const pending = pendingSteps(trial, reference)
   const isGuessed = hasGuessedDeadLetter(runs)
   return difference => {
@@ -59,26 +62,26 @@ export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) =>
       ids.some(id => writers.length === 0 || writers.includes(id))
     if (difference.kind !== 'repeated' && mayHaveWritten(pending)) return 'work-pending'
     if (isGuessed(difference)) return 'indeterminate-step'
-    if (mayHaveWritten(partial) || touched.has(difference.expected && signatureOf(difference.expected)))
+    if (mayHaveWritten(halfDone) || rowsOfFailedSteps.has(difference.expected && signatureOf(difference.expected)))
       return 'indeterminate-step'
-    const isRightInSomeOrder = subjects.some(found => !found.has(subjectOf(difference)))
+    const isRightInSomeOrder = keysInOtherOrders.some(found => !found.has(differenceKey(difference)))
     return isRightInSomeOrder || (!isAttributed && dependsOnOrder(difference)) ? 'order-unknown' : undefined
   }
 }
 
 /**
- * Tells whether a row belongs to an entity with unnamed steps, and a dead letter does not show which of them it holds.
- * The reference runs may then have left out the wrong step.
+ * Tells whether a row belongs to an entity whose steps carry no id, and a dead letter does not show which of them it
+ * holds. The reference runs may then have left out the wrong step.
  */
 function hasGuessedDeadLetter({ trial, selection, sinks }: ComparedRuns): (difference: RowDifference) => boolean {
   const stepsIn = entityStepsIn(selection.possible.filter(({ isUnnamed }) => isUnnamed))
-  const letters = trial.effects.filter(
+  const deadLetters = trial.effects.filter(
     ({ sink, text }) => sinks.of(sink).role === 'dead-letter' && idsIn(text).size === 0,
   )
   const broken = trial.steps.filter(({ checks }) => checks === 'none')
-  const mayBeAny = letters.filter(letter => stepsIn(letter).length === 0).length > broken.length
+  const mayBeAny = deadLetters.filter(deadLetter => stepsIn(deadLetter).length === 0).length > broken.length
   const guessed = new Set(
-    letters.flatMap(letter => (likeliestSteps(letter, stepsIn(letter))[1] ? stepsIn(letter) : [])),
+    deadLetters.flatMap(deadLetter => (likeliestSteps(deadLetter, stepsIn(deadLetter))[1] ? stepsIn(deadLetter) : [])),
   )
   return difference =>
     rowsOf(difference).some(({ source }) => stepsIn(source).some(one => mayBeAny || guessed.has(one)))
@@ -90,11 +93,14 @@ function hasGuessedDeadLetter({ trial, selection, sinks }: ComparedRuns): (diffe
  */
 function pendingSteps(trial: RunObservation, reference: RunObservation): readonly number[] {
   const uncommitted = [...(trial.realTime?.uncommitted ?? [])]
-  const commits = reference.steps.some(({ id, checks }) => checks === 'all' && !reference.realTime?.uncommitted.has(id))
+  const commitsOffsets = reference.steps.some(
+    ({ id, checks }) => checks === 'all' && !reference.realTime?.uncommitted.has(id),
+  )
   const written = writesById(trial.writes)
-  return commits ? uncommitted : uncommitted.filter(id => !written.has(id))
+  return commitsOffsets ? uncommitted : uncommitted.filter(id => !written.has(id))
 }
 
+/** Whether the step has made all the writes in the trial that it makes in the reference run. */
 function hasAllWrites(id: number, trial: RunObservation, reference: RunObservation): boolean {
   const [done, all] = [trial, reference].map(({ writes }) =>
     writes.flatMap(write => (write.hasChanged && idsOf(write).includes(id) ? write.sink : [])),
@@ -111,6 +117,7 @@ const REASONS: Readonly<Record<Uncertainty, string>> = {
   'after-finding': 'it may follow from a loss or a duplicate that is reported separately',
 }
 
+/** Describes the difference, and why it may be correct. */
 export function unknownText(code: Uncertainty, evidence: StateEvidence, sinks: Sinks): string {
   const text = `${differenceText(evidence)}. That may be correct, because ${REASONS[code]}`
   if (code !== 'batch-unknown') return text

@@ -1,6 +1,7 @@
 /**
  * Keeps stored offsets and partition numbers from failing the state comparison, where a trial has its input records at
- * other positions than a plain reference run. A further run with moved records shows which columns hold a position.
+ * other offsets or partitions than a plain reference run. A further run with moved records shows which columns hold
+ * these.
  *
  * - After a record that the reference run leaves out, such as a dead letter, the later ones have lower offsets. A
  *   service that stores offsets therefore gets reference runs with a gap there, and all its values stay compared.
@@ -36,8 +37,8 @@ export async function withTrialOffsets(references: TrialReferences, sinks: Sinks
   if (shared !== undefined && (await differing(shared, trial)).length === 0) return references
   const plain = await (shared ? references.quick() : references.cheapest())
   if (isFailedRun(plain)) return references
-  const aligned = references.withGaps(baseline)
-  const gapped = await (shared ? aligned.quick() : aligned.cheapest())
+  const withGapsKept = references.withGaps(baseline)
+  const gapped = await (shared ? withGapsKept.quick() : withGapsKept.cheapest())
   const changed = isFailedRun(gapped) ? [] : await differing(plain, gapped)
   if (changed.length === 0) return references
   const moved = await runs.serial(repeatedOrder(plain, 0, 0), 'quick', 'offsets')
@@ -47,7 +48,7 @@ export async function withTrialOffsets(references: TrialReferences, sinks: Sinks
     if (!changesOnlyOffsets(rowsIn(plain), rowsIn(gapped), rowsIn(moved), omitted)) return references
     if (await skipsWork(sink, [plain, gapped, moved], runs, sinks)) return references
   }
-  return isFailedRun(moved) ? references : aligned
+  return isFailedRun(moved) ? references : withGapsKept
 }
 
 type Rows = readonly StateRow[]
@@ -55,22 +56,28 @@ type Rows = readonly StateRow[]
 /** Lets texts sort by the values of their numbers. */
 const padded = (text: string): string => text.replace(/\d+/g, digits => digits.padStart(20, '0'))
 
-/** Gaps raise an offset by at most their number, and a later start of the log changes it too. */
+/**
+ * Whether the runs with and without gaps differ only in stored offsets. Such a number rises by at most the number of
+ * gaps, and also changes in the run `moved`, whose log starts at a later offset.
+ */
 function changesOnlyOffsets(plain: Rows, gapped: Rows, moved: Rows, gaps: number): boolean {
   return columnsOf([...plain, ...gapped]).every(column => {
-    const partsIn = (rows: Rows) => {
+    const textAndNumbersIn = (rows: Rows) => {
       const values = rows.map(({ cells }) => padded(cells.get(column) ?? ''))
       return values.sort().flatMap(value => value.split(/(\d+)/))
     }
-    const [before, after] = [partsIn(plain), partsIn(gapped)]
+    const [before, after] = [textAndNumbersIn(plain), textAndNumbersIn(gapped)]
     if (before.length !== after.length) return false
-    const rises = before.flatMap((part, at) => (part === after[at] ? [] : Number(after[at]) - Number(part)))
-    const hasMoved = partsIn(moved).join() !== before.join()
+    const rises = before.flatMap((part, index) => (part === after[index] ? [] : Number(after[index]) - Number(part)))
+    const hasMoved = textAndNumbersIn(moved).join() !== before.join()
     return rises.every(rise => hasMoved && rise > 0 && rise <= gaps)
   })
 }
 
-/** Skipping work at other positions is a bug, unless a timer decides how often the service writes. */
+/**
+ * Whether the service makes fewer writes in one of these runs. To skip work because of an offset is a bug, which must
+ * not be learned as normal. It does not count if a timer decides how often the service writes.
+ */
 async function skipsWork(sink: string, compared: readonly RunObservation[], runs: ReferenceRuns, sinks: Sinks) {
   const changesIn = ({ writes, intervals }: RunObservation): number =>
     writes
@@ -80,7 +87,10 @@ async function skipsWork(sink: string, compared: readonly RunObservation[], runs
   return isSteady && new Set(compared.map(changesIn)).size > 1
 }
 
-/** @param suspects the sinks that differ from the quick reference run */
+/**
+ * Teaches the comparer which columns hold offsets or partitions, if a condition has moved the trial's records.
+ * @param suspects the sinks that differ from the quick reference run
+ */
 export async function learnPositions(
   suspects: readonly string[],
   references: TrialReferences,
@@ -102,7 +112,7 @@ export async function learnPositions(
   for (const sink of suspects) {
     if (comparer.differences(sink, quick, moved).length === 0) continue
     if (await skipsWork(sink, [quick, moved], runs, sinks)) continue
-    comparer.learnMove(sink, quick, moved)
+    comparer.learnMovedOffsets(sink, quick, moved)
     // A row that belongs to no single record may belong to a partition, which has other records in the trial.
     if (move === 'partitions' && comparer.rowsOf(quick, sink).some(({ ids }) => ids.length !== 1))
       comparer.exclude(sink, 'varies')

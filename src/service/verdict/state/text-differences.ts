@@ -1,6 +1,9 @@
 /**
- * Compares, for the state comparison, the columns that hold text with a random part. The ordinary comparison of rows
- * only sees whether they are null.
+ * Compares, between a trial and its reference run, the columns that hold text with a random part. The ordinary
+ * comparison of rows only sees whether they are null.
+ *
+ * For example, a column holds `13 cents, statement 9f3a`. Runs without faults show that the last word is random and
+ * that the first is a total. So `13 cents, statement 77c1` passes, and `17 cents, statement 77c1` differs.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { usToMs } from '../../../base/time.ts'
@@ -33,25 +36,28 @@ export function textDifferences(
       runs.map(({ rows, run }) => ({ texts: textsIn(rows), steps: run.steps, slowestMs: slowestStepMs(run) })),
       model.method === 'latest',
     )
-    const others = groupBy(textsIn(actual), ({ signature }) => signature)
-    const wrong = [...groupBy(texts, ({ signature }) => signature)].flatMap(([signature, own]) =>
-      unmatched(own, others.get(signature) ?? [], partsOf),
+    const actualBySignature = groupBy(textsIn(actual), ({ signature }) => signature)
+    const wrong = [...groupBy(texts, ({ signature }) => signature)].flatMap(([signature, equalTexts]) =>
+      differingPairs(equalTexts, actualBySignature.get(signature) ?? [], partsOf),
     )
     if (wrong.length === 0) return []
     const key = keyColumns(comparedRows(model, expected), comparedRows(model, actual))
-    const shown = ({ row, text }: RowText) => ({ ...row, cells: new Map(row.cells).set(column, text) })
+    const withText = ({ row, text }: RowText) => ({ ...row, cells: new Map(row.cells).set(column, text) })
     return wrong.map(([a, b]): RowDifference => ({
       kind: 'changed',
-      expected: shown(a),
-      actual: shown(b),
-      equals: [shown(a)],
+      expected: withText(a),
+      actual: withText(b),
+      equalRows: [withText(a)],
       key,
       sumGrowth: parseFloat(sumsOf(b)[0] ?? '') - parseFloat(sumsOf(a)[0] ?? '') || 0,
     }))
   })
 }
 
-/** Only in virtual time can two runs agree on all their durations, so a run on a real clock counts as zero. */
+/**
+ * Returns the duration of the slowest step, since a smaller number in a text may be a duration. Only in virtual time
+ * can two runs agree on all their durations, so a run on a real clock counts as zero.
+ */
 function slowestStepMs({ steps, intervals, writes, realTime }: RunObservation): number {
   if (realTime !== undefined) return 0
   const during = byStep(intervals, writes)
@@ -59,10 +65,11 @@ function slowestStepMs({ steps, intervals, writes, realTime }: RunObservation): 
   return usToMs(durations.reduce((most, one) => Math.max(most, one), 0))
 }
 
+/** Returns the full text of the column in each row, with the signature of the row's compared columns. */
 function textsOf(model: SinkModel, rows: Rows, column: string): readonly RowText[] {
   const whole = comparedRows({ ...model, onlyNullness: new Set() }, rows)
-  return comparedRows(model, rows).flatMap((row, at) => {
-    const text = whole[at]!.cells.get(column)
+  return comparedRows(model, rows).flatMap((row, index) => {
+    const text = whole[index]!.cells.get(column)
     return text === undefined ? [] : { row, signature: signatureOf(row), text, words: wordsOf(text) }
   })
 }
@@ -71,24 +78,24 @@ function textsOf(model: SinkModel, rows: Rows, column: string): readonly RowText
  * Pairs the texts of otherwise equal rows, and returns the pairs that differ. A missing or surplus row is left to the
  * comparison of rows.
  */
-function unmatched(
+function differingPairs(
   expected: readonly RowText[],
   actual: readonly RowText[],
   partsOf: (text: RowText) => readonly string[],
 ): readonly (readonly [RowText, RowText])[] {
   const byParts = groupBy(actual, text => partsOf(text).join(' '))
-  const open = expected
+  const withoutExactMatch = expected
     .map(text => ({ text, parts: partsOf(text) }))
     .filter(({ parts }) => parts.length === 0 || byParts.get(parts.join(' '))?.pop() === undefined)
     .sort((a, b) => b.parts.length - a.parts.length)
-  const left = [...byParts.values()].flat()
+  const remaining = [...byParts.values()].flat()
   // A fault may add words such as "retry 2", which move the parts to other positions.
-  const missing = open.filter(({ parts }) => {
-    const at = left.findIndex(({ words }) => containsInOrder(words, parts))
-    if (at >= 0) left.splice(at, 1)
-    return at < 0
+  const missing = withoutExactMatch.filter(({ parts }) => {
+    const index = remaining.findIndex(({ words }) => containsInOrder(words, parts))
+    if (index >= 0) remaining.splice(index, 1)
+    return index < 0
   })
-  return missing.slice(0, left.length).map(({ text }, at) => [text, left[at]!])
+  return missing.slice(0, remaining.length).map(({ text }, index) => [text, remaining[index]!])
 }
 
 const containsInOrder = (words: readonly string[], parts: readonly string[]): boolean =>

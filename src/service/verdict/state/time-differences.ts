@@ -1,6 +1,9 @@
 /**
- * Compares, for the state comparison, the columns that hold times from the clock, such as an expiry date. They differ
- * in every run, so the ordinary comparison of rows only sees whether they are null.
+ * Compares, between a trial and its reference run, the columns that hold times from the clock, such as an expiry date.
+ * They differ in every run, so the ordinary comparison of rows only sees whether they are null.
+ *
+ * For example, each order extends a subscription by 30 days. The expiry in a trial may be a few seconds later than in
+ * the reference run, as its clock is. If it is 30 days later, an order was handled twice.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import type { ClockTimes } from '../../baseline/clock-times.ts'
@@ -23,9 +26,9 @@ interface TimedRow {
 
 /** Pairs the rows that are equal in all compared columns. Several equal rows are paired in the order of their times. */
 function pairedRows(model: SinkModel, { rows, clock }: TimedPair, column: string): (readonly [TimedRow, TimedRow])[] {
-  const [first, second] = rows.map(own => {
-    const cells = new Map(own.map(row => [row.source, row.cells]))
-    const timed = comparedRows(model, own).flatMap(row => {
+  const [first, second] = rows.map(ofRun => {
+    const cells = new Map(ofRun.map(row => [row.source, row.cells]))
+    const timed = comparedRows(model, ofRun).flatMap(row => {
       const allCells = cells.get(row.source)
       return allCells?.has(column) ? { row, allCells, time: clock.read(allCells.get(column)!) } : []
     })
@@ -34,9 +37,9 @@ function pairedRows(model: SinkModel, { rows, clock }: TimedPair, column: string
       ({ row }) => signatureOf(row),
     )
   })
-  return [...first!].flatMap(([signature, own]) => {
+  return [...first!].flatMap(([signature, ofRun]) => {
     const others = second!.get(signature) ?? []
-    return others.length === own.length ? own.map((one, at) => [one, others[at]!] as const) : []
+    return others.length === ofRun.length ? ofRun.map((one, index) => [one, others[index]!] as const) : []
   })
 }
 
@@ -53,17 +56,18 @@ export function clockColumns(model: SinkModel, pairs: readonly TimedPair[]): rea
 const valuesOf = (rows: readonly StateRow[], column: string) =>
   new Set(rows.flatMap(({ cells }) => cells.get(column) ?? []))
 
-/** The columns in which the second run has a new date because a day or the like has ended on its clocks. */
+/** Returns the columns in which the second run has a new date because a day or a month has ended on its clocks. */
 export function roundedColumns(model: SinkModel, { rows: [expected, actual], clock }: TimedPair): readonly string[] {
   return columnsOf(comparedRows(model, actual)).filter(column => {
     if (whyUncompared(model, column) !== undefined) return false
     const known = valuesOf(expected, column)
     const times = [...known].map(clock.read)
-    const added = [...valuesOf(actual, column)].filter(cell => !known.has(cell)).map(clock.read)
-    return added.length > 0 && added.every(time => times.some(other => clock.areRounded(time, other)))
+    const newTimes = [...valuesOf(actual, column)].filter(cell => !known.has(cell)).map(clock.read)
+    return newTimes.length > 0 && newTimes.every(time => times.some(other => clock.areRounded(time, other)))
   })
 }
 
+/** Returns the rows that are equal in all compared columns, but have times that are too far apart. */
 export function timeDifferences(
   model: SinkModel,
   pair: TimedPair,
@@ -78,13 +82,13 @@ export function timeDifferences(
     )
     if (wrong.length === 0) return []
     const key = keyColumns(comparedRows(model, pair.rows[0]), comparedRows(model, pair.rows[1]))
-    const shown = ({ row, allCells }: TimedRow) => ({
+    const withTime = ({ row, allCells }: TimedRow) => ({
       ...row,
       cells: new Map(row.cells).set(column, allCells.get(column)!),
     })
     return wrong.map(([a, b]): RowDifference => {
-      const expected = shown(a)
-      return { kind: 'changed', expected, actual: shown(b), equals: [expected], key, laterMs: b.time - a.time }
+      const expected = withTime(a)
+      return { kind: 'changed', expected, actual: withTime(b), equalRows: [expected], key, laterMs: b.time - a.time }
     })
   })
 }

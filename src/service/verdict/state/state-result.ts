@@ -1,0 +1,146 @@
+/**
+ * Builds the result of the state comparison once compare-state.ts has tried its stages: the differences that remain,
+ * what was compared in each sink, and the measurements from which risks and warnings are made.
+ */
+import type { SinkCoverage } from '../../../../checkers/sinks.ts'
+import type { Mutable } from '../../../base/mutable.ts'
+import { isSumColumn } from '../../baseline/summed-fields.ts'
+import type { Sinks } from '../../definition/sinks.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { isStored } from '../../side-effects.ts'
+import { isAllowed, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
+import type { ShiftedTime, StateResult } from '../comparison.ts'
+import type { TrialReferences } from '../trial-references.ts'
+import type { MayBeBatched } from './batches.ts'
+import { classifyDifferences } from './classify-differences.ts'
+import { copiesWithoutId } from './copies-without-id.ts'
+import type { RowDifference } from './row-differences.ts'
+import { findMismatches } from './shared-values.ts'
+import type { SinkComparer } from './sink-comparer.ts'
+
+/** The differences that no reference run has explained yet, by sink. */
+export type Suspects = ReadonlyMap<string, readonly RowDifference[]>
+
+/** Holds what the stages of the comparison have found out. A step is an input record or request. */
+export interface ComparedState {
+  readonly references: TrialReferences
+  readonly sinks: Sinks
+  readonly comparer: SinkComparer
+  /** The anomalies that the whole service allows. */
+  readonly allowed: readonly string[]
+  /** A differing time from the clock is only a warning. */
+  readonly warnsOfTimes: boolean
+  /** The id check has findings, from which any difference may follow. */
+  readonly hasFindings: boolean
+  /** `differencesFrom` has left out a difference because the definition allows losses. */
+  readonly hasAllowedLoss: boolean
+  /** The ids of the optional, reported and unchecked steps, whose rows may hold anything. */
+  readonly excusedIds: ReadonlySet<number>
+  readonly baseline: RunObservation
+  /** The trial, or its repetition with a longer wait. */
+  readonly actual: RunObservation
+  /** The reference run in the order of the trial's commits. */
+  readonly expected: RunObservation
+  /** The reference runs that got the same steps in other orders. */
+  readonly inOtherOrders: ReadonlySet<RunObservation>
+  /** The reference runs that got another selection of the failed steps. */
+  readonly withOtherSteps: ReadonlySet<RunObservation>
+  /** A reference run that did not finish its input. */
+  readonly failedRun: RunObservation | undefined
+  readonly mayBeBatched: ReadonlyMap<string, MayBeBatched | undefined>
+  differencesFrom(reference: RunObservation, sink: string): readonly RowDifference[]
+  behaviourOf(sink: string): SinkBehaviour
+  isWritten(sink: string, run: RunObservation): boolean
+}
+
+export function stateResult(state: ComparedState, suspects: Suspects): StateResult {
+  const { comparer, sinks, baseline, actual: trial, expected: reference, failedRun } = state
+  if (failedRun !== undefined) {
+    const text = `the service did not finish the input of this trial without faults: ${failedRun.lastOutput}`
+    const unknown = { code: 'reference-failed', text } as const
+    return { differences: [], coverage: [], hasComparedValues: false, unused: [], unknown }
+  }
+  const { differences, times, excused, unknown } = classify(state, suspects)
+  // Tables of reference data are compared too, but listing them would suggest that the input has tested them.
+  const written = comparer
+    .sinksIn([reference, trial])
+    .filter(sink => state.behaviourOf(sink).changes ?? (state.isWritten(sink, trial) || suspects.has(sink)))
+  const coverage = [...new Set([...written, ...trial.undeclared])].map(sink =>
+    comparer.coverageOf(sink, [reference, trial]),
+  )
+  const isUnused = (sink: string): boolean =>
+    [baseline, reference].every(run => !state.isWritten(sink, run) && comparer.rowsOf(run, sink).length === 0)
+  const hasComparedValues = coverage.some(ofSink => wouldShowLossOrRepeat(state, ofSink))
+  const unused = [...suspects.keys()].filter(isUnused)
+  const begun = failedStepsWithEffect(state)
+  const references = [reference, ...state.inOtherOrders, ...state.withOtherSteps]
+  const copies = unknown === undefined ? copiesWithoutId(comparer, sinks, references, trial) : []
+  const shiftedTimes = written.flatMap(sink => shiftedTimesIn(state, sink))
+  const mismatches = findMismatches(comparer, sinks, [baseline, reference], trial)
+  const indistinguishable = written
+    .map(sink => ({ sink, amount: comparer.countIndistinguishable(sink, reference, trial) }))
+    .filter(({ amount }) => amount > 0)
+
+  // Recordings store the result, so what is empty is left out.
+  const details: Mutable<Partial<StateResult>> = {}
+  if (indistinguishable.length > 0) details.indistinguishable = indistinguishable
+  if (state.hasFindings) details.isPartial = true
+  if (excused.size > 0) details.excused = Object.fromEntries(excused)
+  if (copies.length > 0) details.copies = copies
+  if (begun.length > 0) details.begun = begun
+  if (shiftedTimes.length > 0) details.shiftedTimes = shiftedTimes
+  if (mismatches.length > 0) details.mismatches = mismatches
+  if (times.length > 0) details.times = times
+  if (state.hasAllowedLoss) details.hasAllowedLoss = true
+  return { differences, ...details, coverage, hasComparedValues, unused, unknown }
+}
+
+function classify(state: ComparedState, suspects: Suspects) {
+  const { comparer, sinks, hasFindings, warnsOfTimes, actual: trial, expected: reference } = state
+  const { selection, cachedTopics } = state.references
+  const [inOtherOrders, withOtherSteps] = [[...state.inOtherOrders], [...state.withOtherSteps]]
+  const runs = { trial, reference, sinks, selection, inOtherOrders, withOtherSteps }
+  const differing = [...suspects].map(([sink, found]) => {
+    return { sink, found, behaviour: state.behaviourOf(sink), mayBeBatch: state.mayBeBatched.get(sink) }
+  })
+  return classifyDifferences(differing, runs, { comparer, cachedTopics, hasFindings, warnsOfTimes })
+}
+
+/** Returns the times that have moved within the tolerance, unless the definition or a failed step excuses that. */
+function shiftedTimesIn(state: ComparedState, sink: string): readonly ShiftedTime[] {
+  const settings = state.sinks.of(sink)
+  const shifted = settings.role === 'result' ? state.comparer.shiftedTimes(sink, state.expected, state.actual) : []
+  return shifted
+    .filter(difference => !isAllowed(difference, state.behaviourOf(sink), settings, state.actual, state.allowed))
+    .map(({ actual, laterMs }) => ({ sink, ids: actual!.ids, laterMs: laterMs! }))
+    .filter(({ ids }) => !ids.some(id => state.excusedIds.has(id)))
+}
+
+/** Returns the failed steps that must have taken effect, because only a reference run with them explains a sink. */
+function failedStepsWithEffect(state: ComparedState): readonly number[] {
+  const { expected, inOtherOrders, withOtherSteps } = state
+  if (withOtherSteps.size === 0) return []
+  const effective = new Set(state.references.selection.effective.map(({ id }) => id))
+  const runs = [expected, ...inOtherOrders, ...withOtherSteps]
+  return state.comparer.sinksIn([expected, state.actual]).flatMap(sink => {
+    const explaining = runs.find(run => state.differencesFrom(run, sink).length === 0)
+    const steps = explaining !== undefined && withOtherSteps.has(explaining) ? explaining.steps : []
+    return steps.flatMap(({ id }) => (effective.has(id) ? [] : id))
+  })
+}
+
+/**
+ * Whether comparing this sink would show lost or repeated work. Where the input updates rows, comparing only their
+ * keys and the times of the updates would not.
+ */
+function wouldShowLossOrRepeat(state: ComparedState, { sink, method, compared }: SinkCoverage): boolean {
+  const columns = compared.filter(column => !state.comparer.modelOf(sink).times?.includes(column))
+  const { changes } = state.behaviourOf(sink)
+  if (method === undefined) return false
+  if (changes !== undefined)
+    return changes.updates.size === 0 || columns.some(column => changes.updates.has(column) || isSumColumn(column))
+  // A record or call during the first step may belong to the start of the service.
+  const { writes, intervals } = state.baseline
+  const start = intervals[1]?.from ?? intervals[0]?.from ?? 0
+  return !isStored(sink) && writes.some(write => write.time >= start && state.sinks.endpointOf(write.sink) === sink)
+}
