@@ -38,8 +38,8 @@ function verdictOf(calls: string, baseline: string, more: Partial<ApiDefinition>
 }
 
 function outcomeOf(...trial: Parameters<typeof verdictOf>) {
-  const { findings, whyPartlyChecked: incomplete } = verdictOf(...trial)
-  return findings[0]?.anomaly ?? (incomplete === undefined ? 'valid' : 'unknown')
+  const { findings, whyPartlyChecked } = verdictOf(...trial)
+  return findings[0]?.anomaly ?? (whyPartlyChecked === undefined ? 'valid' : 'unknown')
 }
 
 it.each([

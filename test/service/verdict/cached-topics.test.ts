@@ -44,7 +44,7 @@ const repartitioned: Model = {
 }
 
 /** Each value lists the ids that its key has got so far. */
-const lists: Model = {
+const idLists: Model = {
   ...table(),
   handle({ id, n, fault }, world) {
     world.memory.push(id)
@@ -69,10 +69,15 @@ it.each<[string, Model, Delivery[], string]>([
   ['a total that lacks an earlier record', totals(), LOSES_EARLIER, 'wrong-state'],
   ['a total that is wrong in every batch', totals({ skipsInBatch: true }), COMBINED, 'unknown'],
   ['a total inside a random text', table({ fields: (...both) => ({ note: both.join() }) }), [...upTo(6), 5], 'unknown'],
-  ['a list that a commit has sent once more', lists, withFault(0, 'commit'), 'valid'],
-  ['a list that has an id twice', lists, [...upTo(6), 5], 'wrong-state'],
-  ['a list that lacks an id', lists, LOSES_EARLIER, 'wrong-state'],
-  ['a loss of the latest value beside such a total', totals({ skipsInBatch: true }), LOSES_LATEST, 'wrong-state'],
+  ['a list that the cache sends once more at a commit', idLists, withFault(0, 'commit'), 'valid'],
+  ['a list that has an id twice', idLists, [...upTo(6), 5], 'wrong-state'],
+  ['a list that lacks an id', idLists, LOSES_EARLIER, 'wrong-state'],
+  [
+    'a loss of the latest value beside a total that is wrong in every batch',
+    totals({ skipsInBatch: true }),
+    LOSES_LATEST,
+    'wrong-state',
+  ],
   ['an allowed repeat', table({ allowed: ['wrong-state', 'handled-twice'] }), [...upTo(6), 5], 'valid'],
   ['a latest value that depends on the order', repartitioned, COMBINED, 'unknown'],
   ['a loss if the service allows a wrong state', table({ allowed: ['wrong-state'] }), LOSES_LATEST, 'unknown'],
@@ -80,6 +85,9 @@ it.each<[string, Model, Delivery[], string]>([
   ['all ids if the sink allows a wrong state', withSink({ allowed: ['wrong-state'] }), upTo(6), 'valid'],
   ['a loss if only a constant is compared', withSink({ ignore: ['value.id'] }), LOSES_LATEST, 'unknown'],
   ['a replaced value if a constant is ignored', withSink({ ignore: ['value.currency'] }), COMBINED, 'valid'],
-])('checks %s', async (_, model, deliveries, outcome) => {
-  expect(await outcomeOf(model, deliveries)).toBe(outcome)
-})
+])(
+  'a topic behind the cache of a state store gets the expected verdict for %s',
+  async (_, model, deliveries, outcome) => {
+    expect(await outcomeOf(model, deliveries)).toBe(outcome)
+  },
+)

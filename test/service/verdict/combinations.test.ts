@@ -1,4 +1,4 @@
-/** The model of every generated service gets exactly the right verdict, whichever traits it combines. */
+/** Tests that the model of a generated service gets exactly the right verdict, whichever traits it combines. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { itScaled } from '../../long.ts'
@@ -6,20 +6,18 @@ import { verdictOf } from './model-service.ts'
 import { doesHarm, planTrial, type Run, RUNS, SECOND_INPUT_STEPS, TRIGGERS } from './subscription-service.ts'
 import { MISTAKE_NAMES, type Service, services } from './traits.ts'
 
-/** This record creates a plan that no other step changes. */
+/** This record creates a subscription plan that no other step changes. */
 const SINGLE_RECORD = 9
 
 /** Returns `valid`, `invalid`, or the code of the reason for an unknown verdict. */
 async function verdictOn(service: Service, run: Run, changes = {}) {
   const { model, deliveries } = planTrial(service, run)
-  const {
-    findings,
-    whyNothingChecked: unchecked,
-    whyPartlyChecked: incomplete,
-    exceptions,
-  } = await verdictOf({ ...model, ...changes }, deliveries)
+  const { findings, whyNothingChecked, whyPartlyChecked, exceptions } = await verdictOf(
+    { ...model, ...changes },
+    deliveries,
+  )
   expect(exceptions.unconfirmed).toBeUndefined()
-  return unchecked?.reasonCode ?? (findings.length > 0 ? 'invalid' : (incomplete?.reasonCode ?? 'valid'))
+  return whyNothingChecked?.reasonCode ?? (findings.length > 0 ? 'invalid' : (whyPartlyChecked?.reasonCode ?? 'valid'))
 }
 
 function forAll(all: fc.Arbitrary<Service>, numRuns: number, body: (service: Service, run: Run) => Promise<void>) {
@@ -29,12 +27,12 @@ function forAll(all: fc.Arbitrary<Service>, numRuns: number, body: (service: Ser
   )
 }
 
-itScaled('a correct service is valid', 1_400, count =>
+itScaled('a correct service with any combination of traits is valid', 1_400, count =>
   forAll(services(), count, async (service, run) => expect(await verdictOn(service, run)).toBe('valid')),
 )
 
 for (const mistake of MISTAKE_NAMES)
-  itScaled(`${mistake} is invalid in exactly the runs in which it does harm`, 30, count =>
+  itScaled(`a service with the mistake ${mistake} is invalid in exactly the runs in which it does harm`, 30, count =>
     forAll(services(mistake), count, async (service, given) => {
       const run = { ...given, fault: TRIGGERS[mistake] }
       expect(await verdictOn(service, run)).toBe(doesHarm(service, run) ? 'invalid' : 'valid')
@@ -47,7 +45,7 @@ for (const mistake of MISTAKE_NAMES)
 it.each<[string, string, Partial<Run>, object]>([
   ['a dead letter in a topic without a role', 'sink-role-needed', { fault: 'database error' }, { sinks: {} }],
   ['a reference run that gets stuck', 'reference-failed', { first: 12 }, { reference: { isStuck: true } }],
-])('%s is unknown', (_, code, ofRun, changes) =>
+])('a correct service gets an unknown verdict after %s', (_, code, ofRun, changes) =>
   forAll(
     services().filter(({ deadLetters, ignores }) => deadLetters === 'failed' && ignores === 'nothing'),
     3,

@@ -1,11 +1,10 @@
-/** Tests the check by ids, the roles of sinks, and what the baseline says about a service. */
+/** Tests the id check, the roles of sinks, and how the entries of `sinks` match them. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Mistake, MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
 import { Sinks } from '../../../src/service/definition/sinks.ts'
 import type { ObservedStep } from '../../../src/service/observation/observation.ts'
 import { intermediateTopics } from '../../../src/service/observation/observe-run.ts'
-import { OperationLog } from '../../../src/service/operation-log.ts'
 import { idsIn } from '../../../src/service/side-effects.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { type Delivery, type Handler, idOf, type Model, outcomeOf, requestOf, verdictOf } from './model-service.ts'
@@ -25,17 +24,17 @@ const charges =
     else instead(record, world)
   }
 
-describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
+describe.each([true, false])('the id check (`sinks` declared: %s)', hasSinks => {
   const outcome = (model: Model, deliveries: readonly Delivery[]) => outcomeOf(model, deliveries, hasSinks)
 
-  it.each([true, false])('show a loss and a repeat, of requests: %s', async hasRequests => {
+  it.each([true, false])('reports a lost and a repeated step (steps are requests: %s)', async hasRequests => {
     const outcomes = [[0, 1], DROP, [0, 1, 1], [[0, 'drop'] as const]].map(one =>
       outcome({ handle: bills, hasRequests }, one),
     )
     expect(await Promise.all(outcomes)).toEqual(['valid', 'never-handled', 'handled-twice', 'never-handled'])
   })
 
-  it('show a lost request and a lost record of a service that gets both', async () => {
+  it('reports both a lost request and a lost record of one service', async () => {
     const model: Model = { handle: bills, hasRequests: n => n % 2 === 1 }
     expect((await verdictOf(model, [0, 1, [2, 'drop'], [3, 'drop']], hasSinks)).findings).toMatchObject([
       { anomaly: 'never-handled', evidence: { id: idOf(2), topic: 'orders' } },
@@ -43,20 +42,23 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     ])
   })
 
-  it('show a record that is dropped or repeated without any fault', async () => {
+  it('reports a record that is dropped or repeated without any fault', async () => {
     expect(await outcome({ handle: (one, world) => one.n !== 2 && bills(one, world) }, [1, 2])).toBe('never-handled')
     const twice: Handler = ({ id }, world) => [1, 2].forEach(() => world.send('bills', { id, at: world.random() }))
     expect(await outcome({ handle: twice }, [1, 2])).toBe('handled-twice')
   })
 
-  it.each([true, false])('offer no entry that accepts a dropped record, without faults: %s', async isFaultFree => {
-    const handle: Handler = (one, world) => one.fault === undefined && bills(one, world)
-    const { findings } = await verdictOf({ handle, isFaultFree }, FAULT, hasSinks)
-    expect(findings).toMatchObject([{ evidence: { accept: '' } }])
-    expect(findings[0]!.because!.includes(ON_PURPOSE)).toBe(isFaultFree)
-  })
+  it.each([true, false])(
+    'suggests no entry of `sinks` for a dropped record (trial without faults: %s)',
+    async isFaultFree => {
+      const handle: Handler = (one, world) => one.fault === undefined && bills(one, world)
+      const { findings } = await verdictOf({ handle, isFaultFree }, FAULT, hasSinks)
+      expect(findings).toMatchObject([{ evidence: { accept: '' } }])
+      expect(findings[0]!.because!.includes(ON_PURPOSE)).toBe(isFaultFree)
+    },
+  )
 
-  it('show a result that is lost behind a marker, and account for it', async () => {
+  it('reports and counts a lost call, although the record is marked as seen', async () => {
     expect(await verdictOf({ handle: charges(() => {}) }, FAULT, hasSinks)).toMatchObject({
       evidence: {
         id: idOf(2),
@@ -73,11 +75,11 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     [{ checks: 'none' }, 'valid'],
     [{ record: undefined, isAcknowledged: false }, 'valid'],
     [{ resetTo: 5 }, 'skipped-by-new-group'],
-  ])('of a record with %j and no side effect: %s', async (step, expected) => {
+  ])('gives a record with %j and no side effect the outcome %s', async (step, expected) => {
     expect(await outcome({ handle: bills, step: n => n === 2 && step }, DROP)).toBe(expected)
   })
 
-  it('do not call a record lost that waits for a service that is stuck', async () => {
+  it('does not report a record as lost while it waits for a stuck service', async () => {
     const model = (from: number): Model => ({
       handle: bills,
       trial: { isStuck: true },
@@ -86,7 +88,7 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     expect([await outcome(model(2), DROP), await outcome(model(3), DROP)]).toEqual(['valid', 'never-handled'])
   })
 
-  it('do not call a record lost that a real process has not committed', async () => {
+  it('is unknown for a missing record that a real process has not committed', async () => {
     const model = (n: number): Model => ({
       handle: bills,
       trial: { realTime: { faultFree: new Set(), uncommitted: new Set([idOf(n)]), unknownReason: undefined } },
@@ -94,7 +96,7 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     expect([await outcome(model(2), DROP), await outcome(model(3), DROP)]).toEqual(['unknown', 'never-handled'])
   })
 
-  it('show a record that Kafka never committed, unless it may have expired', async () => {
+  it('reports the result of a record that Kafka never committed, unless the record may have expired', async () => {
     const model: Model = { handle: bills, step: n => n === 1 && { record: undefined, isAcknowledged: false } }
     const feeds = [{ name: 'orders', configs: { 'retention.ms': '1' } }]
     expect([await outcome(model, [0, 1]), await outcome({ ...model, feeds }, [0, 1])]).toEqual([
@@ -103,7 +105,7 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     ])
   })
 
-  it('show a dual write of a request without a response', async () => {
+  it('reports a request without a response that has written only its row or only its record', async () => {
     const handle: Handler = ({ id, fault }, world) => (
       fault !== 'row' && world.claim('orders', id),
       fault !== 'record' && world.send('events', id)
@@ -113,7 +115,7 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     expect(await Promise.all(outcomes)).toEqual(['never-handled', 'never-handled', 'valid'])
   })
 
-  it('give no advice on an accepted request whose row has no record, since they do not know the mistake', async () => {
+  it('suggests no fix for an accepted request with a row and no record, since it cannot know the cause', async () => {
     const handle: Handler = ({ id, fault }, world) => (world.claim('orders', id), fault ?? world.send('events', id))
     const model: Model = { handle, hasRequests: true, ...(hasSinks && { sinks: { 'topic events': {} } }) }
     const [finding] = (await verdictOf(model, [0, [2, 'down']], hasSinks)).findings
@@ -127,7 +129,7 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     expect(text).not.toMatch(/outbox|dual write|await/i)
   })
 
-  it('accept a filter that the baseline has not met, and late work', async () => {
+  it('accepts a filter that the baseline has not triggered, and a result that comes late', async () => {
     const filters: Handler = (one, world) =>
       charges(() => {})({ ...one, fault: one.n > 20 ? 'filter' : undefined }, world)
     expect(await outcome({ handle: filters }, [0, 21])).toBe('valid')
@@ -137,7 +139,7 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     expect([late.outcome, late.counts.places[0]!.absent]).toEqual(['valid', { late: 1 }])
   })
 
-  it('accept a call that is repeated with its idempotency key', async () => {
+  it('accepts a repeated call only if it keeps its idempotency key', async () => {
     const model = (isStable: boolean): Model => ({
       handle: ({ id }, world) =>
         world.call('http://pay.test/', id, { 'idempotency-key': `k${isStable ? id : world.random()}` }),
@@ -148,7 +150,7 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     ])
   })
 
-  it('must be there as often as `times` says', async () => {
+  it('requires as many side effects in a sink as `times` says', async () => {
     const feeds = [{ name: 'orders', times: { 'table bills': 2 } }]
     const model: Model = { feeds, handle: (one, world) => (bills(one, world), one.fault ?? bills(one, world)) }
     const outcomes = [[0, 1], FAULT, [...FAULT, 2]].map(deliveries => outcome(model, deliveries))
@@ -156,8 +158,8 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
   })
 })
 
-describe('with `sinks`', () => {
-  it('a record may have two different rows in one table', async () => {
+describe('the default check with `sinks`', () => {
+  it('accepts two different rows of one record in a table, but not their repeat', async () => {
     const handle: Handler = ({ id }, world) => [-5, 5].forEach(cents => world.put('entries', { id, cents }))
     expect([await outcomeOf({ handle }, [0, 1]), await outcomeOf({ handle }, [0, 1, 1])]).toEqual([
       'valid',
@@ -165,7 +167,7 @@ describe('with `sinks`', () => {
     ])
   })
 
-  it('a sink that only some records reach is checked', async () => {
+  it('reports a loss in a sink that only some records reach', async () => {
     const handle: Handler = ({ id, n, fault }, world) => (
       world.claim('seen', id),
       n === 2 && !fault && world.send('mails', id)
@@ -173,14 +175,14 @@ describe('with `sinks`', () => {
     expect(await outcomeOf({ handle }, FAULT)).toBe('never-handled')
   })
 
-  it('a random path hides no repeat', async () => {
+  it('reports a repeated call although its path is random', async () => {
     const handle: Handler = ({ id }, world) => world.call(`http://pay.test/charges/${world.random()}`, id)
     expect(await verdictOf({ handle }, [0, 1, 1])).toMatchObject({
       evidence: { place: 'POST http://pay.test/charges/*' },
     })
   })
 
-  it('`allowed` holds for one sink', async () => {
+  it('applies the `allowed` of a sink to that sink only', async () => {
     const sinks = { 'table log': { allowed: ['handled-twice', 'never-handled'] } } as const
     const handle: Handler = ({ id, fault }, world) => (fault ?? world.put('log', { id }), world.claim('seen', id))
     expect(await outcomeOf({ handle, sinks }, [...FAULT, 1])).toBe('valid')
@@ -190,7 +192,7 @@ describe('with `sinks`', () => {
     )
   })
 
-  it('a misspelled result gets a warning', async () => {
+  it('warns of a misspelled sink', async () => {
     const { warnings } = await verdictOf({ handle: bills, sinks: { 'table bills': {}, 'table bils': {} } }, [0])
     expect(warnings).toMatchObject([{ kind: 'sink', sink: 'table bils' }])
   })
@@ -207,7 +209,7 @@ describe('with `sinks`', () => {
     maxLength: 4,
   })
 
-  it('no name changes a verdict', LONG, async () => {
+  it('gives the same verdict whatever the sinks are named', LONG, async () => {
     const seen = new Set<string>()
     const property = fc.asyncProperty(
       fc.tuple(sink, sink, sink),
@@ -245,118 +247,31 @@ it.each<[string, Handler, string]>([
   ['table error_log', ({ id }, world) => world.claim('error_log', id), 'valid'],
   ['table claims', ({ id }, world) => world.claim('claims', id), 'never-handled'],
   ['POST http://chat.test/alerts', ({ id }, world) => world.call('http://chat.test/alerts', id), 'valid'],
-])('%s excuses a record if it is declared, and as released without `sinks`', async (sink, instead, released) => {
-  const handle = charges(instead)
-  const accept = `'${sink}': { role: 'dead-letter' }`
-  expect(await verdictOf({ handle }, FAULT)).toMatchObject(
-    sink.startsWith('topic')
-      ? { outcome: 'unknown', incomplete: { reason: expect.stringContaining(accept) } }
-      : { outcome: 'never-handled', evidence: { accept } },
-  )
-  expect(await outcomeOf({ handle, sinks: { [sink]: { role: 'bookkeeping' } } }, FAULT)).toBe('never-handled')
-  const declared = await verdictOf({ handle, sinks: { [sink]: { role: 'dead-letter' } } }, [...FAULT, [2, 'down']])
-  expect(declared.outcome).toBe('valid')
-  expect(declared.counts.places).toContainEqual(expect.objectContaining({ absent: { 'dead-lettered': 1 } }))
-  const warnings = released === 'valid' ? [{ kind: 'dead-letter', sink, amount: 1 }] : []
-  expect(await verdictOf({ handle }, FAULT, false)).toMatchObject({ outcome: released, warnings })
-})
+])(
+  'a record that ends in %s passes if that is a dead-letter sink; without `sinks` the role is guessed',
+  async (sink, instead, released) => {
+    const handle = charges(instead)
+    const accept = `'${sink}': { role: 'dead-letter' }`
+    expect(await verdictOf({ handle }, FAULT)).toMatchObject(
+      sink.startsWith('topic')
+        ? { outcome: 'unknown', whyPartlyChecked: { reason: expect.stringContaining(accept) } }
+        : { outcome: 'never-handled', evidence: { accept } },
+    )
+    expect(await outcomeOf({ handle, sinks: { [sink]: { role: 'bookkeeping' } } }, FAULT)).toBe('never-handled')
+    const declared = await verdictOf({ handle, sinks: { [sink]: { role: 'dead-letter' } } }, [...FAULT, [2, 'down']])
+    expect(declared.outcome).toBe('valid')
+    expect(declared.counts.places).toContainEqual(expect.objectContaining({ absent: { 'dead-lettered': 1 } }))
+    const warnings = released === 'valid' ? [{ kind: 'dead-letter', sink, amount: 1 }] : []
+    expect(await verdictOf({ handle }, FAULT, false)).toMatchObject({ outcome: released, warnings })
+  },
+)
 
-it('guesses no dead letters where the baseline writes, nor a call in place of a record', async () => {
+it('without `sinks`, neither a sink of the baseline nor an error report counts as a dead letter', async () => {
   const metrics: Handler = (one, world) => (charges(() => {})(one, world), world.send('spark-metrics', one.id))
   expect(await outcomeOf({ handle: metrics, writes: [{ name: 'spark-metrics' }] }, FAULT, false)).toBe('never-handled')
   const reports: Handler = ({ id, fault }, world) =>
     fault ? world.call('http://errors.test/', id) : world.send('bills', id)
   expect(await outcomeOf({ handle: reports }, FAULT, false)).toBe('never-handled')
-})
-
-describe('the baseline', () => {
-  const [topics, dead] = [{ 'topic events': {} }, { 'topic events': { role: 'dead-letter' } } as const]
-  const unchecked = { 'table cards': { role: 'bookkeeping' } } as const
-
-  it.each<[string, Handler, Model['sinks'], string | undefined]>([
-    ['a write that always fails', ({ id }, world) => world.refuse('table scans', id), {}, 'failing-write'],
-    ['one without an id', (_, world) => world.refuse('table scans', undefined), {}, 'failing-write'],
-    ['one of a rare kind', ({ id, n }, world) => n === 3 && world.refuse('table refunds', id), {}, 'failing-write'],
-    ['an update that fails after its insert', ({ id }, world) => world.refuse('table bills', id), {}, 'failing-write'],
-    ['a retry', ({ id }, world) => (world.refuse('table scans', id), world.claim('scans', id)), {}, undefined],
-    ['a unique violation', ({ id }, world) => world.refuse('table scans', id, true), {}, undefined],
-    ['an update that finds no row', ({ id }, world) => world.updateNothing('cards', id), {}, 'unchanged-table'],
-    ['one before an insert', ({ id }, world) => world.updateNothing('bills', id), {}, undefined],
-    ['one for some records', ({ id, n }, world) => n === 1 && world.updateNothing('cards', id), {}, undefined],
-    ['one by a key that is no id', (_, world) => world.updateNothing('cards', undefined), {}, 'unchanged-table'],
-    ['one that is intended', ({ id }, world) => world.updateNothing('cards', id), unchecked, undefined],
-    ['an empty result topic', () => {}, topics, 'empty-topics'],
-    ['an empty dead-letter topic', () => {}, dead, undefined],
-    ['only dead letters', ({ id }, world) => world.send('events', id), dead, 'dead-lettered'],
-  ])('with %s', async (_, more, sinks, code) => {
-    const { outcome, baseline } = await verdictOf(
-      { sinks: sinks!, handle: (one, world) => (bills(one, world), more(one, world)) },
-      [0, 1],
-    )
-    expect([outcome, baseline.problem?.code]).toEqual([code === undefined ? 'valid' : 'unknown', code])
-  })
-
-  it.each<[string, NonNullable<Model['start']>, string | undefined]>([
-    ['a row that was inserted at the start', world => world.put('cards', { key: 'house' }), 'unchanged-table'],
-    ['the same update before any input, as from a timer', world => world.updateNothing('cards', undefined), undefined],
-  ])('with updates that find no row, and %s', async (_, start, code) => {
-    const handle: Handler = (one, world) => (bills(one, world), world.updateNothing('cards', undefined))
-    expect((await verdictOf({ handle, start }, [0, 1])).baseline.problem?.code).toBe(code)
-  })
-
-  it('with updates that find no row has no problem if their feed is not checked', async () => {
-    const handle: Handler = (one, world) => (one.n % 2 === 0 ? bills(one, world) : world.updateNothing('holds', one.id))
-    const feeds = [{ name: 'orders' }, { name: 'cancellations', checked: false }]
-    expect((await verdictOf({ handle, feeds }, [0, 1])).baseline.problem).toBeUndefined()
-  })
-
-  it('with updates that find no row passes without `sinks`, as it did in the releases', async () => {
-    const handle: Handler = (one, world) => (bills(one, world), world.updateNothing('cards', one.id))
-    expect(await outcomeOf({ handle }, [0, 1], false)).toBe('valid')
-  })
-
-  it.each<[string, Handler, boolean, string | undefined]>([
-    ['an error for each record', (_, world) => world.logError('no skill'), true, 'rejected'],
-    ['no error', () => {}, true, undefined],
-    ['an error for some records', ({ n }, world) => n % 2 === 0 && world.logError('no skill'), true, undefined],
-    ['errors and rows', (one, world) => (world.logError('no mail'), bills(one, world)), true, undefined],
-    ['errors and no database', (_, world) => world.logError('no mail'), false, undefined],
-  ])('with replies and %s', async (_, more, hasDatabase, code) => {
-    const handle: Handler = (one, world) => (more(one, world), world.send('replies', one.id))
-    const { outcome, baseline } = await verdictOf({ handle, ...(hasDatabase && { mongodb: {} }) }, [0, 1])
-    expect([outcome, baseline.problem?.code]).toEqual([code === undefined ? 'valid' : 'unknown', code])
-  })
-
-  it.each<[readonly string[], string | undefined]>([
-    [['work-0'], 'unread-partition'],
-    [['work-0', 'work-1'], undefined],
-    [['work-later-0'], undefined],
-  ])('with records in two partitions, and fetches of %j', async (fetched, code) => {
-    const log = new OperationLog()
-    for (const partition of ['work-0', 'work-1']) {
-      const stored = { partition, offset: 0, isTransactional: false }
-      log.writes.push({ sink: 'topic work', ids: new Set(), hasChanged: true, time: 0, stored })
-    }
-    for (const partition of fetched) log.asksFor(partition)
-    const run = { unreadPartitions: log.unreadIn('work') }
-    const { outcome, baseline } = await verdictOf({ handle: bills, baseline: run }, [0, 1])
-    expect([outcome, baseline.problem?.code]).toEqual([code === undefined ? 'valid' : 'unknown', code])
-  })
-
-  it('needs an error beside empty topics, if the definition has no `sinks`', async () => {
-    const model = { handle: bills, writes: [{ name: 'events' }] }
-    expect(await verdictOf(model, [0], false)).toMatchObject({ outcome: 'valid', warnings: [{ sink: 'topic events' }] })
-    expect(await outcomeOf({ ...model, start: world => world.refuse(undefined, undefined) }, [0], false)).toBe(
-      'unknown',
-    )
-    expect(await outcomeOf({ handle: ({ id }, world) => world.send('orders.DLT', id) }, [0], false)).toBe('unknown')
-  })
-
-  it('notes that the input cannot show a race, unless two records write one row', async () => {
-    const notes = async (accounts: number) =>
-      (await verdictOf({ handle: ({ n }, world) => world.add('balances', n % accounts, 1) }, [0])).baseline.notes
-    expect([await notes(100), await notes(3)]).toMatchObject([[{ kind: 'race' }], []])
-  })
 })
 
 it.each([
@@ -369,7 +284,7 @@ it.each([
   ['POST http://pay.test/*/a', 'POST http://pay.test/7/a', true],
   ['POST http://pay.test/*', 'POST http://pay.test/7/a', false],
   ['POST http://pay.test/a', 'POST http://pay.test/b', false],
-])('the entry %s names %s: %s', (entry, sink, isMatch) => {
+])('whether the entry %s of `sinks` matches the sink %s is %s', (entry, sink, isMatch) => {
   expect(new Sinks({ sinks: { [entry]: { role: 'result' } }, writes: [], roles: 'declared' }).of(sink).entry).toBe(
     isMatch ? entry : undefined,
   )
@@ -386,7 +301,7 @@ it.each<unknown>(
     { 'table a': { allowed: ['twice'] } },
     { 'key a:*': {} },
   ].map(one => [one]),
-)('refuses sinks: %j', sinks => {
+)('defineService rejects the invalid `sinks` %j', sinks => {
   const options = { name: 'a', entry: '../programs/permits.cjs', feeds: [{ name: 'orders' }] }
   expect(() => defineService({ ...options, sinks: {} })).not.toThrow()
   expect(() => defineService({ ...options, sinks: sinks as never })).toThrow(
@@ -394,7 +309,7 @@ it.each<unknown>(
   )
 })
 
-it('takes a topic that a service reads for a sink only if it is listed, or holds unchecked dead letters', () => {
+it('a topic that the service reads is intermediate, unless `sinks` lists it or it holds dead letters', () => {
   const feeds = [{ name: 'a.DLT', checked: false }, { name: 'b.DLT' }, { name: 'paid', checked: false }]
   const read = new Set(['a.DLT', 'b.DLT', 'paid'])
   expect(intermediateTopics({ feeds, sinks: {}, roles: 'guessed' }, read)).toEqual(['b.DLT', 'paid'])
@@ -404,6 +319,6 @@ it('takes a topic that a service reads for a sink only if it is listed, or holds
   ])
 })
 
-it('takes only whole numbers for ids', () => {
+it('idsIn finds no id inside a longer number', () => {
   expect([...idsIn('at 1766352000000, 1000001 and "1000002", not 11000003')]).toEqual([1_000_001, 1_000_002])
 })

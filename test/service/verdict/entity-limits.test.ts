@@ -1,4 +1,4 @@
-/** The exceptions for entities must spare a correct service, and must not hide other damage to the same entity. */
+/** Tests that the exceptions for entities let a correct service pass, and hide no other damage to the same entity. */
 import { expect, it } from 'vitest'
 import { likeliestSteps } from '../../../src/service/observation/unnamed-dead-letters.ts'
 import { sideEffectOfSent } from '../../../src/service/side-effects.ts'
@@ -6,7 +6,7 @@ import { encodeRecord } from '../../../workloads/clients/records.ts'
 import { memberOf, needsMember, memberService, OVERTAKEN } from './member-service.ts'
 import { type Delivery, type Handler, idOf, type Model, worstReportOf, upTo, verdictOf } from './model-service.ts'
 
-const unnamed = (entityOf: (n: number) => number, handle: Handler): Model => ({
+const withoutIds = (entityOf: (n: number) => number, handle: Handler): Model => ({
   handle,
   strict: true,
   sinks: { 'topic dlq': { role: 'dead-letter' } },
@@ -14,7 +14,7 @@ const unnamed = (entityOf: (n: number) => number, handle: Handler): Model => ({
   origin: n => ({ isVaried: true, entity: entityOf(n), isUnnamed: true }),
 })
 /** Each entity has a step in both partitions, and nothing shows their order. */
-const racing = (handle: Handler): Model => ({ ...unnamed(memberOf, handle), step: () => ({ deliveries: [0] }) })
+const racing = (handle: Handler): Model => ({ ...withoutIds(memberOf, handle), step: () => ({ deliveries: [0] }) })
 const accountOf = (n: number): number => 8_000_000 + (n % 2)
 
 const sendsTotal =
@@ -63,7 +63,7 @@ it.each<[string, Model, correct: Run, faulty: Run]>([
   ],
   [
     'a lost record after a dead letter',
-    unnamed(accountOf, sendsTotal(accountOf)),
+    withoutIds(accountOf, sendsTotal(accountOf)),
     [[0, [1, 'dead'], 2, 3, 4, 5], 'deadLetters'],
     [[0, [1, 'dead'], 2, 3, 4, [5, 'mute']], 'unknown'],
   ],
@@ -76,7 +76,7 @@ it.each<[string, Model, correct: Run, faulty: Run]>([
   ],
   [
     'the loss of a step whose number is in the dead letter of another',
-    unnamed(accountOf, credits),
+    withoutIds(accountOf, credits),
     [[...upTo(5), [5, 'dead']], 'deadLetters'],
     [[0, 1, 2, [3, 'misfiled'], 4, 5], 'unknown'],
   ],
@@ -92,21 +92,21 @@ it.each<[string, Model, correct: Run, faulty: Run]>([
     [OVERTAKEN, 'overtakingSteps'],
     [[0, 1, [3, 'mute'], 2, 4, 5], 'never-handled'],
   ],
-])('does not excuse %s', async (_, model, ...runs) => {
+])('the exceptions for entities pass a correct run, but do not excuse %s', async (_, model, ...runs) => {
   const outcomes = await Promise.all(runs.map(([deliveries]) => worstReportOf([model, deliveries])))
   expect(outcomes).toEqual(runs.map(([, expected]) => expected))
 })
 
-it('tells equal steps apart by the header that a dead letter has copied', async () => {
+it('a dead letter is matched to one of several equal steps by the header that it has copied', async () => {
   const { steps } = (await verdictOf({ handle: credits, value: 'paid' }, upTo(4))).compared.run
   const record = encodeRecord({ id: 2, key: null, size: 3 }, () => 'paid')
   expect(likeliestSteps(sideEffectOfSent('topic dlq', record), steps)).toMatchObject([{ id: idOf(2) }])
 })
 
-it('reports an allowed loss among racing steps as a risk', async () => {
+it('an allowed loss among racing steps is reported as a risk', async () => {
   const entityOf = (n: number): number => memberOf(n >> 1)
   const model: Model = {
-    ...unnamed(entityOf, ({ n }, world) => world.put('prices', { key: entityOf(n), cents: 100 + n })),
+    ...withoutIds(entityOf, ({ n }, world) => world.put('prices', { key: entityOf(n), cents: 100 + n })),
     step: () => ({ deliveries: [0] }),
     allowed: ['never-handled'],
   }

@@ -1,10 +1,13 @@
-/** A repeat does not make up for a loss among equal rows, records or calls, if anything in the run tells them apart. */
+/**
+ * Tests that a repeat does not hide a loss among equal rows, records or calls, if anything in the run tells them apart.
+ */
 import { expect, it } from 'vitest'
 import { checkedParts } from '../../../src/trial/users/sink-counts.ts'
 import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
-const CANCELLING: readonly Delivery[] = [...upTo(6), 2, [6, 'loss']]
+const REPEAT_THEN_LOSS: readonly Delivery[] = [...upTo(6), 2, [6, 'loss']]
 
+/** Returns a service that generates an event id once for each record, and calls `write` for each delivery. */
 function writing(write: (world: World, event: number, id: number) => void): Model {
   return {
     strict: true,
@@ -25,8 +28,8 @@ it.each([
   ['the times of records without any id', writing(world => world.send('out', { cents: 5 }))],
   ['the times of calls', writing(world => world.call('http://mail.test/', { event: world.random() }))],
   ['the transactions of rows', writing((world, _, id) => inTransaction(world, id).put('ledger', { cents: 5 }))],
-])('%s show a loss behind a repeat', async (_, model) => {
-  expect(await outcomeOf(model, CANCELLING)).toBe('never-handled')
+])('%s reveal a loss that a repeat has made up for', async (_, model) => {
+  expect(await outcomeOf(model, REPEAT_THEN_LOSS)).toBe('never-handled')
   expect(await outcomeOf(model, [1, 0, 3, 2, 5, 4])).toBe('valid')
 })
 
@@ -47,12 +50,12 @@ it.each<[string, Model]>([
     'a second feed sends nothing',
     { ...writing((world, _, id) => void (isOdd(id) || sendsNewId(world))), feeds: [{ name: 'a' }, { name: 'b' }] },
   ],
-])('finds a loss behind an earlier repeat if %s', async (_, model) => {
-  expect(await outcomeOf(model, [...CANCELLING, 7])).toBe('never-handled')
+])('a loss after a repeat is reported if %s', async (_, model) => {
+  expect(await outcomeOf(model, [...REPEAT_THEN_LOSS, 7])).toBe('never-handled')
   expect(await outcomeOf(model, [1, 0, 3, 2, 5, 4])).toBe('valid')
 })
 
-it('finds a loss behind a later repeat by the id that an outbox has for it, unless that is a fallback', async () => {
+it('a loss before a repeat is reported if an outbox has its event id, but a shared fallback passes', async () => {
   const handle: Model['handle'] = ({ id, fault }, world) => {
     const event = fault === 'outage' ? world.get('outbox', idOf(0))!['event']! : world.random()
     if (!world.get('outbox', id)) world.put('outbox', { key: id, event })
@@ -63,7 +66,7 @@ it('finds a loss behind a later repeat by the id that an outbox has for it, unle
   expect(await outcomeOf(model, [...upTo(6), [6, 'outage']])).toBe('valid')
 })
 
-it('accepts a fallback that two records have in place of their stored values', async () => {
+it('two records pass if both send a fallback instead of their stored values', async () => {
   const handle: Model['handle'] = ({ id, fault }, world) => {
     world.put('outbox', { key: id, event: world.random() })
     world.send('out', { event: fault === 'outage' ? 'unknown' : world.get('outbox', id)!['event'] })
@@ -71,7 +74,7 @@ it('accepts a fallback that two records have in place of their stored values', a
   expect(await outcomeOf({ handle }, [...upTo(6), [6, 'outage'], [7, 'outage']])).toBe('valid')
 })
 
-it('names an endpoint without ids as not checked, even if another one of its host has ids', async () => {
+it('an endpoint without ids is listed as able to hide a loss, even if its host gets ids elsewhere', async () => {
   const handle: Model['handle'] = ({ id }, world) => {
     world.call('http://api.test/charges', { id })
     world.call('http://api.test/mails', { template: 'thanks' })
@@ -82,12 +85,12 @@ it('names an endpoint without ids as not checked, even if another one of its hos
   ])
 })
 
-it('finds a loss behind an earlier repeat if further steps follow, and names the step', async () => {
-  const { findings } = await verdictOf(newIds, [...CANCELLING, 7, 8])
+it('a loss after a repeat is reported with its step, even if further steps follow', async () => {
+  const { findings } = await verdictOf(newIds, [...REPEAT_THEN_LOSS, 7, 8])
   expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: idOf(6) } }])
 })
 
-it('names the sink as not checked if a repeat follows a loss, because a late send looks the same', async () => {
+it('a sink is listed as not checked if a repeat follows a loss, because a late send looks the same', async () => {
   const deliveries: readonly Delivery[] = [...upTo(6), [6, 'loss'], 2]
   const postpones: Model['handle'] = ({ id, fault }, world) => {
     if (world.claim('inbox', id)) world.memory.push(world.random())
@@ -117,23 +120,23 @@ it.each<[string, Model['handle'], Partial<Model>]>([
     (_, world) => world.send('out', { cents: 5 }),
     { step: n => n === 5 && { deliveries: [9e6], repeatedBy: 'upstream' } },
   ],
-])('demands no send after the delivery of a step if %s', async (_, handle, more) => {
+])('a step needs no send after its delivery if %s', async (_, handle, more) => {
   expect(await outcomeOf({ strict: true, handle, ...more }, [0, 1, 2, 3, 5, 4])).toBe('valid')
 })
 
-it('finds a loss behind repeats that are allowed', async () => {
+it('a loss among equal rows is reported although the sink allows repeats', async () => {
   const model = writing((world, _, id) => inTransaction(world, id).put('ledger', { cents: 5 }))
   const allowing: Model = { ...model, sinks: { 'table ledger': { allowed: ['handled-twice'] } } }
-  expect(await outcomeOf(allowing, [...CANCELLING, 3])).toBe('never-handled')
+  expect(await outcomeOf(allowing, [...REPEAT_THEN_LOSS, 3])).toBe('never-handled')
   expect(await outcomeOf(allowing, [...upTo(6), 2, 3])).toBe('valid')
 })
 
 it.each([
   ['the transactions of a total', writing((world, _, id) => inTransaction(world, id).add('out', 'all', 5))],
   ['the generated ids of rows', writing((world, event) => world.put('out', { event }))],
-])('warns if %s suggest a loss behind a repeat', async (_, model) => {
+])('a trial gets a warning if %s suggest that a repeat hides a loss', async (_, model) => {
   const warnings = [{ sink: 'table out', amount: 1 }]
-  expect(await verdictOf(model, CANCELLING)).toMatchObject({ outcome: 'valid', warnings })
+  expect(await verdictOf(model, REPEAT_THEN_LOSS)).toMatchObject({ outcome: 'valid', warnings })
   expect((await verdictOf(model, upTo(7))).warnings).toEqual([])
 })
 
@@ -142,7 +145,7 @@ it.each<[string, readonly Delivery[]]>([
   ['the id of a batch', [6, 2, [7, 'batch']]],
   ['a fallback', [[6, 'outage'], 2, [7, 'outage']]],
   ['a fallback that looks like an id', [6, 2, [7, 'shared']]],
-])('accepts two events that share %s', async (_, deliveries) => {
+])('two events pass if they share %s', async (_, deliveries) => {
   const sharesInBatch = deliveries.flat().includes('batch')
   const handle: Model['handle'] = ({ id, fault }, world) => {
     if (!world.claim('inbox', id)) return
@@ -156,26 +159,29 @@ it.each<[string, readonly Delivery[]]>([
 it.each([
   ['the sink', { allowed: ['handled-twice'] }, {}],
   ['the service', {}, { allowed: ['handled-twice'] }],
-] as const)('accepts a shared fallback beside a copy if %s allows all repeats', async (_, ofSink, ofService) => {
+] as const)('a shared fallback and a copy pass together if %s allows all repeats', async (_, ofSink, ofService) => {
   const handle: Model['handle'] = ({ id, n, fault }, world) => {
     if (world.claim('inbox', id)) world.memory[n] = fault === 'outage' ? world.memory[0]! : world.random()
     if (fault !== 'loss') world.send('out', { event: world.memory[n] })
   }
   const model: Model = { handle, sinks: { 'topic out': { delivery: 'at-least-once', ...ofSink } }, ...ofService }
   expect(await outcomeOf(model, [...upTo(6), 2, [6, 'outage']])).toBe('valid')
-  expect(await outcomeOf(model, [0, ...CANCELLING])).toBe('never-handled')
+  expect(await outcomeOf(model, [0, ...REPEAT_THEN_LOSS])).toBe('never-handled')
 })
 
 it.each([
   ['the definition', {}, 1],
   ['an input variant', { isVaried: true }, 0],
-] as const)('equal records for an entity of %s', async (_, origin, warnings) => {
-  const entity = 8_100_000
-  const model: Model = {
-    ...writing(world => world.send('out', { entity })),
-    sinks: { 'topic out': { delivery: 'at-least-once' } },
-    origin: () => ({ entity, ...origin }),
-  }
-  expect((await verdictOf(model, upTo(3))).warnings).toHaveLength(warnings)
-  expect(await outcomeOf(model, [0, 1, [2, 'loss']])).toBe('never-handled')
-})
+] as const)(
+  'equal records get a warning only if the user has defined their entity, which is from %s',
+  async (_, origin, warnings) => {
+    const entity = 8_100_000
+    const model: Model = {
+      ...writing(world => world.send('out', { entity })),
+      sinks: { 'topic out': { delivery: 'at-least-once' } },
+      origin: () => ({ entity, ...origin }),
+    }
+    expect((await verdictOf(model, upTo(3))).warnings).toHaveLength(warnings)
+    expect(await outcomeOf(model, [0, 1, [2, 'loss']])).toBe('never-handled')
+  },
+)

@@ -7,9 +7,10 @@ const PARTS = ['insert', 'upsert', 'sum', 'call', 'batch', 'outbox'] as const
 type Part = (typeof PARTS)[number]
 
 const sometimes = <T>(value: fc.Arbitrary<T>) => fc.oneof(fc.constant(undefined), fc.constant(undefined), value)
-/** Selects an item of a list of any length. */
+/** Generates a number with which `pick` selects an item from a list of any length. */
 const choice = fc.noBias(fc.nat(59))
 
+/** Each case describes a service, its input, and the damage that its faulty version does. */
 export const CASES = fc.record({
   parts: fc.shuffledSubarray([...PARTS], { minLength: 1, maxLength: 3 }),
   /** The definition has `sinks`, but not `strict`. */
@@ -76,7 +77,9 @@ function relay(world: World): void {
   world.expire('outbox', () => true)
 }
 
-/** The fault of a delivery is a list of words. */
+/**
+ * Builds the service's handler. The fault of a delivery is a list of words, such as `error loss`, that it reacts to.
+ */
 function handlerOf(given: Case): Handler {
   const { parts, filter, damage, duplicate, knownBug } = given
   return ({ n, fault = '' }, world) => {
@@ -107,7 +110,10 @@ function handlerOf(given: Case): Handler {
 
 const allowsRepeats = ({ duplicate }: Case): boolean => duplicate?.allowedBy === 'service'
 
-/** The client's bug has raised a total, which `allowed` does not accept. No `handled-twice` is left to attribute. */
+/**
+ * Whether the client's bug has raised a total, which `allowed` does not accept. The trial then fails, because no
+ * `handled-twice` is left to attribute to that bug.
+ */
 export const hasWrongTotal = (given: Case): boolean =>
   given.knownBug === 'all sinks' && allowsRepeats(given) && partsFor(given, given.first).includes('sum')
 
@@ -171,7 +177,7 @@ export const trialOf = (given: Case, isFaulty: boolean): ModelTrial => ({
   aborted: given.knownBug && given.first,
 })
 
-/** The service rejects a record of this run even without faults. */
+/** Whether the service rejects a record of this run even without faults. */
 export const isRejected = (given: Case): boolean =>
   given.filter === 'rejects' && given.input !== 'given' && deliveriesOf(given, false).some(([n]) => n === RARE_RECORD)
 

@@ -78,7 +78,7 @@ async function checkGraphs(numRuns: number): Promise<void> {
   expect(lossesOnCycles).toBeGreaterThan(numRuns / 5)
 }
 
-describe('a run is valid, but never after a step has lost its side effect in one sink', () => {
+describe('a service passes without faults, and never after a step has lost its side effect in one sink', () => {
   it('in 30 graphs', () => checkGraphs(30))
   it('in 1 000 graphs', NIGHTLY, () => checkGraphs(1_000))
 })

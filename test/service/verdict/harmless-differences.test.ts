@@ -11,7 +11,7 @@ const SIX = upTo(6)
 const withFault = (at: number, fault: string): readonly Delivery[] => SIX.map(n => (n === at ? [n, fault] : n))
 const allWith = (fault: string): readonly Delivery[] => SIX.map(n => [n, fault])
 
-describe('work that the idle service also does', () => {
+describe('a write that the service also makes without input', () => {
   const feeds = [{ name: 'orders' }, { name: 'refunds' }]
   const heartbeat: Model['end'] = world => world.put('heartbeats', { key: 'billing', at: world.now })
   const billsOrders =
@@ -19,11 +19,11 @@ describe('work that the idle service also does', () => {
     (record, world) =>
       record.n % 2 === 0 ? world.claim('bills', record.id) : refund(record, world)
 
-  it('does not show that a feed was handled', async () => {
+  it('does not count as the result of a feed that the service drops', async () => {
     expect(await outcomeOf({ feeds, handle: billsOrders(() => {}), end: heartbeat }, SIX)).toBe('never-handled')
   })
 
-  it('does not show it either if it happens to come during a step', async () => {
+  it('does not count as a result even if it happens during a step', async () => {
     const model: Model = {
       feeds,
       handle: billsOrders(({ n }, world) => n === 1 && heartbeat(world, true)),
@@ -32,7 +32,7 @@ describe('work that the idle service also does', () => {
     expect(await outcomeOf(model, SIX)).toBe('never-handled')
   })
 
-  it('does not hide a total that the service creates at its start', async () => {
+  it('does not keep a total that is created at the start from counting as a result', async () => {
     const handle = billsOrders((_, world) => world.add('refunded', 'all', 5))
     const start: Model['start'] = world => world.add('refunded', 'all', 0)
     expect(await outcomeOf({ feeds, handle, start, end: heartbeat }, SIX)).toBe('valid')
@@ -41,7 +41,7 @@ describe('work that the idle service also does', () => {
   it.each([
     ['at its start', 0, [false]],
     ['after five seconds', 5e6, [false, true]],
-  ])('is awaited for as long as the trial only if needed, when it comes %s', async (_, dueUs, expected) => {
+  ])('needs an idle run as long as the trial only if it comes late: %s', async (_, dueUs, expected) => {
     const areLong: boolean[] = []
     const model: Model = {
       start: world => world.memory.push(1),
@@ -56,7 +56,7 @@ describe('work that the idle service also does', () => {
     expect([await outcomeOf(model, withFault(2, 'restart')), areLong]).toEqual(['valid', expected])
   })
 
-  it('does not excuse a row that is left over, if it has changed nothing', async () => {
+  it('does not excuse a leftover row if that write has changed nothing', async () => {
     const model: Model = {
       start: world => world.writes.push({ sink: 'table holds', ids: new Set(), hasChanged: false, time: 0 }),
       handle({ id, n, fault }, world) {
@@ -69,7 +69,7 @@ describe('work that the idle service also does', () => {
   })
 })
 
-describe('batching', () => {
+describe('the comparison of batches', () => {
   /** Without a fault, each record is a batch of its own. */
   const inBatches =
     (write: (ids: readonly number[], ...given: Parameters<Handler>) => void): Handler =>
@@ -82,7 +82,7 @@ describe('batching', () => {
       write(ids, record, world)
     }
 
-  it('leaves the verdict unknown if no sum of a sink without ids is kept', async () => {
+  it('is unknown if batches without ids have another sum than single rows', async () => {
     const handle = inBatches((ids, _, world) => world.put('payouts', { cents: ids.length === 1 ? 10 : 1_000 }))
     expect(await verdictOf({ handle }, allWith('batch'))).toMatchObject({
       outcome: 'unknown',
@@ -93,7 +93,7 @@ describe('batching', () => {
   it.each([
     ['batch', 'valid'],
     ['down', 'wrong-state'],
-  ])('compares the items of a list, after the fault %s', async (fault, outcome) => {
+  ])('compares the items of a list, and after the fault %s gives %s', async (fault, outcome) => {
     const handle = inBatches((ids, record, world) => {
       const items = ids.map(id => ({ id, status: record.fault === 'down' ? 'UNKNOWN' : 'OK' }))
       world.call('http://shop.test/bulk', { items })
@@ -111,7 +111,7 @@ describe('batching', () => {
     expect(await outcomeOf({ handle }, allWith('batch'))).toBe('never-handled')
   })
 
-  it('leaves a column unknown that depends on it, and still reports another one', async () => {
+  it('is unknown for a column that counts batches, and still reports a wrong total', async () => {
     const handle = inBatches((ids, { fault }, world) => {
       const { total = 0, version = 0 } = world.get('totals', 'all') ?? {}
       const added = fault === 'down' ? 1 : ids.length
@@ -142,19 +142,19 @@ describe('a write that fails without faults', () => {
       ({ id }, world) => (world.refuse('PUT http://pay.test/users/{id}', id), world.call('http://pay.test/users', id)),
       'valid',
     ],
-  ])('and %s', async (_, more, outcome) => {
+  ])('makes the trial unknown unless a retry succeeds: it %s', async (_, more, outcome) => {
     const handle: Handler = (record, world) => (world.claim('orders', record.id), more(record, world))
     expect(await outcomeOf({ handle }, SIX)).toBe(outcome)
   })
 
-  it('in a routine is only a warning without `sinks`', async () => {
+  it('in an unknown table is only a warning without `sinks`', async () => {
     const handle: Handler = ({ id }, world) => (world.refuse('table ', id), world.claim('orders', id))
     expect(await outcomeOf({ handle }, SIX)).toBe('unknown')
     expect(await verdictOf({ handle }, SIX, false)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink' }] })
   })
 })
 
-it('the entry that accepts one endpoint does not accept the others of its host', async () => {
+it('the suggested entry of `sinks` names only the endpoint with the repeat, not its host', async () => {
   const handle: Handler = ({ id, fault }, world) => {
     if (fault === undefined) world.call('http://pay.test/charges', { id })
     world.call('http://pay.test/receipts', { id })
@@ -163,13 +163,13 @@ it('the entry that accepts one endpoint does not accept the others of its host',
   expect(evidence).toMatchObject({ accept: "'POST http://pay.test/receipts': { allowed: ['handled-twice'] }" })
 })
 
-it('a topic that the baseline does not reach may not have a record twice, also without `sinks`', async () => {
+it('a repeat in a topic that the baseline does not reach is reported, even without `sinks`', async () => {
   const handle: Handler = ({ id, n }, world) => (world.claim('seen', id), n === 20 && world.send('fraud-alerts', id))
   const model = { handle, writes: [{ name: 'fraud-alerts' }] }
   expect(await outcomeOf(model, [0, 20, 20], false)).toBe('handled-twice')
 })
 
-it('a row may have the id of the record before its own', async () => {
+it('rows that also hold the id of the previous record pass, but a repeat among them does not', async () => {
   const handle: Handler = ({ id }, world) => {
     world.put('chain', { id, previous: world.memory.at(-1) ?? null })
     world.memory.push(id)
@@ -182,12 +182,12 @@ it.each([
   ['large integers', '{"account":9007199254740992}', '{"account":9007199254740993}'],
   ['an empty list and null', '{"tags":[]}', '{"tags":null}'],
   ['an empty object and null', '{"address":{}}', '{"address":null}'],
-])('tells %s apart', async (_, right, wrong) => {
+])('the state comparison tells %s apart', async (_, right, wrong) => {
   const handle: Handler = ({ id, fault }, world) => world.put('orders', { key: id, data: fault ? wrong : right })
   expect(await outcomeOf({ handle }, withFault(2, 'down'))).toBe('wrong-state')
 })
 
-it('finds a resource that is put again after it was deleted', async () => {
+it('a redelivered PUT does not pass if it restores a resource that was deleted', async () => {
   const handle: Handler = ({ id, n }, world) => {
     world.claim('seen', id)
     world.call('http://crm.test/users/ada', { name: 'Ada' }, {}, n === 4 ? 'DELETE' : 'PUT')
@@ -236,7 +236,7 @@ describe('fields that are named after windows of the clock', () => {
   })
 })
 
-describe('a key that the database may number', () => {
+describe('a primary key that the database could generate', () => {
   const storing = (keyOf: (...given: Parameters<Handler>) => number): Model => ({
     numbered: ['table prices'],
     handle: (record, world) => (world.claim('seen', record.id), world.put('prices', { key: keyOf(record, world) })),
@@ -253,22 +253,22 @@ describe('a key that the database may number', () => {
   })
 })
 
-it('names all records that write equal rows, if one of these is missing', async () => {
+it('the finding for one of several equal rows names all records that write such a row', async () => {
   const handle: Handler = ({ id, fault }, world) =>
     world.claim('invoices', id) && fault === undefined && world.put('lines', { cents: 12, invoice: world.random() })
   const { evidence } = await verdictOf({ handle }, [0, [1, 'crash'], 1, 2, 3])
   expect(evidence).toMatchObject({ id: idOf(1), writers: { length: 4 } })
 })
 
-describe('a real process that has not committed a record', () => {
+describe('a wrong total for a record that a real process has not committed', () => {
   const handle: Handler = ({ id, fault }, world) => world.claim('seen', id) && (fault ?? world.add('totals', 'all', 5))
   const without = (records: readonly number[]) => ({
     realTime: { faultFree: new Set<number>(), uncommitted: new Set(records.map(idOf)), unknownReason: undefined },
   })
 
   it.each([
-    ['may still work on it', [], 'unknown'],
-    ['is done with it if it never commits, and has written for it', SIX, 'wrong-state'],
+    ['is unknown, because the process may still work on it', [], 'unknown'],
+    ['is reported if the process never commits, and has written for the record', SIX, 'wrong-state'],
   ])('%s', async (_, inReference, outcome) => {
     const model = { handle, trial: without(SIX), reference: without(inReference) }
     expect(await outcomeOf(model, withFault(2, 'crash'))).toBe(outcome)
@@ -279,24 +279,27 @@ it.each([
   ['full', 'wrong-state', true],
   ['unconfirmed', 'wrong-state', false],
   ['none', 'valid', false],
-] as const)('the state check %s gives %s, and repeats the times of the trial: %s', async (stateCheck, ...expected) => {
-  const handle: Handler = ({ id }, world) => (world.claim('seen', id), world.add('totals', 'all', 5))
-  const { outcome, paces } = await verdictOf({ handle, stateCheck }, [...SIX, 2])
-  expect([outcome, paces.includes('as-trial')]).toEqual(expected)
-})
+] as const)(
+  'the state check %s gives %s for a wrong total (uses a run with the timing of the trial: %s)',
+  async (stateCheck, ...expected) => {
+    const handle: Handler = ({ id }, world) => (world.claim('seen', id), world.add('totals', 'all', 5))
+    const { outcome, paces } = await verdictOf({ handle, stateCheck }, [...SIX, 2])
+    expect([outcome, paces.includes('as-trial')]).toEqual(expected)
+  },
+)
 
-it('rounds the last digits of a sum of floating-point numbers', async () => {
+it('a sum of floating-point numbers passes if only its last digits differ', async () => {
   const handle: Handler = ({ id, fault }, world) => world.put('sums', { key: id, sum: fault ? 0.1 + 0.2 : 0.3 })
   expect(await outcomeOf({ handle }, withFault(2, 'reordered'))).toBe('valid')
 })
 
-it('keeps two endpoints apart that only one run calls, if it calls them often', () => {
+it('learnEndpoints keeps two paths apart if a single run calls each of them often', () => {
   const sinks = ['charges', 'refunds'].map(path => `POST http://pay.test/${path}`)
   const state = sinks.flatMap(sink => upTo(4).map(() => ({ sink, text: '' })))
   expect(learnEndpoints([{ state }])).toEqual(sinks)
 })
 
-it('fails a crash without any fault only beyond `limits.crashes`', () => {
+it('a crash without any fault is a failure only beyond `limits.crashes`', () => {
   const outside = new Map<string, unknown>()
   TRAFFIC.set(outside, { lateWork: { firstFetchAt: 0, arrivals: [] } } as never)
   SERVICE_ACTIVITY.of(outside).crashes.ends('client-3', 'billing', 'exit code 1', 5)

@@ -1,4 +1,6 @@
-/** An inbox that is not declared counts as a result, so it can hide a feed that the service drops. */
+/**
+ * Tests the warning about an inbox table. Unless it is declared, it counts as a result, and can hide a dropped feed.
+ */
 import { expect, it } from 'vitest'
 import { type Handler, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
 
@@ -14,14 +16,14 @@ const withRefunds = (refund: Handler): Model => ({
 
 const dropsRefunds = withRefunds(({ id }, world) => void world.claim('inbox', id))
 
-it('warns of a feed that reaches only the inbox', async () => {
+it('a feed that reaches only the inbox table passes with a warning', async () => {
   expect(await verdictOf(dropsRefunds, upTo(12))).toMatchObject({
     outcome: 'valid',
     baseline: { notes: expect.arrayContaining([expect.objectContaining({ kind: 'sink', sink: 'table inbox' })]) },
   })
 })
 
-it('fails with the role that the warning recommends', async () => {
+it('a feed that reaches only the inbox table is lost once that table has the role bookkeeping', async () => {
   const sinks: Model['sinks'] = { 'table inbox': { role: 'bookkeeping' } }
   expect(await outcomeOf({ ...dropsRefunds, sinks }, upTo(12))).toBe('never-handled')
 })
@@ -30,7 +32,7 @@ it.each<[string, Handler]>([
   ['also changes a total', ({ id }, world) => void (world.claim('inbox', id) && world.add('totals', 'all', 5))],
   ['stores a value of its input there', ({ id, n }, world) => world.put('inbox', { key: id, cents: 700 + n })],
   ['has a table of its own', ({ id }, world) => void world.claim('refunds', id)],
-])('does not warn of a feed that %s', async (_, refund) => {
+])('a feed gets no warning about the inbox table if it %s', async (_, refund) => {
   const { baseline } = await verdictOf(withRefunds(refund), upTo(12))
   expect(baseline.notes.filter(({ kind }) => kind === 'sink')).toEqual([])
 })

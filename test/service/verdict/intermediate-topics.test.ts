@@ -15,10 +15,10 @@ const votes = (instead?: Handler): Model => ({
   },
 })
 
-describe.each([true, false])('a topic that the service reads, with `sinks`: %s,', hasSinks => {
+describe.each([true, false])('a topic that the service writes and reads (`sinks` declared: %s)', hasSinks => {
   const outcome = (model: Model, deliveries = FAULT) => outcomeOf(model, deliveries, hasSinks)
 
-  it('is required, unless its role is bookkeeping', async () => {
+  it('must get every record, unless its role is bookkeeping', async () => {
     expect(await verdictOf(votes(), FAULT, hasSinks)).toMatchObject({
       evidence: { id: idOf(2), missed: ['topic votes'], accept: '' },
       counts: { places: [{}, { place: 'topic votes', isRequired: true, absent: { lost: 1 } }, { isRequired: false }] },
@@ -26,7 +26,7 @@ describe.each([true, false])('a topic that the service reads, with `sinks`: %s,'
     expect(await outcome({ ...votes(), sinks: { 'topic votes': { role: 'bookkeeping' } } })).toBe('valid')
   })
 
-  it('may have repeats, unless it is listed', async () => {
+  it('may have repeats, unless `sinks` lists it', async () => {
     expect(await outcome(votes(), [0, 1, 1])).toBe('valid')
     expect(await outcome({ ...votes(), sinks: { 'topic votes': {} } }, [0, 1, 1])).toBe('handled-twice')
   })
@@ -36,7 +36,7 @@ describe.each([true, false])('a topic that the service reads, with `sinks`: %s,'
     expect(await outcome({ ...votes(), handle }, [[0, 'down']])).toBe('never-handled')
   })
 
-  it('shows a dual write of a request without a response', async () => {
+  it('reveals a request without a response that has written only its row or only its record', async () => {
     const model: Model = { ...votes(), hasRequests: true, step: n => n === 2 && requestOf(n, undefined) }
     expect([await outcome(model), await outcome(model, [0, [2, 'drop']])]).toEqual(['never-handled', 'valid'])
     const sendsFirst: Handler = ({ id, fault }, world) => (world.send('votes', id), fault ?? world.claim('votes', id))
@@ -48,7 +48,7 @@ describe.each([true, false])('a topic that the service reads, with `sinks`: %s,'
     expect(await outcome({ ...votes(({ id }, world) => world.memory.push(id)), end })).toBe('valid')
   })
 
-  it('may be behind a filter that the baseline has not met', async () => {
+  it('may lack a record because of a filter that the baseline has not triggered', async () => {
     const handle: Handler = ({ id, n }, world) => (world.claim('votes', id), n < 20 && world.send('votes', id))
     expect(await outcome({ ...votes(), handle }, [0, 21])).toBe('valid')
   })
@@ -71,18 +71,18 @@ describe.each([true, false])('a topic that the service reads, with `sinks`: %s,'
     for (const keyOf of [String, () => null]) expect(await outcome(batching(keyOf))).toBe('unknown')
   })
 
-  it('is not required if it is internal to Kafka Streams', async () => {
+  it('may lack a record if it is internal to Kafka Streams', async () => {
     expect(await outcome({ ...votes(), trial: { uncheckable: ['topic votes'] } })).toBe('valid')
   })
 
-  it('may give way to the failure topic of a saga', async () => {
+  it('may lack a record that went to the failure topic of a saga, if that is a dead-letter topic', async () => {
     const saga = votes(({ id }, world) => world.send('votes-failed', id))
     expect(await outcome(saga)).toBe(hasSinks ? 'unknown' : 'valid')
     expect(await outcome({ ...saga, sinks: { 'topic votes-failed': { role: 'dead-letter' } } })).toBe('valid')
   })
 })
 
-it('requires a topic that the service reads beside results without ids', async () => {
+it('a loss in a topic that the service reads is reported, even if its results have no ids', async () => {
   const handle: Handler = ({ id, fault }, world) => {
     world.add('totals', 'all', 1)
     if (fault !== 'down') world.send('votes', id)
@@ -118,7 +118,7 @@ describe('a topic that only gets records after a fault', () => {
   it('leaves the trial unknown until it has a role', async () => {
     expect(await verdictOf({ handle }, FAULT)).toMatchObject({
       outcome: 'unknown',
-      incomplete: { reason: expect.stringMatching(/^add 'topic later': \{ role: 'dead-letter' \}/) },
+      whyPartlyChecked: { reason: expect.stringMatching(/^add 'topic later': \{ role: 'dead-letter' \}/) },
       counts: { places: [{ absent: { unexplained: 1 } }, { reached: 1 }] },
     })
     expect(await outcomeOf({ handle }, [...FAULT, 2])).toBe('unknown')
@@ -136,7 +136,7 @@ describe('a topic that only gets records after a fault', () => {
     expect(await outcomeOf({ ...retries, writes: [{ name: 'later' }] }, FAULT)).toBe('never-handled')
   })
 
-  it('is not confused with a rare result', async () => {
+  it('needs no role if the same input also reaches it without faults', async () => {
     const rare: Handler = ({ id, n, fault }, world) => (
       n > 20 && world.send('later', id),
       fault ?? world.claim('badges', id)
@@ -145,7 +145,7 @@ describe('a topic that only gets records after a fault', () => {
   })
 })
 
-it('is unknown if a real process loses a result before any fault, and no check reports that', async () => {
+it('a trial is unknown if a real process loses a result before any fault, and no check reports that', async () => {
   const realTime = { faultFree: new Set([0, 2].map(idOf)), uncommitted: new Set<number>(), unknownReason: undefined }
   expect(await verdictOf({ ...votes(), reads: [], trial: { realTime } }, FAULT, false)).toMatchObject({
     outcome: 'unknown',
@@ -153,7 +153,7 @@ it('is unknown if a real process loses a result before any fault, and no check r
   })
 })
 
-it('accepts one checkpoint for each batch from a real process without `sinks`', async () => {
+it('a real process without `sinks` may write one checkpoint for each batch', async () => {
   const realTime = { faultFree: new Set([0, 1].map(idOf)), uncommitted: new Set<number>(), unknownReason: undefined }
   const handle: Handler = ({ id, n, fault }, world) => {
     world.claim('votes', id)

@@ -1,4 +1,4 @@
-/** The order of a key, checked from given side effects. */
+/** Tests the check of the order within a key, with side effects that the tests provide directly. */
 import { expect, it } from 'vitest'
 import type { Operation } from '../../../src/history/operation.ts'
 import type { WithFeeds } from '../../../src/service/feeds/options.ts'
@@ -8,13 +8,15 @@ import { type SideEffect, SIDE_EFFECTS } from '../../../src/service/side-effects
 import { checkKeyOrder } from '../../../src/service/verdict/order/key-order.ts'
 import { DRAINED_LOG, type DrainedLog } from '../../../workloads/user/scripts/finished-trial.ts'
 
-/** Records 1 to 3 have one key, and 4 has another. @returns each overtaken record with the one that overtook it */
-function reordered(traces: readonly SideEffect[], upserts: readonly number[] = []) {
-  return orderOf(traces, upserts).findings.map(({ records: both }) => both!.map(record => record!.offset))
+/**
+ * Returns the offsets of each overtaken record and of the one that overtook it. Only the records 1 to 3 share a key.
+ */
+function reordered(effects: readonly SideEffect[], upserts: readonly number[] = []) {
+  return orderOf(effects, upserts).findings.map(({ records: both }) => both!.map(record => record!.offset))
 }
 
 function orderOf(
-  traces: readonly SideEffect[],
+  effects: readonly SideEffect[],
   upserts: readonly number[],
   fields: object = { ordered: true },
   conditions = {},
@@ -25,7 +27,7 @@ function orderOf(
     'other-0': [5, 6].map(id => ({ id, offset: id, key: `key ${id}` })),
   }
   DRAINED_LOG.set(outside, { records } as unknown as DrainedLog)
-  SIDE_EFFECTS.set(outside, [...traces])
+  SIDE_EFFECTS.set(outside, [...effects])
   for (const id of upserts)
     ROW_WRITES.of(outside).committed.push({
       table: 'parcels',
@@ -46,12 +48,12 @@ const sent = (id: number, partition: number): SideEffect => ({
 })
 const row = (id: number): SideEffect => ({ sink: 'table parcels', text: `100000${id}`, row: {} })
 
-it('takes a redelivery, or another key that comes first, for no reordering', () => {
+it('the order check passes a redelivery and an earlier record of another key, but reports a swap', () => {
   expect(reordered(calls(4, 1, 2, 3, 2, 3))).toEqual([])
   expect(reordered(calls(1, 3, 2, 3))).toEqual([[2, 3]])
 })
 
-it('compares records only within a partition', () => {
+it('the order check compares output records only within one partition', () => {
   expect(reordered([sent(2, 0), sent(1, 1)])).toEqual([])
   expect(reordered([sent(2, 0), sent(1, 0)])).toEqual([[1, 2]])
   expect(reordered([sent(2, 0), sent(1, 0), sent(1, 1)])).toEqual([])
@@ -63,12 +65,15 @@ it.each([
   [{ ordered: ['other'], feeds: [{ name: 'steps' }, { name: 'other' }] }, 'a', 0, [{ ordered: ['other', 'steps'] }]],
   [{ conditions: { ordered: false } }, 'a', 0, []],
   [{}, undefined, 0, []],
-])('checks a reordering under %j, with the output key %s', (fields, key, failures, risks) => {
-  const position = { partition: 'out-0', offset: 0 }
-  const outputs = [2, 1].map(id => ({ ...sent(id, 0), position, fields: { key: key ?? String(id) } }))
-  const order = orderOf(outputs, [], fields)
-  expect([order.findings.length, order.risks]).toMatchObject([failures, risks])
-})
+])(
+  'a reordering under %j with the output key %s gives %i failures, and the expected risks',
+  (fields, key, failures, risks) => {
+    const position = { partition: 'out-0', offset: 0 }
+    const outputs = [2, 1].map(id => ({ ...sent(id, 0), position, fields: { key: key ?? String(id) } }))
+    const order = orderOf(outputs, [], fields)
+    expect([order.findings.length, order.risks]).toMatchObject([failures, risks])
+  },
+)
 
 const output = (id: number, key: string | null): SideEffect => ({
   ...sent(id, 0),
@@ -80,21 +85,21 @@ it.each<[string, (ids: number[]) => [SideEffect[], number[]]]>([
   ['POST http://a', ids => [calls(...ids), []]],
   ['table parcels', ids => [ids.map(row), ids]],
   ['topic out', ids => [ids.map(id => output(id, null)), []]],
-])('compares results in %s that do not contain the key', (sink, resultsOf) => {
+])('the order check compares results in %s even if they do not contain the key', (sink, resultsOf) => {
   const [wrong, right] = [resultsOf([3, 1, 2]), resultsOf([4, 1, 2, 3, 2])]
   expect(orderOf(...wrong, {})).toMatchObject({ findings: [], risks: [{ limit: 'ordered', amount: 2 }] })
   expect(orderOf(...wrong, {}, { ordered: 1 }).findings).toHaveLength(2)
   expect(orderOf(...right, {})).toMatchObject({ findings: [], risks: [], pairsBySink: { [sink]: 2 } })
 })
 
-it('counts no pair in a sink whose order says nothing about a key', () => {
+it('the order check counts no pair for lookups, or for outputs with different keys', () => {
   const feeds = [{ name: 'steps' }, { name: 'other' }]
   const lookups = ['1000005 1000002', '1000006 1000001'].map(text => ({ sink: 'POST http://b', text }))
   const order = orderOf([...lookups, output(2, 'x'), output(1, 'y'), ...calls(1, 4)], [], { feeds })
   expect([order.risks, order.pairsBySink]).toEqual([[], { 'POST http://a': 0, 'POST http://b': 0, 'topic out': 0 }])
 })
 
-it('demands that the last record of an upsert stays', () => {
+it('the order check reports an upsert that leaves an older record in the row', () => {
   expect(reordered([row(3)], [1, 2, 3, 2, 3])).toEqual([])
   expect(reordered([row(2)], [1, 2, 3, 2])).toEqual([[2, 3]])
 })
@@ -130,20 +135,23 @@ function orderOfRequests(events: number[], written: number[], definition = ROUTE
 it.each<[string, number[], number[], number, number]>([
   ['a request that was sent after a response', [1, -1, 2, -2], [2, 1], 1, 1],
   ['an overtaking request without a response', [1, -1, 2], [2, 1], 1, 1],
-  ['overtaking behind a concurrent request', [1, 2, -1, 3, -2, -3], [3, 2, 1], 1, 1],
+  ['overtaking despite a concurrent request', [1, 2, -1, 3, -2, -3], [3, 2, 1], 1, 1],
   ['concurrent requests', [1, 2, -1, -2], [2, 1], 0, 0],
   ['an earlier request without a 2xx', [1, 2, -2], [2, 1], 0, 0],
   ['a late copy', [1, -1, 2, -2], [1, 2, 1], 0, 1],
   ['another entity', [1, -1, 4, -4], [4, 1], 0, 0],
-])('checks the order of requests: %s', (_, events, written, risks, pairs) => {
-  expect(orderOfRequests(events, written)).toEqual({ failures: 0, risks, pairs })
-})
+])(
+  'two requests are ordered only if one was acknowledged before the other was sent: %s',
+  (_, events, written, risks, pairs) => {
+    expect(orderOfRequests(events, written)).toEqual({ failures: 0, risks, pairs })
+  },
+)
 
-it('compares requests only for one key of the output', () => {
+it('requests are not compared if their output records have different keys', () => {
   expect(orderOfRequests([1, -1, 2, -2], [2, 1], ROUTES, String)).toEqual({ failures: 0, risks: 0, pairs: 0 })
 })
 
-it('fails only for a route that `ordered` names, and then needs no known entity', () => {
+it('reordered requests fail only if `ordered` names their route, and then need no known entity', () => {
   const overtaken = (more: Partial<WithFeeds>) => orderOfRequests([1, -1, 2, -2], [2, 1], { ...ROUTES, ...more })
   const requests = [{ path: '/changes' }]
   expect(overtaken({ ordered: [ROUTE] })).toMatchObject({ failures: 1, risks: 0 })
@@ -152,7 +160,7 @@ it('fails only for a route that `ordered` names, and then needs no known entity'
   expect(overtaken({ requests, ordered: [ROUTE] })).toMatchObject({ failures: 1 })
 })
 
-it('counts no pair of other requests as checked, if `ordered` demands the order of a feed or a route', () => {
+it('pairs of requests do not count as checked if `ordered` names only other feeds or routes', () => {
   const pairsWith = (more: Partial<WithFeeds>) => orderOfRequests([1, -1, 2, -2], [1, 2], { ...ROUTES, ...more }).pairs
   expect(pairsWith({ feeds: [{ name: 'steps' }], ordered: true })).toBe(0)
   expect(pairsWith({ ordered: ['POST /other'] })).toBe(0)

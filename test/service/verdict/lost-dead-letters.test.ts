@@ -1,4 +1,4 @@
-/** A dead letter that a fault has lost is a violation only if the definition does not accept that loss. */
+/** Tests that a dead letter which a fault has lost is a violation only if the definition does not accept that loss. */
 import { expect, it } from 'vitest'
 import type { ReferenceRuns } from '../../../src/service/baseline/reference-runs.ts'
 import type { ResolvedService } from '../../../src/service/definition/resolved-service.ts'
@@ -18,12 +18,18 @@ it.each([
   ['the default check', true, [], 1],
   ['a sink that allows a loss', true, ['never-handled'], 0],
   ["only the user's check", false, [], 0],
-])('checks a lost dead letter with %s', async (_, defaultCheck, allowed, losses) => {
-  const definition = { defaultCheck, sinks: { [SINK]: { role: 'dead-letter', allowed } } } as unknown as ResolvedService
-  const references = { baseline: async () => runWith(), withoutFaults: async () => runWith(SINK) } as ReferenceRuns
-  const outside: Outside = new Map()
-  BROKEN_IDS.set(outside, new Set([ID]))
-  SENT_WRITES.of(outside).set(POINT, SINK)
-  const trial = { history: [], facts: { conditions: {}, awaitedPoints: [POINT] }, outside }
-  expect(await lostDeadLetters(definition, runWith(), trial, references)).toHaveLength(losses)
-})
+])(
+  'a lost dead letter is reported only if the definition forbids the loss: %s',
+  async (_, defaultCheck, allowed, losses) => {
+    const definition = {
+      defaultCheck,
+      sinks: { [SINK]: { role: 'dead-letter', allowed } },
+    } as unknown as ResolvedService
+    const references = { baseline: async () => runWith(), withoutFaults: async () => runWith(SINK) } as ReferenceRuns
+    const outside: Outside = new Map()
+    BROKEN_IDS.set(outside, new Set([ID]))
+    SENT_WRITES.of(outside).set(POINT, SINK)
+    const trial = { history: [], facts: { conditions: {}, awaitedPoints: [POINT] }, outside }
+    expect(await lostDeadLetters(definition, runWith(), trial, references)).toHaveLength(losses)
+  },
+)

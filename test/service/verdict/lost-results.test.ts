@@ -12,7 +12,7 @@ import { stepIn as record } from './model-service.ts'
 
 const [SEEN, OK, NO, MAIL] = ['table seen', 'topic confirmed', 'topic failed', 'POST https://mail.example/send']
 
-describe('a sink', () => {
+describe('among the sinks that the baseline requires, a sink', () => {
   const branches = [
     [SEEN, OK, 'table accepted'],
     [SEEN, NO, 'table refused'],
@@ -20,12 +20,17 @@ describe('a sink', () => {
 
   it.each<[string, string[][], string[], string[]]>([
     ['is required if all records reach it', [[SEEN, OK, MAIL]], [SEEN], [MAIL, OK]],
-    ['is not required behind a filter', [[SEEN, OK], [SEEN]], [SEEN], []],
-    ['counts as one with those that it excludes', branches, [SEEN, NO, 'table refused'], []],
-    ['is required of its branch', branches, [SEEN, 'table refused'], [NO]],
-    ['is not replaced by one that it does not exclude', [[OK, MAIL], [OK], [NO]], [MAIL], [OK]],
-    ['is not replaced by a claim that stayed', [[SEEN, OK]], [SEEN, 'table claims'], [OK]],
-    ['is not replaced by the report of an error', [[SEEN, OK]], [SEEN, 'POST https://errors.example/'], [OK]],
+    ['is not required if only some records reach it', [[SEEN, OK], [SEEN]], [SEEN], []],
+    ['is not missed if the record reaches an alternative that excludes it', branches, [SEEN, NO, 'table refused'], []],
+    ['is required of a record that reaches the other sinks of its branch', branches, [SEEN, 'table refused'], [NO]],
+    ['is still missed if the record reaches a sink that does not exclude it', [[OK, MAIL], [OK], [NO]], [MAIL], [OK]],
+    ['is still missed if the record has left a claim in another table', [[SEEN, OK]], [SEEN, 'table claims'], [OK]],
+    [
+      'is still missed if the service has reported an error for the record',
+      [[SEEN, OK]],
+      [SEEN, 'POST https://errors.example/'],
+      [OK],
+    ],
   ])('%s', (_, baseline, reached, missed) => {
     expect(missedSinks(requiredSinks(baseline.map(sinks => record(sinks))), record(reached))).toEqual(missed)
   })
@@ -37,11 +42,11 @@ describe('a sink', () => {
   })
 })
 
-const service = (moods: string, times = 1): Workload =>
+const service = (behaviour: string, times = 1): Workload =>
   defineService({
     name: 'permits',
     entry: '../programs/permits.cjs',
-    env: { MOODS: moods },
+    env: { MOODS: behaviour },
     instances: 1,
     feeds: [{ name: 'requests', partitions: 1, times: { 'topic permits': times } }],
     writes: [
@@ -113,7 +118,7 @@ describe('a service with a table of processed events', LONG, () => {
     expect(runs).toHaveBeenCalledTimes(2)
   })
 
-  it('is valid if it sweeps the record that lacks its result', NIGHTLY, async () => {
+  it('is valid if it later completes the record that lacks its result', NIGHTLY, async () => {
     const workload = service('sweeps')
     const { verdict, results } = await runTrial(crashPlan(workload), workload)
     expect(sinkCountsOf(results)).toMatchObject(counts(3))
@@ -121,7 +126,7 @@ describe('a service with a table of processed events', LONG, () => {
   })
 })
 
-it('finds the loss of one of two side effects in a place, and takes neither for a duplicate', LONG, async () => {
+it('a record with two side effects in a sink is reported if it loses one, and not as a duplicate', LONG, async () => {
   const workload = service('announces', 2)
   const { findings } = await runTrial(crashPlan(workload), workload)
   expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['topic permits'] } }])

@@ -1,6 +1,7 @@
 /**
- * A third runtime for tests of the verdict: a service is a function, and a trial is a list of deliveries. It makes the
- * same observations as the real runtimes, in microseconds instead of seconds.
+ * Provides a model runtime for tests of the verdict, beside the simulator and real processes. A service is a function
+ * that handles one record, and a trial is a list of deliveries. The model makes the same observations as the real
+ * runtimes, including the baseline and the reference runs, but takes microseconds instead of seconds.
  */
 import type { StateCheck } from '../../../workloads/contract.ts'
 import { draw32 } from '../../../src/base/random.ts'
@@ -28,7 +29,10 @@ import type { StepOrigin } from '../../../src/service/feeds/seeds.ts'
 
 type Row = Record<string, string | number | null>
 
-/** A record `n` lies in partition `n % 2`. A fault is a word that the handler reacts to. */
+/**
+ * Delivers the record `n`, which lies in partition `n % 2`. A fault is a word that the handler reacts to. The runtime
+ * knows three: `drop` skips the handler, `restart` starts a new process, and `batch` marks input sent at once.
+ */
 export type Delivery = number | readonly [n: number, fault: string]
 
 interface Delivered {
@@ -46,6 +50,7 @@ const BASELINE_RECORDS = 12
 export const idOf = (n: number): number => FIRST_ID + n
 export const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n)
 
+/** Holds all that a model service can read and write in one run: its memory, tables, topics, calls and log. */
 export class World {
   now = 0
   /** The number of restarts so far. */
@@ -58,29 +63,29 @@ export class World {
   /** The ids that the writes of the open transaction share. */
   transaction: number | readonly number[] | undefined = undefined
   private readonly tables = new Map<string, Map<unknown, SideEffect>>()
-  private readonly variant: number
+  private readonly seed: number
   private readonly numbered: readonly string[]
-  private draws = 0
+  private randomCount = 0
 
-  constructor(variant: number, numbered: readonly string[] = []) {
+  constructor(seed: number, numbered: readonly string[] = []) {
     this.numbered = numbered
-    this.variant = variant
+    this.seed = seed
   }
 
   get rows(): readonly SideEffect[] {
     return [...this.tables.values()].flatMap(rows => [...rows.values()])
   }
 
-  /** Never looks like an id. */
+  /** Returns a number that differs between runs, and is too large to be taken for an id. */
   random(): number {
-    return 1e10 + draw32(this.variant, 'model', ++this.draws)
+    return 1e10 + draw32(this.seed, 'model', ++this.randomCount)
   }
 
   get(table: string, key: unknown): Row | undefined {
     return this.tables.get(table)?.get(key)?.row as Row | undefined
   }
 
-  /** The column `key` is the primary key. */
+  /** Inserts or replaces a row. The column `key` is its primary key. */
   put(table: string, row: Row): void {
     const effect = {
       ...sideEffectOfRow(`table ${table}`, row),
@@ -91,11 +96,12 @@ export class World {
     this.wrote(`table ${table}`, row)
   }
 
+  /** Adds to the column `total` of a row. */
   add(table: string, key: string | number, amount: number): void {
     this.put(table, { key, total: Number(this.get(table, key)?.['total'] ?? 0) + amount })
   }
 
-  /** @returns whether the row is new */
+  /** Inserts a row with this key unless it exists, as an inbox does. Returns whether the row is new. */
   claim(table: string, key: number | string): boolean {
     if (this.get(table, key) !== undefined) return false
     this.put(table, { key })
@@ -118,12 +124,13 @@ export class World {
     this.wrote(this.sent.at(-1)!.sink, body)
   }
 
+  /** Records a write that the sink has refused. */
   refuse(sink: string | undefined, id: number | undefined, isConflict = false): void {
     const ids = new Set(id === undefined ? [] : [id])
     this.errors.push({ sink, ids, code: '42601', message: 'refused', isConflict, time: ++this.now })
   }
 
-  /** An UPDATE that finds no row. */
+  /** Records an UPDATE that finds no row. */
   updateNothing(table: string, id: number | undefined): void {
     const ids = new Set(id === undefined ? [] : [id])
     this.writes.push({ sink: `table ${table}`, ids, hasChanged: false, overwrites: true, time: ++this.now })
@@ -140,6 +147,7 @@ export class World {
   }
 }
 
+/** Describes a model service: a definition, the code that it runs, and changes to what the runtime observes. */
 export interface Model extends Partial<ServiceDefinition> {
   readonly handle: Handler
   readonly isFaultFree?: boolean
@@ -178,8 +186,9 @@ interface Timed extends Delivered {
   readonly at: number
 }
 
-function observe(model: Model, all: readonly Timed[], variant: number, hasWaitedLong = true): RunObservation {
-  const world = new World(variant, model.numbered)
+/** Runs the service on these deliveries. `seed` selects the random numbers. */
+function observe(model: Model, all: readonly Timed[], seed: number, hasWaitedLong = true): RunObservation {
+  const world = new World(seed, model.numbered)
   model.start?.(world)
   const rowHistory = new RowHistory(world.rows)
   const commits = new Map<number, { committedAt: number }>()
@@ -226,7 +235,7 @@ function observe(model: Model, all: readonly Timed[], variant: number, hasWaited
   }
 }
 
-/** The timer also runs in place of the steps that are left out. */
+/** Repeats a run with only these steps. The timer still fires at the times of the steps that are left out. */
 function controlRun(model: Model, { intervals, endedAt }: RunObservation, steps: readonly ReferenceStep[]) {
   const isSent = ({ id }: { readonly id: number }): boolean => steps.some(step => step.id === id)
   const all = intervals.map(({ id, from }) => ({
@@ -277,7 +286,10 @@ function stepOf(
   }
 }
 
-/** Runs the deliveries, one each second. The definition has `sinks` unless the model unsets it. */
+/**
+ * Runs the deliveries, one each second, and returns the trial with its reference runs. `paces` logs which of those are
+ * made. The definition has `sinks` unless `hasSinks` is false.
+ */
 export function runModel(model: Model, deliveries: readonly Delivery[], hasSinks = true) {
   const definition = resolveService({
     name: 'model',
@@ -294,15 +306,15 @@ export function runModel(model: Model, deliveries: readonly Delivery[], hasSinks
     const steps = run.steps.map(step => ({ ...step, ...model.step?.(step.id - FIRST_ID) }))
     return { ...run, steps, intervals: [], rowHistory: undefined, ...model.trial }
   }
-  const serial = (steps: readonly ReferenceStep[], variant: number, fault?: string, start = 0) =>
+  const serial = (steps: readonly ReferenceStep[], seed: number, fault?: string, start = 0) =>
     observe(
       model,
       steps.map(({ id, at }, index) => {
         const ofPartition = steps.slice(0, index + 1).filter(step => step.id % 2 === id % 2)
         const offset = ofPartition.reduce((last, { gap = 0 }) => last + gap + 1, start - 1)
-        return { id, n: id - FIRST_ID, offset, fault, at: (variant % 2) * at }
+        return { id, n: id - FIRST_ID, offset, fault, at: (seed % 2) * at }
       }),
-      variant,
+      seed,
     )
   const baselineSteps = upTo(BASELINE_RECORDS).map(n => ({ id: idOf(n), partition: n % 2, at: 0 }))
   const baseline = { ...serial(baselineSteps, 0), ...model.baseline }
@@ -352,19 +364,33 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
   return { ...verdict, ...comparison, findings, outcome, evidence: findings[0]?.evidence, paces, compared }
 }
 
+/** Returns `valid`, `unknown`, or the anomaly of the first finding. */
 export const outcomeOf = async (...trial: Parameters<typeof verdictOf>) => (await verdictOf(...trial)).outcome
 
-/** The most severe thing that the user is told. */
+/**
+ * Returns the most severe thing that the user is told: a failure or `unknown`, a risk's limit, a warning, or nothing.
+ */
 export async function worstReportOf(trial: Parameters<typeof verdictOf>): Promise<string> {
   const { outcome, risks, warnings, counts } = await verdictOf(...trial)
   if (outcome !== 'valid') return outcome
   return risks[0]?.limit ?? (warnings.length > 0 ? 'warning' : counts.unfed ? 'not checked' : 'nothing')
 }
 
-/** A step that has one side effect in each of these sinks. */
+/** Returns a step that has one side effect in each of these sinks. */
 export const stepIn = (sinks: readonly string[], source = 'orders', kind?: string) => ({
   source,
   kind,
   times: {},
   results: new Map(sinks.map(sink => [sink, [{ sink, text: '' }]])),
+})
+
+/** Returns a delivered record in the partition `in-0`. */
+export const recordAt = (offset: number): ObservedStep => ({
+  id: idOf(offset),
+  source: 'in',
+  record: { topic: 'in', partition: 0, offset, value: '' },
+  isAcknowledged: true,
+  checks: 'all',
+  times: {},
+  deliveries: [0],
 })

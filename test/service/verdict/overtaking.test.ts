@@ -1,4 +1,6 @@
-/** A step that overtakes an earlier step of its entity, and a service that ignores some kinds of record. */
+/**
+ * Tests the verdict on a step that overtakes an earlier step of its entity, and on a service that filters its input.
+ */
 import { expect, it } from 'vitest'
 import { memberOf, needsMember, memberService, OVERTAKEN } from './member-service.ts'
 import { type Delivery, type Handler, idOf, type Model, worstReportOf, upTo, verdictOf } from './model-service.ts'
@@ -31,7 +33,7 @@ it.each<[string, Model, readonly Delivery[], string]>([
   ],
   ['a stated condition', { ...LOSES, conditions: { overtakingSteps: true } }, OVERTAKEN, 'never-handled'],
   ['a condition that is off', { ...LOSES, conditions: { overtakingSteps: false } }, OVERTAKEN, 'nothing'],
-  ['the order of the file', LOSES, upTo(6), 'nothing'],
+  ['no overtaking', LOSES, upTo(6), 'nothing'],
   ['an upsert', memberService(upserts), OVERTAKEN, 'nothing'],
   ['an upsert that a fault has lost', memberService(upserts), DROPPED, 'wrong-state'],
   ['an older version after a newer one', memberService(keepsNewest, false), OVERTAKEN, 'nothing'],
@@ -43,11 +45,14 @@ it.each<[string, Model, readonly Delivery[], string]>([
     OVERTAKEN,
     'deadLetters',
   ],
-])('checks %s', async (_, model, deliveries, expected) => {
-  expect(await worstReportOf([model, deliveries])).toBe(expected)
-})
+])(
+  'a step that overtakes another is reported only if it loses a result: %s',
+  async (_, model, deliveries, expected) => {
+    expect(await worstReportOf([model, deliveries])).toBe(expected)
+  },
+)
 
-it('finds a step that is overwritten by the second of the steps that it overtakes', async () => {
+it('a step that overtakes two steps, and is overwritten by the second, is a risk', async () => {
   const follows: Record<number, number> = { 2: idOf(0), 3: idOf(2) }
   const model: Model = {
     strict: true,
@@ -68,7 +73,7 @@ const FILTERS: Model = {
 it.each<[string, Handler]>([
   ['checked', FILTERS.handle],
   ['without-id', ({ n }, world) => isWanted(n) && world.add('totals', 'all', 1)],
-])('counts ignored records by their sample, beside others that are %s', async (account, handle) => {
+])('filtered records are counted by their sample, while the others count as %s', async (account, handle) => {
   expect(await verdictOf({ ...FILTERS, handle }, upTo(7))).toMatchObject({
     outcome: 'valid',
     counts: { steps: { [account]: 4, filtered: 3 }, filtered: { 'sample 3 of orders': 2, 'sample 4 of orders': 1 } },
@@ -88,6 +93,6 @@ it.each<[string, Partial<Model>, readonly Delivery[]]>([
     { handle: (one, world) => one.n < 4 && FILTERS.handle(one, world) },
     upTo(5),
   ],
-])('does not take a loss for a filter if %s', async (_, changes, deliveries) => {
+])('a record without a result is lost, and not filtered, if %s', async (_, changes, deliveries) => {
   expect(await worstReportOf([{ ...FILTERS, ...changes }, deliveries])).toBe('never-handled')
 })

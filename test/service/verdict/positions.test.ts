@@ -1,4 +1,4 @@
-/** The reasons for skips and redeliveries. Each case that has one stands beside a faulty twin that lacks it. */
+/** Tests which skipped and redelivered records are risks. Each harmless case has a similar one that is a risk. */
 import { describe, expect, it } from 'vitest'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { msToUs } from '../../../src/base/time.ts'
@@ -19,7 +19,7 @@ const FIRST = { [P0]: 0, [P1]: 10, [TABLE]: 20 } as Record<string, number>
 const idAt = (partition: string, offset: number): number => FIRST_ID + FIRST[partition]! + offset
 const OFFSETS = [0, 1, 2]
 
-/** Each partition has three records. Those of `replies` have no ids. */
+/** Builds the fetches, writes and commits of a run. Each partition has three records, and those of `replies` no ids. */
 class Run {
   private time = 0
   readonly account = new ConsumerAccount(() => this.time)
@@ -112,28 +112,48 @@ class Run {
 
 type Case = [string, (run: Run) => Run, string[]]
 
-const check = (cases: Case[], begin: () => Run) =>
-  it.each(cases)('%s', (_, goOn, risks) => expect(goOn(begin()).risks()).toEqual(risks))
+const itHasRisks = (cases: Case[], begin: () => Run) =>
+  it.each(cases)('%s', (_, continueRun, risks) => expect(continueRun(begin()).risks()).toEqual(risks))
 
-describe('a partition that a commit leaves out', () => {
+describe('a handled partition that a commit leaves out', () => {
   const OMITTED = ['commit-omits-partition 3']
   const begin = () => new Run().start().read(P0).read(P1).write(P1)
   const takeOver = (run: Run, ms = 2_000) => run.wait(ms).start().read(P0).write(P0).commit(P0)
-  check(
+  itHasRisks(
     [
       ['is a risk if it stays uncommitted', run => run.write(P0).commit(P1).wait(30_000), OMITTED],
       ['is a risk if another process gets it', run => takeOver(run.write(P0).commit(P1)), OMITTED],
-      ['may be committed soon', run => takeOver(run.write(P0).commit(P1), 100), []],
-      ['may have had a commit that failed', run => takeOver(run.write(P0).commit(P0, 3, false).commit(P1)), []],
-      ['may have been handled after that commit', run => takeOver(run.commit(P1).write(P0)), []],
-      ['has a reason if that commit failed', run => takeOver(run.write(P0).commit(P1, 3, false)), []],
-      ['may hold only ignored records', run => run.commit(P1).wait(30_000), []],
-      ['may be in another topic', run => takeOver(run.write(P0).read(TABLE).commit(TABLE).commit(P0).commit(P1)), []],
-      ['may wait for its first record', run => takeOver(run.write(P0, { offsets: [1, 2] }).commit(P1)), []],
-      ['may wait for a second write', run => takeOver(run.write(P0).commit(P1)).write(P0, { sink: 'topic b' }), []],
-      ['may wait for a response', run => takeOver(run.note('info', 'fault-start').write(P0).commit(P1)), []],
       [
-        'has no reason in a fault, in the end',
+        'is no risk if it is taken over before its handler can have returned',
+        run => takeOver(run.write(P0).commit(P1), 100),
+        [],
+      ],
+      ['is no risk if its own commit has failed', run => takeOver(run.write(P0).commit(P0, 3, false).commit(P1)), []],
+      ['is no risk if it was handled after that commit', run => takeOver(run.commit(P1).write(P0)), []],
+      ['is no risk if that commit has failed', run => takeOver(run.write(P0).commit(P1, 3, false)), []],
+      ['is no risk if it holds only ignored records', run => run.commit(P1).wait(30_000), []],
+      [
+        'is no risk if only the commit for another topic omits it',
+        run => takeOver(run.write(P0).read(TABLE).commit(TABLE).commit(P0).commit(P1)),
+        [],
+      ],
+      [
+        'is no risk while its first record is unfinished',
+        run => takeOver(run.write(P0, { offsets: [1, 2] }).commit(P1)),
+        [],
+      ],
+      [
+        'is no risk while a second write is outstanding',
+        run => takeOver(run.write(P0).commit(P1)).write(P0, { sink: 'topic b' }),
+        [],
+      ],
+      [
+        'is no risk while a fault may delay the response to its write',
+        run => takeOver(run.note('info', 'fault-start').write(P0).commit(P1)),
+        [],
+      ],
+      [
+        'is a risk despite a fault if it stays uncommitted to the end',
         run => run.note('info', 'fault-start').write(P0).commit(P1).wait(30_000),
         OMITTED,
       ],
@@ -145,11 +165,15 @@ describe('a partition that a commit leaves out', () => {
     const moved = (act: (other: Run) => Run) => (run: Run) => run.write(P0).wait(2_000).meanwhile(act).wait(1)
     const [assigned, read] = [moved(other => other.assign(P0)), moved(other => other.read(P0).write(P0))]
     const committed = moved(other => other.read(P0).write(P0).commit(P0))
-    check(
+    itHasRisks(
       [
-        ['may belong to another process', run => read(run).commit(P1), []],
-        ['may belong to one that has not fetched yet', run => assigned(run).commit(P1).wait(30_000), []],
-        ['may have come back committed', run => committed(run).assign(P0, 3).commit(P1).wait(30_000), []],
+        ['is no risk if another process has read it', run => read(run).commit(P1), []],
+        [
+          'is no risk if another process owns it and has not fetched yet',
+          run => assigned(run).commit(P1).wait(30_000),
+          [],
+        ],
+        ['is no risk if it came back committed', run => committed(run).assign(P0, 3).commit(P1).wait(30_000), []],
         ['is a risk if it came back uncommitted', run => assigned(run).assign(P0).commit(P1).wait(30_000), OMITTED],
       ],
       begin,
@@ -179,14 +203,22 @@ describe('a partition that a commit leaves out', () => {
 describe('a partition that is read again', () => {
   const begin = () => new Run().start('a').read(P0).write(P0).wait(15_000)
   const [NEW, OTHER] = [['new-group-id 3'], { others: [idAt(TABLE, 0)] }]
-  check(
+  itHasRisks(
     [
       ['is a risk under a new group id', run => run.start('b').read(P0, -1).write(P0), NEW],
-      ['may only rebuild memory', run => run.start('b').read(P0, -1), []],
-      ['may only be looked up for other input', run => run.start('b').read(P0, -1).write(P0, OTHER), []],
-      ['may be written by a timer', run => run.write(P0).wait(15_000).start('b').read(P0, -1).write(P0), []],
+      ['is no risk if that only rebuilds memory', run => run.start('b').read(P0, -1), []],
       [
-        'may be sent again in part by a relay',
+        'is no risk if its records are only looked up for other input',
+        run => run.start('b').read(P0, -1).write(P0, OTHER),
+        [],
+      ],
+      [
+        'is no risk if a timer may have made the writes',
+        run => run.write(P0).wait(15_000).start('b').read(P0, -1).write(P0),
+        [],
+      ],
+      [
+        'is no risk if only some records are sent again, as by a relay',
         run =>
           run
             .start('b')
@@ -194,16 +226,28 @@ describe('a partition that is read again', () => {
             .write(P0, { offsets: [1, 2] }),
         [],
       ],
-      ['may be read by another program', run => run.start('b', 'mail').read(P0, -1).write(P0), []],
-      ['may be read by the second group of a program', run => run.start('a').inGroup('b').read(P0).write(P0), []],
-      ['has a reason in a crash before the commit', run => run.start('a').read(P0).write(P0), []],
-      ['is a risk behind the commit', run => run.commit(P0).fetch(P0).write(P0), ['seeks-back 3']],
-      ['has a reason in an offset that Kafka lost', run => run.commit(P0).start('a').read(P0, -1).write(P0), []],
+      ['is no risk if another program reads it', run => run.start('b', 'mail').read(P0, -1).write(P0), []],
+      [
+        'is no risk if the second group of a program reads it',
+        run => run.start('a').inGroup('b').read(P0).write(P0),
+        [],
+      ],
+      ['is no risk after a crash before the commit', run => run.start('a').read(P0).write(P0), []],
+      [
+        'is a risk if the consumer seeks to before its committed offset',
+        run => run.commit(P0).fetch(P0).write(P0),
+        ['seeks-back 3'],
+      ],
+      [
+        'is no risk if Kafka has lost the committed offset',
+        run => run.commit(P0).start('a').read(P0, -1).write(P0),
+        [],
+      ],
     ],
     begin,
   )
 
-  it('may be repeated by another group after its crash', () => {
+  it('is no risk if another group repeats the writes after its crash', () => {
     const both = (group: string) => (run: Run) => run.start(group, 'view').read(P0, -1).start().read(P0).write(P0)
     const first = new Run().start().read(P0).start('a', 'view').read(P0, -1).write(P0).wait(15_000)
     expect(both('b')(first).risks()).toEqual([])
@@ -217,15 +261,19 @@ describe('a partition that is read again', () => {
   })
 })
 
-describe('a consumer that begins at the end', () => {
+describe('a consumer that starts at the end of a partition', () => {
   const skips = (run: Run, end = 1) => run.assign(REPLIES, -1, end).fetch(REPLIES, 3)
-  check(
+  itHasRisks(
     [
-      ['is a risk if an operation waits in vain', run => skips(run.note('invoke')).note('info'), ['begins-at-end 2']],
+      [
+        'is a risk if an operation never gets the reply that was skipped',
+        run => skips(run.note('invoke')).note('info'),
+        ['begins-at-end 2'],
+      ],
       ['may skip what was there before it joined', run => skips(run.note('invoke'), 3).note('info'), []],
       ['may skip what no operation needs', run => skips(run.note('invoke')).note('ok'), []],
       ['may skip the replies for others', run => skips(run.note('invoke', 'ask', 'client-2')).note('info'), []],
-      ['has skipped nothing that its group got', run => skips(run.read(REPLIES, -1).note('invoke')).note('info'), []],
+      ['may skip what its group has already got', run => skips(run.read(REPLIES, -1).note('invoke')).note('info'), []],
     ],
     () => new Run().start(),
   )
@@ -241,8 +289,8 @@ describe('a consumer that begins at the end', () => {
     ['expired', run => run.commit(P0, 2).start()],
     ['committed nothing', run => run.start()],
     ['new group id', run => run.commit(P0, 2).start('shop-7f3a')],
-  ])('has the reason: %s', (reason, goOn) => {
-    const run = goOn(new Run().start().read(P0)).assign(P0, -1).fetch(P0, 3)
+  ])('is explained with the words "%s"', (reason, continueRun) => {
+    const run = continueRun(new Run().start().read(P0)).assign(P0, -1).fetch(P0, 3)
     expect(whyStartedAtEnd(run.accounted, run.account.readings.at(-1)!).text).toContain(reason)
   })
 })

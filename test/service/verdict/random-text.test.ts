@@ -40,7 +40,7 @@ const beside =
     `${statement(v)}, ${format(v)}`
 const dateOf = ({ n, attempt }: Values) => new Date(Date.UTC(2026, 0, 3 * n + attempt, attempt, 7 * n + attempt))
 
-describe.each([1, 3, 100])('with %i accounts', accounts => {
+describe.each([1, 3, 100])('the comparison of text with a random part, for %i accounts,', accounts => {
   it.each<[string, Format]>([
     ['before a random token', statement],
     ['after a token of varying shape', v => `${token(v.random)} ${v.total}`],
@@ -61,7 +61,7 @@ describe.each([1, 3, 100])('with %i accounts', accounts => {
     ['beside a time in words', beside(v => dateOf(v).toUTCString())],
     ['beside a Unix time', beside(v => `due ${dateOf(v).getTime()}`)],
     ['beside the id of an instance', beside(v => `by worker-${(v.n + v.attempt) % 2} on host${v.attempt}`)],
-  ])('compares a total %s', async (_, format) => {
+  ])('passes a correct total and reports a wrong one %s', async (_, format) => {
     expect(await outcomeOf(ledger(format, accounts), REDELIVERED)).toBe('valid')
     expect(await outcomeOf(ledger(format, accounts, true), REDELIVERED)).toBe('wrong-state')
   })
@@ -75,7 +75,7 @@ describe.each([1, 3, 100])('with %i accounts', accounts => {
 it.each<[string, Format]>([
   ['word of the input', v => `in ${CITIES[v.n % 5]} ${v.random}`],
   ['id', v => `after ${v.id} ${v.random}`],
-])('finds a stale %s', async (_, format) => {
+])('a stale %s in a text with a random part is reported', async (_, format) => {
   expect(await outcomeOf(ledger(format, 2), REDELIVERED)).toBe('valid')
   expect(await outcomeOf(ledger(format, 2), [...upTo(8), 1])).toBe('wrong-state')
 })
@@ -83,7 +83,7 @@ it.each<[string, Format]>([
 it.each([
   ['a duration without a unit', 1000, 'valid'],
   ['the same number if the steps take no such time', 0, 'wrong-state'],
-])('checks %s', async (_, usPerUnit, outcome) => {
+])('a changed number in a text passes only if it may be a duration: %s', async (_, usPerUnit, outcome) => {
   const handle: Model['handle'] = ({ n, id, fault }, world) => {
     const took = 30 * n + (fault === 'slow' ? 500 : 0)
     world.now += took * usPerUnit
@@ -92,13 +92,13 @@ it.each([
   expect(await outcomeOf({ value, handle }, [...upTo(5), [5, 'slow']])).toBe(outcome)
 })
 
-it('shows the row and both texts', async () => {
+it('the finding for a wrong text shows the row and both texts', async () => {
   const { evidence } = await verdictOf(ledger(statement, 3, true), REDELIVERED)
   const values = [{ column: 'note', expected: expect.stringMatching(/^13 /), actual: expect.stringMatching(/^17 /) }]
   expect(evidence).toMatchObject({ row: { key: 'a1' }, values })
 })
 
-it('compares whole euros if the input has cents', async () => {
+it('a wrong total in euros is reported if the input has cents', async () => {
   const inCents = (n: number): string => JSON.stringify({ cents: 100 * centsOf(n) })
   const model = { ...ledger(v => `EUR ${v.total}.00 ref ${v.random}`, 100, true), value: inCents }
   expect(await outcomeOf(model, REDELIVERED)).toBe('wrong-state')
@@ -109,14 +109,14 @@ it.each<[Partial<Model>, string]>([
   [{ sinks: { 'table accounts': { allowed: ['handled-twice'] } } }, 'valid'],
   [{ sinks: { 'table accounts': { allowed: ['never-handled'] } } }, 'wrong-state'],
   [{ allowed: ['handled-twice'] }, 'wrong-state'],
-])('obeys %j', async (settings, outcome) => {
+])('a total that is too high in a text, with the settings %j, is %s', async (settings, outcome) => {
   expect(await outcomeOf({ ...ledger(statement, 3, true), ...settings }, REDELIVERED)).toBe(outcome)
 })
 
 it.each([
   ['total', centsOf],
   ['count', () => 1],
-])('compares a %s in a cached topic without ids', async (_, amountOf) => {
+])('a wrong %s in the text of a cached topic without ids is reported', async (_, amountOf) => {
   const model: Model = {
     value,
     trial: { realTime: { faultFree: new Set(), uncommitted: new Set(), unknownReason: undefined } },

@@ -1,4 +1,4 @@
-/** Which refusals need a proof of recovery, and what the new steps prove. */
+/** Tests which refusals make a trial check for recovery, and what the steps that it then sends prove. */
 import { expect, it } from 'vitest'
 import {
   type Attempt,
@@ -8,7 +8,10 @@ import {
   recurringRefusals,
 } from '../../../src/service/verdict/progress/recovery.ts'
 
-/** Each word has an instance, or `_` for none, and then `+` if it accepts, `?` if it does nothing, or its refusal. */
+/**
+ * Parses attempts such as `a5 b+`. Each word has an instance, or `_` for none, and then `+` if the instance accepts the
+ * step, `?` if it does nothing, or a digit for the kind of refusal.
+ */
 const attempts = (words: string, isRequest = true): Attempt[] =>
   (words.match(/\S+/g) ?? []).map(([receiver, outcome], id) => ({
     id,
@@ -28,7 +31,7 @@ it.each([
   ['a+ a4 a4', 'a4 a4 a+', []],
   ['a+ a4 a4 a4', 'a4 a4 a+ a4', [1]],
   ['a+ a4 a5', 'a4 a4 a+', [1]],
-])('in %j, with the baseline %j, lasting refusals begin at %j', (trial, baseline, ids) => {
+])('in the attempts %j, with the baseline %j, lasting refusals begin at %j', (trial, baseline, ids) => {
   expect(lastingRefusals(attempts(trial), attempts(baseline)).map(({ id }) => id)).toEqual(ids)
 })
 
@@ -41,16 +44,19 @@ it.each([
   ['another partition refuses without faults', 'a5 b+ a5', 'a+ b5 a+', false, 'no-progress'],
   ['new records have no side effect', 'a? b+ a?', 'a+ b+ a+', false, 'unknown'],
   ['no step came at the end of the time', 'a5 b+', 'a+ b+', true, 'unknown'],
-])('checks the recovery if %s', (_, trial, reference, isRequest, expected) => {
-  const { findings, unknown } = recoveryVerdict({
-    refusals: attempts('a5'),
-    attempts: attempts(trial, isRequest),
-    reference: attempts(reference, isRequest),
-    final: new Set([2]),
-    recoveryMs: 1_000,
-  })
-  expect(findings[0]?.anomaly ?? (unknown ? 'unknown' : 'valid')).toBe(expected)
-})
+])(
+  'recoveryVerdict fails only for new steps that are accepted without faults: %s',
+  (_, trial, reference, isRequest, expected) => {
+    const { findings, unknown } = recoveryVerdict({
+      refusals: attempts('a5'),
+      attempts: attempts(trial, isRequest),
+      reference: attempts(reference, isRequest),
+      final: new Set([2]),
+      recoveryMs: 1_000,
+    })
+    expect(findings[0]?.anomaly ?? (unknown ? 'unknown' : 'valid')).toBe(expected)
+  },
+)
 
 it.each([
   ['a5 a+ a5 a+ a+', '', [2]],
@@ -59,7 +65,7 @@ it.each([
   ['a5 b+ a5 a+', '', []],
   ['a4 a+ a4 a+', 'a+ a4', []],
   ['a5 a4 a+ a5', 'a+ a4', [3]],
-])('in %j, with the baseline %j, refusals recur until %j', (trial, baseline, ids) => {
+])('in the attempts %j, with the baseline %j, refusals recur until %j', (trial, baseline, ids) => {
   expect(recurringRefusals(attempts(trial), attempts(baseline)).map(({ id }) => id)).toEqual(ids)
 })
 
@@ -68,13 +74,16 @@ it.each([
   ['the refusals end within the time', 'a5 a+ a+ a+', 'a+ a+ a+ a+', []],
   ['a rate limiter refuses other steps without faults', 'a+ a4 a+ a4', 'a4 a+ a4 a+', []],
   ['the step is invalid anyway', 'a+ a5 a+ a+', 'a+ a4 a+ a+', []],
-])('measures the lasting refusals if %s', (_, trial, reference, amounts) => {
-  const { damage = [] } = recurringVerdict({
-    refusals: attempts('a5'),
-    attempts: attempts(trial),
-    reference: attempts(reference),
-    final: new Set([1, 2, 3]),
-    recoveryMs: 1_000,
-  })
-  expect(damage.map(({ amount }) => amount)).toEqual(amounts)
-})
+])(
+  'recurringVerdict counts only the final refusals that a run without faults lacks: %s',
+  (_, trial, reference, amounts) => {
+    const { damage = [] } = recurringVerdict({
+      refusals: attempts('a5'),
+      attempts: attempts(trial),
+      reference: attempts(reference),
+      final: new Set([1, 2, 3]),
+      recoveryMs: 1_000,
+    })
+    expect(damage.map(({ amount }) => amount)).toEqual(amounts)
+  },
+)

@@ -9,29 +9,32 @@ import { wholeVerdict } from './whole-verdict.ts'
 const UNCHECKED = { feeds: [{ name: 'orders', checked: false }] }
 
 it.each<[string, number, string | undefined, Partial<Model>, string]>([
-  ['an outage beside other input', 503, 'POST /', {}, 'valid'],
+  ['an outage while other input works', 503, 'POST /', {}, 'valid'],
   ['no check of recovery, as with real processes', 503, undefined, {}, 'requests-failed'],
   ['only another route has recovered', 503, 'PUT /', {}, 'requests-failed'],
   ['a rejected request', 400, 'POST /', {}, 'requests-failed'],
   ['no other input that is checked', 503, 'POST /', UNCHECKED, 'requests-failed'],
-])('%s (%i)', async (_, status, recovered, changes, expected) => {
-  const model: Model = {
-    handle: ({ id }, world) => world.put('plans', { id }),
-    requests: [{ path: '/', body: id => ({ id }) }],
-    source: n => (n % 2 === 1 ? 'POST /' : 'orders'),
-    hasRequests: n => n % 2 === 1,
-    step: n => n === 1 && requestOf(n, status),
-    ...changes,
-  }
-  const outside = new Map()
-  SENT_REQUESTS.of(outside).set(1, requestOf(1, status).request!)
-  LOAD_BALANCER.of(outside).ports.set('model', new Set([8080]))
-  if (recovered !== undefined) RECOVERY_VERDICT.set(outside, { ...NO_RECOVERY_PROBLEM, recovered: [recovered] })
-  const { verdict, reasonCode } = await wholeVerdict({ model, deliveries: [0, [1, 'drop']] }, '', outside)
-  expect(reasonCode ?? verdict).toBe(expected)
-})
+])(
+  'a route whose requests all fail passes only if it has recovered and other input is checked: %s (%i)',
+  async (_, status, recovered, changes, expected) => {
+    const model: Model = {
+      handle: ({ id }, world) => world.put('plans', { id }),
+      requests: [{ path: '/', body: id => ({ id }) }],
+      source: n => (n % 2 === 1 ? 'POST /' : 'orders'),
+      hasRequests: n => n % 2 === 1,
+      step: n => n === 1 && requestOf(n, status),
+      ...changes,
+    }
+    const outside = new Map()
+    SENT_REQUESTS.of(outside).set(1, requestOf(1, status).request!)
+    LOAD_BALANCER.of(outside).ports.set('model', new Set([8080]))
+    if (recovered !== undefined) RECOVERY_VERDICT.set(outside, { ...NO_RECOVERY_PROBLEM, recovered: [recovered] })
+    const { verdict, reasonCode } = await wholeVerdict({ model, deliveries: [0, [1, 'drop']] }, '', outside)
+    expect(reasonCode ?? verdict).toBe(expected)
+  },
+)
 
-it('compares a total with a run of those failed requests that have committed', async () => {
+it('a total passes if it includes just those failed requests that have committed', async () => {
   const model: Model = {
     hasRequests: true,
     step: n => n > 1 && requestOf(n, 503),

@@ -1,3 +1,4 @@
+/** Tests how the rows of two runs are paired when their primary keys differ. */
 import { expect, it } from 'vitest'
 import type { StateRow } from '../../../src/service/observation/rows.ts'
 import { rowDifferences } from '../../../src/service/verdict/state/row-differences.ts'
@@ -9,11 +10,11 @@ const invoice = (number: number, id: number) =>
     source: { key: ['number'] },
   }) as unknown as StateRow
 
-it('pairs rows by their record before their primary key', () => {
+it('rowDifferences pairs rows by the id of their record rather than by their primary key', () => {
   const [first, second] = [invoice(1, 1_000_001), invoice(2, 1_000_002)]
   const found = rowDifferences([first, second], [invoice(2, 1_000_001), invoice(3, 1_000_002)])
   expect(found).toMatchObject([
-    { kind: 'changed', expected: first, key: ['order'], rivals: [second] },
+    { kind: 'changed', expected: first, key: ['order'], keyHolders: [second] },
     { kind: 'changed', expected: second, key: ['order'] },
   ])
 })

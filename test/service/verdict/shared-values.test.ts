@@ -5,7 +5,7 @@ import { type Delivery, type Handler, type Model, worstReportOf, upTo, verdictOf
 const SIX = upTo(6)
 const DOWN = SIX.map((n): Delivery => (n === 2 ? [n, 'down'] : n))
 
-describe('a value that is not compared', () => {
+describe('a value that differs from run to run', () => {
   const vouchers = (mailed: (stored: number, fresh: number, fault: string | undefined) => number): Model => ({
     handle({ id, fault }, world) {
       const code = world.random()
@@ -13,22 +13,22 @@ describe('a value that is not compared', () => {
       world.send('mails', { id, code: mailed(code, world.random(), fault) })
     },
   })
-  const drawsAgain = vouchers((stored, fresh, fault) => (fault ? fresh : stored))
+  const generatesAgain = vouchers((stored, fresh, fault) => (fault ? fresh : stored))
 
   it('must be equal in two sinks that share it without faults', async () => {
     expect(await worstReportOf([vouchers(stored => stored), DOWN])).toBe('nothing')
-    expect((await verdictOf(drawsAgain, DOWN)).risks).toMatchObject([{ limit: 'mismatchedValues', amount: 1 }])
-    expect(await worstReportOf([{ ...drawsAgain, limits: { mismatchedValues: 0 } }, DOWN])).toBe('limit-exceeded')
+    expect((await verdictOf(generatesAgain, DOWN)).risks).toMatchObject([{ limit: 'mismatchedValues', amount: 1 }])
+    expect(await worstReportOf([{ ...generatesAgain, limits: { mismatchedValues: 0 } }, DOWN])).toBe('limit-exceeded')
   })
 
-  it('may differ if it does without faults, or if it is ignored', async () => {
+  it('may differ between two sinks if it also does without faults, or if it is ignored', async () => {
     expect(await worstReportOf([vouchers((_, fresh) => fresh), DOWN])).toBe('nothing')
-    expect(await worstReportOf([{ ...drawsAgain, sinks: { 'table vouchers': { ignore: ['code'] } } }, DOWN])).toBe(
+    expect(await worstReportOf([{ ...generatesAgain, sinks: { 'table vouchers': { ignore: ['code'] } } }, DOWN])).toBe(
       'nothing',
     )
   })
 
-  it('may differ if it belongs to the instance', async () => {
+  it('may differ between two sinks if it belongs to the instance', async () => {
     const handle: Handler = ({ id, fault }, world) => {
       const instance = (world.memory[0] ??= world.random())
       world.put('vouchers', { key: id, instance })
@@ -40,7 +40,7 @@ describe('a value that is not compared', () => {
   it.each([
     ['is that of another order', 1, 'mismatchedValues'],
     ['comes from a counter of its own', 99, 'nothing'],
-  ])('is a generated key that %s', async (_, other, expected) => {
+  ])('is a mismatch as a generated key only if another step has it: the key %s', async (_, other, expected) => {
     const handle: Handler = ({ id, fault }, world) => {
       const first = (world.memory[0] ??= world.random() % 1_000)
       const key = first + world.memory.push(0) - 1

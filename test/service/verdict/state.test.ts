@@ -51,15 +51,18 @@ describe('a wrong value', () => {
     [{ ignore: ['total'] }, [], 'valid', 'valid'],
     [{ ignore: ['tot'] }, [], 'wrong-state', 'wrong-state'],
     [{ role: 'bookkeeping' }, [], 'valid', 'valid'],
-  ])('with %j for its sink and %j for the service', async (settings, allowed, tooHigh, tooLow) => {
-    const model = { handle: deposits, allowed, sinks: { 'table balances': settings } }
-    expect([await outcomeOf(model, [...SIX, 4]), await outcomeOf(model, withFault(4, 'crash'))]).toEqual([
-      tooHigh,
-      tooLow,
-    ])
-  })
+  ])(
+    'with %j for its sink and %j allowed for the service is %s if too high, and %s if too low',
+    async (settings, allowed, tooHigh, tooLow) => {
+      const model = { handle: deposits, allowed, sinks: { 'table balances': settings } }
+      expect([await outcomeOf(model, [...SIX, 4]), await outcomeOf(model, withFault(4, 'crash'))]).toEqual([
+        tooHigh,
+        tooLow,
+      ])
+    },
+  )
 
-  it.each([0, 20, 'none', null])('is no repeat if it falls back to %s', async fallback => {
+  it.each([0, 20, 'none', null])('is not accepted as a repeat or a loss if it is the fallback %s', async fallback => {
     const handle: Handler = ({ id, fault }, world) => world.put('bills', { key: id, tax: fault ? fallback : 19 })
     const sinks = { 'table bills': { allowed: ['handled-twice', 'never-handled'] } } as const
     expect(await outcomeOf({ handle, sinks }, withFault(2, 'down'))).toBe('wrong-state')
@@ -107,14 +110,14 @@ describe('a wrong value', () => {
       true,
       ({ id, fault }, world) => world.put('jobs', { key: id, retries: fault ? 1 : 0, error: fault ?? null }),
     ],
-  ])('from %s comes with an entry that ignores it: %s', async (_, isOffered, handle) => {
+  ])('in %s gets a suggestion to ignore it: %s', async (_, isOffered, handle) => {
     expect(await verdictOf({ handle }, withFault(4, 'crash'))).toMatchObject({
       outcome: 'wrong-state',
       evidence: { accept: isOffered ? expect.stringContaining('ignore') : '' },
     })
   })
 
-  it('comes with no entry if a field of the input was lost', async () => {
+  it('gets no suggested entry of `sinks` if a field of the input was lost', async () => {
     const handle: Handler = ({ id, fault }, world) => world.put('jobs', { key: id, note: fault ? 'none' : 'to Rome' })
     const model = { handle, value: '{"city":"Rome"}' }
     expect((await verdictOf(model, withFault(4, 'down'))).evidence).toMatchObject({ isFromInput: true, accept: '' })
@@ -166,7 +169,7 @@ describe('a row without an id', () => {
   })
 })
 
-describe('the order', () => {
+describe('the order of the steps in a reference run', () => {
   const seats: Handler = ({ id, fault }, world) => {
     world.transaction = id
     if (fault !== 'race') world.add('hall', 'sold', 1)
@@ -191,7 +194,7 @@ describe('the order', () => {
     ])
   })
 
-  it('is unknown if a value depends on it and the writes have no ids', async () => {
+  it('leaves the trial unknown if a value depends on it and the writes have no ids', async () => {
     const handle: Handler = ({ n }, world) => world.put('latest', { key: 'device', n })
     expect(await verdictOf({ handle }, [...SIX, 2])).toMatchObject({
       outcome: 'unknown',
@@ -200,7 +203,7 @@ describe('the order', () => {
   })
 })
 
-describe('a correct service', () => {
+describe('a service', () => {
   const flush: NonNullable<Model['end']> = world => {
     const all = world.memory.splice(0)
     if (all.length > 0) world.send('counts', { count: all.length, version: 1 })
@@ -284,7 +287,7 @@ describe('a correct service', () => {
     expect(await outcomeOf({ handle, end }, withFault(2, 'pending'))).toBe('valid')
   })
 
-  it('is not excused for a total by creating its row at the start', async () => {
+  it('fails for a wrong total, although it creates that row at its start', async () => {
     const start: Model['start'] = world => world.add('totals', 'all', 0)
     const model: Model = {
       start,
@@ -295,7 +298,7 @@ describe('a correct service', () => {
   })
 })
 
-describe('a step that may have no effect', () => {
+describe('a failed step, which need not have an effect,', () => {
   const sinks = { 'topic later': { role: 'dead-letter' } } as const
   const readings =
     (isAtomic: boolean): Handler =>
@@ -306,13 +309,16 @@ describe('a step that may have no effect', () => {
       if (fault !== undefined) world.send('later', id)
     }
 
-  it.each(['down', 'timeout'])('is excused after the fault %s, and excuses no other', async fault => {
-    const model = { handle: readings(true), sinks }
-    expect(await outcomeOf(model, withFault(2, fault))).toBe('valid')
-    expect(await outcomeOf(model, [...withFault(2, fault), 3])).toBe('wrong-state')
-  })
+  it.each(['down', 'timeout'])(
+    'passes after the fault %s, but does not excuse the repeat of another step',
+    async fault => {
+      const model = { handle: readings(true), sinks }
+      expect(await outcomeOf(model, withFault(2, fault))).toBe('valid')
+      expect(await outcomeOf(model, [...withFault(2, fault), 3])).toBe('wrong-state')
+    },
+  )
 
-  it('may leave its own row, and no part of a total', async () => {
+  it('may have written its own row without adding to a total', async () => {
     expect(await outcomeOf({ handle: readings(false), sinks }, withFault(2, 'between'))).toBe('valid')
   })
 
@@ -338,7 +344,7 @@ it.each<[string, Partial<Model>]>([
     'work-pending',
     { trial: { realTime: { faultFree: new Set(), uncommitted: new Set([idOf(4)]), unknownReason: undefined } } },
   ],
-])('is unknown for the reason %s', async (code, model) => {
+])('the state comparison is unknown with the code %s if a run has not finished', async (code, model) => {
   const verdict = await verdictOf({ handle: deposits, ...model }, withFault(4, 'crash'))
   expect(verdict).toMatchObject({ outcome: 'unknown', state: { unknown: { code } } })
 })

@@ -1,4 +1,7 @@
-/** A reference run leaves out dead-lettered records, but a service that stores offsets must get those of the trial. */
+/**
+ * Tests the state comparison for a service that stores offsets. A reference run leaves out dead-lettered records, but
+ * must still give the other records the offsets that they had in the trial.
+ */
 import { describe, expect, it } from 'vitest'
 import { type Delivery, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
@@ -32,7 +35,7 @@ const storing = (store: Store): Model => ({
 const withFaults = (faults: Readonly<Record<number, string>>): readonly Delivery[] =>
   upTo(12).map(n => (faults[n] === undefined ? n : [n, faults[n]]))
 
-describe.each(Object.entries(STORES))('offsets in %s', (_, store) => {
+describe.each(Object.entries(STORES))('offsets that a service stores in %s', (_, store) => {
   const model = storing(store)
 
   it.each([[[8]], [[0, 2, 3, 4, 9, 11]]])('stay compared and pass after the dead letters %j', async dead => {
@@ -46,15 +49,15 @@ describe.each(Object.entries(STORES))('offsets in %s', (_, store) => {
   })
 
   it.each([
-    ['stale behind a dead letter', { 8: 'error', 10: 'stale' }],
+    ['stale after a dead letter', { 8: 'error', 10: 'stale' }],
     ['stale in another partition', { 0: 'error', 11: 'stale' }],
-    ['lost behind a dead letter', { 2: 'error', 10: 'loss' }],
+    ['lost after a dead letter', { 2: 'error', 10: 'loss' }],
   ])('fail if one is %s', async (_name, faults) => {
     expect(await outcomeOf(model, withFaults(faults))).toMatch(/^(wrong-state|never-handled)$/)
   })
 })
 
-it('finds a repeated row among offsets after a dead letter', async () => {
+it('a repeated row with a stored offset is reported after a dead letter', async () => {
   const model = storing(STORES['one row for each record']!)
   expect(await outcomeOf(model, [...withFaults({ 2: 'error' }), 10])).toMatch(/^(wrong-state|handled-twice)$/)
 })
@@ -83,7 +86,7 @@ describe('a service that drops a record whose offset does not follow the stored 
 it.each<[string, (cents: number, distance: number) => number]>([
   ['skips a record after a gap', (cents, distance) => (distance === 1 ? cents : 0)],
   ['counts a record once for each offset', (cents, distance) => cents * distance],
-])('does not take a total for an offset if the service expects offset 0 first, and %s', async (_, counted) => {
+])('a wrong total is not taken for an offset if the service expects offset 0 first, and %s', async (_, counted) => {
   const store: Store = (world, { n, offset }) => {
     const { offset: last = -1, total = 0 } = world.get('positions', `p${n % 2}`) ?? {}
     const added = counted(10 + n, offset - Number(last))

@@ -1,4 +1,7 @@
-/** Builds the model of a service with the traits of traits.ts, and a run in which one fault hits one of its steps. */
+/**
+ * Builds the model of a service that keeps the subscription plans of customers, with the traits of traits.ts, and a run
+ * in which one fault hits one of its steps. A plan here is such a subscription, not the plan of a trial.
+ */
 import fc from 'fast-check'
 import { type Delivery, idOf, type Model, requestOf, runModel, upTo, type World } from './model-service.ts'
 import { hasOutbox, mayRepeatOutput, type Mistake, type Service } from './traits.ts'
@@ -20,7 +23,7 @@ export const TRIGGERS: Readonly<Record<Mistake, Fault>> = {
   'early-response': 'kill before COMMIT',
 }
 
-/** The input repeats after so many steps. */
+/** The input repeats after this many steps. */
 const PERIOD = 12
 /** The first steps of a period belong to two plans, one in each partition. Each has a type and a version. */
 const LIFECYCLES = [
@@ -71,7 +74,7 @@ const sourceOf = ({ secondInput }: Service, n: number): string =>
 
 const isRequest = (service: Service, n: number): boolean => sourceOf(service, n) === 'POST /'
 
-/** The service during one run. Its fields are state that no sink shows. */
+/** Implements the service for one run. Its fields are state that no sink shows. */
 class Plans {
   private readonly service: Service
   private readonly world: World

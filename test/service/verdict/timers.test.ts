@@ -1,4 +1,4 @@
-/** A write by a timer does not belong to the step during which it happens, and a timer excuses no dropped step. */
+/** Tests that a timer's write does not count for the step during which it happens, and so hides no dropped step. */
 import { describe, expect, it } from 'vitest'
 import { stepWrites } from '../../../src/service/observation/step-writes.ts'
 import { compareRun } from '../../../src/service/verdict/compare-run.ts'
@@ -7,7 +7,7 @@ import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, t
 
 const TWELVE = upTo(12)
 const isView = (n: number): boolean => n % 3 === 2
-const beat = (world: World): void => world.put('workers', { key: 'plans', seen: world.random() })
+const heartbeat = (world: World): void => world.put('workers', { key: 'plans', seen: world.random() })
 /** Only a run with twelve steps lasts long enough for the second value. */
 const uptime = (world: World): void => world.put('uptime', { key: 'plans', hours: Number(world.now > 1_200) })
 const ignoresViews: Handler = ({ id, n }, world) => void (isView(n) || world.put('plans', { key: id }))
@@ -21,35 +21,35 @@ const filtered = (handle: Handler): Model => ({
 
 const betweenSteps = (handle: Handler): Model => ({
   ...filtered(handle),
-  timer: (world, count) => void (count % 5 === 0 && beat(world)),
+  timer: (world, count) => void (count % 5 === 0 && heartbeat(world)),
 })
 
 /** As in a real process that commits rarely, nothing shows that a step was over when the timer wrote. */
 const withinSteps = (handle: Handler): Model =>
   filtered((record, world) => {
     handle(record, world)
-    if (world.memory.push(record.n) % 5 === 1) beat(world)
+    if (world.memory.push(record.n) % 5 === 1) heartbeat(world)
   })
 
 describe.each([
   ['between steps', betweenSteps, false],
   ['only within steps', withinSteps, true],
-])('beside a timer that writes %s', (_, modelOf, needsControl) => {
+])('in a service with a timer that writes %s', (_, modelOf, needsControl) => {
   it('an ignored type of record is valid', async () => {
     const { outcome, exceptions } = await verdictOf(modelOf(ignoresViews), TWELVE)
     expect([outcome, exceptions.ignored?.[idOf(2)]]).toEqual(['valid', 'filtered'])
   })
 
-  it(`a run without those records is ${needsControl ? 'needed' : 'saved'}`, async () => {
+  it(`a control run without the ignored records is ${needsControl ? 'needed' : 'not needed'}`, async () => {
     const { paces } = await verdictOf({ ...modelOf(ignoresViews), onIdle() {} }, TWELVE)
     expect(paces.includes('patient')).toBe(needsControl)
   })
 
-  it('that type is lost unless the feed is filtered', async () => {
+  it('an ignored type of record is lost unless the feed has `filtered`', async () => {
     expect(await outcomeOf({ ...modelOf(ignoresViews), feeds: [{ name: 'orders' }] }, TWELVE)).toBe('never-handled')
   })
 
-  it('a type that is counted only at times is lost, even in a sink that other steps write too', async () => {
+  it('a record that is dropped while equal ones are counted is lost, even in a shared total', async () => {
     const handle: Handler = (record, world) => {
       ignoresViews(record, world)
       if (record.n !== 8) world.add('totals', 'all', 1)
@@ -68,7 +68,7 @@ describe.each([
   })
 })
 
-it('a write at the start of the service does not show a timer', async () => {
+it('a write at the start of the service is not taken for a timer, so a dropped record is lost', async () => {
   const handle: Handler = (record, world) => {
     ignoresViews(record, world)
     if (isView(record.n) && record.n !== 8) world.add('totals', 'views', 1)
@@ -81,7 +81,7 @@ it.each([
   ['a step that the service got late', 20, 1],
   ['no step that it got in time and committed late', 5, 0],
 ])('a write after the wait for a step belongs to %s', (_, deliveredAt, count) => {
-  const { steps, writes } = runModel({ handle: (_record, world) => beat(world) }, [0]).trial
+  const { steps, writes } = runModel({ handle: (_record, world) => heartbeat(world) }, [0]).trial
   const step = { ...steps[0]!, deliveries: [deliveredAt], committedAt: 30 }
   const run = { steps: [step], intervals: [{ id: step.id, from: 0, until: 10 }] }
   expect(stepWrites(run, [{ ...writes[0]!, time: 25 }]).of(step)).toHaveLength(count)
@@ -93,7 +93,7 @@ it.each([
   ['a step that has waited for a part of its time', [19, 50, 60], [0, 1, 0]],
   ['none of the steps that a timer commits together', [12, 50, 50], [0, 0, 0]],
 ])('a write between two commits belongs to %s', (_, commits, counts) => {
-  const { trial } = runModel({ handle: (_record, world) => beat(world) }, upTo(3))
+  const { trial } = runModel({ handle: (_record, world) => heartbeat(world) }, upTo(3))
   const steps = trial.steps.map((step, n) => ({
     ...step,
     sample: n,
@@ -155,7 +155,7 @@ describe("a filtered type of record that is counted in a timer's table", () => {
   })
 })
 
-describe('a second feed with `checked: true` beside a relay that sends no ids', () => {
+describe('a second feed with `checked: true`, in a service whose relay sends no ids,', () => {
   const relay = (world: World): void => world.memory.splice(0).forEach(n => world.send('out', { n }))
   const withRefunds = (refund: Handler, period = 5): Model => ({
     strict: true,
@@ -196,9 +196,9 @@ describe('a second feed with `checked: true` beside a relay that sends no ids', 
   it.each<[string, Handler]>([
     ['the relay sends its results', ({ n }, world) => void world.memory.push(n)],
     ['its handler writes a total', (_, world) => world.add('totals', 'refunds', 1)],
-    ['each of its records changes a value that is not compared', (_, world) => beat(world)],
+    ['each of its records changes a value that is not compared', (_, world) => heartbeat(world)],
   ])('is valid, and needs no control run for each trial, if %s', async (_, refund) => {
-    const { outcome, warnings, paces } = await verdictOf({ ...withRefunds(refund), start: beat }, TWELVE)
+    const { outcome, warnings, paces } = await verdictOf({ ...withRefunds(refund), start: heartbeat }, TWELVE)
     expect([outcome, warnings, paces.includes('control')]).toEqual(['valid', [], false])
   })
 
@@ -222,14 +222,14 @@ describe('a second feed with `checked: true` beside a relay that sends no ids', 
 
     it('is lost', async () => expect(await outcomeOf(model, TWELVE)).toBe('never-handled'))
 
-    it('passes without that setting, and is named as not checked', async () => {
+    it('passes without `checked: true`, and is listed as not checked', async () => {
       const { outcome, warnings, counts } = await verdictOf(unstated, TWELVE)
       expect([outcome, counts.steps]).toEqual(['valid', { checked: 6, filtered: 6 }])
       expect(warnings).toMatchObject([{ sink: 'topic refunds', text: expect.stringContaining('`checked: true`') }])
       expect(checkedParts(counts).notChecked.join()).toContain('refunds')
     })
 
-    it('must be delivered even without that setting', async () => {
+    it('must be delivered even without `checked: true`', async () => {
       const { findings } = await verdictOf({ ...unstated, step: n => n === 3 && { deliveries: [] } }, TWELVE)
       expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: idOf(3) } }])
     })
@@ -242,7 +242,7 @@ describe('a second feed with `checked: true` beside a relay that sends no ids', 
       'the ignored input is a route',
       { feeds: [{ name: 'orders' }], hasRequests: n => n % 2 === 1, source: n => (n % 2 === 1 ? 'POST /' : 'orders') },
     ],
-  ])('is not taken for a cache, even without that setting, if %s', async (_, changes) => {
+  ])('is lost, and not taken for a cache, even without `checked: true`, if %s', async (_, changes) => {
     expect(await outcomeOf({ ...withRefunds(() => {}), ...changes }, TWELVE)).toBe('never-handled')
   })
 
@@ -254,7 +254,7 @@ describe('a second feed with `checked: true` beside a relay that sends no ids', 
   })
 
   it('gets a warning if it changes only a value that is not compared', async () => {
-    const model = { ...withRefunds(({ n }, world) => void (n > 5 && beat(world))), start: beat }
+    const model = { ...withRefunds(({ n }, world) => void (n > 5 && heartbeat(world))), start: heartbeat }
     expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
   })
 })
@@ -267,7 +267,7 @@ describe("a filtered type of record that changes only an uncompared column of a 
   const touches = (isWritten: (n: number, world: World) => boolean): Model =>
     betweenSteps((record, world) => {
       ignoresViews(record, world)
-      if (isView(record.n) && isWritten(record.n, world)) beat(world)
+      if (isView(record.n) && isWritten(record.n, world)) heartbeat(world)
     })
 
   it('is lost if one is dropped', async () => {
@@ -278,7 +278,7 @@ describe("a filtered type of record that changes only an uncompared column of a 
   })
 
   it('does not count as ignored', async () => {
-    const { outcome, warnings, counts } = await verdictOf({ ...touches(() => true), end: beat }, TWELVE)
+    const { outcome, warnings, counts } = await verdictOf({ ...touches(() => true), end: heartbeat }, TWELVE)
     expect([outcome, warnings, counts.steps]).toEqual(['valid', [], { checked: 8, 'without-id': 4 }])
   })
 
@@ -286,7 +286,7 @@ describe("a filtered type of record that changes only an uncompared column of a 
     const model = touches((n, world) => world.memory.push(n) % 2 === 0)
     expect(await verdictOf(model, TWELVE)).toMatchObject({
       findings: [],
-      incomplete: { reasonCode: 'unaccounted-record' },
+      whyPartlyChecked: { reasonCode: 'unaccounted-record' },
     })
   })
 })

@@ -23,8 +23,8 @@ const renewing =
     })
   }
 
-/** The clock has stepped during the trial, and is right again at its end. */
-function stepping(ms: number): Partial<Model> {
+/** Returns the settings of a trial whose clock has jumped by `ms`, and is right again at its end. */
+function withClockJump(ms: number): Partial<Model> {
   const clock = new MachineClock({ now: 10_000_000 }, EPOCH_MS, () => {})
   for (const step of [ms, -ms]) clock.step(step)
   return { conditions: {}, trial: { clocks: [clock.range] } }
@@ -35,7 +35,7 @@ it.each<[string, (ms: number) => string | number]>([
   ['PostgreSQL', ms => iso(ms).replace('T', ' ').replace('Z', '+00')],
   ['milliseconds', ms => ms],
   ['seconds', ms => Math.floor(ms / 1000)],
-])('a redelivery that extends a time fails: %s', async (_, format) => {
+])('a redelivery that extends an expiry time fails, in the format %s', async (_, format) => {
   const model = { handle: renewing(format), conditions: {} }
   expect(await outcomeOf(model, SIX)).toBe('valid')
   expect(await verdictOf(model, [...SIX, 4])).toMatchObject({
@@ -44,7 +44,7 @@ it.each<[string, (ms: number) => string | number]>([
   })
 })
 
-it('is a warning without `conditions`, and the sink can accept it', async () => {
+it('an extended expiry time is only a warning without `conditions`, and the sink can accept it', async () => {
   const handle = renewing(iso)
   expect(await verdictOf({ handle }, [...SIX, 4])).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'state' }] })
   for (const sink of [{ ignore: ['until'] }, { allowed: ['handled-twice' as const] }])
@@ -62,7 +62,7 @@ it('a time that has moved within the tolerance is a risk, unless the sink accept
     expect((await verdictOf({ ...model, sinks: { 'table parking': sink } }, WITH_FAULT)).risks).toEqual([])
 })
 
-it('accepts a backoff, a time that follows ignored attempts, and a random expiry', async () => {
+it('times pass that differ by a backoff, by ignored attempts, or by a random expiry', async () => {
   const handle: Handler = ({ id, fault }, world) => {
     const [now, attempts] = [nowIn(world), fault ? 8 : 1]
     world.put('leases', { key: id, until: iso(now + attempts * HOUR) })
@@ -78,23 +78,23 @@ it.each([
   ['day', 10, 8 * DAY],
   ['day', 10, -60_000],
   ['month', 7, -60_000],
-])('a %s of %i characters may differ only if the clock has stepped by %i ms', async (_, length, stepMs) => {
+])('a %s of %i characters may differ only if the clock has jumped by %i ms', async (_, length, stepMs) => {
   const handle: Handler = ({ id, fault }, world) =>
     world.put('bills', { key: id, at: iso(nowIn(world) + (fault === 'fault' ? stepMs : 0)).slice(0, length) })
-  expect(await outcomeOf({ handle, ...stepping(stepMs) }, WITH_FAULT)).toBe('valid')
-  expect(await outcomeOf({ handle, ...stepping(0) }, WITH_FAULT)).toBe('wrong-state')
+  expect(await outcomeOf({ handle, ...withClockJump(stepMs) }, WITH_FAULT)).toBe('valid')
+  expect(await outcomeOf({ handle, ...withClockJump(0) }, WITH_FAULT)).toBe('wrong-state')
 })
 
-it('does not compare daily totals that a jump of the clock has split', async () => {
+it('daily totals pass if a jump of the clock has split them, but not after a repeat', async () => {
   const handle: Handler = ({ id, fault }, world) => {
     world.put('bills', { key: id })
     world.add('days', iso(nowIn(world) + (fault === 'fault' ? DAY : 0)).slice(0, 10), 1)
   }
-  expect(await outcomeOf({ handle, ...stepping(DAY) }, WITH_FAULT)).toBe('valid')
-  expect(await outcomeOf({ handle, ...stepping(DAY) }, [...SIX, 4])).toBe('wrong-state')
+  expect(await outcomeOf({ handle, ...withClockJump(DAY) }, WITH_FAULT)).toBe('valid')
+  expect(await outcomeOf({ handle, ...withClockJump(DAY) }, [...SIX, 4])).toBe('wrong-state')
 })
 
-it('takes no amount for a time, since a time would get a tolerance', () => {
+it('ClockTimes does not read a small amount as a time, which would give it a tolerance', () => {
   const { read } = new ClockTimes({ from: EPOCH_MS, until: EPOCH_MS + HOUR })
   expect(['2500', `${EPOCH_MS / 1_000}`, `${EPOCH_MS}`].map(read)).toEqual([NaN, EPOCH_MS, EPOCH_MS])
 })

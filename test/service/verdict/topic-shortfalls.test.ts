@@ -13,9 +13,12 @@ const publish: Handler = ({ id, fault }, world) => {
 }
 
 describe.each<[string, Handler]>([
-  ['behind a filter', (record, world) => record.n % 2 === 0 && publish(record, world)],
-  ['after another of the same step', (record, world) => (world.send('events', record.id), publish(record, world))],
-])('a missing record %s', (_, send) => {
+  ['after a filter', (record, world) => record.n % 2 === 0 && publish(record, world)],
+  [
+    'after another record of the same step',
+    (record, world) => (world.send('events', record.id), publish(record, world)),
+  ],
+])('a record that is missing in an intermediate topic %s', (_, send) => {
   const model = modelOf((record, world) => (world.claim('orders', record.id), send(record, world)))
 
   it.each([true, false])('is unknown if the service gave up a refused send, with `sinks`: %s', async hasSinks => {
@@ -25,11 +28,11 @@ describe.each<[string, Handler]>([
     })
   })
 
-  it('is otherwise a warning', async () => {
+  it('is a warning if no send was refused', async () => {
     expect(await verdictOf(model, withFault('killed'))).toMatchObject({ outcome: 'valid', warnings: [{ sink: TOPIC }] })
   })
 
-  it('is settled by either of the printed entries', async () => {
+  it('fails once `sinks` lists the topic, and passes if the topic is bookkeeping', async () => {
     const listed: Model = { ...model, sinks: { [TOPIC]: { allowed: ['handled-twice'] } } }
     expect(await outcomeOf(listed, withFault('refused'))).toBe('never-handled')
     expect(await outcomeOf(listed, [...withFault('refused'), 2])).toBe('valid')
@@ -37,7 +40,7 @@ describe.each<[string, Handler]>([
     expect(await outcomeOf(unchecked, withFault('refused'))).toBe('valid')
   })
 
-  it('may come with a retry, or late', async () => {
+  it('passes if a retry or late work sends it', async () => {
     const end: Model['end'] = (world, isLate) => isLate && world.memory.forEach(id => world.send('events', id))
     const passed = { outcome: 'valid', warnings: [] }
     expect(await verdictOf(model, [...withFault('refused'), 2])).toMatchObject(passed)
@@ -45,7 +48,7 @@ describe.each<[string, Handler]>([
   })
 })
 
-it('offers the role of dead letters for a topic that a service reads, unless it retries from there', async () => {
+it('the role dead-letter is suggested for a topic that the service reads, unless it retries from there', async () => {
   const model = modelOf(({ id, fault }, world) => {
     if (fault === undefined) return world.claim('orders', id)
     world.refuse('table orders', id)

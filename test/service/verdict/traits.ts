@@ -1,6 +1,6 @@
 /**
- * The traits and mistakes of a generated service, which keeps the subscription plans of customers. Both the model of
- * that service and its real program (test/e2e/combinations) are built from them.
+ * Defines the traits and mistakes of a generated service, which keeps the subscription plans of customers. Both the
+ * model of that service and its real program (test/e2e/combinations) are built from them.
  */
 import fc from 'fast-check'
 
@@ -81,7 +81,7 @@ export const services = (mistake?: Mistake): fc.Arbitrary<Service> =>
     .map((traits): Service => ({ ...(traits as Traits), mistake }))
     .filter(isPossible)
 
-/** The traits in which a service differs from the plainest one. */
+/** Returns the traits in which a service differs from the plainest one. */
 export const traitsOf = (service: Traits): readonly Trait[] => NAMES.filter(name => service[name] !== PLAIN[name])
 
 export function nameOf(service: Service): string {
@@ -89,7 +89,7 @@ export function nameOf(service: Service): string {
   return names.map(name => `${name}=${service[name]}`).join(',') || 'plain'
 }
 
-/** Reads what `nameOf` returns. */
+/** Parses a name that `nameOf` has returned. */
 export function serviceNamed(text: string): Service {
   const known = new Map<string, readonly string[]>(Object.entries({ ...TRAITS, mistake: MISTAKE_NAMES }))
   const pairs = text === 'plain' ? [] : text.split(',').map(pair => pair.split('='))
@@ -102,7 +102,7 @@ export function serviceNamed(text: string): Service {
   throw new Error(`These traits do not fit, because ${conflictIn(service) ?? 'the mistake does no harm with them'}.`)
 }
 
-/** Removes traits until no single one can be removed without losing the wrong result. */
+/** Removes traits until no single one can be removed while the verdict stays wrong. */
 export async function reduced(first: Service, isStillWrong: (service: Service) => Promise<boolean>): Promise<Service> {
   let service = first
   for (let before: Service | undefined; before !== service;) {

@@ -1,3 +1,6 @@
+/**
+ * Tests the verdict on a service whose client sends a version of a request that the simulated cluster does not serve.
+ */
 import { describe, expect, it } from 'vitest'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
@@ -18,13 +21,13 @@ async function resultWith(check?: () => boolean) {
 }
 
 describe('a service that sends a version which the cluster does not serve', () => {
-  it('passes with a warning if it works all the same', LONG, async () => {
+  it('passes with a warning if it works despite that', LONG, async () => {
     const { verdict, notes = [] } = await resultWith()
     expect(verdict).toBe('valid')
     expect(notes.map(({ kind }) => kind)).toContain('version')
   })
 
-  it('has no verdict if its check fails', async () => {
+  it('is unknown if its check fails', async () => {
     const { verdict, reason, reasonCode } = await resultWith(() => false)
     expect([verdict, reasonCode]).toEqual(['unknown', 'unsupported'])
     expect(reason).toMatch(/OffsetCommit v1.*--metadata zookeeper/)

@@ -1,4 +1,7 @@
-/** A property of the whole verdict: apart from the listed cases, a correct run is valid and a damaged one invalid. */
+/**
+ * Tests the whole verdict on generated services: a correct run is valid and a damaged one is invalid, apart from the
+ * cases that `permittedReasons` lets be unknown.
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -52,8 +55,8 @@ async function checkCases(numRuns: number): Promise<void> {
   await fc.assert(property, { numRuns })
 }
 
-it('holds for 30 generated runs', () => checkCases(30))
-it('holds for 10 000 generated runs', NIGHTLY, () => checkCases(10_000))
+it('correct runs are valid and damaged ones invalid, in 30 generated cases', () => checkCases(30))
+it('correct runs are valid and damaged ones invalid, in 10 000 generated cases', NIGHTLY, () => checkCases(10_000))
 
 /** The records are 0, 1, 3, 5 and 7, and the faulty service loses record 1. */
 const PLAIN: Case = {
@@ -87,7 +90,12 @@ it.each<[string, Partial<Case>, correct: string, faulty: string]>([
     'unknown',
     'unknown',
   ],
-  ['such a batch without ids', { ...ALERTED_BATCH, input: 'unnamed', deadLetter: 0 }, 'unknown', 'unknown'],
+  [
+    'a batch without ids that holds an excused step',
+    { ...ALERTED_BATCH, input: 'unnamed', deadLetter: 0 },
+    'unknown',
+    'unknown',
+  ],
   [
     'an allowed repeat that outweighs a loss in batches without ids',
     {
@@ -108,12 +116,12 @@ it.each<[string, Partial<Case>, correct: string, faulty: string]>([
     'valid',
     'unknown',
   ],
-])('checks %s', async (_, changes, ...expected) => {
+])('the correct and the damaged run get their expected verdicts with %s', async (_, changes, ...expected) => {
   const given = { ...PLAIN, ...changes }
   expect([(await checkRun(given, false)).verdict, (await checkRun(given, true)).verdict]).toEqual(expected)
 })
 
-it('does not let a known bug on another record hide a wrong total', async () => {
+it('a known bug on another record makes a wrong total unknown, and not valid', async () => {
   const given: Case = { ...PLAIN, parts: ['sum'], knownBug: 'one sink', damage: { kind: 'repeat', part: 0 } }
   expect(await checkRun(given, false)).toMatchObject({ verdict: 'valid', findings: [{ status: 'known' }] })
   expect(await checkRun(given, true)).toMatchObject({ verdict: 'unknown', findings: [{ status: 'known' }] })

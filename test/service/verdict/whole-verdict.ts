@@ -1,4 +1,7 @@
-/** Takes a run of the model service through the stages that a trial passes after the default check. */
+/**
+ * Computes the whole verdict for a run of a model service. Beyond the default check, that includes input variants, the
+ * user's `check`, `allowed`, and the attribution of findings to known bugs of client libraries.
+ */
 import { allowAnomalies, compose } from '../../../checkers/compose.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
 import { ServiceTraffic } from '../../../src/service/traffic/service-traffic.ts'
