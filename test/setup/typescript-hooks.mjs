@@ -23,8 +23,14 @@ const UNCHECKED = [CHECKED_STORY, `${ROOT}test/reports/reworded-events.ts`]
 const buildsStories = url =>
   url === `${ROOT}src/replay/failure-report.ts` || (url?.startsWith(`${ROOT}test/`) && !UNCHECKED.includes(url))
 
+/** Watch mode learns the imports of each file from Vitest's own hook, which comes next. */
+const isWatching = process.env.VITEST_MODE === 'WATCH'
+
 export function resolve(specifier, context, next) {
   if (specifier.endsWith('/build-story.ts') && buildsStories(context.parentURL)) return next(CHECKED_STORY, context)
+  // Such an import names its file exactly, and Node would examine the file and its folders for each importer.
+  if (!isWatching && isSource(context.parentURL) && /^\.\.?\/.*\.ts$/.test(specifier))
+    return { url: new URL(specifier, context.parentURL).href, shortCircuit: true }
   return next((isSource(context.parentURL) && ENTRIES.get(specifier)) || specifier, context)
 }
 
