@@ -12,7 +12,7 @@ import { COMPILER_FLAGS, HEAP_FLAGS } from './test/setup/v8-flags.ts'
 // Vitest cannot pass flags of V8 to its threads, but they start with the flags of this process.
 for (const flag of [...COMPILER_FLAGS, ...HEAP_FLAGS]) setFlagsFromString(flag)
 
-const longFiles = findLongFiles(fileURLToPath(new URL('.', import.meta.url)))
+const { longFiles, taggedFiles } = findLongFiles(fileURLToPath(new URL('.', import.meta.url)))
 const checkArguments = process.argv.includes('--') ? process.argv.slice(process.argv.indexOf('--') + 1) : []
 const testsIn = (...folders: string[]): string[] => folders.map(folder => `test/${folder}/**/*.test.ts`)
 
@@ -33,7 +33,7 @@ const PROJECTS: Record<string, ProjectConfig> = {
   service: { include: SERVICE },
   cli: { include: CLI, exclude: [...SERVICE, '**/node_modules/**'] },
   // The four above in one. Projects share no workers, and each new worker loads and optimizes the simulator again.
-  short: { include: ALL },
+  short: { include: ALL, exclude: [...taggedFiles, '**/node_modules/**'] },
   long: { include: longFiles },
   nightly: { include: longFiles },
   e2e: { include: filesOfCheck(checkArguments[0]), provide: { longFiles, checkArguments }, testTimeout: 0 },

@@ -1,4 +1,5 @@
 /** Tests how `npm run check -- docs` follows a page and compares its output. */
+// @module-tag long
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'

@@ -34,7 +34,7 @@ describe('a backend without disks', () => {
     expect([ids(result.faults), ids(result.skippedFaults)]).toEqual([[1], []])
   })
 
-  it('skips such a fault of a given plan, which the simulated backend injects', () => {
+  it('skips such a fault of a given plan, which the simulated backend injects', LONG, () => {
     const result = runPlan(plan, produceConsume, { backend })
     expect([ids(result.faults), ids(result.skippedFaults)]).toEqual([[1], [0]])
     expect(ids(runPlan(plan, produceConsume).faults)).toEqual([0, 1])

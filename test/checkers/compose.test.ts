@@ -7,6 +7,7 @@ import { allowAnomalies, compose, mergeVerdicts } from '../../checkers/compose.t
 import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
 import { FindingCollector, KEPT_INSTANCES } from '../../checkers/finding-collector.ts'
 import { guaranteesFor, type GuaranteeConfig } from '../../checkers/guarantees.ts'
+import { LONG } from '../long.ts'
 import { STRICT } from './history-fixture.ts'
 import { coded } from '../../checkers/verdict.ts'
 
@@ -30,7 +31,7 @@ const collector = (config: Partial<GuaranteeConfig> = {}) =>
   new FindingCollector('c', guaranteesFor({ ...STRICT, ...config }))
 
 describe('a collector', () => {
-  it('counts all, keeps eight, and builds only those', () => {
+  it('counts all, keeps eight, and builds only those', LONG, () => {
     const found = collector()
     let built = 0
     for (let i = 0; i < 100_000; i++) {

@@ -285,7 +285,7 @@ describe('the output of ordinary tools', () => {
 describe('the command', () => {
   const dumps = ['--input', 'kcat-orders.jsonl', '--output', 'kcat-faulty.jsonl']
 
-  it('reports findings as JSON and HTML', async () => {
+  it('reports findings as JSON and HTML', LONG, async () => {
     const page = join(emptyFolder(), 'page.html')
     const { code, stdout } = await trial(DUMPS, 'check', ...dumps, '--id', 'key', '--reporter', `json,html=${page}`)
     expect([code, JSON.parse(stdout).results[0].findings[0].key]).toEqual([1, 'orders-0'])

@@ -304,7 +304,7 @@ const CASES: Readonly<Record<string, Case>> = {
   'an unknown checker': { file: GOOD, args: ['--checker', 'bnak'], code: 64, says: /did you mean 'bank'\?/ },
 }
 
-for (const [names, options] of shares(Object.keys(CASES), 6))
+for (const [names, options] of shares(Object.keys(CASES), 12))
   describe('trial check', options, () => {
     let outcomes: readonly Outcome[] = []
     beforeAll(async () => {

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ExitCode } from '../../src/base/exit-code.ts'
 import { withCommonFlags } from '../../src/cli/command-context.ts'
 import { COMMANDS } from '../../src/cli/commands/index.ts'
+import { LONG } from '../long.ts'
 import { emptyFolder, type Outcome, removeFolders, trials } from './run-cli.ts'
 
 const SCREEN = { lines: 40, columns: 80 }
@@ -138,7 +139,7 @@ describe('-h', () => {
     expect(stderr).toContain('--sim-time')
   })
 
-  it('has examples with options that exist', async () => {
+  it('has examples with options that exist', LONG, async () => {
     const examples = SHORTENED.flatMap(name => examplesIn(help(`${name} -h`)))
     // The first unknown option is reported, and nothing runs.
     const refused = await runLines(examples.map(line => line.replace(/ -- |$/, ' --last-flag$&')))

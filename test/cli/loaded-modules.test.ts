@@ -54,7 +54,7 @@ describe('the entry of the command line', () => {
     expect(all.flatMap(name => [...compiledWith(join(parts, name))]).filter(path => path === MAIN)).toEqual([])
   })
 
-  it('loads the parsers of source code and builds only for init and doctor, which read a project', () => {
+  it('loads the parsers of source code and builds only for init and doctor, which read a project', LONG, () => {
     const parsersOf = (...entries: string[]) =>
       loadedWith(...entries).filter(name => /^(?:@lezer|@rgrove|smol-toml)/.test(name))
     const commands = readdirSync(join(ROOT, 'src/cli/commands')).map(name => `src/cli/commands/${name}`)

@@ -101,7 +101,7 @@ describe('the outcome of', () => {
     { type: 'ok', f: 'read', value: 2 },
   ].map((operation, index) => ({ index, time: index, process: 0, ...operation }))
 
-  it('check is alone on standard output, and the history may follow the reporters', async () => {
+  it('check is alone on standard output, and the history may follow the reporters', LONG, async () => {
     const cwd = emptyFolder()
     writeFileSync(join(cwd, 'acks=1.json'), JSON.stringify(STALE_READ))
     const words = ['--reporter', 'json', 'github', ...specsIn(cwd), 'acks=1.json', '--accounts', 'a', 'b']

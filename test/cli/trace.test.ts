@@ -1,8 +1,8 @@
 /** Tests `trial trace`: what it prints with each filter, as JSON, and into a pipe that its reader closes early. */
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { LONG } from '../long.ts'
-import { emptyFolder, inShell, type Outcome, removeFolders, trials } from './run-cli.ts'
+import { emptyFolder, inShell, type Outcome, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)
 
@@ -27,18 +27,16 @@ const FLAGS = {
 
 describe('trial trace', () => {
   const cwd = emptyFolder()
-  const outcomes = new Map<string, Outcome>()
-  const outcome = (name: keyof typeof FLAGS | 'diff'): Outcome => outcomes.get(name)!
-  const linesOf = (name: keyof typeof FLAGS): string[] => outcome(name).stdout.split('\n').slice(0, -1)
+  const outcomes = new Map<string, Promise<Outcome>>()
+  function outcome(name: keyof typeof FLAGS): Promise<Outcome> {
+    if (!outcomes.has(name)) outcomes.set(name, trial(cwd, 'trace', PLAN, ...FLAGS[name]))
+    return outcomes.get(name)!
+  }
+  const linesOf = async (name: keyof typeof FLAGS): Promise<string[]> =>
+    (await outcome(name)).stdout.split('\n').slice(0, -1)
 
-  beforeAll(async () => {
-    const lines = Object.values(FLAGS).map(flags => ['trace', PLAN, ...flags])
-    const results = await trials([...lines, ['diff', PLAN, OTHER]].map(args => ({ cwd, args })))
-    for (const [index, name] of [...Object.keys(FLAGS), 'diff'].entries()) outcomes.set(name, results[index]!)
-  })
-
-  it('prints the key events, and how many there are in all', () => {
-    expect(linesOf('key')).toEqual([
+  it('prints the key events, and how many there are in all', async () => {
+    expect(await linesOf('key')).toEqual([
       ' 2.922500s                  broker-2 crashes and restarts after 3.6 s',
       ' 3.991500s  controller-101  fences broker-2: it leads no partition until it sends heartbeats again',
       ' 3.991500s  controller-101  makes broker-3 leader of orders-0 in epoch 1 (from the ISR)',
@@ -49,31 +47,33 @@ describe('trial trace', () => {
       ' 6.523900s  broker-2        truncates orders-0 from 2 to 1, which is its high watermark',
       ' 6.523900s  broker-3        truncates orders-0 from 2 to 1, which is its high watermark',
     ])
-    expect(outcome('key')).toMatchObject({
+    expect(await outcome('key')).toMatchObject({
       code: 0,
       stderr: expect.stringMatching(/^9 key events of \d{3,}; [^\n]*\n$/),
     })
-    expect(outcome('quiet')).toEqual({ code: 0, stdout: outcome('key').stdout, stderr: '' })
+    expect(await outcome('quiet')).toEqual({ code: 0, stdout: (await outcome('key')).stdout, stderr: '' })
   })
 
-  it('selects by topic, time, host and kind', () => {
-    expect(linesOf('about').length).toBeGreaterThan(2)
-    for (const line of linesOf('about')) expect(line).toMatch(/^ (?:3\.9\d{5}|4\.000000)s .*orders-0/)
-    expect(linesOf('host')).toEqual([
+  it('selects by topic, time, host and kind', LONG, async () => {
+    expect((await linesOf('about')).length).toBeGreaterThan(2)
+    for (const line of await linesOf('about')) expect(line).toMatch(/^ (?:3\.9\d{5}|4\.000000)s .*orders-0/)
+    expect(await linesOf('host')).toEqual([
       ' 3.992500s            broker-3 crashes and restarts after 2.53 s',
       ' 6.523900s  broker-3  truncates orders-0 from 2 to 1, which is its high watermark',
     ])
   })
 
-  it('prints messages with what they carry', () => {
-    expect(outcome('messages').stdout).toMatch(
+  it('prints messages with what they carry', LONG, async () => {
+    expect((await outcome('messages')).stdout).toMatch(
       /client-1 +sends Produce to broker-\d: orders-0 \(1 record from sequence 0 on\)\n/,
     )
-    expect(outcome('messages').stdout).toMatch(/broker-\d +responds to Produce of client-1: orders-0 \(at offset 0\)\n/)
+    expect((await outcome('messages')).stdout).toMatch(
+      /broker-\d +responds to Produce of client-1: orders-0 \(at offset 0\)\n/,
+    )
   })
 
-  it('prints an object on each line with --json', () => {
-    const events = linesOf('json').map(line => JSON.parse(line) as object)
+  it('prints an object on each line with --json', LONG, async () => {
+    const events = (await linesOf('json')).map(line => JSON.parse(line) as object)
     expect(events).toHaveLength(3)
     expect(events[0]).toEqual({
       time: 3_992_100,
@@ -87,8 +87,8 @@ describe('trial trace', () => {
     })
   })
 
-  it('says why it prints nothing', () => {
-    expect(outcome('nothing')).toMatchObject({
+  it('says why it prints nothing', LONG, async () => {
+    expect(await outcome('nothing')).toMatchObject({
       code: 0,
       stdout: '',
       stderr: expect.stringMatching(/^the run ended at /),
@@ -100,7 +100,7 @@ describe('trial trace', () => {
       ['unknown time', "--from takes a time such as 2.4s or 2400ms, not 'noon'"],
       ['swapped times', '--from 4s is later than --to 3s\nhint: swap the two times'],
     ] as const)
-      expect(outcome(name)).toMatchObject({ code: 64, stdout: '', stderr: expect.stringContaining(sentence) })
+      expect(await outcome(name)).toMatchObject({ code: 64, stdout: '', stderr: expect.stringContaining(sentence) })
   })
 
   it('ends quietly when its reader goes away', LONG, async () => {
@@ -112,9 +112,11 @@ describe('trial trace', () => {
     expect(stderr).toBe('code 0\n')
   })
 
-  it('shares its words with trial diff', () => {
+  it('shares its words with trial diff', LONG, async () => {
     const [, a, b] =
-      /first different event: \d+\n(?: {4}.*\n)* {2}a (.*)\n {2}b (.*)\n/.exec(outcome('diff').stdout) ?? []
+      /first different event: \d+\n(?: {4}.*\n)* {2}a (.*)\n {2}b (.*)\n/.exec(
+        (await trial(cwd, 'diff', PLAN, OTHER)).stdout,
+      ) ?? []
     expect(a).toMatch(/^\d\.\d{6}s {2}broker-\d {2}starts$/)
     expect(b).not.toBe(a)
   })

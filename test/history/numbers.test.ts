@@ -61,7 +61,7 @@ it('numbers that a double would round to one are two', () => {
   expect(inEdn('1.5M')).not.toBe(inEdn('1.51M'))
 })
 
-it('whole numbers of any size are added up as they were written', () => {
+it('whole numbers of any size are added up as they were written', LONG, () => {
   fc.assert(
     fc.property(
       fc.oneof(fc.bigInt({ min: -(10n ** 40n), max: 10n ** 40n }), fc.bigInt({ min: 10n ** 300n, max: 10n ** 420n })),

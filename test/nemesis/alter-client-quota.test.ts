@@ -2,7 +2,7 @@
  * Client quotas that the nemesis sets for a while: how it sets and removes them, in which plans they are drawn, and that
  * they slow the clients down.
  */
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
 import { QUOTA_NAMES, type QuotaName } from '../../src/nemesis/ports.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
@@ -12,7 +12,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { fault, SmallWorld } from './small-world.ts'
-import { NIGHTLY, variants } from '../long.ts'
+import { LONG, NIGHTLY, variants } from '../long.ts'
 
 const MS = 1_000
 const REBALANCE = WORKLOADS.find(({ name }) => name === 'rebalance')!
@@ -45,10 +45,13 @@ it('a quota is set, and lifted again in time or when everything heals', () => {
   expect(world.recorded[0]).toBe('producer_byte_rate=300 for client-1 for 20 ms')
 })
 
-describe('a plan in which clients are limited', () => {
-  const drawn = Array.from({ length: 200 }, (_, index) =>
-    generatePlan(`quotas-${index}`, DEFAULT_GENERATE_OPTIONS, produceConsume),
-  )
+describe('a plan in which clients are limited', LONG, () => {
+  let drawn: readonly Plan[]
+  beforeAll(() => {
+    drawn = Array.from({ length: 200 }, (_, index) =>
+      generatePlan(`quotas-${index}`, DEFAULT_GENERATE_OPTIONS, produceConsume),
+    )
+  })
   const quotasOf = ({ faults }: Plan) =>
     faults.flatMap(({ action }) => (action.kind === 'alter-client-quota' ? [action] : []))
 

@@ -50,7 +50,7 @@ describe('runs', () => {
     )
   }
 
-  it('follow attack patterns now and then, with steps left out, if that is wanted', () => {
+  it('follow attack patterns now and then, with steps left out, if that is wanted', LONG, () => {
     expect(lengths(false)).toEqual(new Set([6]))
     expect([...lengths(true)].sort()).toEqual([2, 3, 4, 5, 6])
   })

@@ -110,7 +110,7 @@ describe('a schedule', () => {
     }
   })
 
-  it('cuts the power only where that is allowed', () => {
+  it('cuts the power only where that is allowed', LONG, () => {
     const lossy = (machineCrashes: boolean): number =>
       all({ kinds: ['crash'], machineCrashes }).filter(({ action }) => action.kind === 'crash' && action.machine).length
     expect(lossy(false)).toBe(0)

@@ -1,15 +1,16 @@
 /**
  * Replicas that the nemesis moves between log directories: to which directory, in which plans, and that the move ends.
  */
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
+import type { Plan } from '../../src/plan/plan.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { fault, SmallWorld } from './small-world.ts'
 import { SKIPPED } from './skip-reasons.ts'
-import { NIGHTLY } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 function asked(o: { disks: number; pick?: number; role?: 'leader' | 'isr-follower'; at?: number }): SmallWorld {
   const action: FaultAction = {
@@ -48,11 +49,15 @@ describe('a replica', () => {
   })
 })
 
-describe('a plan', () => {
-  const drawn = Array.from({ length: 120 }, (_, index) =>
-    generatePlan(`moves-${index}`, DEFAULT_GENERATE_OPTIONS, produceConsume),
-  )
-  const moving = drawn.filter(({ faults }) => faults.some(({ action }) => action.kind === 'move-replica'))
+describe('a plan', LONG, () => {
+  let drawn: readonly Plan[]
+  let moving: readonly Plan[]
+  beforeAll(() => {
+    drawn = Array.from({ length: 120 }, (_, index) =>
+      generatePlan(`moves-${index}`, DEFAULT_GENERATE_OPTIONS, produceConsume),
+    )
+    moving = drawn.filter(({ faults }) => faults.some(({ action }) => action.kind === 'move-replica'))
+  })
 
   it('has moves in most cases where brokers have several log directories, and only there', () => {
     const several = drawn.filter(({ cluster }) => (cluster.server.logDirs ?? 1) > 1)

@@ -8,6 +8,7 @@ import { faultSchedule } from '../../src/nemesis/draw-faults.ts'
 import { CLUSTER_KINDS, type Fault, type FaultKind, type TriggerEvent } from '../../src/nemesis/fault.ts'
 import { Nemesis } from '../../src/nemesis/nemesis.ts'
 import { CAPABILITIES, type ClusterView, type WorldPort } from '../../src/nemesis/ports.ts'
+import { LONG } from '../long.ts'
 
 /** A world in which nothing but connections breaks, at once. */
 function breaking(faults: readonly Fault[]) {
@@ -173,7 +174,7 @@ const bounds = {
   runs: { shortest: 2, longest: 4, share: 4, mostGroups: 9 },
 }
 
-test('schedules are drawn so that faults follow earlier ones, of allowed kinds', () => {
+test('schedules are drawn so that faults follow earlier ones, of allowed kinds', LONG, () => {
   fc.assert(
     fc.property(
       fc

@@ -91,7 +91,7 @@ describe('a run', () => {
     expect(stops(['clog', 'pause'])).toBeGreaterThan(150)
   })
 
-  it('makes do with what is allowed', () => {
+  it('makes do with what is allowed', LONG, () => {
     for (const kind of CLUSTER_KINDS)
       expect(
         new Set(

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { STALL_POINT_NAMES } from '../../src/simulator/api/pause-points.ts'
 import type { Fault, FaultAction, StallPoint } from '../../src/nemesis/fault.ts'
+import { LONG } from '../long.ts'
 import { at, fault, SmallWorld } from './small-world.ts'
 
 const MS = 1_000
@@ -74,7 +75,7 @@ it('counts only the first occurrence of each mark for `new-mark`', () => {
   expect(world.nemesis.fired).toMatchObject([{ hosts: ['broker-2'] }])
 })
 
-it('has no point in its table at which no code pauses', () => {
+it('has no point in its table at which no code pauses', LONG, () => {
   const code = readdirSync('src', { recursive: true, encoding: 'utf8' })
     .filter(path => path.endsWith('.ts'))
     .map(path => readFileSync(`src/${path}`, 'utf8'))

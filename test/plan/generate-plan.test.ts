@@ -46,7 +46,7 @@ describe('the seed', () => {
 })
 
 describe('every plan', () => {
-  it('is sound', () => {
+  it('is sound', LONG, () => {
     for (const plan of drawnPlans(120))
       expect({ seed: plan.seed, problems: problemsOf(plan) }).toEqual({ seed: plan.seed, problems: [] })
   })
@@ -152,7 +152,7 @@ describe('what the user fixes', () => {
     expect([...kinds].sort()).toEqual([...expected].sort())
   })
 
-  it('no faults at all', () => {
+  it('no faults at all', LONG, () => {
     for (const plan of drawnPlans(60, { families: [] }))
       expect(plan.faults.filter(({ permanent }) => permanent !== true)).toEqual([])
   })

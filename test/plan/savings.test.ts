@@ -12,7 +12,7 @@ const plansOf = (workload: string): Plan[] => Array.from({ length: 60 }, (_, ind
 const closeUps = (plans: Plan[]): number => plans.filter(({ swarm }) => swarm.includes('close-up')).length
 const hasFewRecords = ({ cluster }: Plan): boolean => cluster.server.metadataMaxIdleIntervalMs > 500
 
-test('produce-consume has more single-partition plans, fewer empty records and an early end than others', () => {
+test('produce-consume has more single-partition plans, fewer empty records and an early end than others', LONG, () => {
   const [saving, other] = [plansOf('produce-consume'), plansOf('idempotent')]
   expect(closeUps(saving)).toBeGreaterThan(closeUps(other) + 10)
   expect(saving.filter(hasFewRecords).length).toBeGreaterThan(8)

@@ -1,4 +1,5 @@
 /** Shrinks the settings of plans whose failure is a condition on the plan, so that no trial has to run. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import type { GivenSettings } from '../../src/config/given-settings.ts'
 import { kindOfNeeds } from '../../src/config/needs.ts'

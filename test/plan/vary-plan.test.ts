@@ -10,6 +10,7 @@ import { type Variation, variedPlan } from '../../src/plan/vary-plan.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { situationsOf } from '../../src/trial/coverage/situations.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
+import { LONG } from '../long.ts'
 
 const SEEDS = Array.from({ length: 30 }, (_, at) => `vary-${at}`)
 const isCloseUp = (seed: string): boolean => isCloseUpSeed(seed, produceConsume.name)
@@ -22,7 +23,7 @@ it('knows the size of a plan from its seed', () => {
   expect(SEEDS.map(isCloseUp)).toEqual(SEEDS.map(seed => drawn(seed).swarm.includes('close-up')))
 })
 
-it('changes only faults and latencies, with valid faults of the allowed families', () => {
+it('changes only faults and latencies, with valid faults of the allowed families', LONG, () => {
   const options: GenerateOptions = { ...DEFAULT_GENERATE_OPTIONS, families: ['partition'] }
   for (const [dice, seed] of SEEDS.entries()) {
     const plan = drawn(seed, options)
@@ -40,7 +41,7 @@ it('adds no fault to a campaign without faults', () => {
   expect(plan).toMatchObject({ faults: [], redraw: 2 })
 })
 
-it('leaves the run unchanged until the moment of a branch, and changes it afterwards', () => {
+it('leaves the run unchanged until the moment of a branch, and changes it afterwards', LONG, () => {
   const run = (plan: Plan) => {
     const seen: { readonly time: number; readonly event: Observation }[] = []
     const observe = (event: Observation, _node: string, _incarnation: number, time: number) =>

@@ -16,7 +16,7 @@ const neededIn = ({ model }: Pick<TracedRun, 'model'>) =>
   model.verdict.settings?.needed.map(({ name, value }) => `${name}=${value}`)
 
 describe("a user's own check", () => {
-  it('is told that acks=1 has lost the record', async () => {
+  it('is told that acks=1 has lost the record', LONG, async () => {
     const traced = await tracedRun(storedPlan('ledger-acks-1'), ledger('ledger', ACKS_1))
     expect(traced.model.verdict.causes).toMatchObject([
       {

@@ -60,7 +60,7 @@ async function tried(workload: Workload, actions: readonly FaultAction[], trace?
   return { plan, result, seen, steps, anomalies: [...new Set(result.findings.map(({ anomaly }) => anomaly))] }
 }
 
-it('lets a service finish its pending work, and then starts its successor', async () => {
+it('lets a service finish its pending work, and then starts its successor', LONG, async () => {
   const { result, seen, steps } = await tried(service(''), [DEPLOY])
   expect(result.verdict).toBe('valid')
   expect(steps).toEqual(['started', 'SIGTERM', 'stopped', 'started', 'stopped'].map(step => `${FIRST} ${step}`))

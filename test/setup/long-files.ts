@@ -1,4 +1,4 @@
-/** Finds the files of the project `long`, so that it does not have to load every test file. */
+/** Finds the files of the project `long`, so that neither it nor `npm test` has to load every test file. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 
@@ -9,18 +9,24 @@ declare module 'vitest' {
   }
 }
 
-/** @returns the test files that import `test/long.ts`, directly or through helpers, relative to `root` */
-export function findLongFiles(root: string): string[] {
-  const imports = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+/** Test files, relative to the root of the repository. */
+interface LongFiles {
+  /** The files with Vitest's comment that tags all their tests as long. */
+  readonly taggedFiles: string[]
+  /** These, and the files that import `test/long.ts`, directly or through helpers. */
+  readonly longFiles: string[]
+}
+
+export function findLongFiles(root: string): LongFiles {
+  const sources = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
     .filter(path => path.endsWith('.ts'))
     .map(path => `test/${path.replaceAll('\\', '/')}`)
-    .flatMap(file =>
-      [...readFileSync(join(root, file), 'utf8').matchAll(/ from '(\.[^']+)'/g)].map(([, path = '']) => ({
-        file,
-        imported: posix.join(file, '..', path),
-      })),
-    )
-  const found = new Set(['test/long.ts'])
+    .map(file => ({ file, text: readFileSync(join(root, file), 'utf8') }))
+  const imports = sources.flatMap(({ file, text }) =>
+    [...text.matchAll(/ from '(\.[^']+)'/g)].map(([, path = '']) => ({ file, imported: posix.join(file, '..', path) })),
+  )
+  const taggedFiles = sources.filter(({ text }) => /^\/\/ @module-tag long$/m.test(text)).map(({ file }) => file)
+  const found = new Set(['test/long.ts', ...taggedFiles])
   for (const known of found) for (const { file, imported } of imports) if (imported === known) found.add(file)
-  return [...found].filter(file => file.endsWith('.test.ts'))
+  return { taggedFiles, longFiles: [...found].filter(file => file.endsWith('.test.ts')) }
 }

@@ -62,7 +62,7 @@ async function clocksOf(failed: FailedTrial, run: RunCandidate = plan => runAttr
   return withoutReport(unshrunk(await shrinkClocks(failed, run)), failed.workload).wrongClocks?.clocks
 }
 
-it('names only the host whose clock matters, by its label, with the smallest round skew', async () => {
+it('names only the host whose clock matters, by its label, with the smallest round skew', LONG, async () => {
   const failed = await failureUnder(timer(0), step(BROKER, 77_000), step(JOB, -300_000))
   expect(await clocksOf(failed)).toEqual([{ host: 'job', by: 'clock-step', aheadMs: -2_000 }])
 })

@@ -65,7 +65,7 @@ it.each([copyExactlyOnce, ...outboxWorkloads, rebalance])(
   },
 )
 
-it('the import job ends although a record arrives after the drain has read its topic', () => {
+it('the import job ends although a record arrives after the drain has read its topic', LONG, () => {
   let index = 0
   while (index < MAX_PLANS && !planOf(rebalance, index).swarm.includes('import job')) index++
   const { result, offset } = runWithLateWrite(planOf(rebalance, index), rebalance, IMPORT.topic, 'replica')

@@ -1,6 +1,7 @@
 /**
  * Tests the pipeline workloads: their plans, their guarantees under faults, and that a broken guarantee is detected.
  */
+// @module-tag long
 import { beforeAll, describe, expect, it } from 'vitest'
 import { runCheckersOnTrial } from '../../checkers/compose.ts'
 import { exactlyOnceChecker } from '../../checkers/collections/exactly-once-checker.ts'

@@ -1,4 +1,5 @@
 /** Drawn plans of `rebalance` reach what their additions are for, and hold. */
+// @module-tag long
 import { expect } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'

@@ -1,4 +1,5 @@
 /** Tests the transactions workload: its plans, the events in it, and that an error of a transaction is detected. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { compose } from '../../checkers/compose.ts'
 import { guaranteesFor } from '../../checkers/guarantees.ts'

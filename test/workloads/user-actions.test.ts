@@ -4,6 +4,7 @@
  * losing acknowledged records. Old segments are removed only by time or size. A second reader reads the same records
  * from the start.
  */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import type { Observation, ObservationOf, Observer } from '../../src/simulator/api/observation.ts'
 import type { History, Json } from '../../src/history/operation.ts'

@@ -43,7 +43,7 @@ describe.skipIf(process.platform === 'win32')('a real command', () => {
     expect(living(lines[0]!)).toBe(0)
   })
 
-  it('has time to shut down after SIGTERM has ended its wrapper', async () => {
+  it('has time to shut down after SIGTERM has ended its wrapper', LONG, async () => {
     const inner = 'trap "sleep 0.5; echo done; exit" TERM; echo up; sleep 60 & wait'
     const { group, lines, firstLine } = start('sh', '-c', `sh -c '${inner}'; true`)
     await firstLine()

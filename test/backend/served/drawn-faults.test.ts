@@ -11,7 +11,7 @@ const parts = (faults: DrawnFaults, count = 40) =>
   Array.from({ length: count }, (_, part) => drawFaults(faults, part, SITUATION))
 
 describe('drawFaults', () => {
-  it('draws each part from the seed and its number', () => {
+  it('draws each part from the seed and its number', LONG, () => {
     expect(parts(usual)).toEqual(parts(usual))
     expect(new Set(parts(usual).map(part => JSON.stringify(part))).size).toBe(40)
     expect(parts({ ...usual, seed: '8' })).not.toEqual(parts(usual))

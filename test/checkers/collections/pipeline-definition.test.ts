@@ -22,7 +22,7 @@ function compare(count: number): void {
   expect(invalid / count).toBeGreaterThanOrEqual(0.25)
 }
 
-it('agrees with the definition on 1 000 histories', () => compare(1_000))
+it('agrees with the definition on 1 000 histories', LONG, () => compare(1_000))
 it('agrees with the definition on 20 000 histories', LONG, () => compare(20_000))
 
 const [A, B] = ['["x",0]', '["x",7]']

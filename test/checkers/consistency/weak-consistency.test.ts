@@ -6,7 +6,7 @@ import { stalenessOf } from '../../../checkers/consistency/check-calls.ts'
 import { KeyReads, type WeakConsistency } from '../../../checkers/consistency/weak-consistency.ts'
 import { MODELS } from '../../../checkers/linearizability/models.ts'
 import type { Json, Operation, OperationType } from '../../../src/history/operation.ts'
-import { itScaled } from '../../long.ts'
+import { itScaled, oneIn } from '../../long.ts'
 
 type DataType = 'register' | 'set'
 type Promises = readonly WeakConsistency[]
@@ -94,7 +94,7 @@ const violationsIn = (calls: readonly ApiCall[], type: DataType, ...promised: Pr
   new KeyReads(calls, type).findViolations(promised, () => true)
 
 describe.each(['register', 'set'] as const)('a %s', type => {
-  describe.each([
+  oneIn(3).describe.each([
     ['read-your-writes', 'own-write-not-read'],
     ['monotonic-reads', 'nonmonotonic-read'],
     ['convergent', 'not-converged'],

@@ -213,7 +213,7 @@ describe('a search', () => {
     expect(run(1_000_000).unfinished).toBeUndefined()
   })
 
-  it('ends when the time is up', () => {
+  it('ends when the time is up', LONG, () => {
     let asked = 0
     const { unfinished } = findCycles(ring(300_000), new Budget({ expired: () => ++asked > 1 }))
     expect(unfinished).toMatch(/the search was stopped after \d+ steps/)

@@ -2,6 +2,7 @@
  * Tests that the checker finds and names a single wrong read in the middle of a long valid list-append history, and
  * that it accepts the near miss.
  */
+// @module-tag long
 import { describe, expect } from 'vitest'
 import { listAppendHistory } from '../../../bench/checkers/transaction-histories.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Process } from '../../../src/history/operation.ts'
 import { ProcessIndex } from '../../../checkers/isolation/process-index.ts'
 import { numbers } from '../../../bench/checkers/transaction-histories.ts'
+import { LONG } from '../../long.ts'
 
 const PROCESSES: readonly Process[] = [
   ...Array.from({ length: 300 }, (_, process) => process),
@@ -16,7 +17,7 @@ const PROCESSES: readonly Process[] = [
 ]
 
 describe('the process index', () => {
-  it('agrees with a map, in whatever order processes come and go', () => {
+  it('agrees with a map, in whatever order processes come and go', LONG, () => {
     for (let seed = 1; seed <= 5; seed++) {
       const below = numbers(seed)
       const index = new ProcessIndex()

@@ -9,6 +9,7 @@ import { afterAll, afterEach, expect, it } from 'vitest'
 import { forgetSecrets, masked } from '../../../src/base/secrets/secrets.ts'
 import { variablesOfProgram } from '../../../src/service/env-files.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
+import { LONG } from '../../long.ts'
 
 afterEach(forgetSecrets)
 afterAll(removeFolders)
@@ -64,7 +65,7 @@ const assignment = fc
   .map(parts => parts.join(''))
 const line = fc.oneof({ arbitrary: assignment, weight: 3 }, fc.constantFrom('', '  ', '  # A=1', '[section]'))
 
-it('reads generated files as dotenv and dotenv-expand do', () => {
+it('reads generated files as dotenv and dotenv-expand do', LONG, () => {
   const agrees = (lines: readonly string[], end: string): void => {
     const text = ['HOST=db', 'EMPTY=', ...lines].join('\n').replaceAll('\n', end)
     // A dollar sign without a brace in single quotes is an intended difference.

@@ -61,7 +61,7 @@ it('has recorded responses of every API', () => {
   expect(coverage.lines('kraft').filter(line => line.startsWith('not compared'))).toEqual([])
 })
 
-oneIn(4).each(recorded('once-different.json.gz'))(
+oneIn(10).each(recorded('once-different.json.gz'))(
   'answers %s, which once differed, as Kafka did',
   async (seed, kafka) => {
     expect(compare(kafka, await simulate(conversationOf(seed))).difference).toBeUndefined()
@@ -74,7 +74,7 @@ describe('ZooKeeper mode', () => {
 
   itRespondsAs('Kafka 3.9', THEMES_OF.zookeeper, OF_3_9, 20)
 
-  oneIn(3).each(recorded('once-different-3.9.json.gz'))('responds to %s, which once differed', async (seed, kafka) => {
+  it.each(recorded('once-different-3.9.json.gz'))('responds to %s, which once differed', LONG, async (seed, kafka) => {
     expect(await differencesIn([[seed, kafka]])).toEqual([])
   })
 

@@ -9,12 +9,13 @@ import type { Task } from '../../../src/base/task.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type { FetchResponse } from '../../../src/kafka/protocol/generated/types.ts'
+import { LONG } from '../../long.ts'
 import { setUp, World } from './simulated-cluster.ts'
 
 describe.each([{ combined: false }, { combined: true }])(
   'a cluster of three (combined roles: $combined)',
   ({ combined }) => {
-    test('keeps what it acknowledged when the leader dies, and takes it back into the ISR', () => {
+    test('keeps what it acknowledged when the leader dies, and takes it back into the ISR', LONG, () => {
       const world = new World({ combined, interleaving: 'random' })
       const leader = world.client(setUp)
       expect(world.client(client => client.produce('orders', ['a', 'b', 'c']))).toBe(0)

@@ -19,6 +19,7 @@ import type {
   ListGroupsResponse,
   OffsetDeleteResponse,
 } from '../../../src/kafka/protocol/generated/types.ts'
+import { LONG } from '../../long.ts'
 import { ask, commit, coordinatorHost, fetch, form, forming, join, SERVER, setUp, sync } from './group-requests.ts'
 import { type TestClient, World } from './simulated-cluster.ts'
 
@@ -250,7 +251,7 @@ describe('KIP-848', () => {
   })
 })
 
-test('the same requests do the same things twice', () => {
+test('the same requests do the same things twice', LONG, () => {
   const digest = (): string => {
     const world = new World({ server: SERVER, interleaving: 'random' })
     world.client(setUp)

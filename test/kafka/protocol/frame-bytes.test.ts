@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { decodeRequest, decodeResponse, encodeFrame } from '../../../src/kafka/protocol/frame-bytes.ts'
 import { DecodeError } from '../../../src/kafka/protocol/wire.ts'
+import { LONG } from '../../long.ts'
 
 const request = {
   apiKey: ApiKey.ApiVersions,
@@ -76,7 +77,7 @@ it('ignores bytes behind a request, but not behind a response', () => {
   expect(() => decodeResponse(longer, ApiKey.Heartbeat, 4)).toThrow('1 bytes left over')
 })
 
-it('answers arbitrary bytes behind any header with a frame or a DecodeError', () => {
+it('answers arbitrary bytes behind any header with a frame or a DecodeError', LONG, () => {
   const input = fc
     .tuple(fc.nat(95), fc.nat(14), fc.uint8Array({ maxLength: 60 }))
     .map(([key, version, rest]) =>

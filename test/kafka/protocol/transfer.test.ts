@@ -73,7 +73,7 @@ function withEachChange(value: unknown, visit: (path: string) => void, path = ''
   }
 }
 
-it('hashes every field of every message', () => {
+it('hashes every field of every message', LONG, () => {
   let changes = 0
   for (const table of MESSAGE_TABLES) {
     const version = table.versions[1]!

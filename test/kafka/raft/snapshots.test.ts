@@ -9,6 +9,7 @@ import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type { FetchSnapshotResponse } from '../../../src/kafka/protocol/generated/types.ts'
 import { METADATA_DIRECTORY } from '../../../src/kafka/raft/metadata-directory.ts'
 import type { ServerConfig } from '../../../src/config/cluster.ts'
+import { LONG } from '../../long.ts'
 import { CLUSTER_ID, Quorum, hostOf } from './quorum.ts'
 
 const SMALL: Partial<ServerConfig> = {
@@ -86,7 +87,7 @@ describe('a snapshot', () => {
   it.each([
     [[], 'whole'],
     [['KAFKA-15312'], 'torn'],
-  ] as const)('with %j is %s after a power cut', (defects, state) => {
+  ] as const)('with %j is %s after a power cut', LONG, (defects, state) => {
     const torn = [1, 2, 3, 4, 5, 6, 7, 8].filter(rootKey => {
       const quorum = new Quorum({ rootKey, config: SMALL, defects })
       const leader = quorum.settled()

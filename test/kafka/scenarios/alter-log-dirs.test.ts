@@ -45,7 +45,7 @@ describe('a replica moves', () => {
   test.each([
     { who: 'the leader', broker: 1 },
     { who: 'a follower', broker: 2 },
-  ])('$who, while records arrive, and is as it was; also after a restart', ({ broker }) => {
+  ])('$who, while records arrive, and is as it was; also after a restart', LONG, ({ broker }) => {
     const { cluster } = settled()
     const read = cluster.client(function* (clients) {
       const from = slotOf(yield* directoriesOf(clients, broker))
@@ -189,7 +189,7 @@ describe('a broker that stops between the consent of the controller and the chan
   })
 })
 
-test('a directory that has no room when the copy takes over leaves the log where it was', () => {
+test('a directory that has no room when the copy takes over leaves the log where it was', LONG, () => {
   const { cluster, from } = settled()
   if (from === 1)
     cluster.client(function* (clients) {

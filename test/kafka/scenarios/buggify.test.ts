@@ -1,4 +1,5 @@
 /** Tests that every forced choice changes the run, and that none breaks a guarantee. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { BUGGIFY_SITES, type BuggifySite } from '../../../src/config/buggify.ts'
 import type { Plan } from '../../../src/plan/plan.ts'

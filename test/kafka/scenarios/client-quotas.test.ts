@@ -2,6 +2,7 @@
  * Tests client quotas: altering and describing them, and their enforcement by brokers and clients (KIP-13, KIP-219,
  * KIP-546).
  */
+// @module-tag long
 import { describe, expect, test } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
 import { US_PER_MS } from '../../../src/base/time.ts'

@@ -2,6 +2,7 @@
  * Tests limits on new connections (KIP-612). Beyond the limit of an address, the server closes its connections; beyond
  * the limit of a server, all new connections wait.
  */
+// @module-tag long
 import { describe, expect, test } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
 import { US_PER_MS } from '../../../src/base/time.ts'

@@ -2,6 +2,7 @@
  * Smallest plans in which clients notice a defect of coordinators or consumers: invalid with the defect, valid without
  * it.
  */
+// @module-tag long
 import { describe, expect, test } from 'vitest'
 import type { DefectId } from '../../../src/config/defects.ts'
 import { expectationOf } from '../../../src/cli/commands/corpus.ts'

@@ -3,6 +3,7 @@
  * CRC detects it. Such a batch is never accepted as data, and the broker never repairs it: the damage lasts as long as
  * the disk. Damage outside the CRC, and a valid batch in the wrong place, are not detected.
  */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import type { Fault, FaultAction, Target } from '../../../src/nemesis/fault.ts'
 import type { Plan } from '../../../src/plan/plan.ts'

@@ -2,6 +2,7 @@
  * Tests several log directories for each broker (KIP-858, JBOD in KRaft). Replicas are spread over them, the controller
  * learns their locations, and a failed directory only affects its own replicas.
  */
+// @module-tag long
 import { describe, expect, test } from 'vitest'
 import type { LogDirDescription } from '../../../src/kafka/client/cluster-calls.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'

@@ -1,4 +1,5 @@
 /** Tests CreatePartitions, DeleteRecords, ElectLeaders and reassignments with the admin client and a whole cluster. */
+// @module-tag long
 import { describe, expect, test } from 'vitest'
 import { SmallCluster } from './small-cluster.ts'
 

@@ -3,6 +3,7 @@
  * crashes. The next coordinator must know the new member id. Otherwise it fences the running member and keeps the old
  * member id.
  */
+// @module-tag long
 import { expect, test } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
 import type { DefectId } from '../../../src/config/defects.ts'

@@ -2,6 +2,7 @@
  * Tests transactions from the view of an operator: lists, hanging transactions and how to abort them (KIP-664), expired
  * transactional ids, and producer epochs that run out.
  */
+// @module-tag long
 import { expect, test } from 'vitest'
 import { SmallCluster } from './small-cluster.ts'
 import { TransactionClient } from './transaction-client.ts'

@@ -2,6 +2,7 @@
  * Tests historical defects of transactions in a whole cluster: the results for clients with and without each defect,
  * and the invariant that detects it.
  */
+// @module-tag long
 import { expect, test } from 'vitest'
 import type { DefectId } from '../../../src/config/defects.ts'
 import { SmallCluster } from './small-cluster.ts'

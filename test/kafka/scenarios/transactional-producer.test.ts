@@ -2,6 +2,7 @@
  * Tests the transactional producer of the reference clients with a cluster: the records that read_committed consumers
  * see after commits, aborts, fencing and coordinator crashes, under both transaction protocols.
  */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
 import type { Producer } from '../../../src/kafka/client/producer.ts'

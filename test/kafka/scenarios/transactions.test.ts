@@ -9,7 +9,7 @@ import { SmallCluster } from './small-cluster.ts'
 import type { Clients } from './small-cluster.ts'
 import { TransactionClient } from './transaction-client.ts'
 import type { Producer } from './transaction-client.ts'
-import { oneIn } from '../../long.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 const SERVER: Partial<ServerConfig> = {
   transactionStateLogNumPartitions: 2,
@@ -110,7 +110,7 @@ oneIn(2).describe.each([1, 2] as const)('transactions of version %i', version =>
     expect(cluster.marks('ongoing-transaction-fenced-by-new-instance')).toBeGreaterThan(0)
   })
 
-  test('one that takes too long is aborted, and its producer fenced', () => {
+  test('one that takes too long is aborted, and its producer fenced', LONG, () => {
     clusterWith(version)
     const outcome = cluster.client(function* (clients) {
       const raw = new TransactionClient(clients.env, 'copier', version)
@@ -132,7 +132,7 @@ oneIn(2).describe.each([1, 2] as const)('transactions of version %i', version =>
     expect(cluster.marks('transaction-timed-out')).toBe(1)
   })
 
-  test.each([true, false])('another coordinator finishes what was decided (commit: %s)', commit => {
+  test.each([true, false])('another coordinator finishes what was decided (commit: %s)', LONG, commit => {
     clusterWith(version)
     const decided = (): boolean => cluster.of('transaction-state').some(({ state }) => state.startsWith('Prepare'))
     // The coordinator crashes as soon as its decision has committed: before any marker is written, and before the
@@ -155,7 +155,7 @@ oneIn(2).describe.each([1, 2] as const)('transactions of version %i', version =>
     expect(cluster.marks(commit ? 'commit-resumed-after-failover' : 'abort-resumed-after-failover')).toBe(1)
   })
 
-  test('markers go to the next leader when one dies', () => {
+  test('markers go to the next leader when one dies', LONG, () => {
     clusterWith(version)
     const decided = (): boolean => cluster.of('transaction-state').some(({ state }) => state.startsWith('Prepare'))
     const values = cluster.client(
@@ -183,7 +183,7 @@ oneIn(2).describe.each([1, 2] as const)('transactions of version %i', version =>
     expect(cluster.marks('marker-retried')).toBeGreaterThan(0)
   })
 
-  test('a marker whose index entry fails is not sent again until another coordinator takes over', () => {
+  test('a marker whose index entry fails is not sent again until another coordinator takes over', LONG, () => {
     clusterWith(version)
     cluster.simulation.machine('broker-1').disk.failWrites(path => path.endsWith('.txnindex'))
     const state = cluster.client(function* (clients) {

@@ -4,6 +4,7 @@
  * continues. Its offset commit names an outdated membership, so its transaction must not commit: each input has exactly
  * one output.
  */
+// @module-tag long
 import { expect, test } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
 import type { DefectId } from '../../../src/config/defects.ts'

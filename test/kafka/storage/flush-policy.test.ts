@@ -5,6 +5,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { probe } from '../../../workloads/probe/probe.ts'
 import { clusterOf, placedTopic, serversIn, trialsOf } from '../../campaign/subjects/cluster-config/described.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 const NODE = { ...clusterOf(serversIn(1, ['broker', 'controller'], [null]), {}), topics: [placedTopic('a', [[1]])] }
 const FAILS_AT_US = 42_000_000
@@ -28,7 +29,7 @@ async function run(
   return { lost: records.outcome === 'lost' ? records.lost : 0, history: result.digests.history }
 }
 
-it.each([
+oneIn(3).each([
   [{}, {}, 9],
   [{ 'flush.messages': '1' }, {}, 0],
   [{ 'flush.messages': '4' }, {}, 1],
@@ -39,7 +40,7 @@ it.each([
   expect((await run(configs, server)).lost).toBe(lost)
 })
 
-it('changes nothing that clients see without a power failure', async () => {
+it('changes nothing that clients see without a power failure', LONG, async () => {
   const [flushed, unflushed] = [{ 'flush.messages': '1' }, { 'flush.messages': '999' }]
   expect(await run(flushed, {}, 'broker-killed')).toEqual(await run(unflushed, {}, 'broker-killed'))
 })

@@ -5,6 +5,7 @@ import { buildEndTxnMarker } from '../../../src/kafka/protocol/records/control-r
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { baseOffsetOf } from '../../../src/kafka/protocol/records/record-batch.ts'
 import type { Log } from '../../../src/kafka/storage/log.ts'
+import { LONG } from '../../long.ts'
 import { FakeEnv } from './fake-env.ts'
 import { batch, openLog, sequenced, transactional } from './log-fixture.ts'
 
@@ -189,7 +190,7 @@ describe('producer state is a function of the log', () => {
     { weight: 1, arbitrary: fc.record({ kind: fc.constant('restart' as const) }) },
   )
 
-  it('live, after truncation, after a clean restart and after a crash: as replayed from zero', () => {
+  it('live, after truncation, after a clean restart and after a crash: as replayed from zero', LONG, () => {
     fc.assert(
       fc.property(fc.array(action, { maxLength: 30 }), actions => {
         let env = new FakeEnv()

@@ -2,6 +2,7 @@
  * Tests offsets by timestamp with timestamps in any order, across segments, restarts, truncations and lost indexes. The
  * result must be the first record with this timestamp or a later one, as a scan of the whole log finds it.
  */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
 import { below, draw32 } from '../../../src/base/random.ts'

@@ -20,21 +20,25 @@ const applicationsOf = ({ clients }: Plan): readonly Application[] =>
 const waiting = (plans: readonly Plan[], word: string): readonly Plan[] =>
   plans.filter(({ swarm }) => swarm.includes(word))
 
-it('hasty producers give up before others would have got a response, and what one of them sends is held for as long', () => {
-  const plans = waiting(drawnPlans(100, { workload: 'transactions' }), 'hasty producers')
-  expect(plans.length).toBeGreaterThan(5)
-  for (const plan of plans) {
-    const held = plan.faults.findLast(({ when }) => 'on' in when && when.on.phase === 'begin' && !('host' in when.on))
-    for (const { config, producer } of applicationsOf(plan)) {
-      expect(producer.requestTimeoutMs).toBeLessThan(producer.deliveryTimeoutMs!)
-      expect(producer.deliveryTimeoutMs).toBeLessThan(config.requestTimeoutMs! / 2)
-      expect(held!.action).toMatchObject({ kind: 'clog', from: { role: 'subject' }, to: { role: 'leader' } })
-      expect('durationUs' in held!.action && held!.action.durationUs / 1_000).toBeGreaterThan(
-        producer.deliveryTimeoutMs!,
-      )
+it(
+  'hasty producers give up before others would have got a response, and what one of them sends is held for as long',
+  LONG,
+  () => {
+    const plans = waiting(drawnPlans(100, { workload: 'transactions' }), 'hasty producers')
+    expect(plans.length).toBeGreaterThan(5)
+    for (const plan of plans) {
+      const held = plan.faults.findLast(({ when }) => 'on' in when && when.on.phase === 'begin' && !('host' in when.on))
+      for (const { config, producer } of applicationsOf(plan)) {
+        expect(producer.requestTimeoutMs).toBeLessThan(producer.deliveryTimeoutMs!)
+        expect(producer.deliveryTimeoutMs).toBeLessThan(config.requestTimeoutMs! / 2)
+        expect(held!.action).toMatchObject({ kind: 'clog', from: { role: 'subject' }, to: { role: 'leader' } })
+        expect('durationUs' in held!.action && held!.action.durationUs / 1_000).toBeGreaterThan(
+          producer.deliveryTimeoutMs!,
+        )
+      }
     }
-  }
-})
+  },
+)
 
 it('a takeover is slow only where an id is shared', LONG, () => {
   const plans = waiting(drawnPlans(100, { workload: 'transactions' }), 'a slow takeover')

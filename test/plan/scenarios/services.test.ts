@@ -113,7 +113,7 @@ describe('faults aimed at services', () => {
     expect(described).toBeGreaterThan(10)
   })
 
-  it('keep to the families that may fire', () => {
+  it('keep to the families that may fire', LONG, () => {
     for (const { swarm } of plansWith(SERVICES, 60, { families: ['clock', 'disk'] })) expect(swarm).not.toContain(WORDS)
   })
 

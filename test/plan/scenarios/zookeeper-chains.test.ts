@@ -1,4 +1,5 @@
 /** Each chain of faults of ZooKeeper mode brings about what it is named for, and the world copes with it. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import { servedPlan } from '../../../src/backend/served/served-plan.ts'
 import { stateOf } from '../../../src/backend/served/cluster-state.ts'

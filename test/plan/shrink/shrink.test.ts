@@ -58,7 +58,7 @@ const subsetOf = (all: readonly number[], max: number): fc.Arbitrary<number[]> =
   fc.subarray([...all], { maxLength: max })
 
 describe('shrinking', () => {
-  it('finds exactly what is needed', async () => {
+  it('finds exactly what is needed', LONG, async () => {
     const operations = BIG.operations.filter(({ f }) => f === 'send').map(({ id }) => id)
     const faults = BIG.faults.map(({ id }) => id)
     await fc.assert(

@@ -1,4 +1,5 @@
 /** Tests that the scripts of a workload get their causes from the detectors that explain services. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'

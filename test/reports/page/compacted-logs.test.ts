@@ -3,6 +3,7 @@
  * of that is a difference between logs, or a lost record. In this plan all three replicas compact `table-0`, and
  * broker-1 copies the compacted log after it was down.
  */
+// @module-tag long
 import { beforeAll, expect, it } from 'vitest'
 import { logBounds, logTable } from '../../../reports/page/client/replica-logs.ts'
 import { partitionSections } from '../../../reports/partition-sections.ts'

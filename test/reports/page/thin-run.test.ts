@@ -9,6 +9,7 @@ import type { StoryStep } from '../../../reports/story/story.ts'
 import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import type { HostTimeline, Timeline, TimelineEvent } from '../../../reports/trace/timeline/timeline.ts'
+import { LONG } from '../../long.ts'
 
 const COUNT = 150_000
 const EVERY_US = 1_000
@@ -78,7 +79,7 @@ function longRun(): { readonly timeline: Timeline; readonly story: readonly Stor
   return { timeline, story: [step] }
 }
 
-it('keeps messages that led to something, were lost, or are near a step', () => {
+it('keeps messages that led to something, were lost, or are near a step', LONG, () => {
   const run = longRun()
   const { timeline, story, omittedMessages } = thinRun({ ...run, weights: weighMessages(run.timeline, [2, 3]) })
   const { messages, events } = timeline

@@ -10,6 +10,7 @@ import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../../workloads/index.ts'
+import { LONG } from '../../long.ts'
 import { FINDING, textOf } from './story-parts.ts'
 
 const SIZE = { operations: 0, faults: 0, servers: 0, partitions: 0, virtualUs: 0 }
@@ -42,20 +43,24 @@ describe('the story of a defect', () => {
     expect(textOf(story)).toContain('Fault: broker-2 crashes and restarts after 3.6 s.')
   })
 
-  it('names the broker that compacted a tombstone away, and the one that never got it and led again', async () => {
-    const story = textOf(await storyOf('known-deleted-value-lives-on', 'known'))
-    expect(story).toContain(
-      'broker-2 compacts away the tombstone at offset 9 of table-0, because delete.retention.ms (0.3 s) are over; so ' +
-        'does broker-3.\n' +
-        'broker-1 copies table-0 only after that, so it never gets offset 9, but keeps offset 5, an older record of ' +
-        'the same key.\n' +
-        'broker-1 becomes the leader of table-0 again, and clients read its log.',
-    )
-    expect(story).toContain('a power failure stops broker-1')
-    expect(story).not.toContain('offset 11')
-  })
+  it(
+    'names the broker that compacted a tombstone away, and the one that never got it and led again',
+    LONG,
+    async () => {
+      const story = textOf(await storyOf('known-deleted-value-lives-on', 'known'))
+      expect(story).toContain(
+        'broker-2 compacts away the tombstone at offset 9 of table-0, because delete.retention.ms (0.3 s) are over; so ' +
+          'does broker-3.\n' +
+          'broker-1 copies table-0 only after that, so it never gets offset 9, but keeps offset 5, an older record of ' +
+          'the same key.\n' +
+          'broker-1 becomes the leader of table-0 again, and clients read its log.',
+      )
+      expect(story).toContain('a power failure stops broker-1')
+      expect(story).not.toContain('offset 11')
+    },
+  )
 
-  it('tells of the transaction whose records were read although it was aborted', async () => {
+  it('tells of the transaction whose records were read although it was aborted', LONG, async () => {
     expect(textOf(await storyOf('kafka-13727-abort-marker-removed'))).toMatch(/writes an abort marker .* at offset 9/)
   })
 
@@ -66,7 +71,7 @@ describe('the story of a defect', () => {
     expect(text).toContain('client-1 bumps its epoch from 0 to 1 and resets its sequences for orders-0')
   })
 
-  it('tells of the new leader of a share-partition', async () => {
+  it('tells of the new leader of a share-partition', LONG, async () => {
     expect(textOf(await storyOf('kafka-19954-batch-from-its-beginning'))).toContain('leader of jobs-1 in epoch 1')
   })
 })

@@ -1,4 +1,5 @@
 /** Tests that the story of a monitor's finding has the decision that broke the rule, for defects with a known cause. */
+// @module-tag long
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { evidenceOf } from '../../../checkers/evidence/evidence.ts'

@@ -1,4 +1,5 @@
 /** Tests that the story of a script tells of the commit that went past a record without a row. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import { billing, rowOf, storedPlan, tracedRun } from '../own-workloads.ts'
 

@@ -1,4 +1,5 @@
 /** The bounds of a definition decide which conditions and probes count for the verdict of a trial. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import { CATALOGUE } from '../../../src/plan/conditions/catalogue.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'

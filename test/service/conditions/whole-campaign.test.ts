@@ -31,7 +31,7 @@ function severityOf({ invalid, unknown, crashes, conditions }: Awaited<ReturnTyp
 
 const check = () => true
 
-it('reports a risk if only the role of a topic could explain the records on an error path', async () => {
+it('reports a risk if only the role of a topic could explain the records on an error path', LONG, async () => {
   const { trials, valid, conditions } = await campaign('errorPath', { alerts: true })
   expect(valid).toBe(trials)
   expect(conditions!.risks[0]).toMatchObject({ unexplained: 1, require: expect.stringContaining("'topic alerts'") })

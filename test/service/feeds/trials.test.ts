@@ -85,7 +85,7 @@ const seeded = (SQL: string, rest: Partial<Case> = { postgres: { migrations: TAB
 const ENDS = "UPDATE trips SET state = 'ended' WHERE id = $1"
 
 describe('a feed', () => {
-  it('has keys, headers and tombstones, and outside hosts respond as defined', async () => {
+  it('has keys, headers and tombstones, and outside hosts respond as defined', LONG, async () => {
     const service: Case = {
       env: { WORK: 'envelope' },
       feed: { key: () => 'eur', value: () => null, headers: id => ({ id }) },

@@ -13,6 +13,7 @@ import { resolveReferences } from '../../../src/service/input/response-reference
 import { FIRST_ID } from '../../../src/service/side-effects.ts'
 import { storedParts } from '../../../workloads/user/input/store-input.ts'
 import { loadData, showData, storeData, toJson } from '../../../workloads/user/input/stored-data.ts'
+import { LONG } from '../../long.ts'
 import { event, planOf, wallet } from './wallet.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
 import { addSecret, forgetSecrets } from '../../../src/base/secrets/secrets.ts'
@@ -110,7 +111,7 @@ describe('entities', () => {
     .array(fc.constantFrom(step('pay'), step('note'), step('refund')))
     .map(rest => [step('open'), ...rest])
 
-  it.each([false, true])('keep their ids, key and order beside single records (exotic: %s)', exotic => {
+  it.each([false, true])('keep their ids, key and order beside single records (exotic: %s)', LONG, exotic => {
     const workload = wallet({ ...withSteps([step('open'), step('pay')]), ...withFeed({ value: event }), backlog: 5 })
     for (const seed of 'abcdefgh') {
       const { operations } = planOf(workload, seed, exotic)

@@ -21,7 +21,7 @@ import { SweepVariants } from '../../../src/campaign/subjects/process/variants/s
 import { variedBatches } from '../../../src/campaign/subjects/process/variants/varied-batches.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
-import { NIGHTLY } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 import { ORDERS } from './stockroom.ts'
 import { viewsOf } from '../../../src/plan/conditions/list-views.ts'
 
@@ -72,7 +72,7 @@ describe('the batches of a variant', () => {
     expect(ids[3]!.map(id => state.isAsked(id).next().done)).not.toContain(true)
   })
 
-  it('give each experiment its own small stock, also if the samples share a few rows', () => {
+  it('give each experiment its own small stock, also if the samples share a few rows', LONG, () => {
     const samples = { ...ORDERS.samples, ids: ['key', 'value.orderId'], shared: ['value.sku'] }
     const seed = { stock: [0, 1, 2].map(n => ({ sku: `LAMP-900000${n}`, available: 3000 })) }
     const { service, batches, skus } = inputOf('small-seeds', { feeds: [{ name: 'orders', samples }], seed })

@@ -1,6 +1,7 @@
 /** Tests what `delivery: 'at-least-once'` accepts, what it still reports, and when a finding suggests it. */
 import { expect, it } from 'vitest'
 import type { SinkDefinition } from '../../../src/service/definition/definition.ts'
+import { LONG } from '../../long.ts'
 import { keyValue, REGISTER } from '../api/services.ts'
 import { type Handler, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 import { EPOCH_MS } from '../../../src/base/time.ts'
@@ -64,6 +65,7 @@ it('at-least-once delivery is not suggested if another repeat in the topic has o
 
 it.each([true, false])(
   'at-least-once delivery treats copies alike with and without an id (with an id: %s)',
+  LONG,
   async hasId => {
     const handle: Handler = ({ id, n, fault }, world) => {
       if (world.claim('inbox', id) || fault === 'new time') world.memory[n] = world.random()

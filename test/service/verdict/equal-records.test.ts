@@ -1,6 +1,7 @@
 /**
  * Tests that a repeat does not hide a loss among equal rows, records or calls, if anything in the run tells them apart.
  */
+// @module-tag long
 import { expect, it } from 'vitest'
 import { checkedParts } from '../../../src/trial/users/sink-counts.ts'
 import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'

@@ -1,4 +1,5 @@
 /** Tests the state comparison of text that has a random part. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { type Delivery, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
 

@@ -1,4 +1,5 @@
 /** Tests that a timer's write does not count for the step during which it happens, and so hides no dropped step. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { stepWrites } from '../../../src/service/observation/step-writes.ts'
 import { compareRun } from '../../../src/service/verdict/compare-run.ts'

@@ -27,7 +27,7 @@ describe('a service that sends a version which the cluster does not serve', () =
     expect(notes.map(({ kind }) => kind)).toContain('version')
   })
 
-  it('is unknown if its check fails', async () => {
+  it('is unknown if its check fails', LONG, async () => {
     const { verdict, reason, reasonCode } = await resultWith(() => false)
     expect([verdict, reasonCode]).toEqual(['unknown', 'unsupported'])
     expect(reason).toMatch(/OffsetCommit v1.*--metadata zookeeper/)

@@ -2,6 +2,7 @@
  * Tests the whole verdict on generated services: a correct run is valid and a damaged one is invalid, apart from the
  * cases that `permittedReasons` lets be unknown.
  */
+// @module-tag long
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

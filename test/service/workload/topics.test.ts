@@ -3,8 +3,9 @@ import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
+import { LONG } from '../../long.ts'
 
-it('have segments that hold a batch, also where the plan has tiny ones', () => {
+it('have segments that hold a batch, also where the plan has tiny ones', LONG, () => {
   const service = defineService({
     name: 'copier',
     entry: '../programs/copier.cjs',

@@ -12,7 +12,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { defineWorkload } from '../../../workloads/user/define-workload.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { served } from '../../../workloads/served.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const statuses = ({ findings }: TrialResult, anomaly: string): readonly string[] => [
   ...new Set(findings.filter(one => one.anomaly === anomaly).map(({ status, known }) => known?.mend ?? status)),
@@ -46,8 +46,9 @@ const billing = (anomaly: string): Workload =>
     },
   })
 
-oneIn(2).each(['never-billed', 'missing-output'])(
+it.each(['never-billed', 'missing-output'])(
   "a user's loss beside a late commit fails, named %s",
+  LONG,
   async anomaly => {
     const { plan } = readPlanFile('test/trial/plans/crash-after-late-commit.trial.json')
     const result = await runAttributed(plan, billing(anomaly), {})

@@ -38,7 +38,7 @@ describe('a trial that fails only by a monitor', () => {
     ['it repeats an earlier failure', { mayShrink: async () => false }],
     ['only monitors check', { checkers: ['invariants'] }],
     ['the campaign is interrupted', { isInterrupted: () => true }],
-  ])('is not followed if %s', async (_, options) => {
+  ])('is not followed if %s', LONG, async (_, options) => {
     const { failure, followUps } = await checkPlan(UNHARMED, produceConsume, { ...FOLLOW, ...options })
     expect([failure?.finding.checker, failure?.followed, followUps]).toEqual(['candidate-completeness', undefined, 0])
   })

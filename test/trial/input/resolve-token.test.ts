@@ -16,7 +16,7 @@ import { drawn } from '../../plan/fixture.ts'
 
 const BAD = { status: 'bad', anomaly: 'unseen' } as never
 
-it('a token gives back the plan, which runs with the same digests', async () => {
+it('a token gives back the plan, which runs with the same digests', LONG, async () => {
   const plan = drawn(0, { operations: 20, faultRate: 'high', profile: 'safe' })
   const whole = withExplicitChoices(plan, runPlan(plan, produceConsume).choicesFired, 'drawn')
   const elements = elementsOf(whole)

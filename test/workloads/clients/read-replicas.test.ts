@@ -9,6 +9,7 @@ import { trialSeed } from '../../../src/plan/seed-random.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
+import { LONG } from '../../long.ts'
 
 describe('reading every replica', () => {
   it('reads the same from each broker', () => {
@@ -43,7 +44,7 @@ describe('reading every replica', () => {
     expect(followed.reduce((sum, { size }) => sum + size, 0)).toBe(2 * whole.size)
   })
 
-  it('shows a log that has diverged', () => {
+  it('shows a log that has diverged', LONG, () => {
     const { plan } = readPlanFile('test/corpus/kip-279-fast-failover.trial.json')
     const { history, findings } = runPlan(plan, produceConsume, { checkers: ['black-box'] })
     expect(findings.map(({ anomaly }) => anomaly)).toContain('inconsistent-offsets')

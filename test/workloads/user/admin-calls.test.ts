@@ -32,7 +32,7 @@ async function logOf(operator: (context: ScriptContext) => Promise<void>, seeds 
 }
 
 describe('admin calls', () => {
-  it('create topics and add partitions, whose records the check sees', async () => {
+  it('create topics and add partitions, whose records the check sees', LONG, async () => {
     let seen: unknown
     const log = await logOf(async context => {
       const admin = context.admin()

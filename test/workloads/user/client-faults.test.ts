@@ -9,7 +9,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import { reportFailure } from '../../../src/replay/run-store/report-failure.ts'
 import { runAttributed } from '../../../src/trial/attribution/attribute-findings.ts'
 import { shrinkWithConditions } from '../../../src/trial/shrink-conditions.ts'
-import { LONG } from '../../long.ts'
+import { LONG, oneIn } from '../../long.ts'
 import { drawnPlans } from '../../plan/fixture.ts'
 
 const WORDS = 'faults of clients'
@@ -69,7 +69,7 @@ const longFaultsOf = (plan: Plan): Fault[] =>
   plan.faults.filter(fault => namesClient(fault) && durationMsOf(fault) > sessionMsOf(plan))
 
 describe('plans', () => {
-  it.each([
+  oneIn(4).each([
     ['partition', ['clog', 'partition']],
     ['crash', ['pause']],
     ['clock', ['clock-step']],
@@ -82,7 +82,7 @@ describe('plans', () => {
     for (const { faults } of drawn) expect(new Set(faults.map(({ id }) => id)).size).toBe(faults.length)
   })
 
-  it('have at most one such fault at the low rate, and none to five at the high rate', () => {
+  it('have at most one such fault at the low rate, and none to five at the high rate', LONG, () => {
     const counts = (faultRate: 'low' | 'high'): number[] =>
       plans({ families: ['partition'], faultRate }).map(({ faults }) => faults.filter(namesClient).length)
     expect(Math.max(...counts('low'))).toBe(1)

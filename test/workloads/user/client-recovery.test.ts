@@ -88,7 +88,7 @@ it('waits for a circuit breaker as long as `recoveryMs` says', LONG, async () =>
   expect((await run(openFor(20_000))).findings).toMatchObject([{ anomaly: 'no-progress' }])
 })
 
-it('does not blame the faults for errors that also occur without them', async () => {
+it('does not blame the faults for errors that also occur without them', LONG, async () => {
   expect(await run(closed, { client: () => closed })).toMatchObject({ findings: [], code: 'nothing-checked' })
 })
 
@@ -99,7 +99,7 @@ it('adds no operations to a plan of an earlier release', async () => {
   expect([verdict, stats!['add']!.ok + stats!['add']!.info]).toEqual(['valid', 6])
 })
 
-it('does not pass a function that stays broken while another works', async () => {
+it('does not pass a function that stays broken while another works', LONG, async () => {
   const client: GeneratorDefinition['client'] =
     ({ incarnation }) =>
     async ({ f }) =>

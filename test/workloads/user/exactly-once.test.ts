@@ -14,6 +14,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import { withoutFaults } from '../../../src/trial/same-failure.ts'
 import { firstBad } from '../../../src/trial/trial-result.ts'
 import { checkPipeline } from '../../../workloads/user/scripts/check-pipeline.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 const checker: PipelineChecker = { name: 'exactly-once', input: 'orders', output: 'copies', id: 'value.id' }
 const base = {
@@ -77,7 +78,7 @@ const copier =
   }
 
 describe('the stop signal', () => {
-  it.each(['at its start', 'in a transaction', 'with a restart'] as const)(
+  oneIn(3).each(['at its start', 'in a transaction', 'with a restart'] as const)(
     'waits for a copier that fails %s',
     async failure => {
       const result = await run(copier(failure), {
@@ -88,7 +89,7 @@ describe('the stop signal', () => {
     },
   )
 
-  it.each(['auto-commit', 'transaction', 'none'])('comes after a close only with a commit: %s', async commit => {
+  oneIn(3).each(['auto-commit', 'transaction', 'none'])('comes after a close only with a commit: %s', async commit => {
     let isStopping: boolean | undefined
     await run(
       async context => {
@@ -118,14 +119,14 @@ describe('the checker of two topics', () => {
     expect((await run(copier('in a transaction'))).verdict).toBe('valid')
   })
 
-  it('names the record that an early commit has lost', async () => {
+  it('names the record that an early commit has lost', LONG, async () => {
     expect(firstBad(await run(copier('after an early commit')))).toMatchObject({
       anomaly: 'missing-output',
       records: [{ key: 'orders-0', offset: 0 }],
     })
   })
 
-  it('names that record by its id in every step of the story', async () => {
+  it('names that record by its id in every step of the story', LONG, async () => {
     const [plan, workload] = trialOf(copier('after an early commit'))
     const { story, inputs } = await traceRun({ plan, token: undefined }, workload)
     const names = story.flatMap(({ text }) => text.match(/record (?:at offset )?\d+/g) ?? [])

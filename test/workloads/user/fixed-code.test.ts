@@ -1,4 +1,5 @@
 /** A failure that was pinned while a client of the user's was wrong: what its token says once that client is fixed. */
+// @module-tag long
 import { generateKeySync } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -83,7 +84,7 @@ describe('a token of a client that was wrong', () => {
       await put(context, orders)
     })
     await expect(replayToken(token, { expect: 'valid', workloads: [workload], out })).rejects.toThrow(
-      /differ: look at test\/user\/fixed-code\.test\.ts:\d+/,
+      /differ: look at test\/workloads\/user\/fixed-code\.test\.ts:\d+/,
     )
   })
 })

@@ -9,7 +9,7 @@ import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { counterexampleOf } from '../../../src/replay/counterexample.ts'
 import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { invocationOf } from '../../../workloads/user/operations/generate.ts'
-import { LONG } from '../../long.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 const define = (more: Partial<GeneratorDefinition>) =>
   defineWorkload({
@@ -52,7 +52,7 @@ it('invokes each operation once despite a crash, and the final ones last on ever
   expect(own.slice(-6).map(({ f }) => f)).toEqual(Array(6).fill('read'))
 })
 
-it.each([
+oneIn(3).each([
   ['add', new OperationFailed('no'), 'fail', 'valid', undefined],
   ['add', new Error('timeout'), 'info', 'unknown', 'nothing-checked'],
   ['read', new Error('timeout'), 'info', 'unknown', 'final-read-incomplete'],
@@ -73,7 +73,7 @@ it.each([
 it.each([
   ['a mistake in the code', new SyntaxError('not JSON', { cause: new Error('empty') })],
   ['a failed assertion of Jest', Object.assign(new Error('expected 1'), { matcherResult: { pass: false } })],
-])('fails at %s in an operation', async (_, error) => {
+])('fails at %s in an operation', LONG, async (_, error) => {
   const { failure } = await run({ operations: [1, 1], finalOperations: [], client: () => () => Promise.reject(error) })
   expect(failure?.finding.anomaly).toBe('client-error')
 })
@@ -140,7 +140,7 @@ it('tells the generator its client, and counts the outcomes of each function', a
   })
 })
 
-it.each([
+oneIn(5).each([
   ['Map', { generator: fc.constant({ f: 'add', value: { prices: new Map([['a', 1]]) } }) }],
   ['RegExp', { finalOperations: [{ f: 'read', value: [/a/] }] }],
   [

@@ -68,7 +68,7 @@ describe("a finding of a user's check", () => {
     expect(await outcome(finding(), [])).toEqual(['invalid', 'bad null'])
   })
 
-  it('is permitted if Kafka has lost its record', async () => {
+  it('is permitted if Kafka has lost its record', LONG, async () => {
     expect(await outcome(finding([0, 1]), [LOSS])).toEqual(['valid', 'allowed read-stays'])
   })
 

@@ -12,7 +12,7 @@ import { loadConfig } from '../../../src/trial/input/load-config.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { inShell, trial, trialInNewProcess } from '../../cli/run-cli.ts'
 import { trialError } from '../../trial-error.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -95,7 +95,7 @@ describe('a config file', () => {
     )
   }
 
-  it('is refused when its parts are no parts of one', async () => {
+  it('is refused when its parts are no parts of one', LONG, async () => {
     expect(await refusal('five.ts', 'export default { workloads: 5 }')).toMatch(
       /^config: .*has workloads: 5; .*defineWorkload/,
     )
@@ -115,7 +115,7 @@ describe('a config file', () => {
     expect(await refusal('empty.ts', 'export default {}')).toBe('loaded')
   })
 
-  it('keeps the hint of what a definition does wrong, and the line', async () => {
+  it('keeps the hint of what a definition does wrong, and the line', LONG, async () => {
     const index = fileURLToPath(new URL('../../../dist/src/index.js', import.meta.url))
     const text = `import { defineWorkload } from '${index}'\n\nexport default { workloads: [\n  defineWorkload({ name: 'mine', topics: [{ name: 'a', partitions: -1 }], clients: { async a() {} } }),\n] }\n`
     expect(await refusal('partitions.ts', text)).toMatch(
@@ -181,7 +181,7 @@ describe("an error in the user's code", () => {
     await expect(run({ check })).rejects.toMatchObject({
       code: 'config',
       message: expect.stringMatching(
-        /^the check of workload 'mine' threw TypeError: no such row at test\/user\/mistakes\.test\.ts:\d+:\d+$/,
+        /^the check of workload 'mine' threw TypeError: no such row at test\/workloads\/user\/mistakes\.test\.ts:\d+:\d+$/,
       ),
     })
     await expect(run({ check: () => [{ title: 'no name' }] as never })).rejects.toThrow(
@@ -196,7 +196,7 @@ describe("an error in the user's code", () => {
     expect(summary.crash).toBeUndefined()
   })
 
-  oneIn(4).each<[string, () => unknown, RegExp]>([
+  it.each<[string, () => unknown, RegExp]>([
     ['a number', () => 5, /^the check of workload 'mine' returned 5, which is not a list of findings$/],
     ['a single finding', () => ({ anomaly: 'a' }), /returned \{"anomaly":"a"\}, which is not a list/],
     ['a promise of a number', async () => 5, /^the check of workload 'mine' returned 5/],
@@ -207,7 +207,7 @@ describe("an error in the user's code", () => {
       },
       /^the check of workload 'mine' yields more than 100000 findings$/,
     ],
-  ])('is named when the check returns %s', async (_, check, message) => {
+  ])('is named when the check returns %s', LONG, async (_, check, message) => {
     await expect(run({ check: check as never })).rejects.toMatchObject({ code: 'config', message })
   })
 
@@ -215,7 +215,7 @@ describe("an error in the user's code", () => {
     [
       'throws',
       fails,
-      /the value of workload 'mine' threw TypeError: no such row at test\/user\/mistakes\.test\.ts:\d+:\d+/,
+      /the value of workload 'mine' threw TypeError: no such row at test\/workloads\/user\/mistakes\.test\.ts:\d+:\d+/,
     ],
     ['is no text', id => id, /the value of workload 'mine' returned \d+ for send \d+, which is no text/],
     ['differs each time', () => String(Math.random()), /returned two texts for send \d+/],
@@ -247,7 +247,7 @@ describe("an error in the user's code", () => {
     expect([verdict, history.length > 0, history.some(({ f }) => f === 'changed')]).toEqual(['valid', true, false])
   })
 
-  it('names the script and the line when it is in a client', async () => {
+  it('names the script and the line when it is in a client', LONG, async () => {
     const { findings } = await run({
       clients: {
         async billing() {
@@ -260,7 +260,7 @@ describe("an error in the user's code", () => {
     expect(findings[0]).toMatchObject({
       anomaly: 'client-error',
       title: expect.stringMatching(
-        /^client-3 \(billing\) died of its own error: no such row \(test\/user\/mistakes\.test\.ts:\d+:\d+\)$/,
+        /^client-3 \(billing\) died of its own error: no such row \(test\/workloads\/user\/mistakes\.test\.ts:\d+:\d+\)$/,
       ),
     })
   })
@@ -283,7 +283,7 @@ describe("an error in the user's code", () => {
     const billing = async (context: ScriptContext): Promise<void> => void (await call(context))
     await expect(run({ clients: { billing } })).rejects.toThrow(message)
     await expect(run({ clients: { billing } })).rejects.toThrow(
-      /^client-3 \(billing\): .* \(test\/user\/mistakes\.test\.ts:\d+:\d+\)$/,
+      /^client-3 \(billing\): .* \(test\/workloads\/user\/mistakes\.test\.ts:\d+:\d+\)$/,
     )
   })
 

@@ -70,11 +70,15 @@ it('an error after a fault is no warning', async () => {
   expect([errors, stats!['write']!.info > 0]).toEqual([[], true])
 })
 
-it('a function that has worked and then only ends with info is unknown, but not one that ends with fail', async () => {
-  const isLate = (value: number): boolean => value > 6
-  expect(await run(register(throwIf(isLate)))).toMatchObject({ verdict: 'unknown', code: 'not-recovered' })
-  expect(await run(register(throwIf(isLate, new OperationFailed('full'))))).toMatchObject({ verdict: 'valid' })
-})
+it(
+  'a function that has worked and then only ends with info is unknown, but not one that ends with fail',
+  LONG,
+  async () => {
+    const isLate = (value: number): boolean => value > 6
+    expect(await run(register(throwIf(isLate)))).toMatchObject({ verdict: 'unknown', code: 'not-recovered' })
+    expect(await run(register(throwIf(isLate, new OperationFailed('full'))))).toMatchObject({ verdict: 'valid' })
+  },
+)
 
 it('a dequeue that throws until the next enqueue passes with a warning', async () => {
   const queue = register(() => {}, {

@@ -7,7 +7,7 @@ import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { LONG, NIGHTLY, oneIn } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 
 const IN = [{ topic: 'in', partition: 0 }]
 
@@ -118,10 +118,10 @@ const pod = (startsAfter: number, runsFor: number) => async (context: ScriptCont
   await consumer.shutDown()
 }
 
-oneIn(2).each([
+it.each([
   [1_000, true],
   [5_000, false],
-])('with a second pod after %i ms, a finding names the shared group.instance.id: %s', async (after, isNamed) => {
+])('with a second pod after %i ms, a finding names the shared group.instance.id: %s', LONG, async (after, isNamed) => {
   const { findings } = await run(
     defineWorkload({
       name: 'pods',

@@ -37,7 +37,7 @@ describe('a share consumer', () => {
     expect(await runTrials({ workload: queue(worker), ...crashes })).toMatchObject({ valid: 3, anomalies: {} })
   })
 
-  it('gets a released record again, and a rejected one never', async () => {
+  it('gets a released record again, and a rejected one never', LONG, async () => {
     const deliveries = new Map<number, number[]>()
     const worker: Client = async context => {
       const consumer = context.shareConsumer({ groupId: 'workers', shareAcknowledgementMode: 'explicit' })

@@ -13,6 +13,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { notesOf } from '../../../src/trial/users/notes.ts'
 import { replaceGlobals } from '../../../workloads/user/globals/replace-globals.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 // Test files share a process, in which an earlier one may have put the originals back.
 replaceGlobals(globalThis)
@@ -58,7 +59,7 @@ const lastWriteWins =
     }
   }
 
-it.each([
+oneIn(2).each([
   [
     'Date.now',
     lastWriteWins(
@@ -128,7 +129,7 @@ it.each<[string, Client]>([
       while (Date.now() > 0);
     },
   ],
-])('reports %s with its line', async (_, client) => {
+])('reports %s with its line', LONG, async (_, client) => {
   const result = await trialOf(client)
   expect(anomaliesOf(result)).toEqual(['client-error'])
   expect(JSON.stringify(findingsOf(result))).toMatch(HERE)

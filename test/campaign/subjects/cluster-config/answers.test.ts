@@ -32,7 +32,7 @@ const ACKS_1: DescribedCluster = { ...THREE_ZONES, producer: { acks: 1, enableId
 const all = (answer: string, classes = 3): string[][] => [Array.from({ length: classes }, () => answer)]
 
 describe('a single node', () => {
-  it.each([
+  oneIn(4).each([
     ['broker-power', LOSES_AND_STOPS],
     ['broker-disk', LOSES_AND_STOPS],
     ['maintenance-disk', 'not-tried not-tried'],
@@ -59,14 +59,14 @@ describe('a single node', () => {
     expect(await answersTo('rolling-restart', { ...ONE_NODE, servers })).toEqual(all(LOSES_AND_STOPS))
   })
 
-  it('loses an ephemeral disk in a power failure, whatever it has flushed', async () => {
+  it('loses an ephemeral disk in a power failure, whatever it has flushed', LONG, async () => {
     const cluster = { ...withSettings(ONE_NODE, { logFlushIntervalMessages: 1 }), servers: ephemeral(ONE_NODE.servers) }
     const [tried] = await trialsOf(cluster).of(['all-power'])
     expect(tried!.run!.plan.faults).toMatchObject([{ action: { kind: 'crash', emptiesDisk: true } }])
     expect([...tried!.answers.values()].map(inShort)).toEqual(all(LOSES_AND_STOPS)[0])
   })
 
-  it('has unknown answers only where a doubt applies', async () => {
+  it('has unknown answers only where a doubt applies', LONG, async () => {
     const answers = (doubt: object) =>
       answersTo('broker-killed', { ...ONE_NODE, doubts: [{ reason: 'why', ...doubt }] })
     expect(await answers({ topics: ['new-topic'] })).toEqual([['unknown unknown', STOPS, STOPS]])

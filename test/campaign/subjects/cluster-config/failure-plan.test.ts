@@ -11,6 +11,7 @@ import { brokersIn, classesOf } from '../../../../src/campaign/subjects/cluster-
 import { brokersOf } from '../../../../src/config/cluster.ts'
 import type { DescribedCluster } from '../../../../src/config/described-cluster.ts'
 import { planProblem } from '../../../../src/trial/input/plan-problems.ts'
+import { LONG } from '../../../long.ts'
 import {
   clusterOf,
   ephemeral,
@@ -62,7 +63,7 @@ describe('distinct failures', () => {
     expect(aims('rack-power', TWO_SITES)).toEqual([[1], [3]])
   })
 
-  it('reach the only broker of a topic, and the only pair that shares a partition', () => {
+  it('reach the only broker of a topic, and the only pair that shares a partition', LONG, () => {
     const cluster = { ...LARGE, topics: [spread('a'), placedTopic('single', [[17]]), placedTopic('pair', [[5, 24]])] }
     expect(aims('broker-disk', cluster).flat()).toContain(17)
     expect(aims('maintenance-disk', cluster).map(pair => pair.toSorted((a, b) => a - b))).toContainEqual([5, 24])

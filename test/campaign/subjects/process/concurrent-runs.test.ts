@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { ownUse } from '../../../../src/backend/processes/process-table.ts'
 import { divideExperiments } from '../../../../src/campaign/subjects/process/divide-experiments.ts'
 import { concurrentRuns } from '../../../../src/campaign/subjects/process/parallel-runs.ts'
+import { LONG } from '../../../long.ts'
 
 describe('the number of concurrent runs', () => {
   const use = { processorsPerRun: 0.4, processors: 2, bytesPerRun: 1e9, freeBytes: 30e9 }
@@ -29,7 +30,7 @@ describe('the number of concurrent runs', () => {
     expect(concurrentRuns(undefined, { kind: 'open', reachesServers: true }, use)).toBe(1)
   })
 
-  it.runIf(process.platform === 'linux')('counts the processor time of a process that has ended', () => {
+  it.runIf(process.platform === 'linux')('counts the processor time of a process that has ended', LONG, () => {
     const before = ownUse()!
     execFileSync(process.execPath, ['-e', 'while (process.cpuUsage().user < 150_000);'])
     expect(ownUse()!.processorMs - before.processorMs).toBeGreaterThan(100)

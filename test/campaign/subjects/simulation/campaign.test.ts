@@ -2,6 +2,7 @@
  * Tests campaigns with the compiled code. The base seed alone decides which trials run, not the number of workers or
  * shards. Two campaigns can share their worker threads, and each trial's verdict counts once.
  */
+// @module-tag long
 import { getEventListeners } from 'node:events'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { CampaignOptions } from '../../../../src/campaign/subjects/simulation/options.ts'

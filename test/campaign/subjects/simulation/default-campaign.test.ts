@@ -12,6 +12,7 @@ import { TRIALS_WITH_PROBES } from '../../../../src/campaign/subjects/simulation
 import type { CheckedRun } from '../../../../src/campaign/subjects/simulation/trial-context.ts'
 import { TrialStages } from '../../../../src/campaign/subjects/simulation/trial-stages.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
+import { LONG, oneIn } from '../../../long.ts'
 import { scheduledRuns } from '../../../service/variants/scheduled-runs.ts'
 
 const generate = { ...DEFAULT_GENERATE_OPTIONS, workload: 'orders' }
@@ -42,7 +43,7 @@ async function wholeSchedule(workload: Workload) {
   return scheduledRuns(workload, OPTIONS, second!.scheduleLength!)
 }
 
-it.each([1, 14])('has all probes and at least 100 trials with a generator and %i writes', async writes => {
+oneIn(2).each([1, 14])('has all probes and at least 100 trials with a generator and %i writes', async writes => {
   const trials = await wholeSchedule(serviceWith(writes, GENERATED))
   expect(trials.filter(({ entry }) => 'probes' in entry)).toHaveLength(TRIALS_WITH_PROBES)
   expect(trials.length).toBeGreaterThanOrEqual(100)
@@ -51,7 +52,7 @@ it.each([1, 14])('has all probes and at least 100 trials with a generator and %i
 it.each([
   [2, ['scale-up', 'scale-down']],
   [1, []],
-])('with %i instances has a trial for each of %j, which its seed repeats', async (instances, expected) => {
+])('with %i instances has a trial for each of %j, which its seed repeats', LONG, async (instances, expected) => {
   const workload = serviceWith(1, { ...FED, instances })
   const kinds: string[] = []
   for (const scheduled of (await wholeSchedule(workload)).filter(({ entry }) => 'includes' in entry)) {

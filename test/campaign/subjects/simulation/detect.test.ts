@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { detect, isFaultOfDefects } from '../../../../src/campaign/subjects/simulation/detect.ts'
 import { readPlanFile } from '../../../../src/trial/input/plan-file.ts'
-import { NIGHTLY } from '../../../long.ts'
+import { LONG, NIGHTLY } from '../../../long.ts'
 
 const CLIENTS = { checkers: ['black-box'], jobs: 1, timeMs: 0 } as const
 
@@ -24,7 +24,7 @@ it('counts the follow-ups by which monitors lead to a failure for clients', NIGH
   expect(unguided).toMatchObject({ trials: undefined, tried: drawn })
 })
 
-it('does not blame a defect for what happens without it as well', async () => {
+it('does not blame a defect for what happens without it as well', LONG, async () => {
   const { plan } = readPlanFile('test/corpus/kip-101-truncation-to-high-watermark.trial.json')
   expect(await isFaultOfDefects(plan, CLIENTS.checkers)).toBe(true)
   // A consumer without CRC checks reads damaged records in any case, with or without the defect.

@@ -12,6 +12,7 @@ import { columnsIn } from '../../../../src/cli/init/parsers/sql.ts'
 import { projectOf } from '../../../../src/cli/init/project.ts'
 import { assignmentsOf, conditionsOf } from '../../../../src/cli/init/records/sql.ts'
 import { Sources } from '../../../../src/cli/init/sources.ts'
+import { LONG } from '../../../long.ts'
 
 const programOf = (file: string, text: string) => new ProgramCode(projectOf({ [file]: text }), [file])
 
@@ -118,7 +119,7 @@ it('takes no string for a comment, and no comment for an import', () => {
   expect(['é.js', 'flow.js'].map(file => new Sources(project).importsOf(file))).toEqual([['c', 'd'], ['e']])
 })
 
-it.for(['java', 'kt', 'go', 'py', 'ts'])('ends on code in %s that is cut off anywhere', ending => {
+it.for(['java', 'kt', 'go', 'py', 'ts'])('ends on code in %s that is cut off anywhere', LONG, ending => {
   for (let end = 0; end < KOTLIN.length; end += 23)
     expect(settingsIn(programOf(`a.${ending}`, KOTLIN.slice(0, end))).length).toBeLessThan(2)
 })

@@ -1,4 +1,5 @@
 /** Tests share groups while a share coordinator is away. Its state partitions have one replica, so none takes over. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import { partitionForId } from '../../../../src/base/java-hash.ts'
 import { msToUs } from '../../../../src/base/time.ts'

@@ -19,12 +19,13 @@ import type {
   ShareGroupDescribeResponse,
   WriteShareGroupStateResponse,
 } from '../../../../src/kafka/protocol/generated/types.ts'
+import { LONG } from '../../../long.ts'
 import { ShareCluster, TOPIC } from '../../client/share/share-cluster.ts'
 import { Asker, GROUP, join, MEMBER } from './asker.ts'
 
 const SHARE_COORDINATOR = 2
 
-it('keeps, fences, sums up and deletes the state of a share-partition', () => {
+it('keeps, fences, sums up and deletes the state of a share-partition', LONG, () => {
   const cluster = new ShareCluster()
   cluster.run(function* (env) {
     const asker = new Asker(env)
@@ -74,7 +75,7 @@ it('keeps, fences, sums up and deletes the state of a share-partition', () => {
   })
 })
 
-it('takes from a member nothing about a record that another one holds', () => {
+it('takes from a member nothing about a record that another one holds', LONG, () => {
   const cluster = new ShareCluster()
   cluster.produce(2)
   cluster.run(function* (env) {
@@ -125,7 +126,7 @@ it('takes from a member nothing about a record that another one holds', () => {
   })
 })
 
-it('lets a member join, acquire, acknowledge and close, in sessions whose epochs count', () => {
+it('lets a member join, acquire, acknowledge and close, in sessions whose epochs count', LONG, () => {
   const cluster = new ShareCluster()
   cluster.produce(3)
   cluster.run(function* (env) {
@@ -249,7 +250,7 @@ function* readTwoAndLeave(
   yield* asker.ask(coordinator, ApiKey.ShareGroupHeartbeat, asked({ memberEpoch: -1 }))
 }
 
-it('tells, alters and deletes where a share group is, while it has no members', () => {
+it('tells, alters and deletes where a share group is, while it has no members', LONG, () => {
   const cluster = new ShareCluster()
   cluster.produce(5)
   cluster.run(function* (env) {
@@ -352,7 +353,7 @@ it('refuses a whole AlterShareGroupOffsets with a negative partition, and then t
   })
 })
 
-it('leaves no state behind of a share group that is deleted', () => {
+it('leaves no state behind of a share group that is deleted', LONG, () => {
   const cluster = new ShareCluster()
   cluster.produce(5)
   cluster.run(function* (env) {

@@ -8,6 +8,7 @@ import { rangeAssignor } from '../../../../src/kafka/client/assignors/range-assi
 import { roundRobinAssignor } from '../../../../src/kafka/client/assignors/round-robin-assignor.ts'
 import { stickyAssignor } from '../../../../src/kafka/client/assignors/sticky-assignor.ts'
 import { nameOf } from '../../../../src/kafka/client/topic-partition.ts'
+import { LONG } from '../../../long.ts'
 
 const member = (
   memberId: string,
@@ -161,45 +162,49 @@ describe('every assignor', () => {
     )
   })
 
-  it('cooperative sticky never gives what another member claims, and settles in a few rounds on one that is balanced', () => {
-    fc.assert(
-      fc.property(group, ({ counts, members }) => {
-        let current = members
-        for (let round = 0; round < 6; round++) {
-          const assignment = cooperativeStickyAssignor.assign(counts, current)
-          for (const { memberId } of current) {
-            const others = new Set(
-              current
-                .filter(other => other.memberId !== memberId)
-                .flatMap(({ ownedPartitions }) => ownedPartitions.map(nameOf)),
-            )
-            const own = new Set(current.find(each => each.memberId === memberId)!.ownedPartitions.map(nameOf))
-            expect(
-              assignment
-                .get(memberId)!
-                .map(nameOf)
-                .filter(name => others.has(name) && !own.has(name)),
-            ).toEqual([])
+  it(
+    'cooperative sticky never gives what another member claims, and settles in a few rounds on one that is balanced',
+    LONG,
+    () => {
+      fc.assert(
+        fc.property(group, ({ counts, members }) => {
+          let current = members
+          for (let round = 0; round < 6; round++) {
+            const assignment = cooperativeStickyAssignor.assign(counts, current)
+            for (const { memberId } of current) {
+              const others = new Set(
+                current
+                  .filter(other => other.memberId !== memberId)
+                  .flatMap(({ ownedPartitions }) => ownedPartitions.map(nameOf)),
+              )
+              const own = new Set(current.find(each => each.memberId === memberId)!.ownedPartitions.map(nameOf))
+              expect(
+                assignment
+                  .get(memberId)!
+                  .map(nameOf)
+                  .filter(name => others.has(name) && !own.has(name)),
+              ).toEqual([])
+            }
+            current = current.map(each => ({
+              ...each,
+              ownedPartitions: assignment.get(each.memberId)!,
+              generationId: 10 + round,
+            }))
           }
-          current = current.map(each => ({
-            ...each,
-            ownedPartitions: assignment.get(each.memberId)!,
-            generationId: 10 + round,
-          }))
-        }
-        expect(current.flatMap(({ ownedPartitions }) => ownedPartitions.map(nameOf)).toSorted()).toEqual(
-          wanted(counts, members).toSorted(),
-        )
-        for (const a of current) {
-          for (const b of current) {
-            const canMove = a.ownedPartitions.some(({ topic }) => b.topics.includes(topic))
-            if (canMove) expect(a.ownedPartitions.length).toBeLessThanOrEqual(b.ownedPartitions.length + 1)
+          expect(current.flatMap(({ ownedPartitions }) => ownedPartitions.map(nameOf)).toSorted()).toEqual(
+            wanted(counts, members).toSorted(),
+          )
+          for (const a of current) {
+            for (const b of current) {
+              const canMove = a.ownedPartitions.some(({ topic }) => b.topics.includes(topic))
+              if (canMove) expect(a.ownedPartitions.length).toBeLessThanOrEqual(b.ownedPartitions.length + 1)
+            }
           }
-        }
-      }),
-      { seed: 8, numRuns: 150 },
-    )
-  })
+        }),
+        { seed: 8, numRuns: 150 },
+      )
+    },
+  )
 })
 
 it('a list of assignors is cooperative only if all of them are', () => {

@@ -54,14 +54,14 @@ it('releases the records of the last poll when it closes in implicit mode', () =
   ])
 })
 
-it('returns a whole batch, although it exceeds max.poll.records', () => {
+it('returns a whole batch, although it exceeds max.poll.records', LONG, () => {
   const cluster = new ShareCluster()
   cluster.produce(3)
   const records = cluster.run(env => pollFor(env, cluster.consumer(env, { maxPollRecords: 2 }), 1))
   expect(offsets(records)).toEqual(['0x1', '1x1', '2x1'])
 })
 
-it('goes on fetching between two polls', () => {
+it('goes on fetching between two polls', LONG, () => {
   const cluster = new ShareCluster({ share: { groupShareRecordLockDurationMs: 30_000 } })
   const member = cluster.begin(function* (env) {
     const consumer = cluster.consumer(env)
@@ -92,7 +92,7 @@ it('sends acknowledgements with the next poll, although more records are buffere
   ])
 })
 
-it('acquires from one broker at a time with record_limit', () => {
+it('acquires from one broker at a time with record_limit', LONG, () => {
   const cluster = new ShareCluster({ partitions: 3, share: { groupShareRecordLockDurationMs: 30_000 } })
   for (const partition of [0, 1, 2]) cluster.produce(1, {}, partition)
   const acquired = () =>
@@ -156,7 +156,7 @@ it('gives back what is released, and archives what is rejected or was delivered 
   expect(seen).toEqual(['0x1', '1x1', '2x1', '1x2', '1x3'])
 })
 
-it('frees what a member holds when its lock runs out, and refuses what it says after that', () => {
+it('frees what a member holds when its lock runs out, and refuses what it says after that', LONG, () => {
   const cluster = new ShareCluster()
   cluster.produce(2)
   const outcomes: AcknowledgeOutcome[] = []
@@ -208,7 +208,7 @@ it('keeps what was acknowledged when the leader of the partition dies', () => {
 it.each([
   [[], ['2x1', '3x1']],
   [['KAFKA-19954'], ['0x1', '1x1', '2x1', '3x1']],
-] as const)('begins in the middle of a batch after a failover, unless %j', (defects, expected) => {
+] as const)('begins in the middle of a batch after a failover, unless %j', LONG, (defects, expected) => {
   const cluster = new ShareCluster({ defects })
   cluster.produce(4)
   cluster.run(function* (env) {
@@ -232,7 +232,7 @@ it.each([
   expect(left).toEqual(expected)
 })
 
-it('frees at once what a member holds that closes or is gone', () => {
+it('frees at once what a member holds that closes or is gone', LONG, () => {
   const cluster = new ShareCluster({ share: { groupShareRecordLockDurationMs: 30_000 } })
   cluster.produce(2)
   const take = (close: boolean) =>
@@ -250,27 +250,31 @@ it('frees at once what a member holds that closes or is gone', () => {
   expect(cluster.marks('share-lock-expired')).toBe(0)
 })
 
-it('throttles a member above its quota: it gets nothing of what was acquired for it until the locks run out (KIP-219)', () => {
-  const cluster = new ShareCluster()
-  cluster.run(function* (env) {
-    yield* new Admin(env, { ...DEFAULT_ADMIN_CONFIG, bootstrapServers: ['broker-1'] }).alterClientQuotas([
-      { entity: { 'client-id': null }, values: { consumer_byte_rate: 25 } },
-    ])
-    yield* env.sleep(msToUs(500)).wait()
-  })
-  cluster.produce(1)
-  const member = cluster.begin(function* (env) {
-    const consumer = cluster.consumer(env)
-    const records = [
-      ...(yield* pollFor(env, consumer, 1)),
-      ...(yield* pollFor(env, consumer, 1)),
-      ...(yield* pollFor(env, consumer, 1)),
-    ]
-    yield* consumer.shutDown(1_000)
-    return offsets(records)
-  })
-  cluster.sleep(2_000)
-  cluster.produce(1)
-  expect(cluster.join(member)).toEqual(['0x1', '1x3'])
-  expect(cluster.marks('fetch-throttled')).toBeGreaterThan(1)
-})
+it(
+  'throttles a member above its quota: it gets nothing of what was acquired for it until the locks run out (KIP-219)',
+  LONG,
+  () => {
+    const cluster = new ShareCluster()
+    cluster.run(function* (env) {
+      yield* new Admin(env, { ...DEFAULT_ADMIN_CONFIG, bootstrapServers: ['broker-1'] }).alterClientQuotas([
+        { entity: { 'client-id': null }, values: { consumer_byte_rate: 25 } },
+      ])
+      yield* env.sleep(msToUs(500)).wait()
+    })
+    cluster.produce(1)
+    const member = cluster.begin(function* (env) {
+      const consumer = cluster.consumer(env)
+      const records = [
+        ...(yield* pollFor(env, consumer, 1)),
+        ...(yield* pollFor(env, consumer, 1)),
+        ...(yield* pollFor(env, consumer, 1)),
+      ]
+      yield* consumer.shutDown(1_000)
+      return offsets(records)
+    })
+    cluster.sleep(2_000)
+    cluster.produce(1)
+    expect(cluster.join(member)).toEqual(['0x1', '1x3'])
+    expect(cluster.marks('fetch-throttled')).toBeGreaterThan(1)
+  },
+)

@@ -4,6 +4,7 @@
  * coordinator has the committed state, and a client that retries reaches the same outcomes as without the crash. Tests
  * a crash at every request, not at random requests.
  */
+// @module-tag long
 import { describe, expect } from 'vitest'
 import type { ProducerIdAndEpoch } from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts'
 import type { TransactionFields } from '../../../../src/kafka/coordinator/transaction/transaction-metadata.ts'

@@ -35,7 +35,7 @@ describe.each(COMPRESSION_TYPES.map((type, codec) => ({ type, codec })))('$type'
     )
   })
 
-  it('holds more than one block', () => {
+  it('holds more than one block', LONG, () => {
     const bytes = Uint8Array.from({ length: 200_000 }, (_, i) => (i * i) >>> 5)
     expect(hex(expand(codec, compress(type, bytes))) === hex(bytes)).toBe(true)
     const zeros = new Uint8Array(300_000)
@@ -159,7 +159,7 @@ describe('the framings', () => {
 })
 
 describe('zstd', () => {
-  it('works on where its file is loaded a second time, as by a config file that imports the source', async () => {
+  it('works on where its file is loaded a second time, as by a config file that imports the source', LONG, async () => {
     const bytes = text('to and fro, '.repeat(40))
     const small = compress('zstd', bytes)
     const again = '../../../../src/kafka/protocol/compression/zstd.ts?again'

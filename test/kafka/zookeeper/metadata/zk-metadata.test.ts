@@ -13,6 +13,7 @@ import { placeReplicas } from '../../../../src/kafka/zookeeper/metadata/replica-
 import { ZkConfigManager } from '../../../../src/kafka/zookeeper/metadata/zk-config-manager.ts'
 import { ZooKeeperClient } from '../../../../src/kafka/zookeeper/metadata/zookeeper-client.ts'
 import { openSession } from '../../../../src/kafka/zookeeper/ensemble/client/open-session.ts'
+import { LONG } from '../../../long.ts'
 import { create, Ensemble, SETTINGS } from '../ensemble/ensemble.ts'
 
 const ORDERS = { type: 'topics', name: 'orders' } as const
@@ -165,7 +166,7 @@ describe.each([false, true])('unconditional-znode-write (fixed: %s)', isFixed =>
     expect(ensemble.all('zk-update-overwritten')).toMatchObject(isFixed ? [] : [{ path: '/config/topics/orders' }])
   })
 
-  it('partitions are added to an assignment that has changed', () => {
+  it('partitions are added to an assignment that has changed', LONG, () => {
     const [ensemble, one, two] = start({ fix })
     one.run(one.admin.createTopic('orders', new Map(), [[1]]))
     const read = () => (one.run(one.zk.getTopicAssignments(['orders'])) as Map<string, never>).get('orders')!
@@ -176,7 +177,7 @@ describe.each([false, true])('unconditional-znode-write (fixed: %s)', isFixed =>
     expect(ensemble.all('zk-update-overwritten')).toHaveLength(isFixed ? 0 : 1)
   })
 
-  it('a creation loses the race for the name', () => {
+  it('a creation loses the race for the name', LONG, () => {
     const [ensemble, one, two] = start({ fix })
     one.run(one.admin.createTopic('orders', new Map([['a', 'winner']]), [[1]]))
     const refusal = two.run(two.admin.createTopic('orders', new Map([['a', 'loser']]), [[2]]))

@@ -1,4 +1,5 @@
 /** Tests plans in which a coordinator stays away, and the marks that count such absences. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import { Coverage } from '../../../../src/trial/coverage/coverage.ts'
 import { drawnPlans } from '../../fixture.ts'

@@ -40,7 +40,7 @@ describe('an overdue request', () => {
     expect(OF_TRANSACTIONS.some(key => keys.has(key))).toBe(true)
   })
 
-  it('is none without partitions', () => {
+  it('is none without partitions', LONG, () => {
     for (const { swarm } of drawnPlans(60, { families: ['crash', 'network'] })) expect(swarm).not.toContain(OVERDUE)
   })
 })

@@ -1,4 +1,5 @@
 /** Preludes in which roles change hands quickly: which plans have them, what they reach, and what they find. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import type { GenerateOptions } from '../../../../src/plan/generate-options.ts'
 import type { Plan } from '../../../../src/plan/plan.ts'

@@ -24,12 +24,12 @@ it('default plans have each situation, and the cached controller', LONG, () => {
   }
 })
 
-it('plans without crashes have none', () => {
+it('plans without crashes have none', LONG, () => {
   const plans = drawnPlans(40, { families: ['partition', 'network', 'disk'] })
   expect(plans.flatMap(({ swarm }) => swarm).filter(word => SITUATIONS.includes(word))).toEqual([])
 })
 
-it('the phase with faults keeps the length that a user asks for', () => {
+it('the phase with faults keeps the length that a user asks for', LONG, () => {
   expect(new Set(drawnPlans(40, { chaosMs: 3_000 }).map(({ timing }) => timing.chaosUs))).toEqual(new Set([3_000_000]))
 })
 

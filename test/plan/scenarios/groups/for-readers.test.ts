@@ -5,7 +5,7 @@ import type { Plan } from '../../../../src/plan/plan.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 import { drawn, drawnPlans } from '../../fixture.ts'
-import { variants } from '../../../long.ts'
+import { LONG, variants } from '../../../long.ts'
 
 const MAX_PLANS = 1_000
 const MAX_TRIALS = 20
@@ -36,7 +36,7 @@ variants.each<[DefectId, string, RegExp, string]>([
   expect.fail(`no trial shows ${anomaly}`)
 })
 
-it('plans without crashes have none of these faults', () => {
+it('plans without crashes have none of these faults', LONG, () => {
   const words = drawnPlans(60, { families: ['disk', 'partition'] }).flatMap(({ swarm }) => swarm)
   expect(words.filter(word => /watched|sleeps|a member that|a failover after/.test(word))).toEqual([])
 })

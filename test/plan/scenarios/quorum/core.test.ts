@@ -23,7 +23,7 @@ describe('a controller lost permanently', () => {
     }
   })
 
-  it('is no partition where there are none', () => {
+  it('is no partition where there are none', LONG, () => {
     for (const { faults } of drawnPlans(60, { families: ['crash', 'membership'] }))
       expect(faults.some(isLasting)).toBe(false)
   })

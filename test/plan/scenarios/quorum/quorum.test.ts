@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.ts'
+import { LONG } from '../../../long.ts'
 import { drawnPlans } from '../../fixture.ts'
 
 const plans = drawnPlans(60)
@@ -35,7 +36,7 @@ describe('the quorum of a plan', () => {
     }
   })
 
-  it('leaves the rest as it is, whether voters may change or not', () => {
+  it('leaves the rest as it is, whether voters may change or not', LONG, () => {
     const families = DEFAULT_GENERATE_OPTIONS.families.filter(family => family !== 'membership')
     const fixed = drawnPlans(60, { families })
     expect(fixed.some(({ faults }) => faults.some(({ action }) => isMembership(action.kind)))).toBe(false)

@@ -28,7 +28,7 @@ describe('a broker that leaves permanently', () => {
     }
   })
 
-  it('does not where nobody crashes', () => {
+  it('does not where nobody crashes', LONG, () => {
     for (const { swarm } of drawnPlans(120, { families: ['partition', 'network', 'disk'] }))
       expect(swarm).not.toContain(WORDS)
   })

@@ -51,7 +51,7 @@ describe('words of a former incarnation', () => {
     expect(compared).toBeGreaterThan(20)
   })
 
-  it('are none where disks are safe', () => {
+  it('are none where disks are safe', LONG, () => {
     for (const { swarm } of drawnPlans(60, { families: ['crash', 'partition', 'network'] }))
       expect(swarm).not.toContain(WORDS)
   })

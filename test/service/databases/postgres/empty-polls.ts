@@ -1,6 +1,7 @@
 /** Tests that a client cannot tell whether its polls are answered from memory. `server.test.ts` runs them. */
 import { describe, expect, it, vi } from 'vitest'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
+import { LONG } from '../../../long.ts'
 import { runWithDatabase } from './world.ts'
 
 export const POLLED = `
@@ -38,7 +39,7 @@ export function describeEmptyPolls(database: () => PostgresDatabase): void {
   const run = async (source: string, skipsEmptyPolls = true): Promise<string> =>
     (await runWithDatabase(database(), `${CLIENTS}\n${source}`, { skipsEmptyPolls })).lines.join()
 
-  describe('a repeated query that finds nothing', () => {
+  describe('a repeated query that finds nothing', LONG, () => {
     it.each([
       [ALL, true, 6],
       ["{ text: 'select * from letters where n = any($1) order by abs(n)', values: [[1]] }", true, 6],

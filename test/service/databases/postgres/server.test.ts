@@ -4,6 +4,7 @@
  */
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
+import { LONG } from '../../../long.ts'
 import { createDatabase, Sessions } from './sessions.ts'
 import { describeEmptyPolls, POLLED } from './empty-polls.ts'
 import { describeSingleStatements, TICKETS } from './single-statements.ts'
@@ -53,7 +54,7 @@ describe('node-postgres', () => {
     expect(lines).toEqual(['[{"balance":90}]', '[{"balance":100}]', '23505'])
   })
 
-  it('uses more connections than the database has processes', async () => {
+  it('uses more connections than the database has processes', LONG, async () => {
     const { lines } = await runWithDatabase(
       database,
       `
@@ -65,7 +66,7 @@ describe('node-postgres', () => {
     expect(lines).toEqual([JSON.stringify(Array.from({ length: 10 }, (_, index) => `app-${index}`))])
   })
 
-  it('learns of a deadlock after a second', async () => {
+  it('learns of a deadlock after a second', LONG, async () => {
     const { lines } = await runWithDatabase(
       database,
       `
@@ -162,7 +163,7 @@ describe('a commit', () => {
   })
 })
 
-it('shows checks the time at the end of the trial', async () => {
+it('shows checks the time at the end of the trial', LONG, async () => {
   const { lines } = await runWithDatabase(
     database,
     `await sleep(5000); await pool.query('select 1'); print(Date.now())`,
@@ -181,7 +182,7 @@ it('lists the tables again when a function has changed their definitions', () =>
   expect(keyOfTickets()).toBeUndefined()
 })
 
-it('runs the same way each time', async () => {
+it('runs the same way each time', LONG, async () => {
   const source = `
     await Promise.all([1, 2, 1, 2, 1].map(async id => {
       await pool.query('update accounts set balance = balance + floor(random() * 10) where id = $1', [id])

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import type { Observation } from '../../../../src/simulator/api/observation.ts'
+import { LONG } from '../../../long.ts'
 import { runWithDatabase, type WorldOptions } from './world.ts'
 
 export const TICKETS = `
@@ -35,7 +36,7 @@ export function describeSingleStatements(database: () => PostgresDatabase): void
       .query(`select n from ${table} order by n`)
       .map(({ n }) => n)
 
-  describe('two statements at once', () => {
+  describe('two statements at once', LONG, () => {
     it.each([
       ['a simple query', NEXT],
       ['the extended protocol', { text: `${NEXT} where $1`, values: [true] }],
@@ -80,7 +81,7 @@ export function describeSingleStatements(database: () => PostgresDatabase): void
     })
   })
 
-  describe('a statement that waits for the disk', () => {
+  describe('a statement that waits for the disk', LONG, () => {
     it('is in no transaction block, and ends with the status idle', async () => {
       const lines = await run(`
         const statuses = new Set()

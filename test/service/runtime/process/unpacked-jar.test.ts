@@ -62,7 +62,7 @@ async function startOnce(folder: string, java: string, FAILS: string, speedsUpSt
   )
 }
 
-it.skipIf(process.platform === 'win32')('runs the command unchanged unless starts may be sped up', async () => {
+it.skipIf(process.platform === 'win32')('runs the command unchanged unless starts may be sped up', LONG, async () => {
   const folder = project(TOOL)
   // With this file the JDK could use a class archive, whose options would come before `-jar`.
   for (const name of ['bin', 'lib/server']) mkdirSync(join(folder, name), { recursive: true })

@@ -79,7 +79,7 @@ describe('the trials of the search that learns', () => {
     expect(shards.flatMap(({ ran }) => ran)).toEqual(whole.ran)
   })
 
-  it('are the same after an interruption that has left gaps', async () => {
+  it('are the same after an interruption that has left gaps', LONG, async () => {
     const hasEnded = ({ index }: CampaignJob): boolean => index < 205 || index === 211
     const earlier = whole.ran.filter(hasEnded).map(job => ({ ...summaryOf(job, 'valid'), isFailed: false }))
     const resumed = await search({ earlier, jobs: 3 })
@@ -106,7 +106,7 @@ describe('the trials of the search that learns', () => {
     expect((await search({ verdict: 'invalid', trials: 100 })).ran.filter(isVaried)).toEqual([])
   })
 
-  it('begin with the corpus of an earlier campaign, and run each of its plans once', async () => {
+  it('begin with the corpus of an earlier campaign, and run each of its plans once', LONG, async () => {
     expect(whole.corpus.length).toBeGreaterThan(30)
     expect(whole.corpus.filter(({ workload }) => workload !== 'rich')).toEqual([])
     const { ran } = await search({ baseSeed: 'later', corpus: whole.corpus })

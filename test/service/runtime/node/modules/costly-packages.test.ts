@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { LONG } from '../../../../long.ts'
 import { byNode, Host, project } from './project.ts'
 
 const BSON = createRequire(import.meta.url).resolve('bson')
@@ -20,7 +21,7 @@ it.each([
   expect(await host.run(join(folder, 'main.js'))).toEqual(['loaded', 'required', 'a b'])
 })
 
-it('allocates the buffer of bson once, and no bytes of one incarnation reach the next', async () => {
+it('allocates the buffer of bson once, and no bytes of one incarnation reach the next', LONG, async () => {
   const serialize = `require(${JSON.stringify(BSON)}).serialize`
   const folder = project({
     'first.js': `print(${serialize}({ text: 'x'.repeat(1000) }).length)`,

@@ -1,4 +1,5 @@
 /** SQLite on a simulated machine: what survives which failure, and where time and randomness come from. */
+// @module-tag long
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
