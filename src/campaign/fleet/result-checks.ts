@@ -49,7 +49,7 @@ const isSinkCoverage = isShaped({
 
 const isStaleness = isShaped({ reads: isCount, staleReads: isCount, maxStaleUs: isNumber })
 
-const isPlaceCounts = isShaped({
+const isSinkCounts = isShaped({
   api: isOptional(
     isShaped({ consistency: isTexts, calls: isCount, succeeded: isCounts, staleness: isOptional(isStaleness) }),
   ),
@@ -133,7 +133,7 @@ const COUNTS = {
   anomalies: isCounts,
   allowedOfUsers: isOptional(isCounts),
   code: isOptional(isCodeCounts),
-  sideEffects: isOptional(isPlaceCounts),
+  sideEffects: isOptional(isSinkCounts),
   notes: isOptional(isListOf(isNote)),
   damage: isOptional(isListOf(isDamage)),
 }

@@ -16,8 +16,8 @@ import type { Finding } from '../../../checkers/contract.ts'
 const idOf = (finding: UserFinding): number | undefined => serviceEvidence(finding).id
 
 /**
- * Returns a function that finds the breach, such as a lost or duplicated record, behind a finding of the default check.
- * The finding names an id, and the recorded traffic shows at which offsets that id has been.
+ * Returns a function that finds the breach, such as a lost or duplicated record, that has caused a finding of the
+ * default check. The finding names an id, and the recorded traffic shows at which offsets that id has been.
  */
 export function breachFinder(
   { records }: ServiceTraffic,

@@ -144,4 +144,5 @@ export interface ServiceComparison {
   readonly variantRejection?: string
 }
 
+/** Passes the comparison to the verdict, which cannot await the reference runs that it needs. */
 export const COMPARISON = optionalKey<ServiceComparison>('service-comparison')

@@ -28,6 +28,7 @@ import { coded, type UnknownVerdict } from '../../../checkers/verdict.ts'
 import { overtakingVerdict } from './exceptions/overtaking-verdict.ts'
 import type { Mutable } from '../../base/mutable.ts'
 
+/** Holds the result of the default check. service-verdict.ts adds the other checks, and decides the verdict. */
 export interface DefaultVerdict {
   readonly findings: readonly UserFinding[]
   /** Repeats that a sink accepts. They may still show that the service commits the wrong offsets. */

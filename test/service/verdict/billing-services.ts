@@ -8,9 +8,11 @@ import { type Delivery, type Handler, type Model, requestOf, upTo } from './mode
 export const SIX = upTo(6)
 export const faultAtRecord2 = (fault: string): readonly Delivery[] => SIX.map(n => (n === 2 ? [n, fault] : n))
 export const [DROP, DOWN, TWICE] = [faultAtRecord2('drop'), faultAtRecord2('down'), [...SIX, 2]]
+/** Record 2 comes a second time, and meets a fault then. */
 export const CHANGED: readonly Delivery[] = [...SIX, [2, 'down']]
 
 export const bills: Handler = ({ id }, world) => world.put('bills', { id })
+/** Returns the service `bills`, with these changes to what is observed about step 2. */
 export const billing = (step: Partial<ObservedStep>): Model => ({ handle: bills, step: n => n === 2 && step })
 /** Marks each record as seen and bills it. After a fault, it does this instead of the bill. */
 export const billsOrElse =
@@ -37,6 +39,7 @@ export const registering = (from = 0, body = 'billing', url = REGISTRY): Model =
     bills(one, world)
   },
 })
+/** Bills each record at most once. */
 export const claims: Handler = ({ id }, world) => world.claim('bills', id)
 
 const flush: NonNullable<Model['end']> = world => {

@@ -1,7 +1,7 @@
 /**
  * Measures the damage of a trial: harm that is no violation by itself, such as dead letters, allowed losses and allowed
- * duplicates. A step is an input record or request. More than the usual amount is reported as a risk. More than the
- * `limits` of the definition is a failure.
+ * duplicates. More than the usual amount is reported as a risk, and more than the `limits` of the definition is a
+ * failure. A step is an input record or request.
  */
 import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../../checkers/exceptions.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
@@ -23,6 +23,7 @@ import { compareState } from '../state/compare-state.ts'
 import { stoppedCommitsInRealTime } from '../progress/stopped-commits.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 
+/** Gives the amount of one kind of damage, with a sentence about it. */
 export interface Damage extends AllowedDamage {
   /** The key of `limits` that restricts this kind of damage. */
   readonly limit: keyof DamageLimits

@@ -55,6 +55,7 @@ function categoryOfMissingResult(step: CheckedStep, checked: CheckedRun): Catego
   return entries.find(([, applies]) => applies(step, checked))?.[0] ?? 'unexcused'
 }
 
+/** Returns the exception that accepts the repeat, or `unexcused`. */
 export function categoryOfRepeat(
   { sink, isAllowed, isCopy }: RepeatedEffect,
   { definition, run }: CheckedRun,

@@ -28,6 +28,7 @@ export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readon
   return [{ kind: 'sink', amount: lost.length, text }]
 }
 
+/** Returns the warnings of the default check. */
 export function sinkWarnings(checked: CheckedRun, comparison: ServiceComparison): readonly Note[] {
   const { state } = comparison
   return checked.sinks.areDeclared

@@ -37,6 +37,7 @@ interface Correction {
   readonly mayBeDropped?: Steps
 }
 
+/** Returns the exceptions, corrected for the filtered steps and for the feeds whose ids are in no result. */
 export async function confirmExceptions(
   exceptions: IdExceptions,
   references: TrialReferences,
@@ -136,6 +137,7 @@ class ExceptionChecks {
     const effect = await controls.effectOf(equalSteps)
     const inOrder = this.references.order.flatMap(({ id }) => equalSteps.filter(step => step.id === id))
     const dropped = inOrder.filter(step => during(step).length === 0)
+    // This is returned if the runs below prove that the steps without a write have no effect, while the others have.
     const correction = { dropped, handled: equalSteps.filter(one => !dropped.includes(one)) }
     if (effect.state === 'different' && dropped.length > 0) {
       // A timer may write the step's result later. Both runs lack the later steps, which the service might drop

@@ -66,11 +66,23 @@ export async function findIdExceptions(
   exceptions = withoutOversizedSteps(await withBatchedTopics(exceptions, references, baseline, sinks), trial)
   if (!sinks.areDeclared && trial.realTime)
     exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
-  const checked = () => checkIds(trial, { baseline, exceptions }, sinks)
-  exceptions = { ...exceptions, ...(await findIgnoredSteps(checked(), references, sinks)) }
+  const checked = checkIds(trial, { baseline, exceptions }, sinks)
+  exceptions = { ...exceptions, ...(await findIgnoredSteps(checked, references, sinks)) }
   exceptions = await confirmExceptions(exceptions, references, baseline, sinks, definition)
-  const stillLacking = checked().filter(lacksResult)
-  // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
+  return withLateWork(exceptions, references, baseline, sinks)
+}
+
+/**
+ * Adds the steps that get their results, or become dead letters, if the trial waits longer. The relay of an outbox, or
+ * a worker that waits for a lease to expire, may only be late.
+ */
+async function withLateWork(
+  exceptions: IdExceptions,
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  const stillLacking = checkIds(references.trial, { baseline, exceptions }, sinks).filter(lacksResult)
   const longer = stillLacking.length === 0 ? undefined : await references.longer()
   if (longer === undefined) return exceptions
   const afterWaiting = new Map(checkIds(longer, { baseline, exceptions }, sinks).map(step => [step.id, step]))
@@ -87,8 +99,8 @@ export async function findIdExceptions(
     if (step?.outcome !== 'dead-lettered') return []
     return [[id, { sink: step.deadLetters[0]!, isMention: isOnlyMentioned(step, sinks) }] as const]
   })
-  exceptions = { ...exceptions, late: Object.fromEntries(late) }
-  return deadLetters.length === 0 ? exceptions : { ...exceptions, lateDeadLetters: Object.fromEntries(deadLetters) }
+  const withLate = { ...exceptions, late: Object.fromEntries(late) }
+  return deadLetters.length === 0 ? withLate : { ...withLate, lateDeadLetters: Object.fromEntries(deadLetters) }
 }
 
 /**

@@ -1,12 +1,11 @@
 /**
  * Finds the steps (input records) that have lost a result by overtaking an earlier step of their entity, such as an
- * order. Kafka permits that between partitions. Runs without faults prove it: in the order of each entity, in the other
- * order, and without those steps.
+ * order. Kafka permits that between partitions. Three runs without faults prove that the order is the cause.
  *
  * For example, a member and their device come from two topics, and the trial's row of that member lacks the device.
  * 1. `inOrder` sends the member first, and has the device. So the entity is a suspect.
  * 2. `reordered` sends the device first, and lacks it too. So the order explains the loss, and no fault is needed.
- * 3. `withoutEarly` omits the device. An equal row shows that a write of the device, if any, was overwritten.
+ * 3. `withoutOvertaking` omits the device. An equal row shows that a write of the device, if any, was overwritten.
  */
 import { isSameSink } from '../../../base/sink-name.ts'
 import { entityOrder, queuesOf } from '../../baseline/commit-order.ts'
@@ -22,7 +21,7 @@ import { rowsOf, changedValues } from '../state/row-differences.ts'
 import { SinkComparer } from '../state/sink-comparer.ts'
 import { isFailedRun, type TrialReferences } from '../trial-references.ts'
 import { idsIn } from '../../side-effects.ts'
-import { defined } from '../../../base/assert.ts'
+import { defined, invariant } from '../../../base/assert.ts'
 
 /** Describes an entity whose steps the service may have handled in another order than they were sent. */
 interface RacingEntity {
@@ -33,7 +32,10 @@ interface RacingEntity {
 
 const isLost = ({ outcome }: CheckedStep): boolean => outcome === 'lost'
 
-/** @param steps the checked steps, with all other exceptions already applied */
+/**
+ * Returns the steps that need no result because of the order, and for each overtaking step the one that it overtook.
+ * @param steps the checked steps, with all other exceptions already applied
+ */
 export async function findOvertaking(
   steps: readonly CheckedStep[],
   references: TrialReferences,
@@ -43,7 +45,7 @@ export async function findOvertaking(
   const racing = trial.isStuck ? [] : racingEntities(steps, references)
   if (racing.length === 0) return {}
 
-  // Step 1: an entity is a suspect if its results differ from those of a run in the order in which it was sent.
+  // Run 1: an entity is a suspect if its results differ from those of a run in the order in which it was sent.
   const order = entityOrder(selection.effective, trial.writes)
   const [baseline, inOrder] = [await runs.baseline(), await references.quick(order)]
   const comparer = new SinkComparer(sinks, trial, baseline)
@@ -52,8 +54,8 @@ export async function findOvertaking(
   const trialDifferences = differencesIn(trial)
   const suspects = racing.filter(entity => entity.steps.some(isLost) || trialDifferences(entity).length > 0)
   if (suspects.length === 0 || isFailedRun(inOrder)) return {}
-  // Step 2: send the suspects in the other order. That run is patient, because a service may keep an early step until
-  // the other one arrives, or retry it later.
+  // Run 2: send the suspects in the other order. It waits as long as the baseline does, because a service may keep an
+  // early step until the other one arrives, or retry it later.
   const reordered = await references.serial('patient', withReordered(order, suspects))
   if (isFailedRun(reordered)) return {}
   const [sinksInOrder, sinksReordered] = [changedSinksIn(inOrder, sinks), changedSinksIn(reordered, sinks)]
@@ -61,7 +63,7 @@ export async function findOvertaking(
   const reorderedDifferences = differencesIn(reordered)
   const ignored: Record<number, 'overtaking' | 'racing-steps'> = {}
   const overtaken: Record<number, number> = {}
-  // A service that compares versions correctly ignores a step that comes after a newer one.
+  // A service that compares versions is right to ignore a step that arrives after a newer one, so that is no loss.
   for (const { steps: entitySteps, reordered: otherOrder } of suspects)
     for (const [index, step] of entitySteps.entries()) {
       const isSkipped =
@@ -75,10 +77,10 @@ export async function findOvertaking(
       )
         ignored[step.id] = 'racing-steps'
     }
-  // Step 3: for the entities that also differ in the other order, find out which step has lost its result.
+  // Run 3: for the entities that also differ in the other order, find out which step has lost its result.
   const overtaking = suspects.filter(entity => reorderedDifferences(entity).length > 0).flatMap(overtakingPairsIn)
-  const withoutOvertaking = order.filter(({ id }) => !overtaking.some(({ step }) => step.id === id))
-  const withoutEarly = differencesIn(overtaking.length === 0 ? inOrder : await references.quick(withoutOvertaking))
+  const otherSteps = order.filter(({ id }) => !overtaking.some(({ step }) => step.id === id))
+  const withoutOvertaking = differencesIn(overtaking.length === 0 ? inOrder : await references.quick(otherSteps))
   const finalDifferences =
     overtaking.length === 0 ? trialDifferences : differencesIn((await references.longer()) ?? trial)
   const located = [inOrder, reordered].map(run => new Map(locateSteps(run, sinks).map(step => [step.id, step])))
@@ -91,7 +93,7 @@ export async function findOvertaking(
         count(entitySteps.flatMap(sinksReordered)) < count(entitySteps.flatMap(sinksInOrder))
       // A join writes its result at whichever step comes last, so the entity as a whole must have fewer writes too.
       const isUnwritten = hasFewer([step]) && hasFewer(entity.steps) && !step.results.has(sink)
-      const isOverwritten = withoutEarly(entity).some(one => one.values.some(value => values.includes(value)))
+      const isOverwritten = withoutOvertaking(entity).some(one => one.values.some(value => values.includes(value)))
       const staysWrong = count(sinksInOrder(step)) > 0 && finalDifferences(entity).some(one => one.sink === sink)
       return staysWrong && (isUnwritten || (isOverwritten && count(sinksReordered(earlier)) > 0))
     }
@@ -129,6 +131,7 @@ function racingEntities(all: readonly CheckedStep[], { trial, selection }: Trial
     if (first.entity === undefined && !steps.some(isLost)) return []
     const reordered: CheckedStep[] = []
     for (const step of steps) reordered.splice(reordered.findLastIndex(one => !mayOvertake(step, one)) + 1, 0, step)
+    invariant(new Set(reordered).size === steps.length, 'the other order has each step of the entity once')
     return reordered.some((step, index) => step !== steps[index]) ? { steps, reordered } : []
   })
 }

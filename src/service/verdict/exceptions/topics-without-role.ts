@@ -61,6 +61,7 @@ export function topicsWithoutRole(definition: ResolvedService, run: RunObservati
   return [...new Set([...topics, ...ofStepsWithoutId])]
 }
 
+/** Returns why the trial is unknown, with the entry of `sinks` that would give the first such topic its role. */
 export function whyRoleIsNeeded({ steps, baseline, sinks }: CheckedRun): string | undefined {
   const [topic] = baseline.topicsWithoutRole ?? []
   if (topic === undefined) return undefined

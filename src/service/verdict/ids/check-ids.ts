@@ -1,6 +1,6 @@
 /**
- * The id check: looks for the id of each step (input record or request) in the sinks of a trial, and decides which
- * steps were lost and which were handled more than once.
+ * Makes the id check: it looks for the id of each step (input record or request) in the sinks of a trial, and decides
+ * which steps were lost and which were handled more than once.
  *
  * For example, in the baseline every order has one row in `bills` and one call to the bank.
  * 1. Order 7 has both once. It is `handled`.
@@ -34,6 +34,7 @@ export interface RepeatedEffect {
   readonly isCopy?: true
 }
 
+/** Adds the result of the id check to a step whose side effects have been looked up. */
 export interface CheckedStep extends LocatedStep {
   /**
    * A `lost` step lacks all its results, or those in `missed`. A `pending` step lacks them too, but a run on a real
@@ -50,6 +51,7 @@ export interface CheckedStep extends LocatedStep {
   readonly exception: StepException | undefined
 }
 
+/** Whether the step lacks a result that nothing has explained so far. */
 export const lacksResult = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
 
 const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'

@@ -8,6 +8,7 @@ import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 import { invariant } from '../../../base/assert.ts'
 
 const MAX_LISTED = 4
+/** Names the anomaly for a record that lay before the offset at which a group without a committed offset started. */
 export const SKIPPED_BY_NEW_GROUP = 'skipped-by-new-group'
 
 const describeRecord = ({ topic, partition, offset }: LoggedInput): string =>
@@ -74,6 +75,7 @@ export function overtakingRecord(step: ObservedStep, earlier: ObservedStep): Ser
   }
 }
 
+/** Reports a malformed record that the service dead-letters without faults, but has lost in this trial. */
 export function lostDeadLetter(step: ObservedStep, sink: string): ServiceFinding<'never-handled'> {
   return {
     anomaly: 'never-handled',

@@ -43,6 +43,7 @@ export function checkPositions(
   return { damage, explain: findingExplainer(run) }
 }
 
+/** Collects from a finished trial what the checks of this folder need. */
 export function consumerRunOf(
   { feeds }: Definition,
   { history, facts: { conditions }, outside }: RunToCheck,

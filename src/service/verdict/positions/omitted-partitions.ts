@@ -27,6 +27,7 @@ const HANDLER_RETURN_US = msToUs(1_000)
 /** A process that has fetched for this long after a record is idle. That is longer than the usual commit intervals. */
 const IDLE_US = msToUs(20_000)
 
+/** Returns the records that one process has read of one partition, and should have committed. */
 export function omittedRecords(run: ConsumerRun, reading: Reading): UnexplainedRecords | undefined {
   const { reader, partition, group } = reading
   if (!hasSingleGroup(reading)) return undefined

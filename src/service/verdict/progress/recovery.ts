@@ -48,6 +48,7 @@ export interface Attempt {
   readonly refusal: string | undefined
 }
 
+/** Holds the result of the recovery check. */
 export interface RecoveryVerdict {
   readonly findings: readonly ServiceFinding<'no-progress'>[]
   /** The Kafka traffic of the run that has shown the finding. */

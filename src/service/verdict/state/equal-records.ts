@@ -2,8 +2,8 @@
  * Finds a loss that a repeat hides. Output records, rows and calls that hold no id of an input, and are equal in the
  * compared columns, can only be compared by their number. A repeat of one then makes up for the loss of another.
  *
- * For example, three orders each cause an equal record, and a trial loses one and repeats another. Any of these shows
- * it:
+ * For example, three orders each cause an equal record, and a trial loses one and repeats another. Each of these shows
+ * it.
  * 1. Two records have the same generated event id, and an outbox holds a third id that was never sent.
  * 2. The records are rows, and one order's transaction has written two of them.
  * 3. No record was sent after the service got the last order (missing-sends.ts).

@@ -10,6 +10,7 @@ import type { RepeatedRecords } from '../acceptance/record-copies.ts'
 
 type Rows = readonly StateRow[]
 
+/** Describes one differing row. Output records and calls are compared as rows too, with their fields as cells. */
 export interface RowDifference {
   readonly kind: StateEvidence['difference']
   /** For an unexpected row: another row of the same record, if there is one. */

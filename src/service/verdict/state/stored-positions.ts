@@ -1,7 +1,7 @@
 /**
- * Keeps stored offsets and partition numbers from failing the state comparison, where a trial has its input records at
- * other offsets or partitions than a plain reference run. A further run with moved records shows which columns hold
- * these.
+ * Handles a service that stores the offsets or partitions of its input. A trial may have its input records at other
+ * offsets or partitions than a plain reference run, which must not fail the state comparison. A further run with moved
+ * records shows which columns hold these numbers.
  *
  * - After a record that the reference run leaves out, such as a dead letter, the later ones have lower offsets. A
  *   service that stores offsets therefore gets reference runs with a gap there, and all its values stay compared.
