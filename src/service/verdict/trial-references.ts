@@ -62,17 +62,26 @@ export function selectSteps(
 /** The guess is reversed for at most this many optional steps, one at a time, because each costs a reference run. */
 const MAX_FLIPPED_STEPS = 4
 
+/** Returns the first optional steps for which the guess, whether they have had an effect, may be wrong. */
+export function uncertainSteps({ optional, effective, possible }: StepSelection, trial: RunObservation) {
+  // If every write names its step, a step without a write has had no effect.
+  const isAttributed = areWritesAttributed(trial)
+  const uncertain = possible.filter(step => optional.has(step.id) && (effective.includes(step) || !isAttributed))
+  return uncertain.slice(0, MAX_FLIPPED_STEPS)
+}
+
+/** Removes `step` from `steps`, or adds it if it is not among them. */
+export function withOppositeGuess({ possible }: StepSelection, steps: readonly CheckedStep[], step: CheckedStep) {
+  const included = new Set(steps)
+  return possible.filter(one => included.has(one) !== (one === step))
+}
+
 /**
  * Returns further selections to try: with the optional steps whose transactions have written one of the differing
  * sinks, with all optional steps, with none, and with the opposite guess for a single step.
  */
-export function otherSelections(
-  { optional, effective, possible }: StepSelection,
-  trial: RunObservation,
-  differing: readonly string[],
-) {
-  // If every write names its step, a step without a write has had no effect.
-  const isAttributed = areWritesAttributed(trial)
+export function otherSelections(selection: StepSelection, trial: RunObservation, differing: readonly string[]) {
+  const { optional, effective, possible } = selection
   const bySink = differing.flatMap(sink => {
     const writers = new Set(
       trial.writes.flatMap(one => (one.hasChanged && isSameSink(one.sink, sink) ? idsOf(one) : [])),
@@ -80,11 +89,7 @@ export function otherSelections(
     const steps = effective.filter(({ id }) => !optional.has(id) || writers.has(id))
     return steps.some(({ id }) => optional.has(id)) ? [steps] : []
   })
-  const included = new Set(effective)
-  const uncertain = possible.filter(step => optional.has(step.id) && (included.has(step) || !isAttributed))
-  const withOneFlipped = uncertain
-    .slice(0, MAX_FLIPPED_STEPS)
-    .map(one => possible.filter(step => included.has(step) !== (step === one)))
+  const withOneFlipped = uncertainSteps(selection, trial).map(step => withOppositeGuess(selection, effective, step))
   const all = [...bySink, possible, possible.filter(({ id }) => !optional.has(id)), ...withOneFlipped]
   return all.filter(({ length }) => length !== effective.length)
 }

@@ -23,6 +23,7 @@ import { writersOf } from './state-evidence.ts'
 import { isFailedRun, otherSelections, type TrialReferences } from '../trial-references.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { learnPositions, withTrialOffsets } from './stored-positions.ts'
+import { combineGuesses } from './combine-guesses.ts'
 import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
 import { isPerProcessCall } from './process-calls.ts'
 
@@ -157,6 +158,10 @@ class StateComparison implements ComparedState {
     for (const steps of otherSelections(selection, trial, [...suspects.keys()]))
       if (this.suspects().size > 0)
         this.withOtherSteps.add(await this.references.quick(commitOrder(steps, trial.writes)))
+    for (const sink of this.suspects().keys()) {
+      const run = await combineGuesses(this.references, this.expected, one => this.differencesFrom(one, sink).length)
+      if (run !== undefined) this.withOtherSteps.add(run)
+    }
   }
 
   private async tryBatches(suspects: Suspects): Promise<void> {

@@ -1,0 +1,29 @@
+/** A dead-lettered record may have changed some sinks and not others, and the writes do not always show which. */
+import { expect, it } from 'vitest'
+import { type Delivery, type Model, outcomeOf, upTo } from './model-service.ts'
+
+/** Charges each record, and then enters its amount in a ledger, where no id shows which record has written the row. */
+const LEDGER: Model = {
+  strict: true,
+  sinks: { 'topic failed': { role: 'dead-letter' } },
+  handle({ id, n, fault }, world) {
+    world.put('charges', { key: id })
+    if (fault !== 'fails before the entry') world.put('ledger', { amount: fault === 'wrong amount' ? 7 : 10 + n })
+    if (fault?.startsWith('fails')) world.send('failed', { id })
+  },
+}
+
+const [BEFORE, AFTER] = ['fails before the entry', 'fails after the entry']
+const DEAD_LETTERS = { 2: BEFORE, 5: AFTER, 8: BEFORE, 9: AFTER }
+
+const withFaults = (faults: Readonly<Record<number, string>>): readonly Delivery[] =>
+  upTo(12).map(n => (faults[n] === undefined ? n : [n, faults[n]]))
+
+it('a trial is valid if two of four dead letters lack their row in a table without ids', async () => {
+  expect(await outcomeOf(LEDGER, withFaults(DEAD_LETTERS))).toBe('valid')
+})
+
+it('a wrong row of another record does not pass among such dead letters', async () => {
+  const faults = { ...DEAD_LETTERS, 10: 'wrong amount' }
+  expect(await outcomeOf(LEDGER, withFaults(faults))).not.toBe('valid')
+})
