@@ -187,7 +187,7 @@ export const bank: Workload = {
     const ledger = new Ledger()
     const seen = new Set<string>()
     const result = yield* drainTopics(context, plainName, 'read_committed', record => {
-      const place = `${record.partition}@${record.offset}`
+      const place = `${record.topic}-${record.partition}@${record.offset}`
       // `drainTopics` may begin again, and then reads records a second time.
       if (!seen.has(place)) ledger.take(record)
       seen.add(place)

@@ -19,6 +19,7 @@ export function groupMechanisms(cluster: ClusterObservations): Detectors {
     staticMembers(known, cluster),
     commitsAndAssignments(known, registrations),
     laggingCoordinators(known, cluster),
+    offlineCoordinators(),
   )
 }
 
@@ -105,6 +106,28 @@ function laggingCoordinators(known: GroupPreconditions, cluster: ClusterObservat
         text:
           `responds from ${keyOf(event)} only up to its high watermark, although it has loaded offset ` +
           `${event.loadedOffset}, too: what its predecessor acknowledged last is missing from the response`,
+      }),
+    ),
+  }
+}
+
+/**
+ * A transaction coordinator whose log is offline goes on until the controller has chosen its successor. It cannot
+ * complete a decided transaction, and then takes the producer's next EndTxn for that of a fenced one.
+ */
+function offlineCoordinators(): Detectors {
+  /** By host: the partitions that have gone offline in its current process. */
+  const offline = new Map<string, readonly string[]>()
+  return {
+    'replica-offline': (event, node) => void offline.set(node, [...(offline.get(node) ?? []), keyOf(event)]),
+    'process-stopped': (_event, node) => void offline.delete(node),
+    'coordinator-read': onlyIf(
+      (event, node) => event.topic === '__transaction_state' && offline.get(node)?.includes(keyOf(event)) === true,
+      event => ({
+        issue: 'deposed-coordinator-answers',
+        keys: [keyOf(event)],
+        affectsCoordinator: true,
+        text: `rejects a producer as coordinator of ${keyOf(event)}, although its log directory has failed,`,
       }),
     ),
   }

@@ -180,6 +180,11 @@ export interface ServerConfig {
   readonly controllerRegistration?: boolean
   /** Brokers time their heartbeats as before KAFKA-19294. Only in plans of the released version; absent: false. */
   readonly backsOffHeartbeats?: boolean
+  /**
+   * Whether a heartbeat times out in the controller's queue, and a read fails at a damaged batch length, as they always
+   * do in Kafka. Absent: false, because these errors would change how older plans run.
+   */
+  readonly exactErrors?: boolean
   readonly eligibleLeaderReplicasEnable: boolean
   // clients outside the simulation
   /** auto.create.topics.enable; absent: false, unlike in Kafka. */

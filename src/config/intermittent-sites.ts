@@ -3,8 +3,9 @@
  * is a random choice (src/simulator/kernel/forced-choices.ts), so shrinking removes the needless ones and the story
  * shows the rest.
  *
- * A site may do only what real Kafka can do on a slow machine or with other settings. The waits of requests may end
- * early. Sessions, elections, ISR lag and transactions never time out early, because guarantees depend on their length.
+ * A site may do only what real Kafka can do on a slow or faulty machine, or with other settings. The waits of requests
+ * may end early. Sessions, elections, ISR lag and transactions never time out early, because guarantees depend on their
+ * length.
  */
 interface IntermittentSiteDetails {
   readonly describes: string
@@ -76,6 +77,10 @@ export const INTERMITTENT_SITES = {
   'slow-flush': {
     describes: 'the background flush of a finished segment is late, so that a crash or a truncation may come first',
     action: (ms, topic) => `delays the flush of a finished segment of ${topic} by ${ms} ms`,
+  },
+  'controller-exception': {
+    describes: 'an operation of the controller throws, so that it returns UNKNOWN_SERVER_ERROR and resigns',
+    action: (_, api) => `throws an exception while it handles ${api}`,
   },
 } as const satisfies Readonly<Record<string, IntermittentSiteDetails>>
 

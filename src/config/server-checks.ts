@@ -145,6 +145,7 @@ const OPTIONAL = optional({
   zookeeper: isShaped(optional(ZOOKEEPER_CHECKS)),
   controllerRegistration: isFlag,
   backsOffHeartbeats: isFlag,
+  exactErrors: isFlag,
   autoCreateTopicsEnable: isFlag,
   exactResponses: isFlag,
   connectionsMaxIdleMs: isPositive,

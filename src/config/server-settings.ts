@@ -113,6 +113,7 @@ const WITHOUT_NAME: ReadonlySet<string> = new Set<Field>([
   'metadataVersionSupported',
   'controllerRegistration',
   'backsOffHeartbeats',
+  'exactErrors',
   'exactResponses',
   'connectionsMaxIdleMs',
   'consumerFetchMaxWaitMs',

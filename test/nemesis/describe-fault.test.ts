@@ -108,6 +108,10 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
     { kind: 'bit-flip', target: HOST, covered: false, pick: 0, durationUs },
   ],
   [
+    'a bit flips on the disk of broker-2 in the length of a batch; the disk is replaced after 0.25 s',
+    { kind: 'bit-flip', target: HOST, covered: false, inLength: true, pick: 0, durationUs },
+  ],
+  [
     'a batch on the disk of broker-2 is overwritten by another one; the disk is replaced after 0.25 s',
     { kind: 'misdirected-write', target: HOST, pick: 0, durationUs },
   ],

@@ -164,7 +164,7 @@ export function problemsOf(plan: Plan): string[] {
     if (operation.f === 'transact') {
       for (const { topic, partition } of operation.sends)
         expect(
-          partition >= 0 && partition < partitions.get(topic)!,
+          partition >= 0 && partition < Math.max(partitions.get(topic)!, added.get(topic) ?? 0),
           `${where} names partition ${partition} of ${topic}`,
         )
       return

@@ -175,6 +175,8 @@ describe('what the user fixes', () => {
           // Coincidences and bad requests come on top, except at the low rate.
           .filter(({ swarm }) => faultRate === 'low' || !swarm.some(word => /^(coincidences|bad requests)$/.test(word)))
           .filter(({ swarm }) => !swarm.includes('an administrator'))
+          // So do the causes of errors between servers.
+          .filter(({ cluster }) => faultRate === 'low' || cluster.server.exactErrors !== true)
           // Nor do stalls, interrupted restarts and the faults around them.
           .filter(
             ({ faults }) =>

@@ -332,11 +332,15 @@ const issues = [
     mechanism:
       'A group coordinator responds to OffsetFetch from memory, without checking that it still leads its partition. ' +
       'If it does not know its successor yet, the response lacks commits that the successor has acknowledged. A ' +
-      'transaction coordinator rejects producers in the same way.',
+      'transaction coordinator rejects producers in the same way, also after its log directory has failed.',
     notes: '`requireStable` does not help if nothing is pending.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupCoordinatorService.java',
     methods: ['GroupCoordinatorService#fetchOffsets', 'TransactionCoordinator'],
-    plans: ['known-deposed-coordinator-answers', 'known-deposed-coordinator-refuses'],
+    plans: [
+      'known-deposed-coordinator-answers',
+      'known-deposed-coordinator-refuses',
+      'known-offline-coordinator-refuses',
+    ],
     upstream: {
       status: 'not-found',
       searched: 'zombie group coordinator, network partition, OffsetFetch',

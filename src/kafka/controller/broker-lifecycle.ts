@@ -178,6 +178,19 @@ export function processHeartbeat(
 }
 
 /**
+ * A heartbeat that has timed out in the queue has extended the session, and still tells how far the broker has read. It
+ * neither unfences the broker nor shuts it down (ReplicationControlManager#processExpiredBrokerHeartbeat).
+ */
+export function processExpiredHeartbeat(
+  state: ControllerState,
+  { heartbeats }: ControllerContext,
+  { brokerId, brokerEpoch, currentMetadataOffset }: BrokerHeartbeatRequest,
+): void {
+  const broker = state.image.brokers.get(brokerId)
+  if (broker?.brokerEpoch === brokerEpoch) heartbeats.touch(brokerId, broker.fenced, currentMetadataOffset)
+}
+
+/**
  * Fences at most one broker with an expired session, so that the next call sees the effects. Returns true when there
  * may be more.
  */

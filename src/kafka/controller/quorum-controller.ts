@@ -15,6 +15,7 @@
  *            | UnexpectedError            |
  *   active   | this node loses leadership | standby: pending operations fail with NOT_CONTROLLER, uncommitted state
  *            |                            | is dropped
+ *   any      | deadline of an operation   | REQUEST_TIMED_OUT, as soon as the current event has ended
  *
  * All events, from the log and from requests, go through one queue and run one at a time. Only `contact` does not wait.
  *
@@ -24,7 +25,7 @@
 import { invariant } from '../../base/assert.ts'
 import { Future, Signal } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
-import { msToUs } from '../../base/time.ts'
+import { type Micros, msToUs } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import { bootstrapRecords, METADATA_VERSION_FEATURE } from '../metadata/features.ts'
@@ -78,6 +79,19 @@ export interface QuorumControllerOptions {
 
 export type ControllerOperation<R> = (state: ControllerState, context: ControllerContext) => Decision<R>
 
+/** Limits the wait of an operation in the queue (KafkaEventQueue#appendWithDeadline). */
+export interface Deadline {
+  readonly at: Micros
+  /** Runs instead of the operation, if this controller is active. It writes no records. */
+  readonly expired: (state: ControllerState, context: ControllerContext) => void
+}
+
+interface Queued {
+  readonly event: () => void
+  readonly cause: number
+  readonly expiresAt?: Micros | undefined
+}
+
 /** The default of `chargePartitions`: no quota. For a client with a quota, `startController` replaces it. */
 const UNLIMITED = (): void => {}
 
@@ -97,7 +111,7 @@ export class QuorumController {
   /** Includes only committed records. */
   private committed = new ControllerState()
   private claim: Claim | undefined = undefined
-  private readonly queue: { readonly event: () => void; readonly cause: number }[] = []
+  private readonly queue: Queued[] = []
   private readonly wake = new Signal()
 
   constructor(env: Env, options: QuorumControllerOptions) {
@@ -125,9 +139,13 @@ export class QuorumController {
    * operation, or with NOT_CONTROLLER when this node is not the active controller. If it loses that role in the
    * meantime, the records may or may not be committed.
    */
-  submit<R>(operation: ControllerOperation<R>): Future<R> {
+  submit<R>(operation: ControllerOperation<R>, deadline?: Deadline): Future<R> {
     const future = new Future<R>()
-    this.enqueue(() => this.perform(operation, future))
+    this.enqueue(() => {
+      if (deadline === undefined || this.env.now() < deadline.at) return this.perform(operation, future)
+      if (this.claim !== undefined) deadline.expired(this.claim.state, this.contextOf(this.claim))
+      future.fail(new ApiError(ErrorCode.REQUEST_TIMED_OUT))
+    }, deadline?.at)
     return future
   }
 
@@ -143,15 +161,19 @@ export class QuorumController {
   private *run(): Task<void> {
     for (;;) {
       while (this.queue.length === 0) yield* this.wake.wait()
-      yield* this.env.pause('controller-event')
-      const { event, cause } = this.queue.shift()!
+      if (this.firstExpired() === -1) yield* this.env.pause('controller-event')
+      const { event, cause } = this.queue.splice(Math.max(0, this.firstExpired()), 1)[0]!
       this.env.cause = cause
       event()
     }
   }
 
-  private enqueue(event: () => void): void {
-    this.queue.push({ event, cause: this.env.cause })
+  private firstExpired(): number {
+    return this.queue.findIndex(({ expiresAt }) => expiresAt !== undefined && expiresAt <= this.env.now())
+  }
+
+  private enqueue(event: () => void, expiresAt?: Micros): void {
+    this.queue.push({ event, cause: this.env.cause, expiresAt })
     this.wake.notifyAll()
   }
 

@@ -3,13 +3,14 @@
  * ControllerApis). The raft client handles raft's own APIs. Every voter answers ApiVersions and DescribeCluster. For
  * all other APIs a standby controller returns NOT_CONTROLLER.
  */
-import type { Millis } from '../../base/time.ts'
+import { type Millis, msToUs } from '../../base/time.ts'
 import { CONTROLLER_PORT, controllersOf } from '../../config/cluster.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../config/cluster.ts'
 import type { Env } from '../../simulator/api/env.ts'
+import { isForced } from '../../simulator/api/force.ts'
 import { describeControllers } from '../metadata/describe-cluster.ts'
 import { ApiError } from '../protocol/api-error.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
+import { ApiKey, apiName } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { BrokerHeartbeatRequest } from '../protocol/generated/types.ts'
 import { ConnectionQuotas } from '../quota/connection-quotas.ts'
@@ -18,13 +19,15 @@ import { SnapshotGenerator } from '../raft/snapshot-generator.ts'
 import { LISTENER_NAME } from '../raft/voter-set.ts'
 import { RpcServer } from '../rpc/rpc-server.ts'
 import type { AnyRequest, RpcRequest } from '../rpc/rpc-server.ts'
+import { processExpiredHeartbeat } from './broker-lifecycle.ts'
 import { CONTROLLER_APIS, controllerApiVersions, saysNotController } from './controller-apis.ts'
 import { ControllerChannel } from './controller-channel.ts'
 import { decodeEnvelope, encodeEnvelopeResponse } from './envelope.ts'
 import type { EnvelopedRequest } from './envelope.ts'
 import { MutationQuotas } from '../quota/mutation-quotas.ts'
-import { QuorumController } from './quorum-controller.ts'
+import { type Deadline, QuorumController } from './quorum-controller.ts'
 import { RegistrationSender } from './registration-sender.ts'
+import { UnexpectedError } from './unexpected-error.ts'
 
 /** How long a registration request looks for the active controller before it fails. */
 const REGISTRATION_TIMEOUT_MS = 5_000
@@ -56,7 +59,7 @@ export function startController(
         : controllersOf(cluster).map(({ nodeId }) => nodeId),
     published: image => registration?.metadataChanged(image),
   })
-  const apis: ControllerApis = { controller, clusterId, server, raft, quotas: new MutationQuotas(env, server) }
+  const apis: ControllerApis = { env, controller, clusterId, server, raft, quotas: new MutationQuotas(env, server) }
   new RpcServer(
     env,
     CONTROLLER_PORT,
@@ -81,6 +84,7 @@ function registrationSender(env: Env, server: ServerConfig, spec: ServerSpec, lo
 }
 
 interface ControllerApis {
+  readonly env: Env
   readonly controller: QuorumController
   readonly clusterId: string
   readonly server: ServerConfig
@@ -139,30 +143,33 @@ function serveEnvelope(apis: ControllerApis, request: RpcRequest<'Envelope'>): v
   })
 }
 
+/** The requests at which the buggify site `controller-exception` acts. */
+const MAY_THROW: readonly number[] = [ApiKey.AlterPartition, ApiKey.BrokerHeartbeat]
+
 /**
  * Responds to a request, at once or when its records are committed. Returns false for an API that controllers do not
  * serve.
  */
 function handleRequest(
-  { controller, quotas, server }: ControllerApis,
+  apis: ControllerApis,
   { apiKey, apiVersion, clientId, body }: Omit<EnvelopedRequest, 'correlationId'>,
   respond: (response: object, throttleTimeMs: Millis) => void,
 ): boolean {
   const api = CONTROLLER_APIS.get(apiKey)
   if (api === undefined) return false
-  if (apiKey === ApiKey.BrokerHeartbeat) {
-    const { brokerId, brokerEpoch } = body as BrokerHeartbeatRequest
-    // The heartbeat counts from now on, even if the request waits in the controller's queue.
-    controller.contact(brokerId, brokerEpoch)
-  }
+  const { env, controller, quotas, server } = apis
+  const deadline =
+    apiKey === ApiKey.BrokerHeartbeat ? receiveHeartbeat(apis, body as BrokerHeartbeatRequest) : undefined
   const quota = quotas.quotaFor(controller.committedImage, apiKey, apiVersion, clientId)
-  const future = controller.submit((state, context) =>
-    api.decide(
+  const future = controller.submit((state, context) => {
+    if (MAY_THROW.includes(apiKey) && isForced(env, 'controller-exception', apiName(apiKey)))
+      throw new UnexpectedError('the operation has thrown an exception')
+    return api.decide(
       state,
       quota === undefined ? context : { ...context, chargePartitions: count => quota.charge(count) },
       body,
-    ),
-  )
+    )
+  }, deadline)
   future.onSettled(() => {
     let response: object
     try {
@@ -175,4 +182,17 @@ function handleRequest(
     respond(throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response, throttleTimeMs)
   })
   return true
+}
+
+/** The heartbeat counts from now on, even if it waits in the controller's queue. It may do so for half an interval. */
+function receiveHeartbeat(
+  { env, controller, server }: ControllerApis,
+  request: BrokerHeartbeatRequest,
+): Deadline | undefined {
+  const isActive = controller.contact(request.brokerId, request.brokerEpoch)
+  if (!isActive || server.exactErrors !== true) return undefined
+  return {
+    at: env.now() + msToUs(Math.floor(server.brokerHeartbeatIntervalMs / 2)),
+    expired: (state, context) => processExpiredHeartbeat(state, context, request),
+  }
 }

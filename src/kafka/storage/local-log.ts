@@ -5,6 +5,8 @@
 import type { Task } from '../../base/task.ts'
 import type { TopicConfig } from '../../config/topic.ts'
 import type { Env } from '../../simulator/api/env.ts'
+import { ApiError } from '../protocol/api-error.ts'
+import { ErrorCode } from '../protocol/errors.ts'
 import type { AbortedTransaction } from './abort-index.ts'
 import type { BatchHeader } from './batch-header.ts'
 import { SWAP_SUFFIX } from './file-names.ts'
@@ -20,6 +22,8 @@ export interface LocalLogOptions {
   readonly segments: SegmentList
   readonly endOffset: number
   readonly recoveryPoint: number
+  /** See `ServerConfig.exactErrors`. Otherwise a damaged batch length looks like the end of its segment. */
+  readonly checksLengths: boolean
 }
 
 export class LocalLog {
@@ -31,6 +35,7 @@ export class LocalLog {
   private readonly env: Env
   private readonly directory: string
   private readonly config: () => TopicConfig
+  private readonly checksLengths: boolean
   /**
    * Number of truncations; `abandon` counts as one, too. A flush compares it before and after, so that it does not
    * advance the recovery point across a truncation.
@@ -41,6 +46,7 @@ export class LocalLog {
     this.env = env
     this.directory = o.directory
     this.config = o.config
+    this.checksLengths = o.checksLengths
     this.segments = o.segments
     this.end = o.endOffset
     this.durableEnd = o.recoveryPoint
@@ -72,6 +78,8 @@ export class LocalLog {
       const endPosition = isWhole ? segment.size : (segment.positionOf(endOffset) ?? segment.size)
       const bytes = segment.read(startOffset, maxBytes, endPosition, minOneMessage)
       if (bytes !== undefined) return bytes
+      if (this.checksLengths && segment.hasDamagedLengthFrom(startOffset))
+        throw new ApiError(ErrorCode.CORRUPT_MESSAGE, `a batch length in ${segment.log.path} is too small`)
       segment = next
     }
     return NO_BYTES
@@ -104,7 +112,8 @@ export class LocalLog {
    */
   roll(first?: number): boolean {
     const { active } = this.segments
-    const adjacent = first === undefined ? this.end : Math.min(this.end, active.nextOffset())
+    const isDamaged = this.checksLengths && active.hasDamagedLengthFrom(this.end)
+    const adjacent = first === undefined || isDamaged ? this.end : Math.min(this.end, active.nextOffset())
     const offset = first !== undefined && first - adjacent > MAX_RELATIVE_OFFSET ? first : adjacent
     if (active.baseOffset === offset) {
       if (active.size > 0) throw new IndexFailure(`a segment at ${offset} exists and is not empty`)

@@ -104,6 +104,7 @@ export class Log {
       segments: loaded.segments,
       endOffset: loaded.logEndOffset,
       recoveryPoint: Math.max(loaded.recoveryPoint, loaded.logStartOffset),
+      checksLengths: options.server.exactErrors === true,
     })
     this.producers = new LogProducers(env, options.config, this.local, loaded.producers, this.observer)
     this.appender = new LogAppender(this, { local: this.local, config: options.config, observer: this.observer })
@@ -192,7 +193,7 @@ export class Log {
    * Returns a copy of whole batches from one segment, below `endOffset`. Starts with the batch that contains
    * `startOffset`, or the next batch if compaction has removed it. With `minOneMessage` the first batch is returned
    * even if it is larger than `maxBytes`.
-   * @throws ApiError OFFSET_OUT_OF_RANGE
+   * @throws ApiError OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE
    */
   read(startOffset: number, maxBytes: number, endOffset: number, minOneMessage: boolean): Uint8Array {
     if (startOffset < this.start || startOffset > this.logEndOffset)

@@ -34,6 +34,8 @@ import type { TimestampOffset } from './time-index.ts'
 const SUFFIXES = [LOG_SUFFIX, OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, ABORT_INDEX_SUFFIX]
 /** Indexes store offsets relative to the base offset, in 4 bytes. */
 export const MAX_RELATIVE_OFFSET = 0x7fffffff
+/** The offset and the length of a batch, and the smallest record of any format (LegacyRecord.RECORD_OVERHEAD_V0). */
+const SMALLEST_BATCH = 12 + 14
 
 /** The cleaner leaves the active segment alone, so `max.compaction.lag.ms` also limits its age (LogConfig). */
 function maxSegmentMs({ cleanupPolicy, segmentMs, maxCompactionLagMs }: TopicConfig): number {
@@ -189,6 +191,14 @@ export class Segment {
       if (lastOffsetOf(bytes, at) >= offset) return at
     }
     return undefined
+  }
+
+  /** True if a scan from the index entry of `offset` ends at a batch with too small a length (FileLogInputStream). */
+  hasDamagedLengthFrom(offset: number): boolean {
+    const bytes = this.log.view()
+    let at = this.offsetIndex.positionBefore(offset)
+    while (isWholeBatchAt(bytes, at)) at += batchSizeOf(bytes, at)
+    return at + SMALLEST_BATCH <= bytes.length && batchSizeOf(bytes, at) < SMALLEST_BATCH
   }
 
   /**

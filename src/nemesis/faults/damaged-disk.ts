@@ -13,7 +13,7 @@
 import fc from 'fast-check'
 import { below, mix } from '../../base/random.ts'
 import type { Micros } from '../../base/time.ts'
-import { isCount, isFlag } from '../../base/value-checks.ts'
+import { isCount, isFlag, isOptional } from '../../base/value-checks.ts'
 import { pick } from '../draw-fields.ts'
 import type { DiskPort } from '../ports.ts'
 import { isTarget, partitionOf, type Target } from '../target.ts'
@@ -22,30 +22,37 @@ import { defineFault, ONE_LOSS } from './define-fault.ts'
 import { type FaultOutcome, refuse, type InjectionContext } from './injection.ts'
 
 const RETRY_US = 10_000
+const SIGN_BIT = 7
 
 const replaced = (durationUs: Micros): string => `the disk is replaced after ${duration(durationUs)}`
 
 const fields = { target: isTarget, pick: isCount, durationUs: isCount }
-const bitFlipFields = { ...fields, covered: isFlag }
+/**
+ * `inLength`: the bit is the sign of the length of the partition's newest batch. No CRC covers it, but a broker with
+ * `exactErrors` notices it, so it is within the budget.
+ */
+const bitFlipFields = { ...fields, covered: isFlag, inLength: isOptional(isFlag) }
 
 export const bitFlip = defineFault('bit-flip', bitFlipFields, {
   family: 'disk',
   needs: ['process', 'disks'],
   summary:
     'one bit of a stored batch changes, until the disk is replaced; what the CRC does not cover only beyond the budget',
-  describe: ({ covered, durationUs }, { target }) =>
-    `a bit flips on the disk of ${target} ${covered ? 'under a' : 'outside any'} CRC; ${replaced(durationUs)}`,
+  describe: ({ covered, inLength, durationUs }, { target }) => {
+    const where = inLength === true ? 'in the length of a batch' : `${covered ? 'under a' : 'outside any'} CRC`
+    return `a bit flips on the disk of ${target} ${where}; ${replaced(durationUs)}`
+  },
 
   schedule: 'general',
   weight: 1,
   draw: sources => ({ target: sources.broker(), covered: fc.boolean(), pick, durationUs: sources.outageUs() }),
 
   inject: (context, action) =>
-    damageDisk(context, action, action.covered, ({ bytes, batch, layout }) => {
+    damageDisk(context, action, action.covered || action.inLength === true, ({ bytes, batches, batch, layout }) => {
+      if (action.inLength === true) return flipped(bytes, batches.at(-1)!.start + layout.lengthAt, SIGN_BIT)
       const [from, to] = action.covered ? [layout.coveredFrom, batch.end - batch.start] : layout.uncovered
       const position = batch.start + from + below(mix(action.pick, 2) >>> 0, to - from)
-      const flipped = bytes[position]! ^ (1 << (mix(action.pick, 3) & 7))
-      return { position, bytes: Uint8Array.of(flipped), where: ` at ${position}` }
+      return flipped(bytes, position, mix(action.pick, 3) & 7)
     }),
   cost: () => ONE_LOSS,
 })
@@ -93,6 +100,7 @@ export const badSector = defineFault('bad-sector', fields, {
 interface Action {
   readonly target: Target
   readonly pick: number
+  readonly inLength?: boolean
 }
 
 interface Batch {
@@ -109,6 +117,10 @@ interface Stored {
 }
 
 type Damage = { readonly position: number; readonly bytes: Uint8Array; readonly where: string } | 'unreadable'
+
+function flipped(bytes: Uint8Array, position: number, bit: number): Damage {
+  return { position, bytes: Uint8Array.of(bytes[position]! ^ (1 << bit)), where: ` at ${position}` }
+}
 
 /**
  * `isNoticed`: Kafka notices the damage when it reads the file. Other damage makes the whole file unreadable if the
@@ -179,6 +191,7 @@ function pickFile(context: InjectionContext<'disks'>, host: string, action: Acti
     .flatMap(disk => disk.files().map(path => ({ disk, path })))
     .filter(({ path }) => (path.endsWith('.log') && !path.includes('__cluster_metadata')) || OF_ZOOKEEPER.test(path))
   const own = all.filter(({ path }) => path.includes(`/${topic}-${partition}/`))
+  if (action.inLength === true) return own.at(-1)
   const files = own.length > 0 ? own : all
   return files[action.pick % Math.max(1, files.length)]
 }

@@ -14,6 +14,7 @@ import { drawOverdue } from './cluster/overdue.ts'
 import { drawQuotas } from './cluster/quotas.ts'
 import { drawRoleChanges } from './cluster/role-changes.ts'
 import { drawRolling } from './cluster/rolling.ts'
+import { drawServerErrors } from './cluster/server-errors.ts'
 import { drawRestartDuringStall, drawSlowCommittedReads, drawUnsentRecords } from './cluster/stalls.ts'
 import { drawBacklog } from './groups/backlog.ts'
 import { drawGrowth } from './groups/growth.ts'
@@ -83,13 +84,15 @@ const testsCluster: Condition = bounds =>
   bounds.basis.options.profile === 'any' &&
   [hasPlainClients, isPipeline, isTransactional, isShareQueue, workloadIn('offsets')].some(fits => fits(bounds))
 
-/** A prelude must run undisturbed, and so must the faults of a scenario that has replaced the general schedule. */
-const takesRarePaths: Condition = bounds =>
+/** The faults of a scenario that has replaced the general schedule must run undisturbed. */
+const takesMoreFaults: Condition = bounds =>
   testsCluster(bounds) &&
   hasRoom(bounds) &&
   bounds.others.length > 0 &&
-  [...bounds.earlier.values()].every(({ prelude }) => prelude === undefined) &&
   bounds.schedule.faults.every(fault => bounds.others.includes(fault))
+/** So must a prelude. */
+const takesRarePaths: Condition = bounds =>
+  takesMoreFaults(bounds) && [...bounds.earlier.values()].every(({ prelude }) => prelude === undefined)
 const takesRareCalls: Condition = bounds => takesRarePaths(bounds) && mayAddOperations(bounds)
 
 const takesAdmins: Condition = bounds =>
@@ -225,6 +228,14 @@ export const SCENARIOS: readonly Scenario[] = [
   { stream: 'client-calls', draw: drawClientCalls, when: takesRareCalls },
   { stream: 'administration', draw: drawAdministration, faults: 'unlimited', when: takesRareCalls },
   { stream: 'forced-paths', draw: drawForcedPaths, when: takesRarePaths },
+  {
+    stream: 'server-errors',
+    draw: (bounds, random) => drawServerErrors(bounds, random, takesTransactions(bounds)),
+    faults: 'unlimited',
+    only: 'kraft',
+    when: takesMoreFaults,
+    sees: allClients,
+  },
 
   { stream: 'client-faults', draw: drawClientFaults, faults: 'unlimited', when: isOwnWorkload },
   { stream: 'services', draw: drawServices, faults: 'unlimited' },

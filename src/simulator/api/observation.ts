@@ -64,7 +64,7 @@ export interface Observer {
    * created.
    */
   wants?(kind: ObservationKind): boolean
-  /** Gets requests and responses, which the trace has as frames. At most one observer of a run has a wiretap. */
+  /** Gets requests and responses, which the trace has as frames. */
   readonly wiretap?: Wiretap | undefined
   observe(event: Observation, node: string, incarnation: number, time: number): void
 }

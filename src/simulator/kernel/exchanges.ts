@@ -1,4 +1,4 @@
-/** Pairs the requests and responses of one connection for the wiretap. Changes nothing in the run. */
+/** Pairs the requests and responses of one connection for wiretaps. Changes nothing in the run. */
 import type { Exchange } from '../api/exchange.ts'
 import type { Kernel } from './kernel.ts'
 import type { Packet } from './stream.ts'
@@ -17,7 +17,7 @@ export class Exchanges {
   sent(packet: Packet): void {
     const { kernel } = this
     const { apiKey, apiVersion, clientId, correlationId, body, isResponse } = packet.frame
-    if (kernel.wiretap?.follows(apiKey) !== true) return
+    if (!kernel.wiretaps.some(wiretap => wiretap.follows(apiKey))) return
     if (isResponse) return this.responded(packet)
     packet.exchange = {
       apiKey,

@@ -68,7 +68,7 @@ export class Kernel {
   readonly choices: Choices
   readonly forcing: ForcedChoices = new ForcedChoices(this)
   readonly trace: TraceSink | undefined
-  readonly wiretap: Wiretap | undefined
+  readonly wiretaps: readonly Wiretap[]
   readonly crashes: ProcessCrash[] = []
   /** See `Env`. */
   readonly newestRequests = new Map<string, number>()
@@ -98,7 +98,7 @@ export class Kernel {
     this.trace = options.trace
     this.choices = new Choices(options.choices, options.trace)
     this.observers = options.observers
-    this.wiretap = options.observers.find(({ wiretap }) => wiretap !== undefined)?.wiretap
+    this.wiretaps = options.observers.flatMap(({ wiretap }) => wiretap ?? [])
   }
 
   /**
@@ -219,7 +219,7 @@ export class Kernel {
 
   overhear(stage: Stage, exchange: Exchange): void {
     try {
-      this.wiretap?.hear(stage, exchange, this.now)
+      for (const wiretap of this.wiretaps) if (wiretap.follows(exchange.apiKey)) wiretap.hear(stage, exchange, this.now)
     } catch (error) {
       this.harnessError ??= { error }
     }

@@ -209,7 +209,7 @@ export class Coverage implements Observer {
     } else if (event.leader === -1) this.awaySince.set(key, since)
   }
 
-  private hit(mark: string): void {
+  hit(mark: string): void {
     this.counts[mark] = (this.counts[mark] ?? 0) + 1
     this.situations?.mark(mark, this.node, this.time)
   }

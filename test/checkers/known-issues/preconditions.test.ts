@@ -38,6 +38,8 @@ const retention = configured('retention.ms', '1000')
 const leads = (leaderEpoch: number, isr = [1, 2]): Observation =>
   ({ ...elected(WHERE, 0, leaderEpoch), isr }) as Observation
 const follows: Observation = { kind: 'became-follower', ...WHERE, leaderEpoch: 1, leader: 2, logEndOffset: 0 }
+const TRANSACTIONS = { ...WHERE, topic: '__transaction_state' }
+const offline = { kind: 'replica-offline', ...TRANSACTIONS } as const
 const resigned: Run = [applied(1), registration({ leaderEpoch: 1, leader: 2 }), follows, applied(2)]
 const controlled: Observation = {
   kind: 'control-request',
@@ -173,6 +175,14 @@ const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...ot
     { kind: 'coordinator-read', ...WHERE, coordinatorEpoch: 0 },
     [...resigned, { ...leads(0), topicId: 'recreated' } as Observation],
     [...resigned, leads(0)],
+  ],
+  [
+    'deposed-coordinator-answers',
+    { kind: 'coordinator-read', ...TRANSACTIONS, coordinatorEpoch: 0 },
+    [offline],
+    [onBroker2(offline)],
+    [{ ...offline, partition: TRANSACTIONS.partition + 1 }],
+    [offline, { kind: 'process-stopped', how: 'crash' } as Observation],
   ],
   [
     'min-isr-applied-late',
