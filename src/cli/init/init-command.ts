@@ -83,7 +83,7 @@ export async function tellCommand(
   const which = draft.feeds.some(({ records }) => records?.isFiltered) ? 'records' : 'each record'
   const result = loses
     ? `it ${LOSES}. ${survey.reason} A run with \`--faults none\` shows why`
-    : `${which} reached ${survey?.places.join(', ')}`
+    : `${which} reached ${survey?.sinks.join(', ')}`
   const answer = survey ? `tried it once, without faults: ${result}` : UNTRIED
   const facts = masked([...factsOf(start, learned)])
   const warnings = survey?.warnings?.map(sentence => `${found.name}: ${sentence}`)

@@ -85,7 +85,7 @@ const NO_SURVEY: CommandSurvey = {
   idle: [],
   reads: [],
   writes: [],
-  places: [],
+  sinks: [],
   instances: 2,
   output: [],
 }

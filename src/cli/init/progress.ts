@@ -27,7 +27,7 @@ export function workingTopics({ records, process }: Observed): readonly string[]
     topic => !failed.has(topic) && records.some(one => one.topic === topic && !one.isFiltered),
   )
   // The verdict on a real process also takes account of writes that carry no ids.
-  if (process?.verdict !== 'valid' || process.places.every(isForFailures)) return withIds
+  if (process?.verdict !== 'valid' || process.sinks.every(isForFailures)) return withIds
   return [
     ...new Set([
       ...withIds,

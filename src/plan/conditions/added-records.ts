@@ -57,12 +57,12 @@ export class AddedRecords {
 
   /** Returns a new record whose key hashes to `partition`. If no such key is found, it goes to another partition. */
   inPartition(model: SendOperation, partition: number): SendOperation {
-    const next = (): SendOperation => this.placed(this.withAnyKey({ ...model, partition: null }), partition)
+    const next = (): SendOperation => this.withPartition(this.withAnyKey({ ...model, partition: null }), partition)
     return this.search(next, send => this.partitionOf(send) === partition) ?? next()
   }
 
   /** Assigns the record to `partition`, unless it already has a key or a partition. */
-  placed(send: SendOperation, partition: number): SendOperation {
+  withPartition(send: SendOperation, partition: number): SendOperation {
     return this.partitionOf(send) === undefined ? { ...send, partition } : send
   }
 

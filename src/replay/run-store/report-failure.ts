@@ -75,7 +75,7 @@ export interface ReportedFailure {
 }
 
 export interface ReportOptions
-  extends Pick<ReportRequest, 'checkers' | 'home' | 'repeated'>, Pick<ArtifactOptions, 'place'> {
+  extends Pick<ReportRequest, 'checkers' | 'home' | 'repeated'>, Pick<ArtifactOptions, 'folderChoice'> {
   readonly out: string
   /** True: write the report to disk. False: only return its text. */
   readonly write: boolean
@@ -109,9 +109,9 @@ export async function reportFailure(
   workload: Workload,
   options: ReportOptions,
 ): Promise<FailureReport> {
-  const { out, write, trace, place, isRenewed = false, ...request } = options
+  const { out, write, trace, folderChoice, isRenewed = false, ...request } = options
   const traced = await traceRun({ ...failure, ...request, expected: failure.result.digests }, workload)
-  const prepared = prepareReport(traced, out, { trace, isRenewed, place })
+  const prepared = prepareReport(traced, out, { trace, isRenewed, folderChoice })
   const [model, report] = write ? [prepared.model, prepared.report] : [traced.model, null]
   return {
     failure: {

@@ -18,7 +18,7 @@ export interface ReportCandidate extends Pick<Mark, 'run' | 'tested'> {
    * `new`: the report shares no folder, not even with another failure of the same run. `replaces`: the folder with the
    * campaign's first report of this failure, which is replaced unless the user has changed it.
    */
-  readonly place?: 'new' | { readonly replaces: string } | undefined
+  readonly folderChoice?: 'new' | { readonly replaces: string } | undefined
   /** Files that an existing report must hold to be as complete as the new report. */
   readonly files: readonly string[]
 }
@@ -37,13 +37,13 @@ export interface ReportLocation {
 }
 
 export function placeFor(out: string, report: ReportCandidate): ReportLocation {
-  const replaced = typeof report.place === 'object' ? ifUntouched(report.place.replaces) : undefined
+  const replaced = typeof report.folderChoice === 'object' ? ifUntouched(report.folderChoice.replaces) : undefined
   if (replaced !== undefined) return replaced
   for (let attempt = 0; ; attempt++) {
     const folder = join(out, nameOf(report, attempt))
     if (lstatSync(folder, { throwIfNoEntry: false }) === undefined) return { folder }
     const old = readMark(folder)
-    if (old === undefined || report.place === 'new') continue
+    if (old === undefined || report.folderChoice === 'new') continue
     const { isChanged, isIncomplete, hasMore } = conditionOf(folder, old)
     // `run`: a checksum of the plan and its results. `tested`: the number of plan elements for which the report states
     // whether the run still fails without them.

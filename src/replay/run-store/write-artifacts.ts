@@ -100,7 +100,7 @@ function makeFolders(folder: string): void {
   }
 }
 
-export interface ArtifactOptions extends Pick<ReportCandidate, 'place'> {
+export interface ArtifactOptions extends Pick<ReportCandidate, 'folderChoice'> {
   /** Write the trace beside the report. */
   readonly trace: boolean
   /** The run is a replay. Its report has fewer details than that of the search, and must not replace it. */
@@ -134,7 +134,7 @@ export function prepareReport(run: TracedRun, out: string, options: ArtifactOpti
   const sum = checksumOf(jsonFile([file, run.result.verdict, run.result.findings]))
   const files = trace ? [TRACE_FILE] : []
   const candidate = { name: runName(run), run: sum, isReplay, isRenewed, tested: ownTests, files }
-  const place = placeFor(out, { ...candidate, place: options.place })
+  const place = placeFor(out, { ...candidate, folderChoice: options.folderChoice })
   const report = join(place.folder, PAGE_FILE)
   const own = reportIn(place.folder, run)
   const model = place.isSame === true && (isReplay || !isRenewed) ? withTests(own, place.folder) : own

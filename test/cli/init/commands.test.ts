@@ -44,8 +44,8 @@ function learnerOf(files: Files, canIsolate = true, canSharePorts = true) {
       const { topic, records: plan } = draft.feeds[0]!
       const alone = plan!.kinds.map(kind => ({ ...draft, feeds: [feedOf(topic, { ...plan!, kinds: [kind] })] }))
       const surveys = await Promise.all(alone.map(surveyOf))
-      const records = surveys.flatMap(({ reads, places }, id) =>
-        reads.includes(topic) ? { id, topic, sideEffects: places.map(sink => ({ sink, text: '' })) } : [],
+      const records = surveys.flatMap(({ reads, sinks }, id) =>
+        reads.includes(topic) ? { id, topic, sideEffects: sinks.map(sink => ({ sink, text: '' })) } : [],
       )
       return { ...surveyed(surveys.find(one => one.verdict !== 'valid') ?? surveys[0]!, draft), records }
     }
@@ -235,7 +235,7 @@ const idle: CommandSurvey = {
   idle: [],
   reads: ['sales'],
   writes: [],
-  places: [],
+  sinks: [],
   instances: 2,
   output: [],
 }
@@ -258,7 +258,7 @@ it('corrects topic, tables and records by what its tries show', async () => {
     if (tried.feeds[0]!.topic !== 'sales') return idle
     if (tried.postgres!.migrations.length === 0) return withoutTable()
     if (!JSON.stringify(recordOf(tried)).includes('uuid-7')) return idle
-    return { ...idle, verdict: 'valid', writes: ['receipts'], places: ['table lines', 'topic receipts'] }
+    return { ...idle, verdict: 'valid', writes: ['receipts'], sinks: ['table lines', 'topic receipts'] }
   })
   expect(survey!.verdict).toBe('valid')
   // Start, topic, tables, all other guesses at once, the one that works, and different amounts.
@@ -269,7 +269,7 @@ it('corrects topic, tables and records by what its tries show', async () => {
 
 it('tries a UUID in a header whose use the source does not show', async () => {
   const { draft } = await learnerOf(withListener('@Header("x-once") String once')).learn(async tried =>
-    headersOf(tried)['x-once'] === 'uuid-7' ? { ...idle, verdict: 'valid', places: ['table stock'] } : idle,
+    headersOf(tried)['x-once'] === 'uuid-7' ? { ...idle, verdict: 'valid', sinks: ['table stock'] } : idle,
   )
   expect(headersOf(draft)).toMatchObject({ 'x-once': 'uuid-7' })
 })
@@ -284,7 +284,7 @@ it('names a topic on whose records the service fails, with the error that it has
     const history = [{ f: 'send', time: 0 }] as never
     const topics = { ...noRequestedTopics(), reads: new Set(reads) }
     const run = { facts: { conditions: {} }, outside, history, isDrained: true, topics }
-    return { ...idle, verdict: 'valid', reads, idle: ['refunds'], places: ['table stock'], run }
+    return { ...idle, verdict: 'valid', reads, idle: ['refunds'], sinks: ['table stock'], run }
   })
   expect([draft.feeds.map(({ topic }) => topic), failingTopics]).toEqual([['sales'], ['refunds']])
   expect(assumes.filter(line => line.includes('Invalid UUID string'))).toHaveLength(1)
@@ -315,7 +315,7 @@ it('starts the subcommand that the source or the usage text names', async () => 
   expect(draftOf(declared).command!.at(-1)).toBe('consumer')
   const { draft } = await learnerOf(SCRIPT).learn(async ({ command }) =>
     command!.includes('worker')
-      ? { ...idle, reads: ['orders'], verdict: 'valid', places: ['table lines'] }
+      ? { ...idle, reads: ['orders'], verdict: 'valid', sinks: ['table lines'] }
       : { ...idle, reads: [], output: ['usage: shop [-h] {serve,worker} ...'] },
   )
   expect(draft.command!.at(-1)).toBe('worker')
@@ -331,8 +331,7 @@ it('corrects a record by the errors that a validator prints', async () => {
   const { draft } = await learnerOf(SCRIPT).learn(async tried => {
     const issues = issuesOf(recordOf(tried) as object)
     const output = inspect({ message: `invalid: ${JSON.stringify(issues, null, 2)}` }).split('\n')
-    const outcome =
-      issues.length > 0 ? { idle: ['orders'], output } : { verdict: 'valid' as const, places: ['table a'] }
+    const outcome = issues.length > 0 ? { idle: ['orders'], output } : { verdict: 'valid' as const, sinks: ['table a'] }
     return { ...idle, reads: ['orders'], ...outcome }
   })
   expect(recordOf(draft)).toMatchObject({ event: { verdict: 'no' } })

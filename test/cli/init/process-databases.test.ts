@@ -26,8 +26,8 @@ const systemOf = (files: Files) => new SystemStart(findSystem(checkoutOf(files),
 const within = (folder: string, files: Files): Files =>
   Object.fromEntries(Object.entries(files).map(([file, text]) => [`${folder}/${file}`, text]))
 
-const NOTHING = { idle: [], reads: [], writes: [], places: [], instances: 2, output: [], anomaly: undefined }
-const VALID: CommandSurvey = { ...NOTHING, verdict: 'valid', reason: undefined, places: ['table lines'] }
+const NOTHING = { idle: [], reads: [], writes: [], sinks: [], instances: 2, output: [], anomaly: undefined }
+const VALID: CommandSurvey = { ...NOTHING, verdict: 'valid', reason: undefined, sinks: ['table lines'] }
 
 type Failure = readonly [code: string, message: string]
 

@@ -198,7 +198,7 @@ it('runs the experiments that other threads have not passed in their order, afte
   sweep.acceptShareResult(failed!, { tried: [], suspect: 1 })
   for (const share of stopped) sweep.acceptShareResult(share, { tried: [] })
   expect(stopped).toHaveLength(2)
-  expect(scheduler.waiting).toEqual([failed![1], ...sweep.own.filter(one => one !== failed![1])])
+  expect(scheduler.waiting).toEqual([failed![1], ...sweep.shardExperiments.filter(one => one !== failed![1])])
 })
 
 it('shows a failure at the experiment that its confirmation has found', () => {

@@ -1,6 +1,7 @@
 /**
- * Orders and estimates the runs that a sweep of real processes makes beside its experiments: those with conditions and
- * with input variants. All that can fail the campaign comes before the search for risks.
+ * Orders and estimates the runs that a sweep of real processes makes in addition to its experiments: those under
+ * conditions (such as a backlog) and those with input variants (changed forms of the input). The runs that can fail the
+ * campaign come first. The search for risks, which are violations that do not change the verdict, comes last.
  */
 import type { Millis } from '../../../base/time.ts'
 import { count, timeSpan } from '../../../base/words.ts'
@@ -15,19 +16,19 @@ interface SweepParts {
   readonly conditions: SweepConditions | undefined
   readonly variants: SweepVariants
   /** When the sweep began, by `performance.now`. */
-  readonly began: number
+  readonly startedAt: number
 }
 
 /** Estimates the rest of a sweep, whose remaining experiments and their checks take `experimentsMs`. */
 export function remainingMs(
-  { conditions, variants, began }: SweepParts,
+  { conditions, variants, startedAt }: SweepParts,
   { plan, costs, hasAllSingles }: PlannedSweep,
   scheduler: Scheduler<Experiment>,
   experimentsMs: Millis,
 ): Millis {
   const ms = experimentsMs + variants.remainingMs(plan, scheduler, costs)
-  const ofConditions = conditions?.remainingMs(performance.now() - began + ms, hasAllSingles) ?? 0
-  return Math.max(0, Math.min(ms + ofConditions, scheduler.deadline - Date.now()))
+  const conditionsMs = conditions?.remainingMs(performance.now() - startedAt + ms, hasAllSingles) ?? 0
+  return Math.max(0, Math.min(ms + conditionsMs, scheduler.deadline - Date.now()))
 }
 
 /** Prints the result so far if a search for risks follows, and then makes that search. */
@@ -46,5 +47,5 @@ export async function searchForRisks(
         'more; --no-risks leaves that out',
     )
   if (hasPassed) await parts.variants.searchForRisks(planned.plan, scheduler)
-  await parts.conditions?.searchForRisks(performance.now() - parts.began, isComplete && planned.hasAllSingles)
+  await parts.conditions?.searchForRisks(performance.now() - parts.startedAt, isComplete && planned.hasAllSingles)
 }

@@ -73,7 +73,7 @@ function hasWrittenResultTopic({ cluster, definition }: RecordWaits): boolean {
 function firstCommitWaitMs({ cluster: { tracker } }: RecordWaits, { isFirst, hasWrites }: FedBatch): Millis {
   // The cache of Kafka Streams may hold all writes back until the first commit.
   if (!hasWrites() && !tracker.hasStreams) return 0
-  // A service that has not committed the first batch will not commit a later one.
+  // If the first batch has led to no commit, the service is assumed not to commit offsets at all.
   if (!isFirst && !tracker.hasCommits) return 0
   return tracker.groupsByTopic.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS
 }

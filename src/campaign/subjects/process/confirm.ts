@@ -8,19 +8,19 @@ import { callEvidenceOf, serviceEvidence } from '../../../../checkers/evidence/e
 import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
 import { hasStoredInput, type WorkloadInput } from '../../../config/input.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import { RECORD_ADDING_CONDITIONS, allInputOf } from './input-batches.ts'
+import { allInputOf, RECORD_ADDING_CONDITIONS } from './input-batches.ts'
 import { type Candidate, candidatesOf, halvesOf, hasFaults, suspectedFault } from './shrink-candidates.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { INTERRUPTED } from '../core/subject.ts'
 import {
   experimentIndexOfRecord,
+  failureKindOf,
   isOfWholeRun,
   isSharedRow,
-  failureKindOf,
   listsEveryFinding,
   writersOf,
 } from './run-findings.ts'
-import { needsAnotherRun, mayBeRelayed, type Violation } from './inconclusive-violations.ts'
+import { mayBeRelayed, needsAnotherRun, type Violation } from './inconclusive-violations.ts'
 import { commitsRarely } from './record-waits.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import { shrinkBatches } from './shrink-batches.ts'
@@ -30,34 +30,38 @@ import type { Conditions } from '../../../config/conditions.ts'
 import { conditionNamed } from '../../../plan/conditions/catalogue.ts'
 import { neededParts, partsOf, smallestValues } from '../../../plan/conditions/needed-conditions.ts'
 
-const RUNS = 5
+/** A failing experiment is repeated this often. */
+const REPETITIONS = 5
 /** After this time, no further run looks for smaller values of conditions. */
-const LOWERING_MS = 60_000
+const MAX_LOWERING_MS = 60_000
 
 /** The part of a run that its report needs. It is plain data if the run comes from another thread. */
 export type ReportedRun = Pick<ProcessRun, 'result' | 'baseline' | 'references'> & Violation['run']
 
+/** A violation with all that its report needs. It is still unconfirmed if `failed` is 0. */
 export interface ReportableViolation<Run extends ReportedRun = ProcessRun> extends Violation {
   /** The smallest run that has failed. */
   readonly run: Run
-  /** As in `ShrunkFailure`. */
+  /** Whether shrinking has shown that the failure needs the conditions that remain. */
   readonly needsConditions?: boolean
   /** What has ended the confirmation early. */
   readonly cutShort?: 'interrupt' | 'time'
   /** The path of the report that was written when the failure was first seen. */
   readonly firstReport?: string | undefined
-  /** Only of a risk: see `Risk.require`. */
+  /** For a risk, the line of the definition with which the violation would fail the campaign. */
   readonly require?: string
 }
 
-/** What shortens one run of a confirmation. */
+/** The options that shorten one run of a confirmation: a known comparison, no wait for a relay, and a deadline. */
 type Shortcuts = Pick<ProcessRunOptions, 'comparison' | 'relayWait' | 'speedsUpUntil'> & { readonly deadline: number }
 
 export interface ConfirmOptions {
   /** Whether the built-in check is used. Its findings name their records, so one run can hold several repetitions. */
   readonly isDefaultCheck: boolean
   readonly shrinks: boolean
+  /** The most runs for shrinking generated input. */
   readonly shrinkBudget?: number | undefined
+  /** Knows how to simplify the values of generated input. */
   readonly input?: WorkloadInput | undefined
   /** The confirmation ends at this wall-clock time, also in the middle of a run. */
   readonly deadline?: number
@@ -65,7 +69,7 @@ export interface ConfirmOptions {
   readonly confirmsUntil?: number
   /** After this wall-clock time, the values of conditions are not lowered. */
   readonly lowersUntil?: number
-  /** Whether the violation is only a risk, which needs to recur just once. */
+  /** Whether the violation is only a risk, which does not change the verdict and needs to recur just once. */
   readonly isRisk?: boolean
   /** @throws INTERRUPTED at the deadline */
   run(candidate: Candidate, shortcuts: Shortcuts): Promise<ProcessRun>
@@ -75,46 +79,56 @@ export interface ConfirmOptions {
   onConfirmed?(failure: ReportableViolation): Promise<void>
 }
 
-/** Returns a failure as it stands before any repetition, with the experiments that have led up to it. */
+/** Returns a violation as it stands before any repetition, with the experiments that have led up to it. */
 export function unconfirmedViolation(run: ProcessRun, finding: Finding, shrinks = true): ReportableViolation {
   const candidate = candidatesOf(run, finding, shrinks).at(-1)!
-  const doubts = { isOfStalledRun: hasStalled(run), isPartlyCompared: run.comparison?.state?.isPartial === true }
-  return { ...candidate, run, finding, failed: 0, runs: 0, mayNeedOnlyInput: true, ...doubts }
+  const isOfStalledRun = hasStalled(run)
+  const isPartlyCompared = run.comparison?.state?.isPartial === true
+  return { ...candidate, run, finding, failed: 0, runs: 0, mayNeedOnlyInput: true, isOfStalledRun, isPartlyCompared }
 }
 
 /** Shrinks and repeats a failure. After an interrupt or the deadline, the result is the smallest failure so far. */
-export async function confirm(found: ProcessRun, finding: Finding, how: ConfirmOptions): Promise<ReportableViolation> {
-  const confirmation = new Confirmation(found, finding, how)
+export async function confirm(
+  firstRun: ProcessRun,
+  finding: Finding,
+  options: ConfirmOptions,
+): Promise<ReportableViolation> {
+  const confirmation = new Confirmation(firstRun, finding, options)
   try {
     await confirmation.shrink()
-    if (how.isRisk !== true) await confirmation.repeat()
+    if (options.isRisk !== true) await confirmation.repeat()
     return confirmation.result
   } catch (error) {
     // A user who has read the failure may already be rebuilding the program.
-    if (error instanceof TrialError && error.code === 'config' && how.isRisk !== true) return confirmation.result
+    if (error instanceof TrialError && error.code === 'config' && options.isRisk !== true) return confirmation.result
     if (error !== INTERRUPTED) throw error
     return { ...confirmation.result, cutShort: Date.now() >= confirmation.deadline ? 'time' : 'interrupt' }
   }
 }
 
 class Confirmation {
-  private isTold = false
+  /** Whether `onConfirmed` has been called. */
+  private hasNotified = false
+  /** The smallest run that has failed so far, with the counts of its repetitions. */
   private smallest: ReportableViolation
+  /** This is true until a run has shown that the input alone does not cause the failure. */
   private mayNeedOnlyInput = true
+  /** Whether a run has ruled out an outbox relay, so that later runs need not wait for one. */
   private hasNoRelay = false
-  private readonly found: ProcessRun
+  private readonly firstRun: ProcessRun
   private readonly candidates: readonly Candidate[]
-  private readonly how: ConfirmOptions
-  private readonly isShared: boolean
+  private readonly options: ConfirmOptions
+  /** Whether the finding is about a row that has no single writer, such as a total. */
+  private readonly isAboutSharedRow: boolean
   /** Each repetition of a stall takes more than a minute, so a stall is repeated only once. */
   private readonly isStall: boolean
 
-  constructor(run: ProcessRun, finding: Finding, how: ConfirmOptions) {
-    this.how = how
-    this.found = run
-    this.candidates = candidatesOf(run, finding, how.shrinks)
-    this.smallest = unconfirmedViolation(run, finding, how.shrinks)
-    this.isShared = isSharedRow(finding)
+  constructor(run: ProcessRun, finding: Finding, options: ConfirmOptions) {
+    this.options = options
+    this.firstRun = run
+    this.candidates = candidatesOf(run, finding, options.shrinks)
+    this.smallest = unconfirmedViolation(run, finding, options.shrinks)
+    this.isAboutSharedRow = isSharedRow(finding)
     this.isStall = finding.anomaly === 'not-converged' || (finding.anomaly === 'no-progress' && hasStalled(run))
   }
 
@@ -122,15 +136,16 @@ class Confirmation {
     return { ...this.smallest, mayNeedOnlyInput: this.mayNeedOnlyInput }
   }
 
+  /** A run that may still change the verdict is not bound by `confirmsUntil`. */
   get deadline(): number {
-    const { deadline = Infinity, confirmsUntil = Infinity } = this.how
+    const { deadline = Infinity, confirmsUntil = Infinity } = this.options
     return needsAnotherRun(this.result) ? deadline : Math.min(deadline, confirmsUntil)
   }
 
   /** Looks for a smaller run that fails again, beginning with the suspected fault. */
-  private async recur(): Promise<void> {
-    const { found, candidates } = this
-    const suspected = suspectedFault(found, this.smallest.finding, candidates)
+  private async findRecurrence(): Promise<void> {
+    const { firstRun, candidates } = this
+    const suspected = suspectedFault(firstRun, this.smallest.finding, candidates)
     if (suspected !== undefined && (await this.failsWithOneOf([suspected]))) {
       // Only generated values, or a race between instances, could cause the failure without the fault.
       if (suspected.input !== undefined || suspected.instances > 1)
@@ -145,99 +160,108 @@ class Confirmation {
     this.hasNoRelay ||= this.smallest.run.missingRelay === 'ruled-out' && !mayBeRelayed(this.smallest)
     const relayWait = this.hasNoRelay ? 'none' : 'full'
     // The failure is repeated with the unchanged command, as its token will be.
-    return this.how.run(candidate, { deadline, comparison, relayWait, speedsUpUntil: 0 })
+    return this.options.run(candidate, { deadline, comparison, relayWait, speedsUpUntil: 0 })
   }
 
+  /** Reduces the experiments first, then the conditions, and then the generated input. */
   async shrink(): Promise<void> {
-    const { shrinks, input, shrinkBudget = Infinity } = this.how
-    await this.recur()
+    const { shrinks, input, shrinkBudget = Infinity } = this.options
+    await this.findRecurrence()
     if (this.smallest.failed === 0) return
     this.mayNeedOnlyInput = !hasFaults(this.smallest)
     if (shrinks) await this.reduceConditions()
     this.mayNeedOnlyInput = false
-    if (!shrinks || this.isEnough) return
-    if (this.isShared) while (!this.isEnough && (await this.failsWithOneOf(halvesOf(this.smallest))));
+    if (!shrinks || this.canStop) return
+    // A wrong total does not point to one experiment, so the experiments are bisected.
+    if (this.isAboutSharedRow) while (!this.canStop && (await this.failsWithOneOf(halvesOf(this.smallest))));
     if (input !== undefined && this.smallest.input !== undefined && hasStoredInput(allInputOf(this.smallest.input)))
       await shrinkBatches(this.smallest.input, input, shrinkBudget, smaller => this.failsWithInput(smaller))
   }
 
+  /** Repeats the smallest failing run, to count how often it fails. */
   async repeat(): Promise<void> {
     const { finding, input, experiments, conditions } = this.smallest
-    // The experiments of a run share the keys of an API, and a key shows only its first violation.
-    const namesRecords = this.how.isDefaultCheck && !isSharedRow(finding) && !callEvidenceOf(finding) && !this.isStall
-    if (
-      namesRecords &&
-      !isOfWholeRun(finding.anomaly) &&
-      experiments.length === 1 &&
-      (input ?? conditions) === undefined
-    )
+    // Repetitions can share a run only if each finding names its record. The experiments of a run share the keys of an
+    // API, and a key shows only its first violation.
+    const namesRecords =
+      this.options.isDefaultCheck && !isSharedRow(finding) && !callEvidenceOf(finding) && !this.isStall
+    const isOnePlainExperiment = experiments.length === 1 && (input ?? conditions) === undefined
+    if (namesRecords && !isOfWholeRun(finding.anomaly) && isOnePlainExperiment)
       await this.repeatInSharedRuns(experiments[0]!)
-    while (this.smallest.runs < RUNS && !this.isEnough)
-      this.count(Number(this.sameFailureIn(await this.runAgain(experiments)) !== undefined), 1)
+    while (this.smallest.runs < REPETITIONS && !this.canStop)
+      this.addRepetitions(Number(this.sameFailureIn(await this.runAgain(experiments)) !== undefined), 1)
   }
 
+  /** Removes the conditions that the failure does not need, and lowers the values of the others. */
   private async reduceConditions(): Promise<void> {
-    const { lowersUntil } = this.how
+    const { lowersUntil } = this.options
     const failsUntil =
       (end: number) =>
       async ({ conditions }: Pick<Candidate, 'conditions'>) =>
         Date.now() < end && this.failsUnder(conditions)
     const fails = failsUntil(Infinity)
-    // A run that stalls takes far longer than a run that passes, and most stalls need only one condition.
+    // Each condition is first tried alone, because most stalls need only one, and a stalling run takes very long.
     const parts = partsOf(this.smallest)
     if (this.isStall && parts.length > 2) for (const part of parts) if (await fails(part)) break
     const needed = await neededParts({ conditions: this.smallest.conditions }, fails)
     // Smaller batches or less jitter would only make the failure rarer.
     const isLowered = (name: keyof Conditions): boolean => !this.isStall && conditionNamed(name).kind === 'bounded'
-    const end = lowersUntil ?? Date.now() + LOWERING_MS
+    const end = lowersUntil ?? Date.now() + MAX_LOWERING_MS
     await smallestValues(needed, failsUntil(end), name => (isLowered(name) ? 0 : Infinity))
     this.smallest = { ...this.smallest, needsConditions: this.smallest.run.plan.variant === undefined }
   }
 
+  /** Whether the smallest run also fails under these conditions. If so, that becomes the smallest run. */
   private failsUnder(conditions: Conditions | undefined): Promise<boolean> {
     const { smallest } = this
     // Stored input contains the records that its conditions have added, so other conditions need new input.
-    const fits = [...RECORD_ADDING_CONDITIONS, 'lateTopics' as const].every(
+    const hasSameRecords = [...RECORD_ADDING_CONDITIONS, 'lateTopics' as const].every(
       name => conditions?.[name] === smallest.conditions?.[name],
     )
-    return this.failsWithOneOf([{ ...smallest, conditions, input: fits ? smallest.input : undefined }])
+    return this.failsWithOneOf([{ ...smallest, conditions, input: hasSameRecords ? smallest.input : undefined }])
   }
 
-  /** Puts several repetitions into one run, but no more than fit into the limited list of findings of a result. */
+  /**
+   * Puts several repetitions into one run, to save starts. A result lists only `KEPT_INSTANCES` findings of an anomaly,
+   * so a run gets no more repetitions than that list can show.
+   */
   private async repeatInSharedRuns(experiment: Experiment): Promise<void> {
     const { anomaly } = this.smallest.finding
     const findings = failuresOf(this.smallest.run).filter(one => one.anomaly === anomaly).length
-    const room = Math.floor(KEPT_INSTANCES / findings)
-    while (room > 1 && this.smallest.runs < RUNS && !this.isEnough) {
-      const experiments = Array<Experiment>(Math.min(room, RUNS - this.smallest.runs)).fill(experiment)
+    const repetitionsPerRun = Math.floor(KEPT_INSTANCES / findings)
+    while (repetitionsPerRun > 1 && this.smallest.runs < REPETITIONS && !this.canStop) {
+      const experiments = Array<Experiment>(Math.min(repetitionsPerRun, REPETITIONS - this.smallest.runs)).fill(
+        experiment,
+      )
       const run = await this.runAgain(experiments)
       const failed = countFailedExperiments(run, anomaly)
       if (failed === undefined) return
-      this.count(failed, run.finished.length)
+      this.addRepetitions(failed, run.finished.length)
       if (run.finished.length < experiments.length) return
     }
   }
 
   private async runAgain(experiments: readonly Experiment[]): Promise<ProcessRun> {
-    const { smallest, how } = this
-    if (smallest.failed > 0 && !this.isTold) {
-      await how.onConfirmed?.(this.result)
-      this.isTold = true
+    const { smallest, options } = this
+    if (smallest.failed > 0 && !this.hasNotified) {
+      await options.onConfirmed?.(this.result)
+      this.hasNotified = true
     }
     // A run that may still decide the verdict gets its own reference runs.
     const needsNoReferences =
-      smallest.failed > 0 && [this.found, smallest.run].every(run => failsByIdsAlone(run, smallest.finding))
-    return this.run({ ...smallest, experiments }, needsNoReferences ? baselineOf(smallest.run) : undefined)
+      smallest.failed > 0 && [this.firstRun, smallest.run].every(run => failsByIdsAlone(run, smallest.finding))
+    return this.run({ ...smallest, experiments }, needsNoReferences ? reusableComparisonOf(smallest.run) : undefined)
   }
 
-  private get isEnough(): boolean {
-    const isSlow = this.isStall || commitsRarely(this.found.baseline)
+  /** Whether to stop early: the failure has recurred, and further runs are slow or the time is over. */
+  private get canStop(): boolean {
+    const isSlow = this.isStall || commitsRarely(this.firstRun.baseline)
     return this.smallest.failed > 0 && (isSlow || Date.now() >= this.deadline)
   }
 
-  private count(failed: number, runs: number): void {
+  private addRepetitions(failed: number, runs: number): void {
     const { smallest } = this
-    // The first repetitions have not failed with this input, so the input alone does not decide.
+    // Earlier runs with this input have passed, so the input alone is not the cause.
     if (failed > 0) this.mayNeedOnlyInput = false
     this.smallest = { ...smallest, failed: smallest.failed + failed, runs: smallest.runs + runs }
   }
@@ -252,38 +276,47 @@ class Confirmation {
     return same ?? (callEvidenceOf(finding) && failures.find(callEvidenceOf))
   }
 
-  /** A run with fewer instances, or with a part of an experiment, may be unable to show the failure. */
+  /**
+   * Whether the candidate counts as a repetition. One with fewer instances, or with a part of an experiment, may be
+   * unable to show the failure.
+   */
   private isRepetition({ instances, experiments }: Candidate): boolean {
-    const { found } = this
-    return instances === found.instances && found.finished.some(({ experiment }) => experiments.includes(experiment))
+    const { firstRun } = this
+    return (
+      instances === firstRun.instances && firstRun.finished.some(({ experiment }) => experiments.includes(experiment))
+    )
   }
 
-  /** Whether smaller runs need no reference runs: their records have the form that the first check has covered. */
-  private get lacksOnlyId(): boolean {
-    const { found, result } = this
-    const isPlain = (found.input ?? found.plan.conditions ?? found.plan.variant) === undefined
+  /**
+   * Whether the failure is a plain loss that the ids show. Smaller runs then need no reference runs, because their
+   * records have the form that the first check has covered.
+   */
+  private get isPlainLoss(): boolean {
+    const { firstRun, result } = this
+    const isPlain = (firstRun.input ?? firstRun.plan.conditions ?? firstRun.plan.variant) === undefined
     const isLoss = result.finding.anomaly === 'never-handled'
-    return isPlain && isLoss && !needsAnotherRun(result) && failsByIdsAlone(found, result.finding)
+    return isPlain && isLoss && !needsAnotherRun(result) && failsByIdsAlone(firstRun, result.finding)
   }
 
+  /** Runs the candidates until one shows the same failure, and keeps that one as the smallest run. */
   private async failsWithOneOf(candidates: readonly Candidate[]): Promise<boolean> {
     for (const candidate of candidates) {
-      const run = await this.run(candidate, this.lacksOnlyId ? baselineOf(this.found) : undefined)
+      const run = await this.run(candidate, this.isPlainLoss ? reusableComparisonOf(this.firstRun) : undefined)
       const finding = this.sameFailureIn(run)
       // All candidates together count as one repetition, also if the deadline leaves some of them out.
-      if (this.smallest.runs === 0 && this.isRepetition(candidate)) this.count(0, 1)
-      // The last candidate has all records that have led up to the failure.
+      if (this.smallest.runs === 0 && this.isRepetition(candidate)) this.addRepetitions(0, 1)
+      // The last candidate has all records that have led up to the failure, so its pass clears the input.
       if (candidate === this.candidates.at(-1) && verdictOf(run).verdict === 'valid') this.mayNeedOnlyInput = false
       if (finding === undefined) continue
       this.smallest = { ...candidate, input: run.input, run, finding, failed: 1, runs: 1 }
-      await this.how.onRecurred?.(this.result)
+      await this.options.onRecurred?.(this.result)
       return true
     }
     return false
   }
 
   private async failsWithInput(input: NonNullable<Candidate['input']>): Promise<boolean> {
-    if (this.isEnough) return false
+    if (this.canStop) return false
     const { smallest } = this
     const { experiments } = smallest
     const run = await this.run({ ...smallest, input })
@@ -300,15 +333,16 @@ class Confirmation {
   }
 }
 
-const baselineOf = ({ comparison }: ProcessRun) => ({ baseline: comparison!.baseline, exceptions: {} })
+/** Returns the part of a run's comparison that other runs can reuse instead of making reference runs. */
+const reusableComparisonOf = ({ comparison }: ProcessRun) => ({ baseline: comparison!.baseline, exceptions: {} })
 
 /** Whether the ids alone show the failure, and reference runs have excused no record (as they would for a filter). */
 function failsByIdsAlone({ comparison }: ProcessRun, finding: Finding): boolean {
   if (comparison === undefined || comparison.shortfalls !== undefined) return false
   // The comparison of the state is partial if the id check has findings.
-  const isOfIds = comparison.state === undefined || comparison.state.isPartial === true
-  const isOfOneId = ['never-handled', 'handled-twice'].includes(finding.anomaly) && writersOf(finding) === undefined
-  if (!isOfIds || !isOfOneId) return false
+  const restsOnIds = comparison.state === undefined || comparison.state.isPartial === true
+  const namesOneId = ['never-handled', 'handled-twice'].includes(finding.anomaly) && writersOf(finding) === undefined
+  if (!restsOnIds || !namesOneId) return false
   const { notExpected = {}, uncertain = {}, ...others } = comparison.exceptions
   const excused = [...Object.values(notExpected), ...Object.values(uncertain), ...Object.values(others)]
   return excused.every(one => Object.keys(one).length === 0)

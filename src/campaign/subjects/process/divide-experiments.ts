@@ -1,6 +1,7 @@
 /**
- * Divides the waiting experiments of a sweep between the main thread ("the sweep") and worker threads, so that all end
- * at about the same time. The experiments of one worker thread are its share.
+ * Divides the waiting experiments of a sweep between the main thread and worker threads, so that all threads finish at
+ * about the same time. The experiments of one worker thread are its share. Experiments that inject their fault while a
+ * process starts need a run with a single instance, so a share never mixes them with the others.
  */
 import type { Millis } from '../../../base/time.ts'
 
@@ -21,46 +22,54 @@ export interface WaitingExperiment {
 const durationOf = (share: readonly WaitingExperiment[]): Millis => share.reduce((sum, { ms }) => sum + ms, 0)
 
 /**
- * @param leastMs a shorter share is not worth the start of further processes
- * @returns the shares of at most `threads` other threads, each in the order of `waiting`. The sweep keeps the rest.
+ * Tries each number of threads for the startup experiments, and takes the division that finishes first.
+ * @param minShareMs a shorter share is not worth the start of further processes
+ * @returns the shares of at most `threads` worker threads, each in the order of `waiting`. The main thread keeps the
+ *   rest.
  */
 export function divideExperiments<T extends WaitingExperiment>(
   waiting: readonly T[],
   threads: number,
-  leastMs: Millis,
+  minShareMs: Millis,
 ): readonly (readonly T[])[] {
   if (threads <= 0) return []
-  const [best] = Array.from({ length: threads + 1 }, (_, ofStart) => deal(waiting, threads, ofStart))
-    .filter(({ shares }) => shares.every(share => share.length > 0 && durationOf(share) >= leastMs))
+  const [best] = Array.from({ length: threads + 1 }, (_, startupThreads) =>
+    assignExperiments(waiting, threads, startupThreads),
+  )
+    .filter(({ shares }) => shares.every(share => share.length > 0 && durationOf(share) >= minShareMs))
     .sort((a, b) => a.ms - b.ms)
-  if (best === undefined) return divideExperiments(waiting, threads - 1, leastMs)
+  if (best === undefined) return divideExperiments(waiting, threads - 1, minShareMs)
   return best.shares.map(share => waiting.filter(one => share.includes(one)))
 }
 
 /**
  * Assigns the experiments, longest first, each to the thread with the least work so far.
- * @param ofStart how many of the threads get the experiments that aim at the start of a process
+ * @param startupThreads how many of the threads get the experiments that aim at the start of a process
  */
-function deal<T extends WaitingExperiment>(waiting: readonly T[], threads: number, ofStart: number) {
-  const kept = keptBySweep(waiting, durationOf(waiting) / (threads + 1))
+function assignExperiments<T extends WaitingExperiment>(
+  waiting: readonly T[],
+  threads: number,
+  startupThreads: number,
+) {
+  const kept = keptInMainThread(waiting, durationOf(waiting) / (threads + 1))
   const shares = Array.from({ length: threads }, (): T[] => [])
   for (const one of waiting.filter(other => !kept.includes(other)).sort((a, b) => b.ms - a.ms)) {
-    const alike = one.isOfStart ? shares.slice(0, ofStart) : shares.slice(ofStart)
+    const sharesOfSameKind = one.isOfStart ? shares.slice(0, startupThreads) : shares.slice(startupThreads)
     // The main thread takes only experiments of the kind that it runs next, since the other kind needs another run.
-    const own = alike.length === 0 || one.isOfStart === waiting[0]!.isOfStart ? [kept] : []
-    const open = [...own, ...alike.filter(({ length }) => length < MAX_SHARE)]
-    const [shortest = kept] = open.sort((a, b) => durationOf(a) - durationOf(b))
+    const mainThread = sharesOfSameKind.length === 0 || one.isOfStart === waiting[0]!.isOfStart ? [kept] : []
+    const eligible = [...mainThread, ...sharesOfSameKind.filter(({ length }) => length < MAX_SHARE)]
+    const [shortest = kept] = eligible.sort((a, b) => durationOf(a) - durationOf(b))
     shortest.push(one)
   }
   return { shares, ms: Math.max(...[kept, ...shares].map(durationOf)) }
 }
 
 /**
- * Chooses the experiments that stay in the main thread. An experiment that fails in another thread must run again,
- * which delays its report. So the main thread keeps the beginning of the first tier, but only one lasting fault, since
- * each of those holds up all experiments after it.
+ * Chooses the experiments that stay in the main thread, up to a duration of about `ms`. An experiment that fails in a
+ * worker thread must run again, which delays its report. So the main thread keeps the beginning of the first tier, but
+ * only one lasting fault, since each of those holds up all experiments after it.
  */
-function keptBySweep<T extends WaitingExperiment>(waiting: readonly T[], ms: Millis): T[] {
+function keptInMainThread<T extends WaitingExperiment>(waiting: readonly T[], ms: Millis): T[] {
   const firstLasting = waiting.find(({ isLasting }) => isLasting)
   const kept: T[] = []
   for (const one of waiting)

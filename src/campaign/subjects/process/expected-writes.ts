@@ -1,29 +1,34 @@
 /**
- * Predicts which writes a real process should make for a record, from the messages seen in the baseline. The prediction
- * only decides how long the run waits. The verdict comes from the check at the end of the run.
+ * Predicts which writes a real process should make for an input record, from the messages seen in the baseline (the
+ * records that were fed without faults). The prediction only decides how long the run waits. The verdict comes from the
+ * check at the end of the run.
  */
 import { sinkName } from '../../../base/sink-name.ts'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
-import type { TrackedMessage, RecordTracker } from './record-tracker.ts'
+import type { RecordTracker, TrackedMessage } from './record-tracker.ts'
 
-/** Maps each kind of record (see `StepLabel`) to the writes that all such records cause without faults. */
+/**
+ * Maps each kind of record (its topic or route, and its sample if the samples differ in their effects) to the injection
+ * points of the writes that all such records cause without faults.
+ */
 export type BaselineWrites = ReadonlyMap<string, readonly string[]>
 
 /** Counts the responses to each write, by the name of its injection point. */
-function writesIn(passed: readonly TrackedMessage[]): ReadonlyMap<string, number> {
+function countWrites(messages: readonly TrackedMessage[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>()
-  for (const { point, kind } of passed)
+  for (const { point, kind } of messages)
     if (kind === 'write' && point.startsWith('after')) counts.set(point, (counts.get(point) ?? 0) + 1)
   return counts
 }
 
 /** Lists the writes that got a response. A send with acks=0 gets none, so its request counts. */
-const confirmedIn = (passed: readonly TrackedMessage[]): readonly string[] =>
-  passed.flatMap(({ point, kind, acks }) =>
+const completedWrites = (messages: readonly TrackedMessage[]): readonly string[] =>
+  messages.flatMap(({ point, kind, acks }) =>
     kind === 'write' && (acks === 0 || point.startsWith('after')) ? [point] : [],
   )
 
-const isStored = (name: string): boolean => /^\w+ (?:postgres|mysql|mongodb|redis) /.test(name)
+/** Whether an injection point, such as `after postgres INSERT bills`, is at a database. */
+const isDatabaseWrite = (name: string): boolean => /^\w+ (?:postgres|mysql|mongodb|redis) /.test(name)
 
 /** Compares the writes for a record with those for the baseline records, whose writes may still be arriving. */
 export class ExpectedWrites {
@@ -46,35 +51,39 @@ export class ExpectedWrites {
     return this.baselineIds.filter(id => this.tracker.feedOf(id) === source)
   }
 
-  /** Whether the record still lacks a write that the baseline records of its feed had. */
+  /** Whether the record still lacks a write that all baseline records of its kind had. */
   hasMissingWrite(id: number): boolean {
     if (this.tracker.isApiCall(id)) return this.tracker.outcomeOf(id) === undefined
-    const { done, missing } = this.compare(id)
-    if (this.isCombined(id, missing) || this.seemsFiltered(id)) return false
+    const { completed, missing } = this.compare(id)
+    if (this.wereCombined(id, missing) || this.seemsFiltered(id)) return false
     // A request that has failed may have all of its writes or none.
-    return done.length === 0 ? !this.tracker.hasFailed(id) : missing.length > 0
+    return completed.length === 0 ? !this.tracker.hasFailed(id) : missing.length > 0
   }
 
   /**
    * Whether the record is stored in a database and only writes to other sinks are missing, which the relay of an outbox
-   * may still make.
+   * may still make. A missing commit of the database transaction rules that out.
    * @param pollsOwnWrites whether the service polls a table in which it has stored records
    */
   mayAwaitRelay(id: number, pollsOwnWrites: boolean): boolean {
-    const { done, missing } = this.compare(id)
+    const { completed, missing } = this.compare(id)
     const hasRelay = pollsOwnWrites || this.baselineIds.some(other => this.writesAfterResponse(other))
     if (this.tracker.isRequest(id) && !hasRelay) return false
-    return done.some(isStored) && missing.some(name => !isStored(name)) && !missing.some(name => /commit/i.test(name))
+    return (
+      completed.some(isDatabaseWrite) &&
+      missing.some(name => !isDatabaseWrite(name)) &&
+      !missing.some(name => /commit/i.test(name))
+    )
   }
 
   /**
-   * Whether the first send that this record lacks has begun, for some record of the baseline, before that record's
-   * commit or response. One record is enough, because a send that is not awaited races with the commit.
+   * Whether the baseline has begun the first send that this record lacks before a commit or response, which a relay
+   * would not do. One such baseline record is enough, because a send that is not awaited races with the commit.
    */
   isSentBeforeAck(id: number): boolean {
     const { tracker } = this
     const send = this.compare(id)
-      .missing.find(name => !isStored(name))
+      .missing.find(name => !isDatabaseWrite(name))
       ?.replace(/^after/, 'before')
     return this.baselineIdsOf(tracker.feedOf(id)).some(other =>
       tracker
@@ -88,7 +97,7 @@ export class ExpectedWrites {
   /** Returns the program that makes the record's first missing write, if that program has fetched the record. */
   programOfMissingWrite(id: number): string | undefined {
     const [next] = this.compare(id).missing
-    const program = this.modelsOf(id)[0]?.find(({ point }) => point === next)?.program
+    const program = this.comparableBaselineMessages(id)[0]?.find(({ point }) => point === next)?.program
     const isFetch = (one: TrackedMessage): boolean =>
       one.program === program && one.kind === 'fetch' && one.protocol === 'kafka'
     return this.tracker.messagesOf(id).some(isFetch) ? program : undefined
@@ -96,7 +105,7 @@ export class ExpectedWrites {
 
   /** Whether all writes for the record went to databases, from where a relay may still forward it. */
   hasOnlyDatabaseWrites(id: number): boolean {
-    return confirmedIn(this.tracker.messagesOf(id)).every(isStored)
+    return completedWrites(this.tracker.messagesOf(id)).every(isDatabaseWrite)
   }
 
   /** Whether more writes may follow: the record has a write without an id, and no commit has come after that write. */
@@ -113,47 +122,49 @@ export class ExpectedWrites {
    */
   isFlushed(id: number): boolean {
     const { tracker } = this
-    const passed = tracker.messagesOf(id)
+    const messages = tracker.messagesOf(id)
     const isForwarded = ({ sink, isAttributedByTime }: TrackedMessage): boolean =>
       isAttributedByTime === true && [...tracker.groupsByTopic.keys()].some(topic => sink === sinkName('topic', topic))
-    const last = passed.findLast(({ kind }) => kind === 'write' || kind === 'commit')
-    return tracker.isCommitted(id) && (last?.kind === 'commit' || this.combinesWrites) && !passed.some(isForwarded)
+    const last = messages.findLast(({ kind }) => kind === 'write' || kind === 'commit')
+    return tracker.isCommitted(id) && (last?.kind === 'commit' || this.combinesWrites) && !messages.some(isForwarded)
   }
 
   get baselineWrites(): BaselineWrites {
-    return new Map(this.baselineIds.map(id => [this.tracker.kindOf(id), this.usualFor(id)]))
+    return new Map(this.baselineIds.map(id => [this.tracker.kindOf(id), this.expectedFor(id)]))
   }
 
   /**
-   * Whether the record has all writes in `usual`. Comparing the baseline records of a run with each other is not
-   * enough, because a relay may be late for all of them.
+   * Whether the record has all writes in `expected`, which comes from an earlier baseline. Comparing the baseline
+   * records of one run with each other is not enough, because a relay may be late for all of them.
    */
-  hasAllWrites(id: number, usual: BaselineWrites): boolean {
-    const done = confirmedIn(this.tracker.messagesOf(id))
-    const missing = (usual.get(this.tracker.kindOf(id)) ?? []).filter(name => !done.includes(name))
-    return missing.length === 0 || this.isCombined(id, missing) || this.seemsFiltered(id)
+  hasAllWrites(id: number, expected: BaselineWrites): boolean {
+    const completed = completedWrites(this.tracker.messagesOf(id))
+    const missing = (expected.get(this.tracker.kindOf(id)) ?? []).filter(name => !completed.includes(name))
+    return missing.length === 0 || this.wereCombined(id, missing) || this.seemsFiltered(id)
   }
 
   /** Whether the service has fetched a record that it may ignore, and has ignored its kind in the baseline. */
   private seemsFiltered(id: number): boolean {
     const { tracker, baselineIds } = this
     if (!tracker.mayBeFiltered(id) || tracker.messagesOf(id).length === 0 || this.hasWrites(id)) return false
-    const alike = baselineIds.filter(one => tracker.kindOf(one) === tracker.kindOf(id))
+    const sameKind = baselineIds.filter(one => tracker.kindOf(one) === tracker.kindOf(id))
     // Until some record of the feed has a write, the service may just be slow.
-    const producesResults = this.baselineIdsOf(tracker.feedOf(id)).some(one => this.hasWrites(one))
-    if (!producesResults || (alike.length > 0 && alike.every(one => this.hasWrites(one)))) return false
-    return tracker.isCommitted(id) || !alike.some(one => this.hasWrites(one))
+    const feedHasWrites = this.baselineIdsOf(tracker.feedOf(id)).some(one => this.hasWrites(one))
+    if (!feedHasWrites || (sameKind.length > 0 && sameKind.every(one => this.hasWrites(one)))) return false
+    return tracker.isCommitted(id) || !sameKind.some(one => this.hasWrites(one))
   }
 
   /**
-   * Whether each of these writes was made for another record, between this record's fetch and its commit. A cache
-   * combines writes, and one request may hold the writes for several steps of an entity.
+   * Whether each of these writes was made for another record, between this record's fetch and its commit. For example,
+   * Kafka Streams fetches two bids for one auction, and its cache sends only one new maximum. One request may also hold
+   * the writes for several steps of an entity.
    */
-  private isCombined(id: number, missing: readonly string[]): boolean {
+  private wereCombined(id: number, missing: readonly string[]): boolean {
     const { tracker } = this
     if (missing.length === 0 || !tracker.isCommitted(id)) return false
-    const own = tracker.messagesOf(id)
-    const [from, until] = [own[0]?.time ?? Infinity, own.at(-1)?.time ?? 0]
+    const ownMessages = tracker.messagesOf(id)
+    const from = ownMessages[0]?.time ?? Infinity
+    const until = ownMessages.at(-1)?.time ?? 0
     const between = (this.combinesWrites ? tracker.ids : tracker.fetchedStepsOf(tracker.entityOf(id)))
       .flatMap(other => tracker.messagesOf(other))
       .filter(({ time }) => from < time && time <= until)
@@ -165,25 +176,26 @@ export class ExpectedWrites {
     return this.tracker.messagesOf(id).some(({ kind, time }) => kind === 'write' && time > respondedAt)
   }
 
-  private usualFor(id: number): readonly string[] {
+  /** Lists the writes that all comparable baseline records had. */
+  private expectedFor(id: number): readonly string[] {
     if (this.tracker.isApiCall(id)) return []
-    const [first = [], ...others] = this.modelsOf(id).map(confirmedIn)
+    const [first = [], ...others] = this.comparableBaselineMessages(id).map(completedWrites)
     return first.filter(name => others.every(other => other.includes(name)))
   }
 
-  private compare(id: number): { readonly done: readonly string[]; readonly missing: readonly string[] } {
-    const done = confirmedIn(this.tracker.messagesOf(id))
-    return { done, missing: this.usualFor(id).filter(name => !done.includes(name)) }
+  private compare(id: number): { readonly completed: readonly string[]; readonly missing: readonly string[] } {
+    const completed = completedWrites(this.tracker.messagesOf(id))
+    return { completed, missing: this.expectedFor(id).filter(name => !completed.includes(name)) }
   }
 
   /** Whether a write was made more often for this record than for any baseline record of its feed. */
   hasRepeatedWrite(id: number): boolean {
     if (this.tracker.isApiCall(id)) return false
-    const models = this.modelsOf(id).map(passed => writesIn(passed))
+    const baselineCounts = this.comparableBaselineMessages(id).map(messages => countWrites(messages))
     return (
-      models.length > 0 &&
-      [...writesIn(this.tracker.messagesOf(id))].some(([name, count]) =>
-        models.every(model => count > (model.get(name) ?? 1)),
+      baselineCounts.length > 0 &&
+      [...countWrites(this.tracker.messagesOf(id))].some(([name, count]) =>
+        baselineCounts.every(counts => count > (counts.get(name) ?? 1)),
       )
     )
   }
@@ -203,7 +215,7 @@ export class ExpectedWrites {
   }
 
   /** Returns the messages of each baseline record that is of the same kind and has led to a write. */
-  private modelsOf(id: number): readonly (readonly TrackedMessage[])[] {
+  private comparableBaselineMessages(id: number): readonly (readonly TrackedMessage[])[] {
     const { tracker } = this
     return this.baselineIds
       .filter(one => tracker.kindOf(one) === tracker.kindOf(id) && this.hasWrites(one))

@@ -1,6 +1,6 @@
 /**
- * Drives one run of a service's real processes through its phases: the start, the baseline, the experiments and an
- * orderly stop. It feeds the records of each phase, and waits until the service has handled them.
+ * Drives one run of a service's real processes through its phases: the start, the baseline (input without faults), the
+ * experiments and an orderly stop. It feeds the records of each phase, and waits until the service has handled them.
  */
 import { LATE_TOPICS_DUE } from '../../../../workloads/outside.ts'
 import type { Millis } from '../../../base/time.ts'
@@ -47,17 +47,19 @@ export class ExperimentRunner {
   singleInstanceReason: string | undefined = undefined
   private readonly cluster: LiveCluster
   private readonly definition: ResolvedService
-  private readonly unchecked = new Set<number>()
+  /** The records that need no side effect, such as those of an aborted transaction. */
+  private readonly uncheckedIds = new Set<number>()
   private readonly baselineIds: number[] = []
   private readonly expected: ExpectedWrites
   readonly waits: RecordWaits
   private readonly environment: EnvironmentChanges
   private readonly isRiskSearch: boolean
-  /** Whether a condition has changed the surroundings, so that the service may never get its next records. */
+  /** Whether a condition has changed the environment, so that the service may never get its next records. */
   private watchesArrival = false
   private hasRewound = false
   private stall: Stall | undefined = undefined
   private isReference = false
+  /** Whether a reference run leaves the last flush and commit to SIGTERM. */
   private stopsEarly = false
   private backlogIds: readonly number[] = []
 
@@ -75,8 +77,9 @@ export class ExperimentRunner {
     this.isRiskSearch = isRiskSearch
   }
 
+  /** The records that were fed and must have side effects. */
   get checkedIds(): readonly number[] {
-    return this.cluster.tracker.ids.filter(id => !this.unchecked.has(id))
+    return this.cluster.tracker.ids.filter(id => !this.uncheckedIds.has(id))
   }
 
   get canContinue(): boolean {
@@ -93,6 +96,7 @@ export class ExperimentRunner {
     return this.baselineIds.some(id => this.expected.hasWrites(id))
   }
 
+  /** Whether the baseline records have led to writes that are no dead letters. */
   private get producesResults(): boolean {
     return producesResults(this.cluster.tracker, this.definition, this.baselineIds)
   }
@@ -109,9 +113,10 @@ export class ExperimentRunner {
   async start(feeds: readonly string[], onSilence: () => void): Promise<void> {
     if (this.hasConditions) this.cluster.activity.beginExperiment()
     const problem = await awaitStart(this.cluster, this.definition, feeds, { onSilence, wait: this.waits.until })
-    if (!this.hasConditions || this.cluster.topics.reads.size === 0) this.report(problem)
+    if (!this.hasConditions || this.cluster.topics.reads.size === 0) this.giveUpFor(problem)
   }
 
+  /** Starts the service while its databases or its feeds are missing. */
   startWithout(hasLateFeeds: boolean, known: ProcessBaseline): Promise<void> {
     this.watchesArrival = true
     return this.environment.startWithout(hasLateFeeds, known)
@@ -133,11 +138,11 @@ export class ExperimentRunner {
   ): Promise<ProcessBaseline | undefined> {
     const { cluster, expected } = this
     const { tracker, attribution, elapsedMs: startMs } = cluster
-    const observeIdle = (ms: Millis) => attribution.observeIdle(() => cluster.sleep(ms))
     let batch = batches[0]!
     this.waits.knownWriteDelayMs = known?.writeDelayMs ?? 0
     expected.combinesWrites = known?.combinesWrites === true
-    if (known === undefined) await observeIdle(IDLE_OBSERVATION_MS)
+    // Messages that come before any record are periodic work, such as polling.
+    if (known === undefined) await this.observeIdle(IDLE_OBSERVATION_MS)
     // The batch is empty if all feeds of the service are late topics.
     if (batch.records.length === 0) return known
     await this.feedBaseline(batch, known)
@@ -155,48 +160,56 @@ export class ExperimentRunner {
     attribution.learnEndpoints()
     // With rare commits, a second batch would only wait for the next one.
     if (commitMsOf(tracker, batch.targets) < RARE_COMMITS_MS) await this.feedBaseline((batch = batches[1]!), undefined)
-    const periodMs = attribution.longestPeriodMs
-    if (periodMs !== undefined) {
-      await this.waits.forQuiet(LATE_WORK_MS / 3)
-      await observeIdle(Math.min(periodMs, FIRST_WRITE_MS))
-      // Periodic work may have been mistaken for the writes of these records, so wait for the real writes.
-      await cluster.until(() => this.producesResults || cluster.isQuietFor(FIRST_WRITE_MS), MAX_WAIT_MS)
-    }
-    const rules = attribution.endBaseline()
+    await this.detectPeriodicWork()
+    return this.deriveBaseline(batch.targets, startMs, sharedDatabaseWarning)
+  }
+
+  /** Leaves the service idle for long enough to see which messages without an id recur by themselves. */
+  private async detectPeriodicWork(): Promise<void> {
+    const { cluster } = this
+    const periodMs = cluster.attribution.longestPeriodMs
+    if (periodMs === undefined) return
+    await this.waits.forQuiet(LATE_WORK_MS / 3)
+    await this.observeIdle(Math.min(periodMs, FIRST_WRITE_MS))
+    // Periodic work may have been mistaken for the writes of these records, so wait for the real writes.
+    await cluster.until(() => this.producesResults || cluster.isQuietFor(FIRST_WRITE_MS), MAX_WAIT_MS)
+  }
+
+  private observeIdle(ms: Millis): Promise<void> {
+    return this.cluster.attribution.observeIdle(() => this.cluster.sleep(ms))
+  }
+
+  private deriveBaseline(targets: readonly number[], startMs: Millis, sharedDatabaseWarning: string | undefined) {
+    const { cluster, expected } = this
+    const { tracker, readingPrograms, writingPrograms } = cluster
+    const rules = cluster.attribution.endBaseline()
     const routes = new Set(this.baselineIds.filter(id => tracker.isRequest(id)).map(id => tracker.feedOf(id)))
     const sources = this.definition.feeds.filter(feed => feed.checked !== false).length + routes.size
     if (!this.producesResults) return undefined
-    const baseline = processBaselineOf(tracker, batch.targets, expected.writeDelayMs, sources > 1, rules)
-    expected.combinesWrites = baseline.combinesWrites === true
-    // Only group members count as readers: a program that just waits for an occasional reply joins no group.
+    const ofRecords = processBaselineOf(tracker, targets, expected.writeDelayMs, sources > 1, rules)
+    expected.combinesWrites = ofRecords.combinesWrites === true
+    // Only group members count as reading: a program that just waits for an occasional reply joins no group.
     for (const { program, isReading, isJoining } of cluster.instances.values())
-      if (program !== undefined && isReading && isJoining === true) cluster.readingPrograms.add(program)
-    const points = [
-      ...(this.definition.api ? withViews(baseline.points) : baseline.points),
-      ...cluster.startPoints.values(),
-    ]
-    const { readingPrograms, writingPrograms } = cluster
-    const groupTimeoutsMs = [...CLIENT_SETTINGS.in(cluster.trial.outside).groupTimeoutsMs]
-    return {
-      ...baseline,
-      points,
+      if (program !== undefined && isReading && isJoining === true) readingPrograms.add(program)
+    const recordPoints = this.definition.api ? withViews(ofRecords.points) : ofRecords.points
+    const baseline: ProcessBaseline = {
+      ...ofRecords,
+      points: [...recordPoints, ...cluster.startPoints.values()],
       startMs,
-      groupTimeoutsMs,
+      groupTimeoutsMs: [...CLIENT_SETTINGS.in(cluster.trial.outside).groupTimeoutsMs],
       isStartReadOnly: cluster.isStartReadOnly,
-      ...(cluster.hasSeveralPrograms && {
-        readingPrograms: [...readingPrograms],
-        writingPrograms: [...writingPrograms],
-        sharedDatabaseWarning,
-      }),
     }
+    if (!cluster.hasSeveralPrograms) return baseline
+    const programs = { readingPrograms: [...readingPrograms], writingPrograms: [...writingPrograms] }
+    return { ...baseline, ...programs, sharedDatabaseWarning }
   }
 
   private async feedBaseline(batch: Batch, known: ProcessBaseline | undefined): Promise<void> {
     const { cluster, expected } = this
     const { tracker } = cluster
     const isFirst = this.baselineIds.length === 0
-    // Without a group, a consumer that fetches one partition may still look for the end of the others.
-    // The records of a late topic come at once, since its producers do not wait for any consumer.
+    // The first records are delayed for a consumer without a group, which may still be looking for the end of some
+    // partitions. The records of a late topic are not, since its producers do not wait for any consumer.
     const isLate = this.watchesArrival && cluster.conditions.lateTopics !== undefined
     if (isFirst && !isLate && tracker.groupsByTopic.size === 0) await cluster.sleep(scaledTimeout(LATE_WORK_MS))
     const baselineWrites = known?.baselineWrites ?? expected.baselineWrites
@@ -212,21 +225,21 @@ export class ExperimentRunner {
     if (unread !== undefined && !this.hasConditions) this.waits.giveUp('no-input', unread)
     await awaitBaselineWork(this.waits, { ids, isFirst, known, baselineWrites, hasWrites: () => this.hasWrites })
     if (isFirst && !this.hasConditions && cluster.instances.size > 1 && this.definition.services === undefined)
-      this.report(workSharingProblem(cluster, this.definition, ids))
+      this.giveUpFor(workSharingProblem(cluster, this.definition, ids))
   }
 
   async runExperiment(input: Omit<ExperimentInput, 'feed'>): Promise<FinishedExperiment> {
-    // A condition has stalled the service before the first experiment, which reports that in place of running.
+    // If a condition has stalled the service during the baseline, the first experiment only reports that stall.
     if (this.stall !== undefined) {
       const { stall, checkedIds: ids } = this
       this.waits.giveUp('not-recovered', stallText(stall))
       return { experiment: [], ids, uncommitted: [], isInjected: true, suspicion: 'missing', stall, seconds: 0 }
     }
     this.cluster.activity.beginExperiment()
-    const { arrival, backlog, records: own } = input.batch
+    const { arrival, backlog, records: batchRecords } = input.batch
     if (arrival === 'late-topics') await this.environment.createLateTopics()
     const feed = (records: Batch['records']): readonly number[] => [
-      ...(backlog !== undefined && records === own ? this.backlogIds : []),
+      ...(backlog !== undefined && records === batchRecords ? this.backlogIds : []),
       ...this.feed(records, false),
     ]
     const finished = await new RunningExperiment(this.waits, { ...input, feed }).run()
@@ -287,13 +300,14 @@ export class ExperimentRunner {
     if (this.canContinue && (this.hasWrites || this.baselineIds.length === 0)) await waits.forWrites(ids)
     // The traffic shows neither what a user's check looks at, nor how many writes without an id are still to come.
     const hasCheck = this.definition.check !== undefined
-    const open = ids.filter(id => expected.mayWriteWithoutId(id))
+    const mayStillWrite = ids.filter(id => expected.mayWriteWithoutId(id))
     // A cache that is flushed at each commit makes writes seem very late, but none of them follows that commit.
     const isFlushed = (): boolean =>
       !hasCheck &&
       this.cluster.isQuietFor(LATE_WORK_MS) &&
-      [...this.baselineIds, ...open].every(id => expected.isFlushed(id))
-    if (this.canContinue && (hasCheck || open.length > 0)) await waits.forQuiet(waits.lateWriteWaitMs, isFlushed)
+      [...this.baselineIds, ...mayStillWrite].every(id => expected.isFlushed(id))
+    if (this.canContinue && (hasCheck || mayStillWrite.length > 0))
+      await waits.forQuiet(waits.lateWriteWaitMs, isFlushed)
   }
 
   /** Waits for late writes and stops the processes with SIGTERM. Only a write that is still missing then is lost. */
@@ -313,21 +327,23 @@ export class ExperimentRunner {
     const { stored } = EXPERIMENT_STATE.in(trial.outside)
     for (const [id, { partition, offset }] of stored) tracker.noteOffset(id, partition, offset)
     const uncommitted = ids.filter(id => !tracker.isCommitted(id))
-    const waiting = uncommitted.filter(id => this.expected.hasMissingWrite(id))
-    if (this.definition.check !== undefined && this.hasWrites && waiting.length > 0)
+    const unprocessed = uncommitted.filter(id => this.expected.hasMissingWrite(id))
+    if (this.definition.check !== undefined && this.hasWrites && unprocessed.length > 0)
       this.waits.giveUp(
         'work-pending',
-        `${count(waiting.length, 'record')} had neither all writes nor a committed offset at the end`,
+        `${count(unprocessed.length, 'record')} had neither all writes nor a committed offset at the end`,
       )
     const { unknownReason: why, stall } = this
-    cluster.recordEvent({
-      uncommitted,
-      ...(why && { doubt: why.reason, reasonCode: why.reasonCode }),
-      ...(stall && { stall }),
-    })
+    // `doubt` is the key under which recordings store the reason for an unknown verdict.
+    const unknown = why === undefined ? {} : { doubt: why.reason, reasonCode: why.reasonCode }
+    cluster.recordEvent({ uncommitted, ...unknown, ...(stall && { stall }) })
   }
 
-  /** Registers the records with the tracker and sends them. @returns the ids of those that must have side effects */
+  /**
+   * Registers the records with the tracker and sends them.
+   * @param holdsSteps whether to hold the later steps of entities back, until `sendHeldSteps` sends them
+   * @returns the ids of the records that must have side effects
+   */
   private feed(records: Batch['records'], isBaseline: boolean, holdsSteps = false): number[] {
     const { tracker, masks } = this.cluster
     for (const steps of inputGroups(records))
@@ -340,15 +356,16 @@ export class ExperimentRunner {
         const source = isApiCall ? API_ROUTE : isRequest ? masks.hideInName(step.route) : step.topic
         const label = isRequest ? {} : labelOf(this.definition, step)
         tracker.add(FIRST_ID + step.id, source, { ...label, isRequest, isApiCall, follows })
-        if (!isTarget(this.definition, step) || 'isAborted' in step) this.unchecked.add(FIRST_ID + step.id)
+        if (!isTarget(this.definition, step) || 'isAborted' in step) this.uncheckedIds.add(FIRST_ID + step.id)
       }
     const ids = records.map(({ id }) => FIRST_ID + id)
-    const held = ids.filter(id => holdsSteps && tracker.stepIndexOf(id) > 0 && !this.unchecked.has(id))
+    const held = ids.filter(id => holdsSteps && tracker.stepIndexOf(id) > 0 && !this.uncheckedIds.has(id))
+    // `isCalm` is the key with which recordings mark the records of the baseline.
     this.cluster.recordEvent({ feed: ids, isCalm: isBaseline, ...(held.length > 0 && { held }) })
-    return ids.filter(id => !this.unchecked.has(id))
+    return ids.filter(id => !this.uncheckedIds.has(id))
   }
 
-  private report(problem: InstanceProblem | undefined): void {
+  private giveUpFor(problem: InstanceProblem | undefined): void {
     if (problem?.affectsOnlySecond === true) this.singleInstanceReason ??= problem.reason
     if (problem !== undefined) this.waits.giveUp(problem.code, problem.reason)
   }

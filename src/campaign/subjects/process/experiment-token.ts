@@ -1,6 +1,7 @@
 /**
  * Encodes and decodes the replay token for a failure of real processes. The token holds the experiments to run again,
- * and contains no command, path or secret.
+ * and contains no command, path or secret. It is a prefix that names the format, followed by a compressed JSON array. A
+ * token gets the oldest format that can express it, so that earlier releases read as many tokens as possible.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -13,7 +14,9 @@ import { isConditions } from '../../../plan/conditions/named-conditions.ts'
 import type { Candidate } from './shrink-candidates.ts'
 import { type Conditions, hasConditions } from '../../../config/conditions.ts'
 import { type InjectedResponse, isInjectedResponse } from '../../../base/failure-response.ts'
+import type { AimedFault } from '../../../plan/sweep/experiment.ts'
 
+/** The content of a token. */
 export interface PinnedFailure extends Candidate {
   readonly workload: string
   readonly anomaly: string
@@ -25,14 +28,14 @@ type StoredFault = [fault: string, point: string, sample?: string, response?: In
 type TokenFields = [workload: string, anomaly: string, instances: number, experiments: StoredFault[][], ...LaterFields]
 type LaterFields = [input?: StoredBatch[] | null, metadata?: MetadataMode, conditions?: Conditions, variant?: string]
 
-const PREFIX = 'r1-'
+const PREFIX_1 = 'r1-'
 /** Format 2 adds generated input, further faults, and ZooKeeper mode. */
 const PREFIX_2 = 'r2-'
 /** Format 3 adds conditions. */
 const PREFIX_3 = 'r3-'
 /** Format 4 adds the input variant and these conditions, which a reader of format 3 would accept and then leave out. */
 const PREFIX_4 = 'r4-'
-const CONDITIONS_4 = [
+const CONDITIONS_OF_FORMAT_4 = [
   'idlePartitions',
   'recordSize',
   'recordAge',
@@ -42,17 +45,18 @@ const CONDITIONS_4 = [
   'rewind',
   'startWithoutDatabase',
 ]
-/** Format 5 adds the response of a refusal, in place of which a reader of format 4 would inject 503. */
+/** Format 5 adds the response with which a call is refused. A reader of format 4 would inject 503 instead. */
 const PREFIX_5 = 'r5-'
+/** The limit for the decompressed content, since a damaged token could expand to any size. */
 const MAX_BYTES = 20_000_000
 
-const isSends = isListOf(isOperation)
+const isOperations = isListOf(isOperation)
 const isBatch = isShaped({
-  records: isSends,
+  records: isOperations,
   targets: isListOf(isCount),
-  trailers: isSends,
-  probes: isOptional(isSends),
-  backlog: isOptional(isSends),
+  trailers: isOperations,
+  probes: isOptional(isOperations),
+  backlog: isOptional(isOperations),
   arrival: isOneOf(undefined, 'backlog', 'late-topics'),
 })
 const isInput = isOptional(isListOf(isBatch))
@@ -62,7 +66,14 @@ const readBatch = (stored: StoredBatch): Batch =>
     ? { records: [], targets: [], trailers: stored.trailers, backlog: stored.records }
     : stored
 
-const packed = (fields: readonly unknown[]): string => deflateRawSync(JSON.stringify(fields)).toString('base64url')
+function readFault([name, point, sample, response]: StoredFault): AimedFault {
+  let fault: AimedFault = { fault: EXPERIMENT_FAULTS.find(one => one === name)!, point }
+  if (sample) fault = { ...fault, sample: Number(sample) }
+  if (response !== undefined) fault = { ...fault, response }
+  return fault
+}
+
+const encode = (fields: readonly unknown[]): string => deflateRawSync(JSON.stringify(fields)).toString('base64url')
 
 export function experimentToken(pinned: PinnedFailure): string {
   const { workload, anomaly, instances, experiments, input, metadata, conditions = {}, variant } = pinned
@@ -76,56 +87,53 @@ export function experimentToken(pinned: PinnedFailure): string {
       ),
     ),
   ]
-  const isFormat4 = CONDITIONS_4.some(name => name in conditions)
+  const isFormat4 = CONDITIONS_OF_FORMAT_4.some(name => name in conditions)
   const withConditions = [...content, input ?? null, metadata ?? 'kraft', conditions]
   if (experiments.flat().some(({ response }) => response !== undefined))
-    return PREFIX_5 + packed(variant === undefined ? withConditions : [...withConditions, variant])
-  if (variant !== undefined) return PREFIX_4 + packed([...withConditions, variant])
-  if (hasConditions(conditions)) return (isFormat4 ? PREFIX_4 : PREFIX_3) + packed(withConditions)
+    return PREFIX_5 + encode(variant === undefined ? withConditions : [...withConditions, variant])
+  if (variant !== undefined) return PREFIX_4 + encode([...withConditions, variant])
+  if (hasConditions(conditions)) return (isFormat4 ? PREFIX_4 : PREFIX_3) + encode(withConditions)
   const stored = input?.map(({ backlog, ...batch }): StoredBatch =>
     backlog === undefined ? batch : { ...batch, records: backlog, arrival: 'backlog' },
   )
-  const isBasic = experiments.flat().every(({ fault }) => BASIC_FAULTS.some(basic => basic === fault))
-  const more = metadata === 'zookeeper' ? [stored ?? null, metadata] : stored === undefined ? [] : [stored]
-  const prefix = more.length === 0 && isBasic ? PREFIX : PREFIX_2
-  return prefix + packed([...content, ...more])
+  const hasOnlyBasicFaults = experiments.flat().every(({ fault }) => BASIC_FAULTS.some(basic => basic === fault))
+  const withInput: unknown[] = [...content]
+  if (metadata === 'zookeeper') withInput.push(stored ?? null, metadata)
+  else if (stored !== undefined) withInput.push(stored)
+  const isFormat1 = withInput.length === content.length && hasOnlyBasicFaults
+  return (isFormat1 ? PREFIX_1 : PREFIX_2) + encode(withInput)
 }
 
-/** @throws TrialError('token') */
+/** Returns undefined, or throws, if the token is damaged. */
+function decode(token: string): PinnedFailure | undefined {
+  const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX_1.length), 'base64url'), { maxOutputLength: MAX_BYTES })
+  const fields = JSON.parse(bytes.toString()) as TokenFields
+  const [workload, anomaly, instances, storedExperiments, input, metadata, conditions, variant] = fields
+  const experiments = storedExperiments.map(experiment => experiment.map(readFault))
+  const texts = [workload, anomaly, ...experiments.flat().flatMap(({ fault, point }) => [fault, point])]
+  const isWellFormed =
+    texts.every(text => typeof text === 'string') &&
+    (variant === undefined || typeof variant === 'string') &&
+    experiments.flat().every(({ response }) => isOptional(isInjectedResponse)(response)) &&
+    Number.isInteger(instances) &&
+    instances > 0 &&
+    findWrongValue(input ?? undefined, isInput) === undefined &&
+    findWrongValue(conditions, isOptional(isConditions)) === undefined &&
+    isOneOf(undefined, ...METADATA_MODES)(metadata)
+  if (!isWellFormed) return undefined
+  let pinned: PinnedFailure = { workload, anomaly, instances, experiments }
+  if (input) pinned = { ...pinned, input: input.map(readBatch) }
+  if (metadata === 'zookeeper') pinned = { ...pinned, metadata }
+  if (hasConditions(conditions)) pinned = { ...pinned, conditions }
+  if (variant !== undefined) pinned = { ...pinned, variant }
+  return pinned
+}
+
+/** @throws TrialError('token') if the token is damaged */
 export function readExperimentToken(token: string): PinnedFailure {
   try {
-    const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
-    const fields = JSON.parse(bytes.toString()) as TokenFields
-    const [workload, anomaly, instances, all, input, metadata, conditions, variant] = fields
-    const experiments = all.map(experiment =>
-      experiment.map(([name, point, sample, response]) => ({
-        fault: EXPERIMENT_FAULTS.find(one => one === name)!,
-        point,
-        ...(sample && { sample: Number(sample) }),
-        ...(response !== undefined && { response }),
-      })),
-    )
-    const texts = [workload, anomaly, ...experiments.flat().flatMap(({ fault, point }) => [fault, point])]
-    if (
-      texts.every(text => typeof text === 'string') &&
-      (variant === undefined || typeof variant === 'string') &&
-      experiments.flat().every(({ response }) => isOptional(isInjectedResponse)(response)) &&
-      Number.isInteger(instances) &&
-      instances > 0 &&
-      findWrongValue(input ?? undefined, isInput) === undefined &&
-      findWrongValue(conditions, isOptional(isConditions)) === undefined &&
-      isOneOf(undefined, ...METADATA_MODES)(metadata)
-    )
-      return {
-        workload,
-        anomaly,
-        instances,
-        experiments,
-        ...(input && { input: input.map(readBatch) }),
-        ...(metadata === 'zookeeper' && { metadata }),
-        ...(hasConditions(conditions) && { conditions }),
-        ...(variant !== undefined && { variant }),
-      }
+    const pinned = decode(token)
+    if (pinned !== undefined) return pinned
   } catch {
     // The error below says all that a user can act on.
   }

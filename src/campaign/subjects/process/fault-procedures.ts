@@ -31,19 +31,24 @@ export interface Reactions {
   watchForRetry(): () => boolean
   /** @returns a function that tells whether the process has since finished its work, or given up on it */
   watchForEnd(): () => boolean
-  /** Lets the other threads of the process go on while the message is held. */
+  /** Holds the message a little longer, so that other threads of the process can run, for example to commit. */
   beforeKill(): Promise<void>
   /** Waits until these instances have taken over the work of the paused instance. */
   awaitTakeOver(others: readonly string[]): Promise<void>
 }
 
+/** What a procedure gets: the message that is held back, and the means to inject its fault. */
 export interface FaultContext extends InterceptedMessage {
   readonly cluster: LiveSimulation
   readonly reactions: Reactions
-  /** The longest duration of a lasting fault. */
+  /** The longest duration of a fault that goes on until the process reacts, such as a refusal or a delay. */
   readonly outageMs: Millis
+  /** The response with which a call is refused, unless it is the default one. */
   readonly response?: InjectedResponse | undefined
-  /** Injects the actions, and counts the fault unless the nemesis refuses the first of them. */
+  /**
+   * Injects the actions, and counts the fault unless the nemesis refuses the first of them. A procedure that needs no
+   * nemesis calls this without actions.
+   */
   inject(...actions: readonly FaultAction[]): void
   /** Reports that the fault was injected but had no effect. */
   missed(): void
@@ -54,78 +59,88 @@ export interface FaultContext extends InterceptedMessage {
 const otherBrokers = ({ trial }: LiveSimulation, peer: string | undefined): readonly string[] =>
   brokersOf(trial.plan.cluster).flatMap(({ host }) => (host === peer ? [] : host))
 
-/** A campaign refuses the faults that are missing here, which only the simulation can inject. */
-export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: FaultContext) => Promise<void>>> = {
-  async kill({ cluster, step, host, reactions, inject, release }) {
+/** The procedure of each fault. Only the simulation can inject the faults that are missing here. */
+export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (context: FaultContext) => Promise<void>>> = {
+  /** Kills the process with SIGKILL. It is restarted at once. */
+  async kill({ cluster, message, host, reactions, inject, release }) {
     // The fetch response is delivered first, so that the process has the records when it is killed.
-    if (step.kind === 'fetch') await letPass(release)
+    if (message.kind === 'fetch') await letPass(release)
     await reactions.beforeKill()
     inject(killOf({ host }))
     await cluster.sleep(RESTART_US / US_PER_MS)
   },
 
-  async cut({ cluster, host, peer = 'a host outside', name, cut, inject }) {
-    const message = name.startsWith('before') ? 'its request does not arrive' : 'the response does not arrive'
-    cluster.recordEvent({ cut: host, text: `the connection of ${host} to ${peer} is reset ${name}, so ${message}` })
+  /** Resets the connection, so that the held message is lost. */
+  async cut({ cluster, host, peer = 'a host outside', point, cut, inject }) {
+    const loss = point.startsWith('before') ? 'its request does not arrive' : 'the response does not arrive'
+    cluster.recordEvent({ cut: host, text: `the connection of ${host} to ${peer} is reset ${point}, so ${loss}` })
     cut()
     inject()
   },
 
-  async pause({ cluster, host, step, reactions, inject }) {
-    const others = cluster.hostsOf(step.program).filter(one => one !== host)
+  /** Pauses the process until its group session has expired and another instance has taken over. */
+  async pause({ cluster, host, message, reactions, inject }) {
+    const others = cluster.hostsOf(message.program).filter(one => one !== host)
     inject({ kind: 'pause', target: { host }, durationUs: UNTIL_HEALED })
     cluster.applyInput(['expire', host])
     await reactions.awaitTakeOver(others)
     cluster.applyInput(['heal', host])
   },
 
+  /** Stops the process with SIGTERM and starts a new one, as a rolling deployment does. */
   async deploy({ cluster, host, inject }) {
     const process = cluster.instances.get(host)
     inject({ kind: 'deploy', target: { host }, gapUs: RESTART_US })
     await cluster.until(() => cluster.instances.get(host) !== process, scaledTimeout(SIGNAL_MS))
   },
 
-  async crash({ peer, cut, inject, step, name }) {
+  /** Crashes the server at the other end of the connection. */
+  async crash({ peer, cut, inject, message, point }) {
     inject(killOf({ host: peer! }, BROKER_DOWN_US))
     // With acks=1 the response still arrives, so that the producer trusts a write that the crash has lost.
-    if (step.acks !== 1 || name.startsWith('before')) cut()
+    if (message.acks !== 1 || point.startsWith('before')) cut()
   },
 
-  async refuse({ cluster, step, peer, host, outageMs, response, reactions, inject, missed, release }) {
-    const errors = (): number => DEPENDENCIES.in(cluster.trial.outside).failures.length
-    const errorsBefore = errors()
+  /** Lets the requests fail with errors until the process has given up, or for `outageMs`. */
+  async refuse({ cluster, message, peer, host, outageMs, response, reactions, inject, missed, release }) {
+    const errorCount = (): number => DEPENDENCIES.in(cluster.trial.outside).failures.length
+    const errorsBefore = errorCount()
     // Errors of brokers and external hosts are injected at the client, and any instance may get the record.
-    const isOfClients = step.protocol === 'kafka' || step.protocol === 'http'
-    const hosts = isOfClients ? [...new Set([host, ...cluster.hostsOf(step.program)])] : [peer!]
+    const isInjectedAtClient = message.protocol === 'kafka' || message.protocol === 'http'
+    const hosts = isInjectedAtClient ? [...new Set([host, ...cluster.hostsOf(message.program)])] : [peer!]
     const hasGivenUp = reactions.watchForEnd()
-    inject(...hosts.map(one => refusalOf(step, { host: one }, UNTIL_HEALED, response)))
+    inject(...hosts.map(one => refusalOf(message, { host: one }, UNTIL_HEALED, response)))
     release()
     await cluster.until(hasGivenUp, outageMs)
     for (const one of hosts) cluster.applyInput(['heal', one])
-    // Some kinds of statement get no injected error.
-    if (errors() === errorsBefore) missed()
+    // Some kinds of statement cannot be made to fail, and then the fault has had no effect.
+    if (errorCount() === errorsBefore) missed()
   },
 
-  async delay({ cluster, host, peer = 'a host outside', step, outageMs, reactions, inject }) {
+  /** Holds the response back until the process has timed out and retried, or for `outageMs`. */
+  async delay({ cluster, host, peer = 'a host outside', message, outageMs, reactions, inject }) {
     cluster.recordEvent({
       cut: host,
       fault: 'hold-message',
-      text: `the response of ${peer} to ${step.name} of ${host} is late`,
+      text: `the response of ${peer} to ${message.name} of ${host} is late`,
     })
     inject()
     await cluster.until(reactions.watchForRetry(), outageMs)
   },
 
-  async 'stall-replication'({ cluster, peer, step, reactions, inject, release }) {
-    const [hasRetried, hasGivenUp] = [reactions.watchForRetry(), reactions.watchForEnd()]
+  /** Stops the replication from the leader until the producer has retried or given up. */
+  async 'stall-replication'({ cluster, peer, message, reactions, inject, release }) {
+    const hasRetried = reactions.watchForRetry()
+    const hasGivenUp = reactions.watchForEnd()
     inject({ kind: 'stall-replication', target: { host: peer! }, durationUs: UNTIL_HEALED })
     release()
     // Followers that lag for so long leave the ISR, and the request gets its response then.
-    const limitMs = Math.min(step.timeoutMs ?? Infinity, cluster.trial.plan.cluster.server.replicaLagTimeMaxMs)
+    const limitMs = Math.min(message.timeoutMs ?? Infinity, cluster.trial.plan.cluster.server.replicaLagTimeMaxMs)
     await cluster.until(() => hasRetried() || hasGivenUp(), limitMs + BEYOND_TIMEOUT_MS)
     cluster.applyInput(['heal', peer!])
   },
 
+  /** Moves the leadership to another broker before the message arrives. */
   async 'move-leader'({ cluster, peer, inject }) {
     const [successor] = otherBrokers(cluster, peer)
     inject({ kind: 'move-leader', target: { host: successor! }, scope: 'all' })
@@ -133,7 +148,10 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: FaultCont
   },
 }
 
-/** @returns false if the nemesis refuses the first action, as it does for a process that has ended meanwhile */
+/**
+ * Passes the actions to the nemesis.
+ * @returns false if it refuses the first one, as it does for a process that has ended meanwhile
+ */
 export function injectActions(cluster: LiveSimulation, [first, ...others]: readonly FaultAction[]): boolean {
   const { nemesis } = cluster.trial
   const id = nemesis!.nextId

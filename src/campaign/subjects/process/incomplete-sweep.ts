@@ -17,50 +17,58 @@ interface EndedSweep {
   readonly name: string
   readonly scheduler: Scheduler<Experiment>
   readonly planned: PlannedSweep | undefined
+  /** The experiments of the replay token, if the sweep replays one. */
   readonly pinned: PinnedExperiments | undefined
   readonly points: readonly InjectionPoint[]
   readonly isTimeOver: boolean
 }
 
+/** Lists the reasons, the most important one first. */
 export function whyIncomplete(
   { faults, rounds, only, scenario, unreplayed }: SweepOptions,
   ended: EndedSweep,
 ): readonly UnknownReason[] {
   const { planned, pinned, points, isTimeOver } = ended
   const { waiting, shard } = ended.scheduler
-  const { allTried: tried = [], own = [], plan } = planned ?? {}
-  const ofReplays =
-    unreplayed?.includes(ended.name) === true
-      ? [coded('ended-early', '--time was too short to replay an earlier failure. Run once without --time')]
-      : []
+  const { allTried: tried = [], shardExperiments = [], plan } = planned ?? {}
+  const replayReasons: UnknownReason[] = []
+  if (unreplayed?.includes(ended.name) === true)
+    replayReasons.push(
+      coded('ended-early', '--time was too short to replay an earlier failure. Run once without --time'),
+    )
   if (isTimeOver && tried.length === 0)
-    return [...ofReplays, coded('ended-early', '--time was used up before the first experiment')]
-  const hasWrites = points.some(({ kind }) => kind === 'write')
+    return [...replayReasons, coded('ended-early', '--time was used up before the first experiment')]
+
+  const reasons: UnknownReason[] = []
+  const addNotFired = (texts: readonly string[]) => reasons.push(...texts.map(text => coded('fault-not-fired', text)))
+  const required = pinned ?? (scenario && new PinnedExperiments({ experiments: [scenario] }, points))
+  if (required) addNotFired(required.whyNotInjected(tried))
+  if (isTimeOver) reasons.push(...whyBasicFaultsUntried(tried, waiting))
+  reasons.push(...replayReasons)
+
   // A shard may have only experiments that are allowed to miss. `trial merge` checks that other shards tried the rest.
   const mayMiss = (one: Experiment): boolean => one.length > 1 || aimsAt(one, optionalPoints(points))
-  const isLeftToOthers = own.length < (plan?.experiments.length ?? 0) && own.every(mayMiss)
-  const wantsFaults = !isLeftToOthers && ((faults.length > 0 && rounds !== 0) || own.flat().length > 0)
-  const required = pinned ?? (scenario && new PinnedExperiments({ experiments: [scenario] }, points))
-  const unfired = (reason: string) => coded('fault-not-fired', reason)
-  return [
-    ...(required?.whyNotInjected(tried) ?? []).map(unfired),
-    ...(isTimeOver ? whyBasicFaultsUntried(tried, waiting) : []),
-    ...ofReplays,
-    ...(hasWrites && wantsFaults && !tried.some(({ experiment, isInjected }) => isInjected && experiment.length > 0)
-      ? [unfired('no fault was injected, since no injection point of the chosen faults was reached in time')]
-      : []),
-    ...(!hasWrites && faults.length + (only?.experiments.length ?? 0) > 0
-      ? [coded('no-side-effects', 'no write for a record was seen on the wire, so no fault could be aimed')]
-      : []),
-    // The few records of a token need not reach every injection point to which its fault is moved.
-    ...(pinned === undefined
-      ? [...whyMostFaultsMissed(tried, points), ...whyWriteUntested(tried, points, shard.of > 1)]
-      : []
-    ).map(unfired),
-    ...(waiting.length > 0 && !isTimeOver
-      ? [coded('ended-early', `${count(waiting.length, 'experiment')} could not run, since the service did no work`)]
-      : []),
-  ]
+  const isLeftToOtherShards =
+    shardExperiments.length < (plan?.experiments.length ?? 0) && shardExperiments.every(mayMiss)
+  const wantsFaults =
+    !isLeftToOtherShards && ((faults.length > 0 && rounds !== 0) || shardExperiments.flat().length > 0)
+  const hasInjectedFault = tried.some(({ experiment, isInjected }) => isInjected && experiment.length > 0)
+  const hasWrites = points.some(({ kind }) => kind === 'write')
+  if (hasWrites && wantsFaults && !hasInjectedFault)
+    addNotFired(['no fault was injected, since no injection point of the chosen faults was reached in time'])
+  if (!hasWrites && faults.length + (only?.experiments.length ?? 0) > 0)
+    reasons.push(coded('no-side-effects', 'no write for a record was seen on the wire, so no fault could be aimed'))
+
+  // The few records of a token need not reach every injection point to which its fault is moved.
+  if (pinned === undefined) {
+    addNotFired(whyMostFaultsMissed(tried, points))
+    addNotFired(whyWriteUntested(tried, points, shard.of > 1))
+  }
+  if (waiting.length > 0 && !isTimeOver)
+    reasons.push(
+      coded('ended-early', `${count(waiting.length, 'experiment')} could not run, since the service did no work`),
+    )
+  return reasons
 }
 
 /**
@@ -72,12 +80,12 @@ export function whyMostFaultsMissed(
   points: readonly InjectionPoint[] = [],
 ): readonly string[] {
   const optional = [...points.filter(isOfStart), ...optionalPoints(points)]
-  const singles = tried.filter(({ experiment }) => experiment.length === 1 && !aimsAt(experiment, optional))
-  const all = [...groupBy(singles, ({ experiment }) => experimentText(experiment))]
-  const missed = all.flatMap(([name, tries]) => (tries.some(({ isInjected }) => isInjected) ? [] : name))
-  if (2 * missed.length <= all.length) return []
+  const singleFaults = tried.filter(({ experiment }) => experiment.length === 1 && !aimsAt(experiment, optional))
+  const triesByFault = [...groupBy(singleFaults, ({ experiment }) => experimentText(experiment))]
+  const missed = triesByFault.flatMap(([name, tries]) => (tries.some(({ isInjected }) => isInjected) ? [] : name))
+  if (2 * missed.length <= triesByFault.length) return []
   return [
-    `${missed.length} of ${count(all.length, 'fault')} never reached their injection point, such as '${missed[0]}'`,
+    `${missed.length} of ${count(triesByFault.length, 'fault')} never reached their injection point, such as '${missed[0]}'`,
   ]
 }
 
@@ -93,11 +101,14 @@ export function whyWriteUntested(
   const writes = points.filter(
     ({ kind, name, isUncertain, isCommon }) => kind === 'write' && !name.includes(' #') && (isCommon ?? !isUncertain),
   )
-  const [untested] = [...groupBy(writes, ({ name }) => name.slice(name.indexOf(' ') + 1))].flatMap(([write, own]) => {
-    const aimed = tried.filter(({ experiment }) => experiment.length === 1 && aimsAt(experiment, own))
-    // A single miss may be an accident. In a shard it counts, since a shard does not know the misses of the others.
-    return aimed.length > (isShard ? 0 : 1) && !aimed.some(({ isInjected }) => isInjected) ? write : []
-  })
+  // `before Produce x` and `after Produce x` belong to the same write, so the first word is dropped.
+  const [untested] = [...groupBy(writes, ({ name }) => name.slice(name.indexOf(' ') + 1))].flatMap(
+    ([write, pointsOfWrite]) => {
+      const aimed = tried.filter(({ experiment }) => experiment.length === 1 && aimsAt(experiment, pointsOfWrite))
+      // A single miss may be an accident. In a shard it counts, since a shard does not know the misses of the others.
+      return aimed.length > (isShard ? 0 : 1) && !aimed.some(({ isInjected }) => isInjected) ? write : []
+    },
+  )
   if (untested === undefined) return []
   return [
     `no fault has hit ${untested}: the records of the baseline led to this write, but those of the experiments did ` +

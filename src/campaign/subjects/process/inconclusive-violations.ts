@@ -1,6 +1,10 @@
 /**
- * A violation of real processes is a failure whether or not it recurs, provided that its check was complete. This file
- * names the checks that need a further run, because a correct service could show the same violation.
+ * Decides whether a violation of real processes is a failure. Usually it is, even if it never recurs. In three cases a
+ * correct service could show the same violation, so that a further run must decide:
+ * 1. A generated record lacks a write, but the service may skip that write for such a value.
+ * 2. A write is missing, but the run has not waited long enough for it.
+ * 3. A row differs from the reference run (the same input without faults), but it may depend on the time of day, or the
+ *    comparison was only partial.
  */
 import type { Finding } from '../../../../checkers/contract.ts'
 import { builtInEvidence, serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
@@ -16,8 +20,9 @@ import type { ProcessRun } from './run-processes.ts'
 export interface Violation extends Candidate {
   readonly run: Pick<ProcessRun, 'plan' | 'relayNotAwaited' | 'crossesWindow'>
   readonly finding: Finding
-  /** The experiment has failed again in `failed` of `runs` repetitions. */
+  /** How many of the repetitions have failed again. */
   readonly failed: number
+  /** How many repetitions were made. */
   readonly runs: number
   /** It has not been shown yet that the same input passes without the faults and the conditions. */
   readonly mayNeedOnlyInput?: boolean
@@ -31,27 +36,31 @@ export interface Violation extends Candidate {
 const mayTakeOtherPath = ({ input = [], finding }: Violation): boolean =>
   hasStoredInput(allInputOf(input)) && finding.anomaly === 'never-handled' && 'missed' in serviceEvidence(finding)
 
-const lacksControlRun = (one: Violation): boolean => mayTakeOtherPath(one) && one.mayNeedOnlyInput === true
+/** Case 1: no run without faults has shown yet that the record normally gets the missing write. */
+const lacksControlRun = (violation: Violation): boolean =>
+  mayTakeOtherPath(violation) && violation.mayNeedOnlyInput === true
 
-/** Whether the finding may be about a send for whose relay the run has not waited. */
+/** Whether the finding may be about a send by an outbox relay for which the run has not waited. */
 export function mayBeRelayed({ run: { relayNotAwaited = [] }, finding }: Violation): boolean {
   const { id } = builtInEvidence(finding)
   if (isDuplicate(finding) || finding.anomaly === 'no-progress') return false
   return id === undefined ? relayNotAwaited.length > 0 : relayNotAwaited.includes(id)
 }
 
-const mayStillWrite = (one: Violation): boolean =>
-  one.failed === 0 && (mayBeRelayed(one) || (one.isOfStalledRun === true && one.finding.anomaly === 'never-handled'))
+/** Case 2: the violation has not recurred, and the missing write might have come later. */
+const mayStillWrite = (violation: Violation): boolean =>
+  violation.failed === 0 &&
+  (mayBeRelayed(violation) || (violation.isOfStalledRun === true && violation.finding.anomaly === 'never-handled'))
 
-/** A total for each hour differs from its reference run if the hour has ended in between. */
+/** Case 3: a total for each hour, for example, differs from its reference run if the hour has ended in between. */
 const mayDifferHarmlessly = ({ run, finding, failed, isPartlyCompared = false }: Violation): boolean =>
   failed === 0 && (run.crossesWindow === true || isPartlyCompared) && writersOf(finding) !== undefined
 
 /** Whether the verdict depends on a further run. */
-export const needsAnotherRun = (one: Violation): boolean =>
-  lacksControlRun(one) || mayStillWrite(one) || mayDifferHarmlessly(one)
+export const needsAnotherRun = (violation: Violation): boolean =>
+  lacksControlRun(violation) || mayStillWrite(violation) || mayDifferHarmlessly(violation)
 
-/** @returns undefined if the violation is a failure */
+/** Returns the reason for an unknown verdict, or undefined if the violation is a failure. */
 export function whyInconclusive(violation: Violation): UnknownReason | undefined {
   const { run, finding, runs } = violation
   const { anomaly, title } = finding
@@ -64,8 +73,8 @@ export function whyInconclusive(violation: Violation): UnknownReason | undefined
   if (lacksControlRun(violation))
     return coded('ended-early', `no run without faults could show whether this is intended: ${title}`)
   if (!needsAnotherRun(violation)) return undefined
-  const doubt = mayStillWrite(violation) ? 'a late write' : 'a harmless difference'
+  const explanation = mayStillWrite(violation) ? 'a late write' : 'a harmless difference'
   return runs === 0
-    ? coded('ended-early', `the sweep ended before another run could rule out ${doubt}: ${title}`)
+    ? coded('ended-early', `the sweep ended before another run could rule out ${explanation}: ${title}`)
     : coded('not-reproduced', `${anomaly} was seen once, but in none of ${count(runs, 'more run')}: ${title}`)
 }

@@ -1,11 +1,12 @@
 /**
- * Waits until the instances of a service (its real processes) have started and read their feeds. It also finds out
- * whether several instances can run side by side.
+ * Waits until the instances of a service (its real processes) have started and read their feeds (input topics). It also
+ * finds out whether several instances can run side by side.
  */
 import type { Millis } from '../../../base/time.ts'
 import { isIdle } from '../../../trial/cluster-health.ts'
 import type { ResolvedService } from '../../../service/definition/resolved-service.ts'
-import type { Instance, LiveCluster } from './live-cluster.ts'
+import type { LiveCluster } from './live-cluster.ts'
+import type { Instance } from './instance-state.ts'
 import {
   LATE_WORK_MS,
   MAX_FAILED_STARTS,
@@ -26,14 +27,16 @@ export interface InstanceProblem {
 }
 
 interface StartListener {
+  /** This is called if the processes have not connected for so long that the user should see their output. */
   onSilence(): void
   /** Waits for the condition, and tells the user `what` is awaited if that takes long. */
   wait(what: string, condition: () => boolean, limitMs: Millis): Promise<void>
 }
 
-const ofAll = (code: ReasonCode, reason: string): InstanceProblem => ({ code, reason, affectsOnlySecond: false })
-const ofSecond = (reason: string): InstanceProblem => ({ code: 'start-failed', reason, affectsOnlySecond: true })
+const problemOfAll = (code: ReasonCode, reason: string): InstanceProblem => ({ code, reason, affectsOnlySecond: false })
+const problemOfSecond = (reason: string): InstanceProblem => ({ code: 'start-failed', reason, affectsOnlySecond: true })
 
+/** Whether all instances are up and consuming, no group is rebalancing, and the cluster has recovered. */
 export function isReady(cluster: LiveCluster, definition: ResolvedService): boolean {
   const { instances, tracker, trial } = cluster
   const all = [...instances.values()]
@@ -41,11 +44,11 @@ export function isReady(cluster: LiveCluster, definition: ResolvedService): bool
   // Processes that exit when they are idle may never all run at the same time.
   if (cluster.exitsWhenIdle) return all.some(one => one.isReading) && !tracker.isRebalancing && isIdle(trial)
   if (all.some(one => cluster.mustRead(one) && !one.isReading)) return false
-  // A program beside the main one may be a server that reads no topic.
+  // If the service has several programs, some may be servers that read no topic.
   const areReading =
     definition.services === undefined ? all.every(one => one.isReading) : all.some(one => one.isReading)
-  const onlyServes = cluster.takesRequests && definition.feeds.length === 0
-  return (areReading || onlyServes) && all.every(one => one.isRunning) && !tracker.isRebalancing && isIdle(trial)
+  const onlyServesHttp = cluster.takesRequests && definition.feeds.length === 0
+  return (areReading || onlyServesHttp) && all.every(one => one.isRunning) && !tracker.isRebalancing && isIdle(trial)
 }
 
 /**
@@ -59,47 +62,48 @@ export async function awaitStart(
   { onSilence, wait }: StartListener,
 ): Promise<InstanceProblem | undefined> {
   const all = () => [...cluster.instances.values()]
-  const hasFailed = (): boolean => [...cluster.instances.keys()].every(host => cluster.failsToStart(host))
+  const haveAllFailed = (): boolean => [...cluster.instances.keys()].every(host => cluster.failsToStart(host))
   const problem = cluster.takesRequests ? await awaitListeners(cluster, onSilence) : undefined
   if (problem !== undefined) return problem
   // A server may connect to Kafka only for its first request.
-  const onlyServes = cluster.takesRequests && feeds.length === 0
-  const hasConnected = (): boolean => onlyServes || all().some(one => one.hasConnected) || hasFailed()
+  const onlyServesHttp = cluster.takesRequests && feeds.length === 0
+  const hasConnected = (): boolean => onlyServesHttp || all().some(one => one.hasConnected) || haveAllFailed()
   if (!(await cluster.until(hasConnected, scaledTimeout(SHOW_OUTPUT_AFTER_MS)))) onSilence()
   if (!(await cluster.until(hasConnected, scaledTimeout(START_MS - SHOW_OUTPUT_AFTER_MS))))
-    return ofAll(
+    return problemOfAll(
       'no-input',
       'the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?',
     )
   const haveReadyLines = (): boolean =>
-    hasFailed() || all().every(one => !one.awaitsReadyLine || one.exitCount >= MAX_FAILED_STARTS)
+    haveAllFailed() || all().every(one => !one.awaitsReadyLine || one.exitCount >= MAX_FAILED_STARTS)
   await wait('the `ready` line', haveReadyLines, scaledTimeout(MAX_WAIT_MS))
-  if (!haveReadyLines()) return ofAll('start-failed', 'a process wrote no line that matches `ready`')
-  if (onlyServes) return undefined
+  if (!haveReadyLines()) return problemOfAll('start-failed', 'a process wrote no line that matches `ready`')
+  if (onlyServesHttp) return undefined
   if (feeds.length === 0) {
+    // This run only learns which topics the service asks for, so it gives the service time to ask for all of them.
     await cluster.until(
-      () => cluster.topics.reads.size + cluster.topics.lookedUp.size > 0 || hasFailed(),
+      () => cluster.topics.reads.size + cluster.topics.lookedUp.size > 0 || haveAllFailed(),
       scaledTimeout(SUBSCRIBE_MS),
     )
-    await cluster.until(() => isReady(cluster, definition) || hasFailed(), scaledTimeout(2 * LATE_WORK_MS))
-    await cluster.until(hasFailed, scaledTimeout(LATE_WORK_MS))
+    await cluster.until(() => isReady(cluster, definition) || haveAllFailed(), scaledTimeout(2 * LATE_WORK_MS))
+    await cluster.until(haveAllFailed, scaledTimeout(LATE_WORK_MS))
     return undefined
   }
-  const hasOneFailed = (): boolean =>
+  const hasSecondFailed = (): boolean =>
     all().some(one => one.isReading) && all().some(one => one.exitCount >= MAX_FAILED_STARTS)
-  const isDecided = (): boolean => isReady(cluster, definition) || hasFailed() || hasOneFailed()
+  const isSettled = (): boolean => isReady(cluster, definition) || haveAllFailed() || hasSecondFailed()
   const asksForFeed = (): boolean =>
     feeds.some(name => cluster.topics.lookedUp.has(name) || cluster.topics.reads.has(name))
-  if (!(await cluster.until(isDecided, scaledTimeout(SUBSCRIBE_MS))) && asksForFeed())
-    await wait('all instances to read', isDecided, scaledTimeout(STALL_MS))
-  if (hasFailed()) return ofAll('start-failed', 'the command ends as soon as it has started')
+  if (!(await cluster.until(isSettled, scaledTimeout(SUBSCRIBE_MS))) && asksForFeed())
+    await wait('all instances to read', isSettled, scaledTimeout(STALL_MS))
+  if (haveAllFailed()) return problemOfAll('start-failed', 'the command ends as soon as it has started')
   const failed = all().find(one => one.exitCount >= MAX_FAILED_STARTS)
-  // `awaitPrograms` reports a program all of whose instances have ended.
+  // If all instances of one program have exited, `awaitPrograms` reports that, with the name of the program.
   if (cluster.hasSeveralPrograms && failed && all().every(one => one.program !== failed?.program || one.exitCount > 0))
     return undefined
-  if (hasOneFailed()) return ofSecond('a second instance ends as soon as it has started')
+  if (hasSecondFailed()) return problemOfSecond('a second instance ends as soon as it has started')
   if (!all().some(one => one.isReading) && !cluster.exitsWhenIdle)
-    return ofAll(
+    return problemOfAll(
       'no-input',
       `the command connected to Kafka, but read no topic; ` +
         `it asks for ${[...cluster.topics.lookedUp].join(', ') || 'none'}`,
@@ -107,20 +111,22 @@ export async function awaitStart(
   return undefined
 }
 
+/** Waits until the instances listen for HTTP requests, and returns what went wrong, if anything. */
 async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Promise<InstanceProblem | undefined> {
   const all = () => [...cluster.instances.values()]
-  const closed = () => all().filter(one => one.closedPorts.size > 0)
-  const isDecided = (): boolean =>
+  const notListening = () => all().filter(one => one.closedPorts.size > 0)
+  const isSettled = (): boolean =>
     [...cluster.instances].every(([host, one]) => one.closedPorts.size === 0 || cluster.failsToStart(host))
-  if (!(await cluster.until(isDecided, scaledTimeout(SHOW_OUTPUT_AFTER_MS)))) onSilence()
-  await cluster.until(isDecided, scaledTimeout(START_MS))
-  if (closed().length === 0) return undefined
-  const [{ program }] = closed() as [Instance]
-  if (closed().length < cluster.hostsOf(program).length) return ofSecond('a second instance does not listen for HTTP')
+  if (!(await cluster.until(isSettled, scaledTimeout(SHOW_OUTPUT_AFTER_MS)))) onSilence()
+  await cluster.until(isSettled, scaledTimeout(START_MS))
+  if (notListening().length === 0) return undefined
+  const [{ program }] = notListening() as [Instance]
+  if (notListening().length < cluster.hostsOf(program).length)
+    return problemOfSecond('a second instance does not listen for HTTP')
   const who = program === undefined ? 'the command' : `the program ${program}`
-  if (closed().some(({ exitCount }) => exitCount > 0))
-    return ofAll('start-failed', `${who} ended before it listened for HTTP`)
-  return ofAll(
+  if (notListening().some(({ exitCount }) => exitCount > 0))
+    return problemOfAll('start-failed', `${who} ended before it listened for HTTP`)
+  return problemOfAll(
     'requests-failed',
     `${who} never listened for HTTP; it must take its port from PORT, or the request needs a \`port\``,
   )
@@ -147,9 +153,9 @@ export function workSharingProblem(cluster: LiveCluster, definition: ResolvedSer
   const isInOneGroup =
     records.every(id => tracker.groupsByTopic.get(tracker.feedOf(id))?.size === 1) && cluster.topics.groups.size === 1
   if (definition.instances === undefined && !isInOneGroup && areReadByAll)
-    return ofSecond('each instance reads all records, since no group divides the partitions among them')
+    return problemOfSecond('each instance reads all records, since no group divides the partitions among them')
   const exitCount = [...instances.values()].map(one => one.exitCount)
   if (exitCount.includes(0) && exitCount.some(one => one >= MAX_FAILED_STARTS))
-    return ofSecond('a second instance does not stay up')
+    return problemOfSecond('a second instance does not stay up')
   return undefined
 }

@@ -8,29 +8,31 @@ import { decodeRequest, decodeResponse } from '../../../kafka/protocol/frame-byt
 import { unlessMalformed } from '../../../kafka/wire/tap/decode.ts'
 import type { ServiceMessage, ServiceMessageReader } from '../../../service/injection/service-message.ts'
 
-const CORRELATION_ID_AT = 4
+/** In a response, the correlation id follows the four bytes of the length. */
+const CORRELATION_ID_OFFSET = 4
 
 export class KafkaFrames implements ServiceMessageReader {
-  private readonly steps: ServiceMessageReader<Frame>
-  private readonly asked = new Map<number, Frame>()
+  private readonly reader: ServiceMessageReader<Frame>
+  /** The requests that await a response, by their correlation id. */
+  private readonly pendingRequests = new Map<number, Frame>()
 
-  constructor(steps: ServiceMessageReader<Frame>) {
-    this.steps = steps
+  constructor(reader: ServiceMessageReader<Frame>) {
+    this.reader = reader
   }
 
   request(bytes: Uint8Array): readonly ServiceMessage[] {
     const frame = unlessMalformed(() => decodeRequest(bytes.slice(), true))
     // ApiVersions is skipped, because its response may have another version than its request.
     if (frame === undefined || frame.apiKey === ApiKey.ApiVersions) return []
-    this.asked.set(frame.correlationId, frame)
-    return this.steps.request(frame)
+    this.pendingRequests.set(frame.correlationId, frame)
+    return this.reader.request(frame)
   }
 
   response(bytes: Uint8Array): readonly ServiceMessage[] {
-    const correlationId = new DataView(bytes.buffer, bytes.byteOffset).getInt32(CORRELATION_ID_AT)
-    const request = this.asked.get(correlationId)
-    this.asked.delete(correlationId)
+    const correlationId = new DataView(bytes.buffer, bytes.byteOffset).getInt32(CORRELATION_ID_OFFSET)
+    const request = this.pendingRequests.get(correlationId)
+    this.pendingRequests.delete(correlationId)
     const frame = request && unlessMalformed(() => decodeResponse(bytes.slice(), request.apiKey, request.apiVersion))
-    return frame === undefined ? [] : this.steps.response(frame)
+    return frame === undefined ? [] : this.reader.response(frame)
   }
 }

@@ -1,13 +1,16 @@
 /**
- * Chooses the topics to feed when a service's definition has no `feeds`, from the topics that its real processes were
- * seen to request.
+ * Chooses the feeds (the topics that get input records) when a service's definition has no `feeds`, from the topics
+ * that its real processes were seen to request.
  */
 import type { ResolvedService } from '../../../service/definition/resolved-service.ts'
 import { suggestsDeadLetters } from '../../../service/definition/released-roles.ts'
 import type { RequestedTopics } from '../../../service/traffic/requested-topics.ts'
 import { isOwnTopic } from '../../../service/definition/sinks.ts'
 
-/** The topics that the service reads and has not written. */
+/**
+ * Lists the topics that the service reads and has not written, without the internal topics of Kafka Streams. If it has
+ * fetched nothing, the topics whose metadata it has requested count instead.
+ */
 export const inputTopics = ({ reads, lookedUp, writes, groups }: RequestedTopics): readonly string[] =>
   [...(reads.size > 0 ? reads : lookedUp)].filter(name => !writes.has(name) && !isOwnTopic(name, groups))
 
@@ -28,6 +31,6 @@ export const learnedFeeds = (
 ): readonly string[] =>
   roles === 'guessed' ? guessedFeeds(topics) : inputTopics(topics).filter(name => !(`topic ${name}` in sinks))
 
-/** Restores feeds from their names, since their functions cannot be sent to a thread. */
+/** Looks feeds up by their names. A worker thread gets only the names, since functions cannot be sent to it. */
 export const feedsNamed = (names: readonly string[], { feeds }: ResolvedService): ResolvedService['feeds'] =>
   names.map(name => feeds.find(feed => feed.name === name) ?? { name })

@@ -1,6 +1,7 @@
 /**
- * Holds the state of a running trial with real processes: the simulated cluster, the status of each process, and the
- * gates. Every request and response of a process passes a gate, where it is tracked and may be held for a fault.
+ * Holds the state of a run with real processes while it is in progress: the simulated cluster, the status of each
+ * process, and the gates. A gate sits on each connection of a process. Every request and response passes it, is
+ * attributed to input records, and may be held back there so that a fault can be injected.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServiceDriver } from '../../../backend/served/service-backend.ts'
@@ -21,8 +22,8 @@ import { noRequestedTopics } from '../../../service/traffic/requested-topics.ts'
 import { CLEAN_EXIT } from '../../../base/exit-reason.ts'
 import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST } from '../../../service/workload/experiment-state.ts'
 import { Attribution, type AttributionRules } from './attribution.ts'
-import { type KafkaProcess, KafkaMessages } from '../../../service/injection/kafka-messages.ts'
-import { StatementMessages, messageOfCall } from '../../../service/injection/statement-messages.ts'
+import { KafkaMessages } from '../../../service/injection/kafka-messages.ts'
+import { messageOfCall, StatementMessages } from '../../../service/injection/statement-messages.ts'
 import { type InjectionPoint, inProgram, isOfStart } from '../../../config/injection-point.ts'
 import { DatabaseNames } from './database-names.ts'
 import { ProcessActivity } from './process-activity.ts'
@@ -30,52 +31,40 @@ import { RecordTracker } from './record-tracker.ts'
 import { type FollowIds, mergeMessages, type ServiceMessage } from '../../../service/injection/service-message.ts'
 import { KafkaFrames } from './kafka-frames.ts'
 import { LiveSimulation } from './live-simulation.ts'
-import { MAX_FAILED_STARTS, SURVEY_RESTART_MS, scaledTimeout, SURVEY_CRASHES } from './wait-limits.ts'
+import { MAX_FAILED_STARTS, scaledTimeout, SURVEY_CRASHES, SURVEY_RESTART_MS } from './wait-limits.ts'
 import type { RecordedEvent } from '../../../service/runtime/process/events.ts'
 import { SERVICE_ACTIVITY } from '../../../service/service-activity.ts'
 import { StartOrder } from './start-order.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import { idsOrEntities } from '../../../service/injection/input-records.ts'
+import type { Instance, Readiness } from './instance-state.ts'
 
-/** A request or response that is about to pass. */
+/** A request or response that a gate has intercepted, and that has not been delivered yet. */
 export interface InterceptedMessage {
   /** The name of the injection point, such as `before OffsetCommit`. */
-  readonly name: string
-  readonly step: ServiceMessage
+  readonly point: string
+  readonly message: ServiceMessage
   readonly host: string
   /** The simulated machine at the other end, or undefined for an external host. */
   readonly peer: string | undefined
+  /** Resets the connection, so that the message is never delivered. */
   cut(): void
 }
 
-export interface Instance extends KafkaProcess {
-  /** The name of the program, or undefined if the definition has only one program. */
-  readonly program: string | undefined
-  /** When the process started, or last wrote a line or opened a connection. */
-  lastActivityAt: Micros
-  isRunning: boolean
-  /** Whether the program defines a `ready` line that this process has not written yet. */
-  awaitsReadyLine: boolean
-  /** The ports at which the process must take the trial's requests, but does not listen yet. */
-  readonly closedPorts: Set<number>
-  /** How often a process of this machine has exited by itself. A clean exit after reading does not count. */
-  readonly exitCount: number
-}
-
-/** What the process of a machine must do before it is ready, apart from reading its topics. */
-interface Readiness extends Pick<Instance, 'program'> {
-  readonly ready: string | RegExp | undefined
-  readonly ports: readonly number[]
-  /** The machine of the instance that must have started before this one. */
-  readonly startsAfter?: string | undefined
-}
-
-const KINDS: readonly ObservationKind[] = ['process-started', 'process-stopped', 'became-leader', 'service-requested']
+const OBSERVED_KINDS: readonly ObservationKind[] = [
+  'process-started',
+  'process-stopped',
+  'became-leader',
+  'service-requested',
+]
 /** An HTTP request from the trial is tracked like the fetch of a record. */
 const REQUEST = { name: 'Request', kind: 'fetch', protocol: 'http' } as const
 const MAX_FAILED_STATEMENTS = 3
-/** This many slow calls in a row may show no progress, because they name no record or repeat an earlier call. */
-const UNSEEN_CALLS = 4
+/**
+ * Under the condition `latency`, this many slow calls in a row may pass without counting as progress, because they name
+ * no record or repeat an earlier call.
+ */
+const MAX_UNTRACKED_CALLS = 4
 
 export class LiveCluster extends LiveSimulation implements LiveSession, Observer {
   readonly tracker = new RecordTracker(
@@ -84,7 +73,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   )
   readonly attribution: Attribution
   readonly activity = new ProcessActivity(() => this.now)
-  /** The injection points of requests that belong to no record, in the order in which they first came. */
+  /** The injection points of startup requests, such as JoinGroup, in the order in which they first came. */
   readonly startPoints = new Map<string, InjectionPoint>()
   /** The programs that are known to read topics. It is only filled for a service with several programs. */
   readonly readingPrograms = new Set<string>()
@@ -101,22 +90,26 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   lastQueryAt: Micros = -Infinity
   /** Whether a process has read its topics and then exited cleanly by itself, relying on being restarted. */
   exitsWhenIdle = false
-  /** If true, a process that crashes gets little time to recover, since the user awaits a diagnosis. */
+  /** Whether this run is for `trial init` or `trial doctor`. A crashing process then gets little time to recover. */
   isSurvey = false
   onOutput: ((line: string) => void) | undefined = undefined
   /** When a process first ended with an error. */
-  private crashedAt: Micros = Infinity
+  private firstCrashAt: Micros = Infinity
   /** When processes that had fetched records ended with an error. */
-  private readonly crashesAtRecords: Micros[] = []
+  private readonly crashesAfterFetch: Micros[] = []
   /** Whether a process has begun to work on a record or a request. */
   private hasInput = false
   private readonly topicNames = new Map<string, string>()
+  /** Hides secrets in the names of injection points. */
   readonly masks: Masks
   private readonly hasApi: boolean
   private readonly readiness: ReadonlyMap<string, Readiness>
   /** Maps the machine of each program's first instance to the state that holds back its other instances. */
   private readonly startOrders = new Map<string, StartOrder>()
-  /** Follows generated ids, because one program often passes a record to the next under a UUID that it has made. */
+  /**
+   * Finds the ids of the records that a message concerns. It also follows generated ids, because one program often
+   * passes a record to the next under a UUID that it has made.
+   */
   private readonly follow: FollowIds
 
   constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules, hasApi = false) {
@@ -129,14 +122,14 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     for (const { startsAfter } of readiness.values())
       if (startsAfter !== undefined) this.startOrders.set(startsAfter, new StartOrder())
     const generated = new GeneratedIds()
-    this.follow = (text, own) => {
-      const ids = idsOrEntities(text, own, this.tracker.hasEntity)
+    this.follow = (text, ownIds) => {
+      const ids = idsOrEntities(text, ownIds, this.tracker.hasEntity)
       return this.hasSeveralPrograms ? generated.follow(text, ids) : ids
     }
   }
 
   wants(kind: ObservationKind): boolean {
-    return KINDS.includes(kind)
+    return OBSERVED_KINDS.includes(kind)
   }
 
   observe(event: Observation, host: string): void {
@@ -146,13 +139,16 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
       this.attribution.attribute('after', { ...REQUEST, program, ids: [event.id] }, host)
     if (event.kind === 'service-requested') return
     if (exitCount === undefined) return
-    const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
-    const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT
+    const hasExited = event.kind === 'process-stopped' && event.how === 'halt'
+    const wasIdle = hasExited && isReading && event.reason === CLEAN_EXIT
     this.exitsWhenIdle ||= wasIdle
-    if (hasEnded && !wasIdle) this.activity.noteError(event.reason, true)
-    if (hasEnded && !wasIdle) this.crashedAt = Math.min(this.crashedAt, this.now)
-    if (hasEnded && !wasIdle && hasRecords === true) this.crashesAtRecords.push(this.now)
-    this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? exitCount + 1 : exitCount)
+    const hasCrashed = hasExited && !wasIdle
+    if (hasCrashed) {
+      this.activity.noteError(event.reason, true)
+      this.firstCrashAt = Math.min(this.firstCrashAt, this.now)
+      if (hasRecords === true) this.crashesAfterFetch.push(this.now)
+    }
+    this.newInstance(host, event.kind === 'process-started', hasCrashed ? exitCount + 1 : exitCount)
     // The group session of the dead process is expired at once, so that the run need not wait for its timeout.
     if (event.kind === 'process-stopped') setImmediate(() => this.applyInput(['expire', host]))
   }
@@ -161,7 +157,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     super.attach(trial)
     POSTGRES_RECORDER.set(trial.outside, {
       enter: event => this.applyInput(['service', POSTGRES_HOST, event]),
-      keep: event => this.keep(POSTGRES_HOST, event),
+      keep: event => this.recordOnly(POSTGRES_HOST, event),
     })
   }
 
@@ -186,15 +182,17 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   /** Whether the instance on this machine seems to exit each time that it starts. */
   failsToStart(host: string): boolean {
     if (this.instances.get(host)!.exitCount >= MAX_FAILED_STARTS) return true
-    const isOver = this.isSurvey && !this.hasSeveralPrograms && this.now - this.crashedAt >= msToUs(SURVEY_RESTART_MS)
+    const isOver =
+      this.isSurvey && !this.hasSeveralPrograms && this.now - this.firstCrashAt >= msToUs(SURVEY_RESTART_MS)
     return (
-      isOver && [...this.instances].every(([own, one]) => !one.isReading && (one.exitCount > 0 || this.startsLate(own)))
+      isOver &&
+      [...this.instances].every(([other, one]) => !one.isReading && (one.exitCount > 0 || this.startsLate(other)))
     )
   }
 
   /** Whether a survey has seen enough of processes that fetch records, crash, and get no further the next time. */
   get keepsCrashing(): boolean {
-    return this.isSurvey && (this.crashesAtRecords.at(-SURVEY_CRASHES) ?? -Infinity) > this.tracker.lastProgressAt
+    return this.isSurvey && (this.crashesAfterFetch.at(-SURVEY_CRASHES) ?? -Infinity) > this.tracker.lastProgressAt
   }
 
   /** Whether this instance, in a service with several programs, counts as ready only once it reads a topic. */
@@ -211,6 +209,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     return this.startOrders.size > 0 && [...this.startOrders.values()].every(order => order.isReadOnly)
   }
 
+  /** Whether the process of this machine may start now. `start-order.ts` says why it may have to wait. */
   mayStart(host: string): boolean {
     const { startsAfter, ready, ports } = this.readiness.get(host)!
     if (startsAfter === undefined) return true
@@ -222,6 +221,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     return this.startOrders.get(startsAfter)!.update({ ...first, isReady }, this.now)
   }
 
+  /** Receives an event of a real process, such as a line of output, and passes it to the simulation. */
   input(host: string, event: Json): void {
     const recorded = event as RecordedEvent
     const instance = this.instances.get(host)
@@ -239,6 +239,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     ;(this.trial.driver as ServiceDriver).apply(input)
   }
 
+  /** Creates the gate for a connection to a broker or a database. */
   gate(wire: Wire, cut: () => void): WireGate {
     const { tracker, topics, activity, follow } = this
     const { host, peer } = wire
@@ -258,34 +259,39 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
             if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
           },
         )
-    const place = { host, peer, cut }
+    const connection = { host, peer, cut }
     // Statements are recorded as they are, but a secret in a key of Redis must not get into a token.
-    const named = (steps: readonly ServiceMessage[]): readonly ServiceMessage[] =>
-      isKafka ? steps : steps.map(step => ({ ...step, name: this.masks.hideInName(step.name) }))
+    const withMaskedNames = (messages: readonly ServiceMessage[]): readonly ServiceMessage[] =>
+      isKafka ? messages : messages.map(one => ({ ...one, name: this.masks.hideInName(one.name) }))
     return {
       request: bytes => {
         const { program } = this.instances.get(host)!
         if (isKafka) instance.hasConnected = true
         else this.lastQueryAt = this.now
-        const messages = named(reader.request(bytes))
+        const messages = withMaskedNames(reader.request(bytes))
         const isWrite = messages.some(({ kind }) => kind === 'write')
-        if (!isKafka) this.startOrders.get(host)?.queries(bytes, this.now, isWrite)
+        if (!isKafka) this.startOrders.get(host)?.noteStatement(bytes, this.now, isWrite)
         if (wire.protocol === 'postgres' && program !== undefined) this.databaseNames.read(program, bytes)
-        return this.pass('before', messages, place)
+        return this.passGate('before', messages, connection)
       },
-      response: bytes => this.pass('after', named(reader.response(bytes)), place),
+      response: bytes => this.passGate('after', withMaskedNames(reader.response(bytes)), connection),
     }
   }
 
+  /** Creates the gate for an HTTP call. `callee` is set if the call goes to another program of the service. */
   callGate(host: string, call: HttpRequest, cut: () => void, callee?: string): CallGate {
     const isInternal = callee === undefined ? undefined : true
-    const steps = isTelemetry(call)
+    const messages = isTelemetry(call)
       ? []
       : [{ ...messageOfCall(call, this.tracker.has, this.follow), isInternal } as const]
-    const place = { host, peer: callee, cut }
-    return { request: () => this.pass('before', steps, place), response: () => this.pass('after', steps, place) }
+    const connection = { host, peer: callee, cut }
+    return {
+      request: () => this.passGate('before', messages, connection),
+      response: () => this.passGate('after', messages, connection),
+    }
   }
 
+  /** Kills the processes of these machines, which are then restarted. */
   restartInstances(hosts: Iterable<string> = this.instances.keys()): void {
     for (const host of hosts) this.applyInput(['fault', killOf({ host })])
     this.tracker.lastProgressAt = this.now
@@ -295,33 +301,40 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   isQuietFor(ms: Millis): boolean {
     return (
       this.now - this.tracker.lastProgressAt >=
-      msToUs(scaledTimeout(ms) + UNSEEN_CALLS * (this.conditions.latency ?? 0))
+      msToUs(scaledTimeout(ms) + MAX_UNTRACKED_CALLS * (this.conditions.latency ?? 0))
     )
   }
 
   /** Records an event that a replay only looks up. It gets the time of the previous input, so timing is unchanged. */
-  private keep(host: string, event: unknown): void {
+  private recordOnly(host: string, event: unknown): void {
     const last = this.inputs.at(-1)
     this.inputs.splice(last?.[1] === 'end' ? -1 : this.inputs.length, 0, [last?.[0] ?? 0, 'service', host, event])
   }
 
-  private pass(
+  /**
+   * Tracks the messages of a request (`before`) or response (`after`).
+   * @returns what they must wait for, if anything
+   */
+  private passGate(
     phase: 'before' | 'after',
-    steps: readonly ServiceMessage[],
-    place: Omit<InterceptedMessage, 'name' | 'step'>,
+    messages: readonly ServiceMessage[],
+    connection: Omit<InterceptedMessage, 'point' | 'message'>,
   ): Hold {
     const holds: Promise<void>[] = []
-    const { program, hasRecords } = this.instances.get(place.host)!
-    if (program !== undefined && hasRecords && steps.some(({ kind }) => kind === 'write'))
+    const { program, hasRecords } = this.instances.get(connection.host)!
+    if (program !== undefined && hasRecords && messages.some(({ kind }) => kind === 'write'))
       this.writingPrograms.add(program)
-    for (const message of mergeMessages(steps)) {
-      const own = { ...message, program }
-      const step = isOfStart(own) ? this.passAtStart(phase, own) : this.attribution.attribute(phase, own, place.host)
-      const hold = step && this.intercept({ ...place, name: `${phase} ${step.name}`, step })
+    for (const merged of mergeMessages(messages)) {
+      const original = { ...merged, program }
+      const message = isOfStart(original)
+        ? this.noteStartPoint(phase, original)
+        : this.attribution.attribute(phase, original, connection.host)
+      if (message === undefined) continue
+      const hold = this.intercept({ ...connection, point: `${phase} ${message.name}`, message })
       if (hold !== undefined) holds.push(hold)
-      this.hasInput ||= step !== undefined && !isOfStart(step)
+      this.hasInput ||= !isOfStart(message)
     }
-    const delayMs = this.delayOf(phase, steps)
+    const delayMs = this.delayOf(phase, messages)
     if (delayMs > 0) holds.push(sleep(delayMs, undefined, { ref: false }))
     return holds.length === 0 ? undefined : Promise.all(holds).then(() => undefined)
   }
@@ -329,18 +342,18 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   /**
    * Applies the conditions `jitter` and `latency`. The start is exempt, because migrations may have many statements.
    */
-  private delayOf(phase: 'before' | 'after', steps: readonly ServiceMessage[]): Millis {
-    if (!this.hasInput || !steps.some(({ protocol, isInternal }) => protocol !== 'kafka' && !isInternal)) return 0
+  private delayOf(phase: 'before' | 'after', messages: readonly ServiceMessage[]): Millis {
+    if (!this.hasInput || !messages.some(({ protocol, isInternal }) => protocol !== 'kafka' && !isInternal)) return 0
     const { jitter = 0, latency = 0 } = this.conditions
     return phase === 'before' ? Math.random() * jitter : latency
   }
 
-  private passAtStart(phase: 'before' | 'after', message: ServiceMessage): ServiceMessage {
+  private noteStartPoint(phase: 'before' | 'after', message: ServiceMessage): ServiceMessage {
     const { program } = message
-    const step = { ...message, name: inProgram(message.name, program) }
-    const name = `${phase} ${step.name}`
+    const renamed = { ...message, name: inProgram(message.name, program) }
+    const name = `${phase} ${renamed.name}`
     this.startPoints.set(name, { name, kind: 'start', protocol: 'kafka', ...(program !== undefined && { program }) })
-    return step
+    return renamed
   }
 
   private newInstance(host: string, isRunning: boolean, exitCount: number): void {

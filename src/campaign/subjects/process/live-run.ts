@@ -1,6 +1,6 @@
 /**
  * Runs a plan with new real processes, a new cluster and empty databases, from their start to their orderly stop. Both
- * the runs of a sweep and its reference runs use this class.
+ * the runs of a sweep and its reference runs (the same input without faults) use this class.
  */
 import { INTERRUPTED } from '../core/subject.ts'
 import { untilDeadline } from '../core/until-deadline.ts'
@@ -37,6 +37,7 @@ export interface LiveOptions {
   readonly isSurvey?: boolean | undefined
   /** Whether a violation in this run is only a risk, which does not change the verdict. */
   readonly isRiskSearch?: boolean | undefined
+  /** Whether the run waits for the relay of an outbox (see `relay-wait.ts`). */
   readonly relayWait?: RelayWait
   /** Until this wall-clock time, a JVM's command may be changed to start faster. By default it runs unchanged. */
   readonly speedsUpUntil?: number
@@ -53,10 +54,10 @@ export class LiveRun {
   /** The last lines of the process that has written most, and the statements that have failed. */
   output: readonly string[] = []
   connections: Connections = { used: new Set(), refused: [], refusedUsers: [] }
-  private readonly real: RealProcesses
+  private readonly processes: RealProcesses
   private readonly options: LiveOptions
   /** The feeds whose topics exist when the service starts. */
-  private readonly firstFeeds: readonly string[]
+  private readonly initialFeeds: readonly string[]
   private readonly hasLateFeeds: boolean
   private readonly backlog: Batch['records']
 
@@ -66,10 +67,12 @@ export class LiveRun {
     this.options = options
     const served = servedPorts(service.definition, plan.operations)
     const readiness = hosts.map(host => {
-      const { name, definition, hosts: own } = programOn(programs, host)!
+      const { name, definition, hosts: programHosts } = programOn(programs, host)!
       const program = programs.length > 1 ? name : undefined
       const startsAfter =
-        mayMigrate(service.definition, baseline?.isStartReadOnly) && host !== own[0] ? own[0] : undefined
+        mayMigrate(service.definition, baseline?.isStartReadOnly) && host !== programHosts[0]
+          ? programHosts[0]
+          : undefined
       return [host, { program, ready: definition.ready, ports: served.get(name) ?? [], startsAfter }] as const
     })
     this.cluster = new LiveCluster(
@@ -81,39 +84,41 @@ export class LiveRun {
     this.cluster.isSurvey = options.isSurvey === true
     this.cluster.tracker.hasVariant = plan.variant !== undefined
     this.cluster.onOutput = options.onOutput
-    const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
+    const lateTopics = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
     this.hasLateFeeds = hasLateFeeds(plan.conditions, batches)
     const { recoveryMs = TOPIC_DISCOVERY_MS } = service.definition
-    // Only for the field `lateTopics` does `recoveryMs` say how soon a client refreshes its metadata.
-    const leastMs = this.hasLateFeeds || plan.conditions?.addedPartitions ? TOPIC_DISCOVERY_MS : 0
-    const patience = (late.length > 0 || leastMs > 0) && { recoveryMs: Math.max(recoveryMs, leastMs) }
-    this.firstFeeds = feeds.map(({ name }) => name).filter(name => !late.includes(name))
+    // A client finds a new topic or partition only when it refreshes its metadata. If the definition lists
+    // `lateTopics`, its `recoveryMs` allows for that. If a condition has added them, it does not.
+    const minRecoveryMs = this.hasLateFeeds || plan.conditions?.addedPartitions ? TOPIC_DISCOVERY_MS : 0
+    const needsDiscovery = lateTopics.length > 0 || minRecoveryMs > 0
+    const recoveryOverride = needsDiscovery ? { recoveryMs: Math.max(recoveryMs, minRecoveryMs) } : {}
+    this.initialFeeds = feeds.map(({ name }) => name).filter(name => !lateTopics.includes(name))
     this.backlog = batches.flatMap(({ backlog = [] }) => backlog)
     this.runner = new ExperimentRunner(
       this.cluster,
-      { ...service.definition, feeds, ...patience },
+      { ...service.definition, feeds, ...recoveryOverride },
       note,
       options.isRiskSearch,
     )
     this.runner.waits.relayWait = options.relayWait ?? 'full'
     const speedsUpStarts = Date.now() < speedsUpUntil
-    this.real = realProcesses(
+    this.processes = realProcesses(
       { ...service, programs, brokers: brokersOf(plan.cluster), network, servedPorts: served, speedsUpStarts },
       this.cluster,
     )
-    this.observers = [this.cluster, this.cluster.tracker, this.real.observer]
+    this.observers = [this.cluster, this.cluster.tracker, this.processes.observer]
   }
 
-  /** @param work is called when the processes read their feeds */
+  /** Starts the processes, lets `work` feed them once they are ready, and stops them. */
   async serve(trial: RunningTrial, work: () => Promise<void>): Promise<void> {
-    const { cluster, runner, real } = this
+    const { cluster, runner, processes } = this
     const { feeds, signal, speedsUpUntil = 0 } = this.options
     const interrupt = (): void => cluster.fail(INTERRUPTED)
     cluster.attach(trial)
     signal?.addEventListener('abort', interrupt)
     try {
-      await untilDeadline(speedsUpUntil, signal, limited => real.open(trial.outside, limited))
-      cluster.begin(() => real.turned())
+      await untilDeadline(speedsUpUntil, signal, limited => processes.open(trial.outside, limited))
+      cluster.begin(() => processes.turned())
       if (signal?.aborted === true) interrupt()
       if (this.backlog.length > 0) runner.feedBacklog(this.backlog)
       await this.start()
@@ -122,9 +127,9 @@ export class LiveRun {
     } finally {
       signal?.removeEventListener('abort', interrupt)
       cluster.end()
-      const refusals = cluster.unsupported === undefined ? [] : [`Error: ${cluster.unsupported}`]
-      this.output = [...this.lastOutput(), ...masked([...cluster.failedStatements, ...refusals])]
-      this.connections = await real.close()
+      const unsupportedErrors = cluster.unsupported === undefined ? [] : [`Error: ${cluster.unsupported}`]
+      this.output = [...this.lastOutput(), ...masked([...cluster.failedStatements, ...unsupportedErrors])]
+      this.connections = await processes.close()
     }
   }
 
@@ -133,14 +138,14 @@ export class LiveRun {
     const { baseline, note } = this.options
     if (this.hasLateFeeds || cluster.conditions.startWithoutDatabase)
       return runner.startWithout(this.hasLateFeeds, baseline!)
-    await runner.start(this.firstFeeds, () =>
+    await runner.start(this.initialFeeds, () =>
       note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
     )
     if (cluster.hasSeveralPrograms) await runner.startPrograms(baseline)
   }
 
   private lastOutput(): readonly string[] {
-    const outputs = [...this.cluster.instances.keys()].map(host => [...this.real.output(host)])
+    const outputs = [...this.cluster.instances.keys()].map(host => [...this.processes.output(host)])
     return masked(outputs.sort((a, b) => b.length - a.length)[0] ?? [])
   }
 }

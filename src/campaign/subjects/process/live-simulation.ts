@@ -11,40 +11,42 @@ import type { SessionInput } from '../../../plan/served-session.ts'
 import type { RunningTrial } from '../../../trial/running-trial.ts'
 import { type ExperimentEvent, RUNNER_HOST } from '../../../service/workload/experiment-state.ts'
 
-type Rest<T> = T extends readonly [unknown, ...infer R] ? R : never
+/** An input without its first element, which is its time. */
+type WithoutTime<T> = T extends readonly [unknown, ...infer R] ? R : never
 
-const LOOK_EVERY_MS = 20
+const POLL_INTERVAL_MS = 20
 /** The wall clocks of the cluster are corrected when they lag behind real time by more than this. */
-const CLOCK_ERROR_MS = 1_000
+const MAX_CLOCK_LAG_MS = 1_000
 
 export abstract class LiveSimulation {
+  /** The recording of the run. */
   readonly inputs: SessionInput[] = []
   /** Maps each host to its current process. A restart replaces the entry with a new object. */
   abstract readonly instances: ReadonlyMap<string, { readonly program: string | undefined }>
   /** Set by `attach`. */
   trial!: RunningTrial
   private clock: LiveClock | undefined = undefined
-  private start: Micros = 0
+  private startedAt: Micros = 0
   private failure: { readonly error: unknown } | undefined = undefined
 
   attach(trial: RunningTrial): void {
     this.trial = trial
-    this.start = trial.world.now
+    this.startedAt = trial.world.now
   }
 
-  /** Starts the clients, and lets virtual time follow real time. */
-  begin(turned: () => void): void {
+  /** Starts the simulated clients, and lets virtual time follow real time. `onAdvance` is called after each advance. */
+  begin(onAdvance: () => void): void {
     const { trial } = this
     trial.clients.startAll(trial.world)
     this.clock = new LiveClock(trial.simulation, {
       turned: () => {
-        this.setClocks()
-        turned()
+        this.correctClocks()
+        onAdvance()
       },
       failed: error => this.fail(error),
     })
     this.clock.start()
-    this.setClocks()
+    this.correctClocks()
   }
 
   end(): void {
@@ -57,7 +59,7 @@ export abstract class LiveSimulation {
   }
 
   get elapsedMs(): Millis {
-    return Math.round((this.now - this.start) / 1_000)
+    return Math.round((this.now - this.startedAt) / 1_000)
   }
 
   hostsOf(program: string | undefined): readonly string[] {
@@ -65,22 +67,25 @@ export abstract class LiveSimulation {
   }
 
   /** Records an input with the current time, and applies it to the simulation. */
-  applyInput(input: Rest<SessionInput>): void {
+  applyInput(input: WithoutTime<SessionInput>): void {
     this.clock?.enter(() => {
-      const dated = [this.now - this.start, ...input] as unknown as SessionInput
-      this.inputs.push(dated)
-      ;(this.trial.driver as ServiceDriver).apply(dated)
+      const timedInput = [this.now - this.startedAt, ...input] as unknown as SessionInput
+      this.inputs.push(timedInput)
+      ;(this.trial.driver as ServiceDriver).apply(timedInput)
     })
   }
 
+  /** Sends an event to the simulated client that feeds the input, and adds it to the recording. */
   recordEvent(event: ExperimentEvent): void {
     this.applyInput(['service', RUNNER_HOST, event])
   }
 
+  /** Whether a simulated machine listens at this port. */
   accepts(host: string, port: number): boolean {
     return this.trial.simulation.machine(host).process?.network.acceptor(port) !== undefined
   }
 
+  /** Ends the run with this error, which the current or next wait throws. */
   fail(error: unknown): void {
     this.failure ??= { error }
   }
@@ -98,7 +103,7 @@ export abstract class LiveSimulation {
       if (crash !== undefined) throw databaseFailure(crash.error)
       if (condition()) return true
       if (this.now >= end) return false
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
   }
 
@@ -106,8 +111,8 @@ export abstract class LiveSimulation {
     await this.until(() => false, ms)
   }
 
-  private setClocks(): void {
+  private correctClocks(): void {
     const behindMs = Date.now() - this.trial.simulation.wallClock
-    if (behindMs > CLOCK_ERROR_MS) this.applyInput(['clock', behindMs])
+    if (behindMs > MAX_CLOCK_LAG_MS) this.applyInput(['clock', behindMs])
   }
 }

@@ -1,13 +1,14 @@
 /**
- * Supports a service that consists of several programs. It waits until each program has started, and reports the
- * programs whose work no fault can hit.
+ * Supports a service that consists of several programs, such as an API and a mailer. It waits until each program has
+ * started, and reports the programs whose work no fault can hit.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { InjectionPoint } from '../../../config/injection-point.ts'
 import type { Sweep } from '../../../plan/sweep/sweep.ts'
 import type { Program } from '../../../service/definition/programs.ts'
-import type { Instance, LiveCluster } from './live-cluster.ts'
+import type { LiveCluster } from './live-cluster.ts'
+import type { Instance } from './instance-state.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import type { ExperimentResult } from './sweep-results.ts'
 import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTUP_SILENCE_MS } from './wait-limits.ts'
@@ -29,15 +30,15 @@ export async function awaitPrograms(
   const isSilent = ({ lastActivityAt }: Instance): boolean =>
     cluster.now - lastActivityAt >= msToUs(scaledTimeout(STARTUP_SILENCE_MS))
   // An instance that starts late may still be starting when all readers are at work.
-  const isLate = (one: Instance): boolean =>
+  const startsLate = (one: Instance): boolean =>
     cluster.hostsOf(one.program).some(host => cluster.instances.get(host) === one && cluster.startsLate(host))
   const hasStarted = (one: Instance): boolean =>
     one.isReading ||
-    (one.isRunning && !cluster.mustRead(one) && ((readingPrograms !== undefined && !isLate(one)) || isSilent(one)))
+    (one.isRunning && !cluster.mustRead(one) && ((readingPrograms !== undefined && !startsLate(one)) || isSilent(one)))
   // A program may exit a few times because it needs another program that is still starting.
   const hasFailed = (one: Instance): boolean => !hasStarted(one) && one.exitCount >= 3 * MAX_FAILED_STARTS
-  const isDecided = (): boolean => [...cluster.instances.values()].every(one => hasStarted(one) || hasFailed(one))
-  await cluster.until(isDecided, scaledTimeout(START_MS))
+  const isSettled = (): boolean => [...cluster.instances.values()].every(one => hasStarted(one) || hasFailed(one))
+  await cluster.until(isSettled, scaledTimeout(START_MS))
   const [failed] = [...instancesByProgram(cluster)].find(([, all]) => all.every(hasFailed)) ?? []
   return failed && `the program ${failed} ends as soon as it has started`
 }
@@ -69,11 +70,12 @@ export function programCoverage(
   return { programsWithoutFaults: programs.map(({ name }) => name).filter(name => !isHit(name)) }
 }
 
+/** Warns of programs that the input has not reached, and of programs that share a database only in the trial. */
 export function programWarnings(programs: readonly Program[], baseline?: ProcessBaseline): readonly string[] {
   if (programs.length < 2 || baseline === undefined) return []
-  const busy = programsWithPoints(baseline)
-  const idle = programs.flatMap(({ name }) =>
-    busy.has(name) ? [] : `the input led to no read or write of the program ${name}, so its work was not tested`,
+  const tested = programsWithPoints(baseline)
+  const untested = programs.flatMap(({ name }) =>
+    tested.has(name) ? [] : `the input led to no read or write of the program ${name}, so its work was not tested`,
   )
-  return baseline.sharedDatabaseWarning === undefined ? idle : [...idle, baseline.sharedDatabaseWarning]
+  return baseline.sharedDatabaseWarning === undefined ? untested : [...untested, baseline.sharedDatabaseWarning]
 }

@@ -8,7 +8,7 @@ import { hasPglite } from '../../../service/definition/own-databases.ts'
 import { storesOf } from '../../../service/definition/stores.ts'
 import { RowHistory } from '../../../service/observation/row-history.ts'
 import { chooseNetwork } from '../../../service/runtime/process/network/choose-network.ts'
-import { type CommandService, commandOf } from '../../../service/workload/command-workload.ts'
+import { commandOf, type CommandService } from '../../../service/workload/command-workload.ts'
 import { feedsNamed } from './learned-feeds.ts'
 import { type ReferenceInput, type ReferenceRun, type ReferenceSource, runReference } from './run-reference.ts'
 
@@ -48,7 +48,7 @@ export async function requestReference(
   return run?.observation.isStuck === false ? run : undefined
 }
 
-/** Makes a requested run in the worker thread. */
+/** Makes a requested run. This function is called in the worker thread. */
 export async function runRequestedReference(
   workload: Workload,
   request: ReferenceRequest,

@@ -1,7 +1,7 @@
 /**
- * Lends experiments of a sweep to worker threads, which saves time because an experiment with real processes mostly
- * waits. Only a valid result of a thread counts. After any other outcome the experiments return to the queue, so the
- * main thread finds and confirms each failure.
+ * Delegates experiments of a sweep to worker threads, which saves time because an experiment with real processes mostly
+ * waits. The experiments of one thread are its share. Only a valid result of a thread counts. After any other outcome
+ * the experiments return to the queue, so the main thread finds and confirms each failure.
  */
 import { availableParallelism } from 'node:os'
 import type { Millis } from '../../../base/time.ts'
@@ -9,7 +9,7 @@ import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import type { NetworkChoice } from '../../../service/runtime/process/network/choose-network.ts'
 import { ResourceMeter, type ResourceUsage, runsThatFit } from './resource-usage.ts'
 import type { Share, ShareResult, ShareRunner } from './run-share.ts'
-import { requestReference, databasesStartEqual } from './parallel-reference.ts'
+import { databasesStartEqual, requestReference } from './parallel-reference.ts'
 import type { ReferenceRunner } from './process-references.ts'
 import type { PlannedSweep } from './planned-sweep.ts'
 import type { SweepOptions } from './sweep-options.ts'
@@ -18,7 +18,10 @@ import type { CommandService } from '../../../service/workload/command-workload.
 
 /** The most runs at a time. A sweep has too few experiments to use more. */
 export const MAX_RUNS = 8
-/** This also caps `--jobs`, which is often chosen for simulated trials that need far less than real processes. */
+/**
+ * The most runs at a time if their resource usage was not measured. This also caps `--jobs`, which is often chosen for
+ * simulated trials, and those need far less than real processes.
+ */
 const MAX_UNMEASURED_RUNS = 4
 
 /**
@@ -28,13 +31,13 @@ const MAX_UNMEASURED_RUNS = 4
 export function concurrentRuns(
   jobs: number | undefined,
   { kind, reachesServers }: Pick<NetworkChoice, 'kind' | 'reachesServers'>,
-  use: ResourceUsage | undefined,
+  usage: ResourceUsage | undefined,
 ): number {
   const unmeasured = Math.min(jobs ?? availableParallelism(), MAX_UNMEASURED_RUNS)
   if (jobs !== undefined) return unmeasured
   // All runs feed the same ids, so they would disturb each other in a server of the user.
   if (reachesServers === true) return 1
-  return use === undefined ? unmeasured : Math.min(runsThatFit(use), kind === 'isolated' ? MAX_RUNS : unmeasured)
+  return usage === undefined ? unmeasured : Math.min(runsThatFit(usage), kind === 'isolated' ? MAX_RUNS : unmeasured)
 }
 
 /** Two clusters can run side by side if two instances can, and if they share no port and no server. */
@@ -45,19 +48,21 @@ export function canRunInParallel({ definition, programs }: CommandService, { kin
 
 export class ParallelRuns {
   readonly results: ShareResult[] = []
-  private readonly idle: ShareRunner[]
+  /** The worker threads that have no share at present. */
+  private readonly idleRunners: ShareRunner[]
   /** The time at which each running share began. */
   private readonly running = new Map<Promise<unknown>, Millis>()
+  /** The total duration of the finished shares. */
   private finishedMs: Millis = 0
   private readonly stopped = new AbortController()
   private readonly signal: AbortSignal
   private readonly options: SweepOptions
-  private use: ResourceMeter | undefined = undefined
+  private meter: ResourceMeter | undefined = undefined
 
   constructor(options: SweepOptions) {
     const { shareRunners = [], signal } = options
     this.signal = AbortSignal.any([this.stopped.signal, signal ?? []].flat())
-    this.idle = [...shareRunners]
+    this.idleRunners = [...shareRunners]
     this.options = options
   }
 
@@ -66,17 +71,20 @@ export class ParallelRuns {
   }
 
   beginMeasuring(): void {
-    if (this.options.jobs === undefined && this.idle.length > 0) this.use = new ResourceMeter()
+    if (this.options.jobs === undefined && this.idleRunners.length > 0) this.meter = new ResourceMeter()
   }
 
-  /** @param leastMs the shortest expected duration of a share (the experiments of one thread) */
+  /**
+   * Gives a share of the waiting experiments to each worker thread that fits on the machine.
+   * @param minShareMs the shortest expected duration of a share
+   */
   delegate(
     planned: PlannedSweep,
     network: NetworkChoice,
-    leastMs: Millis,
+    minShareMs: Millis,
     shareOf: (experiments: readonly Experiment[], number: number) => Share,
   ): void {
-    for (const experiments of planned.delegate(this.room(network), leastMs)) {
+    for (const experiments of planned.delegate(this.freeSlots(network), minShareMs)) {
       const share = shareOf(experiments, this.results.length + this.running.size)
       void this.start(share, result => {
         this.results.push(result)
@@ -89,45 +97,46 @@ export class ParallelRuns {
    * Runs a share in addition to the planned experiments.
    * @returns whether it passes, or undefined if no further run fits on the machine
    */
-  passes(planned: PlannedSweep, share: Share, network: NetworkChoice): Promise<boolean> | undefined {
-    if (this.room(network) <= 0) return undefined
+  runExtraShare(planned: PlannedSweep, share: Share, network: NetworkChoice): Promise<boolean> | undefined {
+    if (this.freeSlots(network) <= 0) return undefined
     return this.start(share, result => {
       const hasPassed = result.tried.length === share.experiments.length
       if (share.isRiskSearch === true) return hasPassed
       this.results.push(result)
-      if (hasPassed) planned.addTriedElsewhere(result.tried)
+      if (hasPassed) planned.addTriedInWorker(result.tried)
       return hasPassed
     })
   }
 
   /** Returns the thread for reference runs, if the service needs them and a further run fits on the machine. */
-  forReferences(service: CommandService, network: NetworkChoice): ReferenceRunner | undefined {
+  referenceRunnerFor(service: CommandService, network: NetworkChoice): ReferenceRunner | undefined {
     const { referenceThread: thread, switches, isSurvey, signal } = this.options
     const { defaultCheck, api } = service.definition
     const isUseful = defaultCheck && api === undefined && isSurvey !== true && databasesStartEqual(service)
-    if (thread === undefined || !isUseful || !canRunInParallel(service, network) || this.room(network) <= 0)
+    if (thread === undefined || !isUseful || !canRunInParallel(service, network) || this.freeSlots(network) <= 0)
       return undefined
     signal?.addEventListener('abort', () => void thread.stop())
     return { run: (source, input) => requestReference(thread, switches, source, input), stop: thread.stop }
   }
 
-  private room(network: NetworkChoice): number {
+  /** Returns how many further runs may start now. */
+  private freeSlots(network: NetworkChoice): number {
     // If one thread has passed no experiment, further threads would only add load or fail in the same way.
     if (this.signal.aborted || this.results.some(({ tried }) => tried.length === 0)) return 0
-    const furtherMs = [...this.running.values()].reduce((sum, at) => sum + performance.now() - at, this.finishedMs)
-    const fitting = concurrentRuns(this.options.jobs, network, this.use?.measure(furtherMs))
-    return Math.min(fitting - 1 - this.running.size, this.idle.length)
+    const workerMs = [...this.running.values()].reduce((sum, at) => sum + performance.now() - at, this.finishedMs)
+    const fitting = concurrentRuns(this.options.jobs, network, this.meter?.measure(workerMs))
+    return Math.min(fitting - 1 - this.running.size, this.idleRunners.length)
   }
 
   private start<T>(share: Share, onResult: (result: ShareResult) => T): Promise<T> {
-    const runner = this.idle.pop()!
+    const runner = this.idleRunners.pop()!
     // An error is dropped: the main thread will meet it too, unless it only came from running side by side.
     const done: Promise<T> = runner(share, this.signal)
       .catch((): ShareResult => ({ tried: [] }))
       .then(result => {
         this.finishedMs += performance.now() - this.running.get(done)!
         this.running.delete(done)
-        this.idle.push(runner)
+        this.idleRunners.push(runner)
         return onResult(result)
       })
     this.running.set(done, performance.now())

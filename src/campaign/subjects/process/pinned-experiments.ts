@@ -1,6 +1,8 @@
 /**
- * Adapts the experiments of a replay token to a service whose code may have changed. A fault that no longer reaches its
- * injection point would test nothing, so it is moved to each applicable point that the service has now.
+ * Adapts the experiments of a replay token (the pinned experiments) to a service whose code may have changed. A fault
+ * that no longer reaches its injection point would test nothing, so it is moved to each applicable point that the
+ * service has now. For example, if `kill before Produce copies` is pinned and the topic was renamed, the kill is tried
+ * at every point of a record instead.
  */
 import type { ExperimentResult } from './sweep-results.ts'
 import type { Candidate } from './shrink-candidates.ts'
@@ -28,6 +30,7 @@ export class PinnedExperiments {
     this.warn = warn
   }
 
+  /** Whether any pinned experiment was replaced. */
   get isMoved(): boolean {
     return this.moved.size > 0
   }
@@ -37,8 +40,8 @@ export class PinnedExperiments {
     // A stored record may reach a point that no record of the baseline does.
     if (this.hasInput) return this.experiments
     return this.experiments.flatMap(experiment => {
-      const gone = this.goneIn(experiment)
-      return gone.length === 0 ? [experiment] : this.move(experiment, gone)
+      const withoutPoint = this.faultsWithoutPoint(experiment)
+      return withoutPoint.length === 0 ? [experiment] : this.move(experiment, withoutPoint)
     })
   }
 
@@ -52,13 +55,13 @@ export class PinnedExperiments {
         : [],
     )
     return missed.flatMap(experiment => {
-      const gone = this.goneIn(experiment)
+      const withoutPoint = this.faultsWithoutPoint(experiment)
       // In a pair, the first fault often ends the work that the second waits for.
-      const others = this.move(experiment, gone.length > 0 ? gone : experiment.slice(-1))
-      // Stored records belong to experiments by position, so each replacement repeats the whole sequence.
+      const replacements = this.move(experiment, withoutPoint.length > 0 ? withoutPoint : experiment.slice(-1))
+      // Stored records belong to experiments by their index, so each replacement repeats the whole sequence.
       return this.hasInput
-        ? others.flatMap(other => this.experiments.map(one => (one === experiment ? other : one)))
-        : others
+        ? replacements.flatMap(other => this.experiments.map(one => (one === experiment ? other : one)))
+        : replacements
     })
   }
 
@@ -72,26 +75,28 @@ export class PinnedExperiments {
       .map(experiment => `'${experimentText(experiment)}' was never reached; the injection points are now: ${names}`)
   }
 
-  private goneIn(experiment: Experiment): readonly AimedFault[] {
+  /** Lists the faults whose injection points the baseline does not have. */
+  private faultsWithoutPoint(experiment: Experiment): readonly AimedFault[] {
     return experiment.filter(({ point }) => !this.points.some(({ name }) => name === point))
   }
 
+  /** Returns one experiment for each combination of new points for the `missed` faults. */
   private move(experiment: Experiment, missed: readonly AimedFault[]): readonly Experiment[] {
-    let others: readonly Experiment[] = [[]]
+    let replacements: readonly Experiment[] = [[]]
     for (const aimed of experiment) {
       const { fault, response } = aimed
       const moved = recordPointsFor(fault, this.points)
         .filter(({ protocol }) => response === undefined || protocol === 'http')
         .map(({ name }) => ({ fault, point: name, ...(response && { response }) }))
       const choices = missed.includes(aimed) ? moved : [aimed]
-      others = others.flatMap(before => choices.map(choice => [...before, choice]))
+      replacements = replacements.flatMap(before => choices.map(choice => [...before, choice]))
     }
-    this.moved.set(experiment, others)
-    if (others.length > 0)
+    this.moved.set(experiment, replacements)
+    if (replacements.length > 0)
       this.warn?.(
         `'${experimentText(experiment)}' is not reached, so these run instead: ` +
-          others.map(experimentText).join('; '),
+          replacements.map(experimentText).join('; '),
       )
-    return others
+    return replacements
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Tracks the experiments of a sweep of real processes once they are planned: which are waiting, which are lent to
- * other threads, and which were tried. It also produces the progress line and the coverage summary.
+ * Tracks the experiments of a sweep of real processes once they are planned: which are waiting, which are delegated to
+ * worker threads, and which were tried. It also produces the progress line and the coverage summary.
  */
 import { below, draw32 } from '../../../base/random.ts'
 import type { Millis } from '../../../base/time.ts'
@@ -20,11 +20,11 @@ import type { FinishedExperiment } from './running-experiment.ts'
 import { asReported, type ExperimentResult } from './sweep-results.ts'
 import { OUTAGE_MS } from './wait-limits.ts'
 
-/** A thread's share must last as long as this many brief experiments to be worth the start of further processes. */
-const MIN_SHARE = 5
+/** A worker thread's share of the experiments must last as long as this many short ones, to justify its processes. */
+const MIN_SHARE_EXPERIMENTS = 5
 /** Only this many experiments are divided among threads at a time, since `--rounds` may plan far more. */
 const MAX_DIVIDED = 400
-/** The first runs are short, since most failures show early. */
+/** The most experiments of the first, the second and each later run. Most failures show early. */
 const EXPERIMENTS_PER_RUN = [6, 16, 40]
 /** The progress line gives no estimate before this many experiments have ended. */
 const MIN_FOR_ESTIMATE = 6
@@ -38,24 +38,27 @@ export function optionalPoints(points: readonly InjectionPoint[]): readonly Inje
 }
 
 export class PlannedSweep {
+  /** The results of this thread, in the order of its runs. */
   readonly tried: ExperimentResult[] = []
   /** The planned experiments of this shard. */
-  readonly own: readonly Experiment[]
+  readonly shardExperiments: readonly Experiment[]
   readonly plan: SweepPlan
   readonly costs: RunCosts
   /** The number of experiments that other threads have at present. */
   delegated = 0
   private readonly scheduler: Scheduler<Experiment>
   private readonly points: readonly InjectionPoint[]
+  /** The number of experiments of this shard, including those that were added later. */
   private planned: number
   private readonly outageMs: Millis
-  /** The experiments that came back from another thread without passing. They are not lent again. */
+  /** The experiments that came back from a worker thread without passing. They are not delegated again. */
   private readonly returned = new Set<Experiment>()
   /** The latest experiment that seemed to fail in another thread. */
   private suspect: Experiment | undefined = undefined
+  /** The results in `tried` that come from runs under conditions, and not from the plan. */
   private readonly added: ExperimentResult[] = []
-  /** The results of other threads. They are kept apart, so that positions in `tried` match this thread's runs. */
-  private readonly triedElsewhere: ExperimentResult[] = []
+  /** The results of worker threads. They are kept apart, so that the indices of `tried` match this thread's runs. */
+  private readonly triedInWorkers: ExperimentResult[] = []
 
   constructor(
     scheduler: Scheduler<Experiment>,
@@ -69,8 +72,8 @@ export class PlannedSweep {
     this.scheduler = scheduler
     this.points = points
     this.plan = plan
-    this.own = scheduler.plan(plan.experiments, plan.firstTier, one => this.shardOf(one))
-    this.planned = this.own.length
+    this.shardExperiments = scheduler.plan(plan.experiments, plan.firstTier, one => this.shardOf(one))
+    this.planned = this.shardExperiments.length
   }
 
   /** Whether the next experiment aims at the start of a process. */
@@ -78,14 +81,17 @@ export class PlannedSweep {
     return this.aimsAtStart(this.scheduler.waiting[0] ?? [])
   }
 
-  take(ofStart = this.isAtStartPoint): Experiment | undefined {
-    return this.scheduler.take(one => this.aimsAtStart(one) === ofStart)
+  /** Takes the next experiment that aims at the start of a process, or the next one that does not. */
+  take(aimsAtStart = this.isAtStartPoint): Experiment | undefined {
+    return this.scheduler.take(one => this.aimsAtStart(one) === aimsAtStart)
   }
 
+  /** Whether the plan has every experiment with a single fault. `--rounds` may leave some out. */
   get hasAllSingles(): boolean {
     return this.plan.singles.every(one => this.plan.experiments.includes(one))
   }
 
+  /** Whether experiments of the first tier, such as faults at writes and commits, are still waiting. */
   get isInFirstTier(): boolean {
     return this.scheduler.waiting.some(one => this.plan.firstTier.includes(one))
   }
@@ -96,11 +102,12 @@ export class PlannedSweep {
 
   /**
    * Takes a share of the waiting experiments for each of at most `threads` other threads.
-   * @param leastMs the shortest expected duration of a share
+   * @param minShareMs the shortest expected duration of a share
    */
-  delegate(threads: number, leastMs: Millis): readonly (readonly Experiment[])[] {
+  delegate(threads: number, minShareMs: Millis): readonly (readonly Experiment[])[] {
     if (threads <= 0) return []
-    const [{ scheduler }, { baseExperimentMs }] = [this, this.costs]
+    const { scheduler } = this
+    const { baseExperimentMs } = this.costs
     const waiting = scheduler.waiting
       .filter(one => !this.returned.has(one))
       .slice(0, MAX_DIVIDED)
@@ -111,24 +118,25 @@ export class PlannedSweep {
         isFirstTier: this.plan.firstTier.includes(experiment),
         isOfStart: this.aimsAtStart(experiment),
       }))
-    const shares = divideExperiments(waiting, threads, Math.max(leastMs, MIN_SHARE * baseExperimentMs))
+    const shares = divideExperiments(waiting, threads, Math.max(minShareMs, MIN_SHARE_EXPERIMENTS * baseExperimentMs))
     this.delegated += shares.flat().length
     return shares.map(share => scheduler.takeAll(share.map(({ experiment }) => experiment)))
   }
 
   /**
-   * Takes the result of a share. Experiments that have not passed, or need a second try, return to their places in the
-   * queue. An experiment that seems to have failed goes to the front.
+   * Accepts the result of a share. Experiments that have not passed, or need a second try, return to the queue in their
+   * planned order. An experiment that seems to have failed goes to the front.
    */
   acceptShareResult(share: readonly Experiment[], { tried, suspect }: ShareResult): void {
-    const { own, scheduler } = this
+    const { shardExperiments, scheduler } = this
     this.delegated -= share.length
     for (const [at, one] of share.entries()) {
       const result = tried[at]
-      if (result !== undefined && !this.needsSecondTry(result)) this.triedElsewhere.push(result)
+      if (result !== undefined && !this.needsSecondTry(result)) this.triedInWorkers.push(result)
       else {
-        const place = own.indexOf(one)
-        const isLater = (other: Experiment): boolean => other !== this.suspect && own.indexOf(other) > place
+        const plannedIndex = shardExperiments.indexOf(one)
+        const isLater = (other: Experiment): boolean =>
+          other !== this.suspect && shardExperiments.indexOf(other) > plannedIndex
         if (at === suspect) this.suspect = one
         this.returned.add(one)
         scheduler.putBack([one], other => at === suspect || isLater(other))
@@ -136,20 +144,20 @@ export class PlannedSweep {
     }
   }
 
-  /** Counts a run that tries conditions beside the planned experiments. */
+  /** Counts a run under conditions, which was made in addition to the planned experiments. */
   addTried(tried: readonly ExperimentResult[]): void {
     this.tried.push(...tried)
     this.planned += tried.length
     this.added.push(...tried)
   }
 
-  addTriedElsewhere(tried: readonly ExperimentResult[]): void {
-    this.triedElsewhere.push(...tried)
+  addTriedInWorker(tried: readonly ExperimentResult[]): void {
+    this.triedInWorkers.push(...tried)
     this.planned += tried.length
   }
 
   get allTried(): readonly ExperimentResult[] {
-    return [...this.tried, ...this.triedElsewhere]
+    return [...this.tried, ...this.triedInWorkers]
   }
 
   add(experiments: readonly Experiment[]): void {
@@ -159,12 +167,12 @@ export class PlannedSweep {
 
   /** Gives an experiment that missed its injection point a second try, since batching and threads vary between runs. */
   retryMissed(finished: readonly FinishedExperiment[]): void {
-    const times = (one: Experiment, among: readonly ExperimentResult[]): number =>
+    const countTries = (one: Experiment, among: readonly ExperimentResult[]): number =>
       among.filter(({ experiment }) => isSameExperiment(experiment, one)).length
     const missed = finished
       .filter(one => this.needsSecondTry(one))
       .map(({ experiment }) => [...experiment])
-      .filter(one => times(one, this.tried) - times(one, this.added) === 1)
+      .filter(one => countTries(one, this.tried) - countTries(one, this.added) === 1)
     this.scheduler.add(missed, one => this.aimsAtStart(one))
   }
 
@@ -177,13 +185,13 @@ export class PlannedSweep {
     const { costs } = this
     const all = [taken, ...this.scheduler.waiting]
     // Experiments at the start of a process get separate runs.
-    const alike = all.filter(one => this.aimsAtStart(one) === this.aimsAtStart(taken)).length
-    const here = Math.min(alike, maxExperimentsOfRun(run) - unchecked)
-    let ms = all.reduce((sum, one) => sum + this.lastingMs(one), here * costs.baseExperimentMs)
+    const sameKind = all.filter(one => this.aimsAtStart(one) === this.aimsAtStart(taken)).length
+    const inCurrentRun = Math.min(sameKind, maxExperimentsOfRun(run) - unchecked)
+    let ms = all.reduce((sum, one) => sum + this.lastingMs(one), inCurrentRun * costs.baseExperimentMs)
     const size = maxExperimentsOfRun(run + 1)
-    for (const later of [alike - here, all.length - alike])
+    for (const later of [sameKind - inCurrentRun, all.length - sameKind])
       for (let left = later; left > 0; left -= size) ms += costs.runMs(Math.min(left, size))
-    return ms + costs.referenceMs(unchecked + here)
+    return ms + costs.referenceMs(unchecked + inCurrentRun)
   }
 
   /** The progress line for the experiment that is being taken. */
@@ -210,7 +218,7 @@ export class PlannedSweep {
   }
 
   /**
-   * Assigns an experiment to a shard by its text, because baselines, and thus positions, may differ between machines.
+   * Assigns an experiment to a shard by its text, because baselines, and thus indices, may differ between machines.
    * Every shard runs a scenario, and the faults at its optional points, which the other shards may not have.
    */
   private shardOf(experiment: Experiment): number {
@@ -219,6 +227,7 @@ export class PlannedSweep {
     return below(draw32(rootOf(experimentText(experiment)).rootKey, 'shard'), of)
   }
 
+  /** Returns the time that the experiment spends in faults that go on for a while, such as an outage. */
   private lastingMs(experiment: Experiment): Millis {
     return experiment.filter(({ fault }) => FAULT_CATALOGUE[fault].isLasting === true).length * this.outageMs
   }

@@ -8,10 +8,11 @@ import type { Micros } from '../../../base/time.ts'
 
 /** An error that occurs this often is more than the passing effect of a fault. */
 const MIN_REPEATS = 3
+/** At most this many different errors are kept, each with at most `MAX_LENGTH` characters. */
 const MAX_SHAPES = 1_000
 const MAX_LENGTH = 300
-/** A released service whose log repeats one of these words may take longer to recover, and must still pass. */
-const EXTENDS_WAIT = /error|exception|fail|fatal/i
+/** A repeated log line with one of these words proves no stall, but gives the service more time to recover. */
+const WARNING_WORDS = /error|exception|fail|fatal/i
 
 export interface RepeatedError {
   readonly text: string
@@ -30,36 +31,37 @@ interface Occurrences {
 const shapeOf = (text: string): string => text.replace(/[\da-f-]*\d[\da-f-]*/gi, '#')
 
 export class ProcessActivity {
+  /** Counts the lines that match `WARNING_WORDS` but are no errors, in the same way as this object counts errors. */
   private warnings: ProcessActivity | undefined
   private readonly now: () => Micros
-  private fetchedAt: Micros = -Infinity
+  private lastFetchAt: Micros = -Infinity
   /** When a member of each group last joined it or sent a heartbeat. */
-  private readonly heardAt = new Map<string, Micros>()
+  private readonly lastHeartbeatAt = new Map<string, Micros>()
   private readonly errors = new Map<string, Occurrences>()
   /** The shapes of errors that do not count as evidence. It is undefined until the baseline has ended. */
-  private usual: Set<string> | undefined = undefined
+  private ignoredShapes: Set<string> | undefined = undefined
   /** The shapes of the errors that only a line of output has shown. */
-  private readonly logged = new Set<string>()
+  private readonly loggedShapes = new Set<string>()
 
   constructor(now: () => Micros) {
     this.now = now
   }
 
   noteFetch(): void {
-    this.fetchedAt = this.now()
+    this.lastFetchAt = this.now()
   }
 
   noteHeartbeat(group: string): void {
-    this.heardAt.set(group, this.now())
+    this.lastHeartbeatAt.set(group, this.now())
   }
 
   noteLogLine(line: string): void {
     // The indented lines of a stack belong to the line before them.
     const message = messageOf(line)
-    if (/^\S/.test(line) && isLoggedError(line)) this.logged.add(this.noteError(message))
-    else if (/^\S/.test(message) && EXTENDS_WAIT.test(message)) {
+    if (/^\S/.test(line) && isLoggedError(line)) this.loggedShapes.add(this.noteError(message))
+    else if (/^\S/.test(message) && WARNING_WORDS.test(message)) {
       this.warnings ??= new ProcessActivity(this.now)
-      this.warnings.logged.add(this.warnings.noteError(message))
+      this.warnings.loggedShapes.add(this.warnings.noteError(message))
     }
   }
 
@@ -76,14 +78,14 @@ export class ProcessActivity {
 
   /** Excludes from the evidence the errors of the baseline, and all log lines so far, which may be harmless. */
   beginExperiment(): void {
-    this.usual ??= new Set(this.errors.keys())
-    for (const shape of this.logged) this.usual.add(shape)
-    this.logged.clear()
+    this.ignoredShapes ??= new Set(this.errors.keys())
+    for (const shape of this.loggedShapes) this.ignoredShapes.add(shape)
+    this.loggedShapes.clear()
     this.warnings ??= new ProcessActivity(this.now)
-    this.warnings.usual = new Set([...(this.warnings.usual ?? []), ...this.warnings.logged])
+    this.warnings.ignoredShapes = new Set([...(this.warnings.ignoredShapes ?? []), ...this.warnings.loggedShapes])
   }
 
-  /** Whether a line that is no error keeps coming. It proves no stall, and only extends the wait for a recovery. */
+  /** Whether a warning keeps recurring. That proves no stall, and only extends the wait for a recovery. */
   repeatsWarning(from: Micros, recently: Micros): boolean {
     return this.warnings?.repeatedError(from, recently) !== undefined
   }
@@ -94,8 +96,8 @@ export class ProcessActivity {
    * group.
    */
   hasConsumedSince(time: Micros, groups: Iterable<string>): boolean {
-    const heard = [...groups].flatMap(group => this.heardAt.get(group) ?? [])
-    return heard.length === 0 ? this.fetchedAt >= time : heard.every(at => at >= time)
+    const heartbeats = [...groups].flatMap(group => this.lastHeartbeatAt.get(group) ?? [])
+    return heartbeats.length === 0 ? this.lastFetchAt >= time : heartbeats.every(at => at >= time)
   }
 
   /** Counts how often processes have exited with an error. */
@@ -103,10 +105,10 @@ export class ProcessActivity {
     return [...this.errors.values()].flatMap(({ isExit, times }) => times.filter(at => isExit && at >= from)).length
   }
 
-  /** Returns the error that has occurred most often since `from`, and has still occurred after `recently`. */
+  /** Returns the error that has occurred most often since `from`, among those that still occurred after `recently`. */
   repeatedError(from: Micros, recently: Micros): RepeatedError | undefined {
     return [...this.errors]
-      .filter(([shape, { times }]) => this.usual?.has(shape) !== true && times.at(-1)! >= recently)
+      .filter(([shape, { times }]) => this.ignoredShapes?.has(shape) !== true && times.at(-1)! >= recently)
       .map(([, { text, isExit, times }]) => ({ text, isExit, times: times.filter(time => time >= from).length }))
       .filter(({ times }) => times >= MIN_REPEATS)
       .sort((a, b) => b.times - a.times)[0]

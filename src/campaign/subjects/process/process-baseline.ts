@@ -5,9 +5,9 @@
 import { groupBy } from '../../../base/group-by.ts'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
 import type { AttributionRules } from './attribution.ts'
-import { ExpectedWrites, type BaselineWrites } from './expected-writes.ts'
+import { type BaselineWrites, ExpectedWrites } from './expected-writes.ts'
 import { type InjectionPoint, MAX_OCCURRENCES, PERIODIC_MS, pointName } from '../../../config/injection-point.ts'
-import type { TrackedMessage, RecordTracker } from './record-tracker.ts'
+import type { RecordTracker, TrackedMessage } from './record-tracker.ts'
 import { withStreamsRanks } from './streams-points.ts'
 import { recordMsOf } from './throughput.ts'
 import { LATE_WORK_MS, RARE_COMMITS_MS } from './wait-limits.ts'
@@ -17,9 +17,9 @@ import { Sinks } from '../../../service/definition/sinks.ts'
 
 export interface ProcessBaseline {
   readonly points: readonly InjectionPoint[]
-  /** What each record has done. It is absent under an input variant, whose faults hit the middle of entities. */
+  /** The injection points of each record. Under an input variant this is absent, and faults hit any step. */
   readonly steps?: readonly BaselineStep[] | undefined
-  /** Whether the service has several feeds, so that the name of each point ends with its feed. */
+  /** Whether the service has several feeds (input topics), so that the name of each point ends with its feed. */
   readonly pointsNameFeed: boolean
   /** The longest time from a record's last write to its commit, or undefined if the service commits no offsets. */
   readonly commitMs: Millis | undefined
@@ -35,7 +35,9 @@ export interface ProcessBaseline {
   readonly writeDelayMs: Millis
   /** The time that an instance needs for each record while others are waiting. */
   readonly recordMs?: Millis
+  /** The writes that each kind of record causes. */
   readonly baselineWrites: BaselineWrites
+  /** How messages without an id are attributed to records. */
   readonly rules: AttributionRules | undefined
   /** The time from the start of the processes until they were ready. */
   readonly startMs?: Millis
@@ -56,14 +58,15 @@ export function producesResults(tracker: RecordTracker, definition: ResolvedServ
   const sinks = new Sinks(definition)
   const isResult = ({ kind, sink }: TrackedMessage): boolean =>
     kind === 'write' && (sink === undefined || sinks.of(sink).role === 'result')
-  const busy = new Set(ids.filter(id => tracker.messagesOf(id).some(isResult)).map(id => tracker.feedOf(id)))
+  const productiveFeeds = new Set(ids.filter(id => tracker.messagesOf(id).some(isResult)).map(id => tracker.feedOf(id)))
   return (
-    busy.size > 0 &&
-    (definition.check !== undefined || ids.every(id => tracker.isApiCall(id) || busy.has(tracker.feedOf(id))))
+    productiveFeeds.size > 0 &&
+    (definition.check !== undefined ||
+      ids.every(id => tracker.isApiCall(id) || productiveFeeds.has(tracker.feedOf(id))))
   )
 }
 
-/** The injection points of one record, in their order. */
+/** Lists the injection points of one record in their order. A repeated message gets a number, such as `#2`. */
 function pointsOf(
   tracker: RecordTracker,
   id: number,
@@ -71,7 +74,7 @@ function pointsOf(
   rules?: AttributionRules,
 ): readonly InjectionPoint[] {
   const counts = new Map<string, number>()
-  return tracker.messagesOf(id).flatMap(passed => {
+  return tracker.messagesOf(id).flatMap(message => {
     const {
       point,
       kind,
@@ -82,19 +85,18 @@ function pointsOf(
       isInternal,
       inTransaction,
       isAttributedByTime = false,
-    } = passed
+    } = message
     const before = counts.get(point) ?? 0
     // A consumer that has dropped a response fetches the same records again.
     const count = Math.min(rules?.occurrences.get(point) ?? before + 1, kind === 'fetch' ? 1 : MAX_OCCURRENCES)
     counts.set(point, count)
+    let traits: Omit<InjectionPoint, 'name'> = { kind, protocol, acks }
+    if (program !== undefined) traits = { ...traits, program }
+    if (protocol === 'http') traits = { ...traits, scope }
+    if (isInternal) traits = { ...traits, isInternal }
+    if (inTransaction) traits = { ...traits, inTransaction }
     return Array.from({ length: count - before }, (_, at) => ({
-      kind,
-      protocol,
-      acks,
-      ...(program !== undefined && { program }),
-      ...(protocol === 'http' && { scope }),
-      ...(isInternal && { isInternal }),
-      ...(inTransaction && { inTransaction }),
+      ...traits,
       name: pointName(point, before + at + 1, pointsNameFeed ? tracker.feedOf(id) : undefined),
       isUncertain: isAttributedByTime,
     }))
@@ -104,30 +106,33 @@ function pointsOf(
 function baselineStep(tracker: RecordTracker, id: number, pointsNameFeed: boolean): BaselineStep {
   const feed = pointsNameFeed ? tracker.feedOf(id) : undefined
   const points = [...groupBy(tracker.messagesOf(id), ({ point }) => point)].flatMap(([point, all]) =>
-    all.map((passed, at) => ({ ...passed, name: pointName(point, at + 1, feed) })),
+    all.map((message, at) => ({ ...message, name: pointName(point, at + 1, feed) })),
   )
   return { ...tracker.labelOf(id), points }
 }
 
-/** Collects the injection points of the target records, and the writes that only other records of their feeds cause. */
+/**
+ * Collects the injection points of the target records (those at which faults are aimed). It adds the writes that only
+ * other records of their feeds cause, such as the insert for another type of event, and marks them as uncertain.
+ */
 function injectionPoints(
   tracker: RecordTracker,
   targets: readonly number[],
-  ofRecord: (id: number) => readonly InjectionPoint[],
+  pointsOfRecord: (id: number) => readonly InjectionPoint[],
 ) {
   const found = new Map<string, InjectionPoint>()
-  const records = tracker.ids.map(id => ({ id, feed: tracker.feedOf(id), points: ofRecord(id) }))
-  const ofTargets = records.filter(({ id }) => targets.includes(id))
-  for (const { id, feed, points } of [...ofTargets, ...records]) {
-    if (!ofTargets.some(target => target.feed === feed)) continue
-    const peers = records.filter(other => other.feed === feed)
+  const records = tracker.ids.map(id => ({ id, feed: tracker.feedOf(id), points: pointsOfRecord(id) }))
+  const targetRecords = records.filter(({ id }) => targets.includes(id))
+  for (const { id, feed, points } of [...targetRecords, ...records]) {
+    if (!targetRecords.some(target => target.feed === feed)) continue
+    const sameFeed = records.filter(other => other.feed === feed)
     for (const point of points.filter(({ name }) => !found.has(name))) {
-      const reached = peers.filter(peer => peer.points.some(({ name }) => name === point.name)).length
-      const isBranch = reached < peers.length && (point.kind === 'write' || point.kind === 'read')
+      const reached = sameFeed.filter(other => other.points.some(({ name }) => name === point.name)).length
+      const isBranch = reached < sameFeed.length && (point.kind === 'write' || point.kind === 'read')
       if (targets.includes(id)) found.set(point.name, { ...point, isBranch })
       // A second occurrence in other records is mostly a retry while the service warms up.
       else if (point.kind === 'write' && reached > 1 && !point.name.includes(' #')) {
-        const isCommon = point.isUncertain !== true && 2 * reached > peers.length
+        const isCommon = point.isUncertain !== true && 2 * reached > sameFeed.length
         found.set(point.name, { ...point, isBranch, isUncertain: true, ...(isCommon && { isCommon }) })
       }
     }
@@ -136,7 +141,10 @@ function injectionPoints(
   return [...found.values()].filter(({ kind, protocol }) => kind !== 'fetch' || protocol === 'kafka')
 }
 
-/** A write that is still on its way when the commit is sent is the likeliest loss, so a short sweep must reach it. */
+/**
+ * Gives the first rank to each write whose response comes only after a commit. That is the likeliest loss, so even a
+ * short sweep must reach it. An example is `before Produce`, `before OffsetCommit`, `after Produce`.
+ */
 export function withUnawaitedFirst(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
   return points.map((point, at) => {
     const responseAt = points.findIndex(({ name }) => name === point.name.replace(/^before/, 'after'))
@@ -146,6 +154,7 @@ export function withUnawaitedFirst(points: readonly InjectionPoint[]): readonly 
   })
 }
 
+/** Builds the baseline from the messages that the tracker has seen so far. */
 export function processBaselineOf(
   tracker: RecordTracker,
   targets: readonly number[],
@@ -157,75 +166,78 @@ export function processBaselineOf(
   const steps = tracker.hasVariant ? undefined : records.map(id => baselineStep(tracker, id, pointsNameFeed))
   const found = injectionPoints(tracker, targets, id => pointsOf(tracker, id, pointsNameFeed, rules))
   const points = new StepTargets(steps).withSamples(tracker.hasStreams ? found : withUnawaitedFirst(found))
-  const commitsEarly = turnsOf(tracker).some(passed => {
-    const commit = passed.findIndex(({ point }) => point.startsWith('before OffsetCommit'))
-    return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
+  const commitsEarly = deliveriesOf(tracker).some(messages => {
+    const commit = messages.findIndex(({ point }) => point.startsWith('before OffsetCommit'))
+    return commit >= 0 && commit < messages.findLastIndex(({ kind }) => kind === 'write')
   })
-  const groups = [...tracker.groupsByTopic.values()].flatMap(readingPrograms => [...readingPrograms])
+  const groups = [...tracker.groupsByTopic.values()].flatMap(ofTopic => [...ofTopic])
   const expected = new ExpectedWrites(tracker, tracker.ids)
   const commitMs = tracker.hasCommits ? commitMsOf(tracker, targets) : undefined
-  return {
-    points,
+  const { hasStreams } = tracker
+  const withMissingWrites = tracker.ids.filter(id => expected.hasMissingWrite(id))
+  const baseline: ProcessBaseline = {
+    points: hasStreams ? withStreamsRanks(points, groups) : points,
     steps,
-    ...(tracker.hasStreams && { points: withStreamsRanks(points, groups), hasStreams: true }),
+    ...(hasStreams && { hasStreams }),
     pointsNameFeed,
     // A write that has waited in the cache of Kafka Streams may wait for a whole commit interval the next time.
-    writeDelayMs:
-      tracker.hasStreams && writeDelayMs > LATE_WORK_MS ? Math.max(writeDelayMs, commitMs ?? 0) : writeDelayMs,
+    writeDelayMs: hasStreams && writeDelayMs > LATE_WORK_MS ? Math.max(writeDelayMs, commitMs ?? 0) : writeDelayMs,
     rules,
     recordMs: recordMsOf(records.map(id => tracker.messagesOf(id))),
     commitsEarly,
     commitMs,
-    holdsRecords: tracker.ids.some(id => expected.hasMissingWrite(id) && !tracker.isCommitted(id)),
+    holdsRecords: withMissingWrites.some(id => !tracker.isCommitted(id)),
     baselineWrites: expected.baselineWrites,
-    ...(tracker.hasStreams &&
-      tracker.ids.some(id => expected.hasMissingWrite(id) && tracker.isCommitted(id)) && { combinesWrites: true }),
   }
+  const combinesWrites = hasStreams && withMissingWrites.some(id => tracker.isCommitted(id))
+  return combinesWrites ? { ...baseline, combinesWrites } : baseline
 }
 
 /** Lists the messages of each record. With several programs, each program gets a separate list for each fetch. */
-function turnsOf(tracker: RecordTracker): readonly (readonly TrackedMessage[])[] {
+function deliveriesOf(tracker: RecordTracker): readonly (readonly TrackedMessage[])[] {
   return tracker.ids.flatMap(id =>
-    [...groupBy(tracker.messagesOf(id), ({ program }) => program)].flatMap(([program, passed]) => {
-      if (program === undefined) return [passed]
-      const turns: TrackedMessage[][] = [[]]
-      for (const one of passed)
-        if (one.kind === 'fetch') turns.push([one])
-        else turns.at(-1)!.push(one)
-      return turns
+    [...groupBy(tracker.messagesOf(id), ({ program }) => program)].flatMap(([program, messages]) => {
+      if (program === undefined) return [messages]
+      const deliveries: TrackedMessage[][] = [[]]
+      for (const one of messages)
+        if (one.kind === 'fetch') deliveries.push([one])
+        else deliveries.at(-1)!.push(one)
+      return deliveries
     }),
   )
 }
 
 /** Measures the commit delay of each program, since a record's first commit says nothing about later programs. */
 function commitDelaysOfPrograms(tracker: RecordTracker): readonly Millis[] {
-  return turnsOf(tracker).flatMap(passed => {
-    const at = passed.findIndex(({ kind, program }) => kind === 'commit' && program !== undefined)
-    return at > 0 ? (passed[at]!.time - passed[at - 1]!.time) / US_PER_MS : []
+  return deliveriesOf(tracker).flatMap(messages => {
+    const at = messages.findIndex(({ kind, program }) => kind === 'commit' && program !== undefined)
+    return at > 0 ? (messages[at]!.time - messages[at - 1]!.time) / US_PER_MS : []
   })
 }
 
 /**
- * Estimates how long the service takes to commit a record. A commit timer may have been just about to fire, so after a
- * long delay the time since the previous commit counts too.
+ * Estimates how long the service takes to commit a record. A commit timer may have been about to fire, so after a long
+ * delay the time since the previous commit counts too. For example, if a record is fetched at second 8, and commits
+ * come at seconds 5 and 10, the estimate is 5 s and not 2 s.
  */
 export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): Millis {
-  const times = tracker.ids.flatMap(id => tracker.committedAt(id) ?? [])
+  const commitTimes = tracker.ids.flatMap(id => tracker.committedAt(id) ?? [])
   // The cache of Kafka Streams holds writes back until the commit, so they say nothing about its interval.
   const isWork = ({ kind }: TrackedMessage): boolean => (tracker.hasStreams ? kind === 'fetch' : kind !== 'commit')
   const delays = tracker.ids.map(id => {
     const at = tracker.committedAt(id) ?? 0
-    const worked = tracker.messagesOf(id).findLast(one => isWork(one) && one.time <= at)
-    return (at - (worked?.time ?? at)) / US_PER_MS
+    const lastWork = tracker.messagesOf(id).findLast(one => isWork(one) && one.time <= at)
+    return (at - (lastWork?.time ?? at)) / US_PER_MS
   })
   const longest = Math.max(0, ...delays, ...commitDelaysOfPrograms(tracker))
   if (longest <= PERIODIC_MS) return longest
   const periods = targets.map(id => {
-    const [at = 0, fetchedAt = 0] = [tracker.committedAt(id), tracker.messagesOf(id)[0]?.time]
-    const earlier = times.filter(time => time < fetchedAt)
+    const at = tracker.committedAt(id) ?? 0
+    const fetchedAt = tracker.messagesOf(id)[0]?.time ?? 0
+    const earlier = commitTimes.filter(time => time < fetchedAt)
     return earlier.length === 0 ? 0 : (at - Math.max(...earlier)) / US_PER_MS
   })
-  // No second batch measures a long interval. The timer of Kafka Streams starts at about the time of the join.
+  // With a long interval there is no second batch to measure it, but the timer of Kafka Streams starts at its join.
   const since = longest >= RARE_COMMITS_MS && periods.every(ms => ms === 0) ? tracker.streamsJoinedAt : undefined
-  return Math.max(longest, ...periods, since === undefined ? 0 : (Math.min(...times) - since) / US_PER_MS)
+  return Math.max(longest, ...periods, since === undefined ? 0 : (Math.min(...commitTimes) - since) / US_PER_MS)
 }

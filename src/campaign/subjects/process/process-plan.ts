@@ -14,12 +14,13 @@ import { lateTopicsOf } from '../../../service/feeds/options.ts'
 import { COMMAND_SERVER, COMMAND_SERVER_WITH_ZOOKEEPER } from '../../../service/runtime/process/server-settings.ts'
 import type { FedTopicDefinition } from '../../../service/definition/definition.ts'
 import type { CommandService } from '../../../service/workload/command-workload.ts'
-import { BASELINE_BATCHES, type Batch, generateBatches, allInputOf } from './input-batches.ts'
+import { allInputOf, BASELINE_BATCHES, type Batch, generateBatches } from './input-batches.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import { applyConditionsToBatches, applyConditionsToPlan } from './conditions/applied-conditions.ts'
 
 const BROKERS = 3
 
+/** What distinguishes the plan of one run from that of another. */
 export interface RunShape {
   readonly seed: string
   readonly feeds: readonly FedTopicDefinition[]
@@ -28,8 +29,12 @@ export interface RunShape {
   /** The number of batches, including those of the baseline. */
   readonly experiments: number
   readonly metadata?: MetadataMode | undefined
+  /** Runs with different numbers get different generated values. */
   readonly inputSeed?: number
-  /** The time of the migrations in the thread that has asked for this run. */
+  /**
+   * The wall-clock time at which the database migrations seem to have run. It makes default timestamps equal in all
+   * runs.
+   */
   readonly migratedAtMs?: number | undefined
   readonly conditions?: Conditions | undefined
   /** Stored input, which replaces newly generated batches. */
@@ -38,6 +43,7 @@ export interface RunShape {
 
 export interface ProcessPlan {
   readonly plan: Plan
+  /** The batches as they are fed. */
   readonly batches: readonly Batch[]
   /** The batches before conditions have changed their records, as a token stores them. */
   readonly input: readonly Batch[]
@@ -48,12 +54,12 @@ export interface ProcessPlan {
 /** When the first run of each service began. Its runs and variants use this as the time of their migrations. */
 const migrationTimes = new WeakMap<CommandService['programs'], number>()
 
-export function processPlan(service: CommandService, wanted: RunShape): ProcessPlan {
+export function processPlan(service: CommandService, request: RunShape): ProcessPlan {
   const { definition, programs, cluster } = service
-  const { seed, feeds, instances, conditions = {}, metadata = cluster?.metadata } = wanted
+  const { seed, feeds, instances, conditions = {}, metadata = cluster?.metadata } = request
   if (cluster !== undefined) checkGivenMode(definition.name, cluster, metadata)
-  const written = (definition.writes ?? []).filter(({ name }) => !feeds.some(feed => feed.name === name))
-  const topics = [...feeds, ...written]
+  const outputTopics = (definition.writes ?? []).filter(({ name }) => !feeds.some(feed => feed.name === name))
+  const topics = [...feeds, ...outputTopics]
   const brokers =
     cluster?.servers.filter(({ roles }) => roles.includes('broker')).length ??
     Math.max(BROKERS, brokersNeeded({ topics }))
@@ -63,56 +69,60 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
   if (!migrationTimes.has(programs)) migrationTimes.set(programs, service.setup?.ranAtMs ?? base.served!.epochMs)
   const shape = { ...workloadShapeOf({ ...base, conditions }), cluster }
   // The experiment runner creates a late topic. A client may auto-create it first, with the broker's default size.
-  const asLate = { createdAt: 0, partitions: shape.server.numPartitions }
+  const lateTopicSettings = { createdAt: 0, partitions: shape.server.numPartitions }
   const [feeder = ''] = feederHosts(1)
-  const starts = programs.flatMap(({ name, hosts }) =>
+  const instanceStarts = programs.flatMap(({ name, hosts }) =>
     hosts
       .slice(0, instances)
       .map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name, deployment: 'running' })),
   )
   const databases = service.databases(shape)
   const batches =
-    wanted.input ??
+    request.input ??
     generateBatches(
       { ...service, definition: { ...definition, feeds } },
-      `${seed}/${wanted.inputSeed ?? 0}`,
-      wanted.experiments - BASELINE_BATCHES,
+      `${seed}/${request.inputSeed ?? 0}`,
+      request.experiments - BASELINE_BATCHES,
       conditions,
     )
   const sends = allInputOf(batches)
   const nextId = Math.max(0, ...sends.map(({ id }) => id)) + 1
-  const late = batches.some(({ arrival }) => arrival === 'late-topics') ? lateTopicsOf(definition) : []
+  const lateTopics = batches.some(({ arrival }) => arrival === 'late-topics') ? lateTopicsOf(definition) : []
   const plan: Plan = {
     ...base,
-    served: { ...base.served!, migratedAtMs: wanted.migratedAtMs ?? migrationTimes.get(programs)! },
+    served: { ...base.served!, migratedAtMs: request.migratedAtMs ?? migrationTimes.get(programs)! },
     workload: definition.name,
     ...(service.varied && { variant: service.varied.name }),
     ...(Object.keys(conditions).length > 0 && { conditions }),
-    topics: topics.map(topic => ({ ...userTopicSpec(shape, topic), ...(late.includes(topic.name) && asLate) })),
+    topics: topics.map(topic => ({
+      ...userTopicSpec(shape, topic),
+      ...(lateTopics.includes(topic.name) && lateTopicSettings),
+    })),
     clients: [
       ...[...new Set([feeder, ...sends.map(({ client }) => client)])].map(host => feederSpec(shape, host)),
       ...databases.map(({ client }) => client),
-      ...starts.map(({ client }) => consumerSpec(shape, client)),
+      ...instanceStarts.map(({ client }) => consumerSpec(shape, client)),
     ],
     operations: [
       ...sends,
-      ...[...databases.map(({ start }) => start), ...starts].map((one, at) => ({ ...one, id: nextId + at })),
+      ...[...databases.map(({ start }) => start), ...instanceStarts].map((one, at) => ({ ...one, id: nextId + at })),
     ],
     timing: { ...base.timing, warmsUp: true },
   }
-  const learned = { ...definition, feeds }
-  const applied = plan.conditions
-    ? applyConditionsToBatches(batches, { plan, definition: learned, facts: service.factsOf(learned) })
+  const withFeeds = { ...definition, feeds }
+  const adaptedBatches = plan.conditions
+    ? applyConditionsToBatches(batches, { plan, definition: withFeeds, facts: service.factsOf(withFeeds) })
     : batches
-  const names = feeds.map(({ name }) => name)
+  const feedNames = feeds.map(({ name }) => name)
   return {
-    plan: applyConditionsToPlan(plan, applied, names),
-    batches: applied,
+    plan: applyConditionsToPlan(plan, adaptedBatches, feedNames),
+    batches: adaptedBatches,
     input: batches,
-    hosts: starts.map(({ client }) => client),
+    hosts: instanceStarts.map(({ client }) => client),
   }
 }
 
+/** Returns the settings from which the topics and the simulated clients of a plan are derived. */
 export function workloadShapeOf({ cluster, conditions }: Plan): WorkloadShape {
   const brokers = brokersOf(cluster)
   const { server } = cluster

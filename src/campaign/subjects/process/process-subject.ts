@@ -1,7 +1,9 @@
 /**
- * Runs the sweep of a service with a `command`, as the subject (the system under test) of a campaign. It learns the
- * baseline, plans the experiments, runs them and confirms their failures. One run of the processes serves many
- * experiments and is checked only at its end, so it ends early when the traffic suggests a failure.
+ * Runs the sweep of a service that has a `command`, and so runs as real processes. It learns the baseline, plans the
+ * experiments, runs them and confirms their failures. The campaign calls `run` until no experiment is left, and then
+ * `finish`. One run of the processes serves many experiments and is checked only at its end, so it ends early when the
+ * traffic suggests a failure (a suspicion).
+ * `docs/reference/glossary.md` has the terms of this folder.
  */
 import type { Workload } from '../../../../workloads/contract.ts'
 import type { Sweep } from '../../../plan/sweep/sweep.ts'
@@ -59,15 +61,14 @@ export class ProcessSubject implements Subject<Experiment> {
   /** This is undefined when a token is replayed, and when there is no baseline. */
   conditions: SweepConditions | undefined = undefined
   readonly variants: SweepVariants
-  /** Makes the runs of the planned experiments. */
   runner: SweepRunner
-  began = performance.now()
+  startedAt = performance.now()
   readonly workload: Workload
   private readonly service: CommandService
   private readonly options: SweepOptions
   private scheduler!: Scheduler<Experiment>
   private readonly reserve = new TimeReserve()
-  private readonly vain = { missing: 0, repeated: 0 }
+  private readonly falseAlarms = { missing: 0, repeated: 0 }
   /** Duplicates are shrunk and repeated last, so that they cannot keep the sweep from finding a loss. */
   private readonly duplicates: Suspect[] = []
   private withdrawDuplicate: (() => void) | undefined = undefined
@@ -89,16 +90,16 @@ export class ProcessSubject implements Subject<Experiment> {
   /** @throws TrialError('config'), for example if the processes could reach real servers and are not allowed to */
   async run(scheduler: Scheduler<Experiment>): Promise<void> {
     this.scheduler = scheduler
-    await this.step(scheduler).catch(error => this.failures.tolerateRebuild(error, scheduler))
+    await this.runStep(scheduler).catch(error => this.failures.tolerateRebuild(error, scheduler))
   }
 
-  private async step(scheduler: Scheduler<Experiment>): Promise<void> {
-    const canContinue = await (this.runs.length === 0 ? this.begin() : this.search())
+  private async runStep(scheduler: Scheduler<Experiment>): Promise<void> {
+    const canContinue = await (this.runs.length === 0 ? this.begin() : this.runNextExperiments())
     await this.failures.reportWorkerFailures(this.parallelRuns.results, scheduler)
     if (this.runs.length === 0 && scheduler.isTimeUp) return
-    // Conditions wait until each basic fault was tried: most mistakes need none, and a verdict needs those faults.
-    const areBoundsDue = scheduler.isTimeUp || this.hasBasicFaults
-    if (areBoundsDue && scheduler.limit !== 'unknown')
+    // Runs under conditions wait until each basic fault was tried, because a verdict needs those faults.
+    const areConditionsDue = scheduler.isTimeUp || this.hasTriedBasicFaults
+    if (areConditionsDue && scheduler.limit !== 'unknown')
       await this.conditions?.runWithinBounds(this.planned?.isInFirstTier)
     // Without a baseline there are no experiments, and `whyIncomplete` decides whether any were needed.
     if (this.planned === undefined) scheduler.plan([])
@@ -140,12 +141,12 @@ export class ProcessSubject implements Subject<Experiment> {
     this.warnings.push(...warnings)
   }
 
-  /** No time is reserved while a verdict still needs a basic fault. */
+  /** The time to keep free for the next experiment and its check. It is 0 while a basic fault is still untried. */
   reservedMs(): number {
-    return this.hasBasicFaults ? this.reserve.ms : 0
+    return this.hasTriedBasicFaults ? this.reserve.ms : 0
   }
 
-  private get hasBasicFaults(): boolean {
+  private get hasTriedBasicFaults(): boolean {
     return (
       whyBasicFaultsUntried([...(this.planned?.allTried ?? []), ...this.reserve.unchecked], this.scheduler.waiting)
         .length === 0
@@ -161,7 +162,7 @@ export class ProcessSubject implements Subject<Experiment> {
   /** Makes the first run, and the runs without faults before and after it. @returns whether another run can follow */
   private async begin(): Promise<boolean> {
     const { service, options } = this
-    this.began = performance.now()
+    this.startedAt = performance.now()
     this.parallelRuns.beginMeasuring()
     this.runner.network = await chooseNetwork(service, options.switches, sentence => options.warn?.(sentence))
     if (isUsedUpByReplays(options, this.name, this.scheduler.deadline)) return false
@@ -178,7 +179,7 @@ export class ProcessSubject implements Subject<Experiment> {
       }
     }
     if (this.variants.named !== undefined && !(await this.switchToVariant())) return false
-    const canContinue = await this.search()
+    const canContinue = await this.runNextExperiments()
     this.conditions =
       options.only === undefined ? this.runner.baseline && this.conditionsFor(this.runner.baseline) : undefined
     if (this.planned?.plan.experiments.length === 0) await this.conditions?.runNamedConditions()
@@ -186,7 +187,10 @@ export class ProcessSubject implements Subject<Experiment> {
     return canContinue
   }
 
-  /** Only a service that works with its own input can be said to reject a variant. @returns whether it works */
+  /**
+   * Switches to the input variant that the user has named, if the service works without it.
+   * @returns whether it does
+   */
   private async switchToVariant(): Promise<boolean> {
     const run = await this.runner.start({ instances: 1, maxExperiments: 0, next: () => undefined })
     this.runner.baseline = run.baseline
@@ -202,7 +206,7 @@ export class ProcessSubject implements Subject<Experiment> {
   }
 
   /** The settings that all runs in other threads share, or undefined if no such run may begin. */
-  private get commonShare() {
+  private get shareSettings() {
     const { shareSettings } = this.runner
     const { failures, unknownReason, deadline, limit } = this.scheduler
     // After a failure or an unknown verdict, other threads would fail too, and their experiments would run again here.
@@ -210,40 +214,40 @@ export class ProcessSubject implements Subject<Experiment> {
     return shareSettings && { ...shareSettings, deadline: deadline - this.reservedMs() }
   }
 
-  private lendExperiments(leastMs = 0): void {
-    const { planned, commonShare: common } = this
+  private delegateExperiments(minShareMs = 0): void {
+    const { planned, shareSettings: common } = this
     if (planned === undefined || common === undefined) return
-    this.parallelRuns.delegate(planned, this.runner.network, leastMs, (experiments, number) => {
+    this.parallelRuns.delegate(planned, this.runner.network, minShareMs, (experiments, number) => {
       const instances = planned.aimsAtStart(experiments[0]!) ? 1 : this.runner.instances
       return { ...common, experiments, instances, inputSeed: -1 - number }
     })
   }
 
-  /** Other threads start only after the experiments of the first run, and never while a suspicion is checked. */
-  private lendingWithinRun(): Pick<RunRequest, 'onPhase' | 'onFinished'> {
+  /** Returns the callbacks of a run. They delegate experiments to worker threads, but never during a suspicion. */
+  private runCallbacks(): Pick<RunRequest, 'onPhase' | 'onFinished'> {
     const isFirst = this.runs.length === 0
     // After a first run with learned feeds, the sweep may start over.
-    const hasOwnFeeds = this.runner.feeds === this.service.definition.feeds
-    let seemsFine = false
+    const hasDeclaredFeeds = this.runner.feeds === this.service.definition.feeds
+    let isUnsuspicious = false
     return {
       onFinished: finished => {
         this.planned?.addDuration(finished)
         this.reserve.addExperiment(finished)
-        seemsFine = finished.suspicion === undefined && finished.stall === undefined
-        if (seemsFine && !isFirst) this.lendExperiments(MIN_LATER_SHARE_MS)
+        isUnsuspicious = finished.suspicion === undefined && finished.stall === undefined
+        if (isUnsuspicious && !isFirst) this.delegateExperiments(MIN_LATER_SHARE_MS)
       },
       onPhase: phase => {
         this.options.note?.(phase)
         this.reserve.enter(phase)
         if (phase === 'baseline') this.planned?.costs.addStart(this.reserve.startMs)
-        if (phase === 'checking' && seemsFine && isFirst && hasOwnFeeds) this.lendExperiments()
+        if (phase === 'checking' && isUnsuspicious && isFirst && hasDeclaredFeeds) this.delegateExperiments()
       },
     }
   }
 
   private conditionsFor(baseline: ProcessBaseline): SweepConditions {
     const { scheduler, variants, runner } = this
-    // Whoever names a variant gets only the conditions that they name too.
+    // A user who names a variant gets only the conditions that they name too.
     const options = { ...this.options, ...(variants.named && { conditions: this.options.conditions ?? {} }) }
     const definition = { ...this.service.definition, feeds: runner.feeds }
     const facts = this.service.factsOf(definition)
@@ -255,42 +259,42 @@ export class ProcessSubject implements Subject<Experiment> {
       costs: this.planned?.costs ?? new RunCosts(baseline),
       check: async run => {
         await this.check(run, true)
-        this.lendExperiments(MIN_LATER_SHARE_MS)
+        this.delegateExperiments(MIN_LATER_SHARE_MS)
       },
-      confirm: ({ run, finding }) => this.confirm({ run, finding, firstTried: this.planned!.tried.length }),
+      confirm: ({ run, finding }) => this.confirm({ run, finding, firstTriedIndex: this.planned!.tried.length }),
       delegate: (one, isRiskSearch) =>
-        this.commonShare &&
-        this.parallelRuns.passes(
+        this.shareSettings &&
+        this.parallelRuns.runExtraShare(
           this.planned!,
-          { ...this.commonShare, ...one, inputSeed: 0, isRiskSearch },
+          { ...this.shareSettings, ...one, inputSeed: 0, isRiskSearch },
           this.runner.network,
         ),
     })
   }
 
   /** Makes one run with the next experiments, and checks it. @returns whether another run can follow */
-  private async search(): Promise<boolean> {
+  private async runNextExperiments(): Promise<boolean> {
     const { only, note, conditions = only?.conditions } = this.options
     if (this.runner.firstRunMs > 0 && Date.now() >= this.scheduler.deadline) return false
-    if (this.runs.length > 0) this.lendExperiments(this.parallelRuns.isBusy ? MIN_LATER_SHARE_MS : 0)
+    if (this.runs.length > 0) this.delegateExperiments(this.parallelRuns.isBusy ? MIN_LATER_SHARE_MS : 0)
     const { runs, nextInstances: instances } = this
-    const isFirstOfPin = only !== undefined && runs.length === 0
+    const isFirstOfToken = only !== undefined && runs.length === 0
     // A separate run learns the baseline if this run has conditions, or its token has only records for late topics.
-    const onlyLearns =
+    const onlyLearnsBaseline =
       this.runner.baseline === undefined && (hasConditions(conditions) || only?.input?.[0]?.records.length === 0)
     const run = await this.runner.start({
       instances,
       conditions,
-      maxExperiments: isFirstOfPin ? only.experiments.length : maxExperimentsOfRun(runs.length),
+      maxExperiments: isFirstOfToken ? only.experiments.length : maxExperimentsOfRun(runs.length),
       input: only?.input,
       inputSeed: runs.length,
-      next: (baseline, finished) => this.next(baseline, finished, instances),
+      next: (baseline, finished) => this.nextExperiment(baseline, finished, instances),
       parallel: () =>
         runs.length === 0 && instances > 1 && this.runner.workload === this.workload
-          ? this.parallelRuns.forReferences(this.service, this.runner.network)
+          ? this.parallelRuns.referenceRunnerFor(this.service, this.runner.network)
           : undefined,
-      ...this.lendingWithinRun(),
-      ...(onlyLearns && { maxExperiments: 0, conditions: undefined, input: undefined }),
+      ...this.runCallbacks(),
+      ...(onlyLearnsBaseline && { maxExperiments: 0, conditions: undefined, input: undefined }),
     })
     this.reserve.endRun()
     if (run.singleInstanceReason !== undefined && this.runner.instances > 1) {
@@ -301,10 +305,10 @@ export class ProcessSubject implements Subject<Experiment> {
     }
     if (runs.length === 0 && this.runner.dropWrittenFeeds(run)) return this.startOver()
     if (run.baseline !== undefined) this.plan(run.baseline)
-    // A violation may not recur under the conditions. A token asks only about its experiment, if that can still run.
+    // A violation of the learning run counts at once. A token asks only about its experiment, if that can still run.
     const fails = verdictOf(run).verdict === 'invalid' && (only === undefined || Date.now() >= this.scheduler.deadline)
-    const hasLearned = onlyLearns && run.baseline !== undefined
-    if (hasLearned && !fails) return this.search()
+    const hasLearned = onlyLearnsBaseline && run.baseline !== undefined
+    if (hasLearned && !fails) return this.runNextExperiments()
     await this.check(run)
     // The rest of a sequence with stored input would get the wrong records in a new run.
     const needed = only?.input === undefined ? 1 : only.experiments.length
@@ -317,22 +321,22 @@ export class ProcessSubject implements Subject<Experiment> {
     const { scheduler } = this
     const { finished } = run
     const { verdict, reason, reasonCode } = verdictOf(run)
-    const firstTried = this.planned?.tried.length ?? 0
+    const firstTriedIndex = this.planned?.tried.length ?? 0
     this.runs.push(run)
     if (isAdded) this.planned?.addTried(experimentResultsOf(run, verdict))
     else this.planned?.tried.push(...experimentResultsOf(run, verdict))
     const found = await this.failures.newFindingsIn(run, scheduler)
     // A token asks only whether its experiment fails.
-    const urgent = this.options.only === undefined ? found.find(one => !isDuplicate(one)) : found[0]
+    const toConfirmNow = this.options.only === undefined ? found.find(one => !isDuplicate(one)) : found[0]
     const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
-    const isFirst = duplicate !== undefined && this.duplicates.push({ run, finding: duplicate, firstTried }) === 1
+    const isFirst = duplicate !== undefined && this.duplicates.push({ run, finding: duplicate, firstTriedIndex }) === 1
     if (isFirst) this.withdrawDuplicate = scheduler.fail({ isDuplicate: true })
-    for (const finding of [urgent, isFirst ? duplicate : undefined])
+    for (const finding of [toConfirmNow, isFirst ? duplicate : undefined])
       if (finding !== undefined)
         await this.failures.reportEarly(unconfirmedViolation(run, finding, this.options.shrinks))
     // The other threads would show the duplicate too, so none of their runs could pass.
     if (isFirst) await this.parallelRuns.stop()
-    if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
+    if (toConfirmNow !== undefined) return this.confirm({ run, finding: toConfirmNow, firstTriedIndex })
     if (isFirst && !scheduler.isStopped)
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
     const names = Object.keys(run.plan.conditions ?? {}).join(', ')
@@ -340,7 +344,7 @@ export class ProcessSubject implements Subject<Experiment> {
       return scheduler.unknown({ reason: names ? `with \`${names}\`, ${reason}` : reason, reasonCode })
     if (isAdded) return
     const suspicion = finished.at(-1)?.suspicion
-    if (suspicion !== undefined) this.vain[suspicion]++
+    if (suspicion !== undefined) this.falseAlarms[suspicion]++
     this.planned?.add(this.pinned?.replacementsAfter(finished) ?? [])
     const { only, rounds, scenario } = this.options
     if (verdict === 'valid' && finished.length > 0 && !only) this.runner.speedsUpUntil = scheduler.deadline
@@ -350,7 +354,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private startOver(): Promise<boolean> {
     this.planned = this.pinned = undefined
     this.runner.forgetBaseline()
-    return this.search()
+    return this.runNextExperiments()
   }
 
   private plan(baseline: ProcessBaseline): PlannedSweep {
@@ -362,15 +366,16 @@ export class ProcessSubject implements Subject<Experiment> {
     return (this.planned = planned)
   }
 
-  private next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[], instances: number) {
+  /** Chooses the next experiment of the current run. @returns undefined to end the run and check it */
+  private nextExperiment(baseline: ProcessBaseline, finished: readonly FinishedExperiment[], instances: number) {
     const planned = this.plan(baseline)
     const mayEndEarly = this.pinned?.isMoved !== false && this.options.only?.input === undefined
     const suspicion = mayEndEarly ? finished.at(-1)?.suspicion : undefined
-    // The check of a mere repeat could use up the time that the basic faults need.
-    const canWait = suspicion === 'repeated' && this.scheduler.deadline < Infinity && !this.hasBasicFaults
-    const isSuspect = suspicion !== undefined && !canWait && this.vain[suspicion] < MAX_FALSE_ALARMS[suspicion]
-    const areBoundsDue = this.conditions?.awaitsFirstTier === true && !planned.isInFirstTier
-    if (isSuspect || (finished.length > 0 && (this.nextInstances !== instances || areBoundsDue))) return undefined
+    // Checking a suspected duplicate now could use up the time that the basic faults need.
+    const canWait = suspicion === 'repeated' && this.scheduler.deadline < Infinity && !this.hasTriedBasicFaults
+    const isSuspect = suspicion !== undefined && !canWait && this.falseAlarms[suspicion] < MAX_FALSE_ALARMS[suspicion]
+    const areConditionsDue = this.conditions?.awaitsFirstTier === true && !planned.isInFirstTier
+    if (isSuspect || (finished.length > 0 && (this.nextInstances !== instances || areConditionsDue))) return undefined
     // While this run was starting, another thread may have returned experiments that need another number of instances.
     return planned.take(this.options.only === undefined && this.runner.instances > 1 ? instances === 1 : undefined)
   }

@@ -1,7 +1,7 @@
 /**
- * Follows the records of a run through the real processes: which requests and responses have concerned each record, and
- * whether its offsets are committed. This only decides when to inject a fault and how long to wait, and gives no
- * verdict. HTTP requests of the input are tracked like records.
+ * Follows the input records of a run through the real processes: which requests and responses (messages) have concerned
+ * each record, and whether its offsets are committed. This only decides when to inject a fault and how long to wait,
+ * and gives no verdict. HTTP requests of the input are tracked like records.
  */
 import { type ReadRecord, sendIdOf } from '../../../../workloads/clients/records.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
@@ -40,6 +40,7 @@ export interface InputDescription extends Partial<StepLabel> {
 }
 
 interface TrackedRecord extends InputDescription {
+  /** The topic or route to which the input was sent. */
   readonly feed: string
   messages: TrackedMessage[]
   /** The last offset that contains the record's id, for each `topic-partition`. */
@@ -48,9 +49,14 @@ interface TrackedRecord extends InputDescription {
   respondedAt?: Micros
 }
 
-const KINDS: readonly ObservationKind[] = ['offset-committed', 'transaction-state', 'group-state', 'service-responded']
+const OBSERVED_KINDS: readonly ObservationKind[] = [
+  'offset-committed',
+  'transaction-state',
+  'group-state',
+  'service-responded',
+]
 const SETTLED_GROUP = /^(?:stable|empty|dead)$/i
-const COMMITTED = /^after (?:OffsetCommit|EndTxn)/
+const COMMIT_RESPONSE = /^after (?:OffsetCommit|EndTxn)/
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
 export class RecordTracker implements Observer {
@@ -68,7 +74,8 @@ export class RecordTracker implements Observer {
   /** The committed offsets, keyed by group and `topic-partition`. */
   private readonly committed = new Map<string, number>()
   /** The offsets in each producer's open transaction, keyed by the producer id. */
-  private readonly pending = new Map<number, Map<string, number>>()
+  private readonly uncommittedByProducer = new Map<number, Map<string, number>>()
+  /** The groups that are rebalancing. */
   private readonly rebalancing = new Set<string>()
   private readonly now: () => Micros
   /** Returns the outcome of an HTTP request, or undefined until the request has ended. */
@@ -80,7 +87,7 @@ export class RecordTracker implements Observer {
   }
 
   wants(kind: ObservationKind): boolean {
-    return KINDS.includes(kind)
+    return OBSERVED_KINDS.includes(kind)
   }
 
   observe(event: Observation): void {
@@ -93,16 +100,16 @@ export class RecordTracker implements Observer {
       else this.rebalancing.add(event.groupId)
     } else if (event.kind === 'offset-committed') {
       const { groupId, producerId } = event
-      const offsets = this.pending.get(producerId) ?? new Map<string, number>()
+      const offsets = this.uncommittedByProducer.get(producerId) ?? new Map<string, number>()
       for (const { topic, partition, offset } of event.offsets) {
         this.noteSubscription(groupId, topic)
         offsets.set(`${groupId} ${partitionName(topic, partition)}`, offset)
       }
-      if (producerId >= 0) this.pending.set(producerId, offsets)
+      if (producerId >= 0) this.uncommittedByProducer.set(producerId, offsets)
       else this.commit(offsets)
     } else if (event.kind === 'transaction-state' && event.state.startsWith('Complete')) {
-      if (event.state === 'CompleteCommit') this.commit(this.pending.get(event.producerId) ?? [])
-      this.pending.delete(event.producerId)
+      if (event.state === 'CompleteCommit') this.commit(this.uncommittedByProducer.get(event.producerId) ?? [])
+      this.uncommittedByProducer.delete(event.producerId)
     }
   }
 
@@ -134,7 +141,7 @@ export class RecordTracker implements Observer {
     return this.records.get(id)?.entity
   }
 
-  /** The number of earlier steps in its entity. It is 0 for all input but entities that are made from samples. */
+  /** The index of a step in its entity. It is 0 for all input but entities that are made from sample records. */
   stepIndexOf(id: number): number {
     return this.entities.get(this.entityOf(id) ?? NaN)?.indexOf(id) ?? 0
   }
@@ -156,6 +163,7 @@ export class RecordTracker implements Observer {
     return this.records.get(id)!.mayBeFiltered === true
   }
 
+  /** Reads the id from the headers of an input record, whose value may name only its entity. */
   idsInHeaders(record: Pick<ReadRecord, 'headers'>): readonly number[] {
     const id = this.hasEntityNumbers ? sendIdOf(record) : undefined
     return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
@@ -165,9 +173,10 @@ export class RecordTracker implements Observer {
     return [...this.records.keys()]
   }
 
-  add(id: number, feed: string, origin: InputDescription = {}): void {
-    this.records.set(id, { ...origin, feed, messages: [], offsets: new Map() })
-    const { entity } = origin
+  /** Registers a record or request that is about to be sent. */
+  add(id: number, feed: string, description: InputDescription = {}): void {
+    this.records.set(id, { ...description, feed, messages: [], offsets: new Map() })
+    const { entity } = description
     if (entity !== undefined) this.entities.set(entity, [...(this.entities.get(entity) ?? []), id])
     this.lastProgressAt = this.now()
   }
@@ -176,13 +185,16 @@ export class RecordTracker implements Observer {
     this.groupsByTopic.set(topic, (this.groupsByTopic.get(topic) ?? new Set<string>()).add(group))
   }
 
-  /** @param id may be the number of an entity, whose latest step then waits for the commit of this offset */
+  /**
+   * Notes that a partition holds a record with this id at this offset.
+   * @param id may be the number of an entity, whose latest step then waits for the commit of this offset
+   */
   noteOffset(id: number, partition: string, offset: number): void {
     const offsets = this.records.get(this.fetchedStepsOf(id).at(-1) ?? id)?.offsets
     offsets?.set(partition, Math.max(offset, offsets.get(partition) ?? 0))
   }
 
-  /** The groups have begun to read after this record, which for all waits is the same as a commit. */
+  /** Notes that the groups have begun to read after this record. All waits treat that like a commit. */
   markSkipped(id: number, partition: string, offset: number): void {
     this.noteOffset(id, partition, offset)
     const keys = [...(this.groupsByTopic.get(topicOf(partition)) ?? [])].map(group => `${group} ${partition}`)
@@ -194,16 +206,15 @@ export class RecordTracker implements Observer {
     return this.records.get(id)?.offsets.keys().next().value
   }
 
-  addMessage(id: number, messages: Omit<TrackedMessage, 'time'>): void {
+  addMessage(id: number, message: Omit<TrackedMessage, 'time'>): void {
     const record = this.records.get(id)!
-    if (!record.messages.some(({ point }) => point === messages.point)) this.lastProgressAt = this.now()
-    record.messages.push({ ...messages, time: this.now() })
+    if (!record.messages.some(({ point }) => point === message.point)) this.lastProgressAt = this.now()
+    record.messages.push({ ...message, time: this.now() })
   }
 
   /** Replaces or drops messages that have passed. */
-  reviseMessages(replace: (messages: TrackedMessage, id: number) => readonly TrackedMessage[]): void {
-    for (const [id, record] of this.records)
-      record.messages = record.messages.flatMap(messages => replace(messages, id))
+  reviseMessages(replace: (message: TrackedMessage, id: number) => readonly TrackedMessage[]): void {
+    for (const [id, record] of this.records) record.messages = record.messages.flatMap(message => replace(message, id))
   }
 
   messagesOf(id: number): readonly TrackedMessage[] {
@@ -233,7 +244,7 @@ export class RecordTracker implements Observer {
     const own = this.messagesOf(id).filter(one => one.program === program)
     const fetch = own.findLastIndex(({ kind }) => kind === 'fetch')
     if (own[fetch]?.protocol === 'http') return this.respondedAt(id)
-    return own.slice(fetch + 1).find(({ point }) => COMMITTED.test(point))?.time
+    return own.slice(fetch + 1).find(({ point }) => COMMIT_RESPONSE.test(point))?.time
   }
 
   /** The hosts that have fetched the record from Kafka. */
@@ -252,7 +263,7 @@ export class RecordTracker implements Observer {
     return this.isCommitted(id) && (!this.isRequest(id) || this.hasFailed(id) || this.committedAt(id) !== undefined)
   }
 
-  /** The records that a commit of this offset would cover for the first time. */
+  /** Lists the records that a commit of this offset would cover for the first time. */
   coveredBy(group: string, partition: string, offset: number): readonly number[] {
     const from = this.committed.get(`${group} ${partition}`) ?? 0
     return this.ids.filter(id => {
@@ -281,11 +292,15 @@ export class RecordTracker implements Observer {
    * Streams commits its input before it has a result.
    */
   isCommitted(id: number): boolean {
-    const read = [...this.records.get(id)!.offsets].flatMap(([partition, offset]) =>
+    const offsetsToCommit = [...this.records.get(id)!.offsets].flatMap(([partition, offset]) =>
       [...(this.groupsByTopic.get(topicOf(partition)) ?? [])].map(group => [`${group} ${partition}`, offset] as const),
     )
-    const hasEnded = this.isRequest(id) ? this.outcomeOf(id) !== undefined : read.length > 0
-    return (hasEnded || this.hasFailed(id)) && read.every(([key, offset]) => (this.committed.get(key) ?? 0) > offset)
+    // A request needs no offset, but must have ended. A record must be in a topic that some group reads.
+    const hasEnded = this.isRequest(id) ? this.outcomeOf(id) !== undefined : offsetsToCommit.length > 0
+    return (
+      (hasEnded || this.hasFailed(id)) &&
+      offsetsToCommit.every(([key, offset]) => (this.committed.get(key) ?? 0) > offset)
+    )
   }
 
   /** The groups that have yet to commit the record, in its feed or in a topic that the service writes for itself. */
@@ -302,8 +317,8 @@ export class RecordTracker implements Observer {
   private commit(offsets: Iterable<readonly [string, number]>): void {
     for (const [key, offset] of offsets) {
       if (offset > (this.committed.get(key) ?? 0)) this.lastProgressAt = this.now()
-      const blank = key.lastIndexOf(' ')
-      for (const id of this.coveredBy(key.slice(0, blank), key.slice(blank + 1), offset))
+      const separator = key.lastIndexOf(' ')
+      for (const id of this.coveredBy(key.slice(0, separator), key.slice(separator + 1), offset))
         this.records.get(id)!.committedAt ??= this.now()
       this.committed.set(key, offset)
     }

@@ -38,14 +38,15 @@ export const commitWaitMs = ({ commitMs }: ProcessBaseline): Millis =>
 export class RecordWaits {
   /** Why the run has given up waiting for the service. */
   unknownReason: UnknownReason | undefined = undefined
-  /** `writeDelayMs` of the baseline of an earlier run. */
+  /** The longest delay of a write in the baseline of an earlier run. */
   knownWriteDelayMs: Millis = 0
   relayWait: RelayWait = 'full'
+  /** What a full wait for an outbox relay has shown, if no relay came (see `relay-wait.ts`). */
   missingRelay: MissingRelay | undefined = undefined
-  /** The records whose wait for a relay was left out, because an earlier wait has shown none. */
+  /** The records for whose relay the run has not waited, because an earlier wait has shown no relay. */
   readonly relayNotAwaited = new Set<number>()
-  /** The records that have had their whole wait for a relay. */
-  private readonly notRelayed = new Set<number>()
+  /** The records for whose relay the run has waited the full time, without result. */
+  private readonly relayTimedOut = new Set<number>()
   readonly cluster: LiveCluster
   readonly definition: ResolvedService
   readonly expected: ExpectedWrites
@@ -66,16 +67,18 @@ export class RecordWaits {
     return isReady(this.cluster, this.definition)
   }
 
+  /** Whether the service is in a livelock or, in a survey, keeps crashing. */
   get isInLoop(): boolean {
     return TRAFFIC.in(this.cluster.trial.outside)?.livelock !== undefined || this.cluster.keepsCrashing
   }
 
+  /** How long the service must be quiet before a missing write is no longer expected. */
   get lateWriteWaitMs(): Millis {
     return LATE_WORK_MS + 2 * Math.max(this.expected.writeDelayMs, this.knownWriteDelayMs)
   }
 
   /** How much longer the conditions of the run may make a service work. */
-  private get addedMs(): Millis {
+  private get conditionsMs(): Millis {
     const { kafkaOutage = 0, backlog = 0, latency = 0 } = this.cluster.conditions
     const { length } = this.cluster.tracker.ids
     return kafkaOutage + backlog * (LATE_WORK_MS + this.knownWriteDelayMs) + length * MAX_CALLS_OF_RECORD * latency
@@ -87,27 +90,29 @@ export class RecordWaits {
   /** Whether the service has finished these records. An uncommitted record counts once the service is quiet. */
   isDone(ids: readonly number[], baseline: ProcessBaseline): boolean {
     const { cluster, expected } = this
-    const open = ids.filter(id => !cluster.tracker.isCommitted(id))
-    // Between two programs, as in an outbox, a record has no offset that waits for a commit.
-    const isUnderWay =
+    const uncommitted = ids.filter(id => !cluster.tracker.isCommitted(id))
+    // While a record is handed from one program to the next, as in an outbox, none of its offsets awaits a commit.
+    const isInTransit =
       cluster.hasSeveralPrograms &&
       ids.some(id => expected.hasMissingWrite(id)) &&
       !cluster.isQuietFor(this.lateWriteWaitMs)
-    if (open.length === 0) return !isUnderWay
+    if (uncommitted.length === 0) return !isInTransit
     if (!this.isReady) return false
-    if (!open.some(id => expected.hasMissingWrite(id))) return cluster.isQuietFor(commitWaitMs(baseline))
+    if (!uncommitted.some(id => expected.hasMissingWrite(id))) return cluster.isQuietFor(commitWaitMs(baseline))
     // The service may have skipped a record, which only the commit of a later record would show.
     const skippedMs = Math.max(FIRST_WRITE_MS, (baseline.commitMs ?? 0) + this.lateWriteWaitMs)
-    return open.every(this.isFetched) && cluster.isQuietFor(skippedMs)
+    return uncommitted.every(this.isFetched) && cluster.isQuietFor(skippedMs)
   }
 
   /** Waits until the service has fetched these records. @returns a message if it has left out a whole feed */
   async forFetches(ids: readonly number[]): Promise<string | undefined> {
     const { cluster, isFetched } = this
     const { tracker, topics } = cluster
-    const isAskedFor = (id: number): boolean => topics.reads.has(tracker.feedOf(id))
-    const limitMs = (): Millis =>
-      ids.some(isFetched) ? FIRST_WRITE_MS : ids.some(isAskedFor) ? STALL_MS : SUBSCRIBE_MS / 4
+    const isSubscribed = (id: number): boolean => topics.reads.has(tracker.feedOf(id))
+    const limitMs = (): Millis => {
+      if (ids.some(isFetched)) return FIRST_WRITE_MS
+      return ids.some(isSubscribed) ? STALL_MS : SUBSCRIBE_MS / 4
+    }
     await this.until(
       'the service to fetch its records',
       () => ids.every(isFetched) || this.isInLoop || cluster.isQuietFor(limitMs()),
@@ -119,11 +124,16 @@ export class RecordWaits {
     return `the service fetched no record of ${unread.join(' or ')}; it asks for ${others}`
   }
 
-  async forWrites(ids: readonly number[], isNeedless = (): boolean => false): Promise<void> {
+  /**
+   * Waits for the missing writes of these records, and longer if the relay of an outbox may still make them.
+   * @param canSkip ends the wait early
+   */
+  async forWrites(ids: readonly number[], canSkip = (): boolean => false): Promise<void> {
     const { cluster, expected } = this
-    const missing = (): readonly number[] => (isNeedless() ? [] : ids.filter(id => expected.hasMissingWrite(id)))
+    const missing = (): readonly number[] => (canSkip() ? [] : ids.filter(id => expected.hasMissingWrite(id)))
     // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
-    const awaited = (): readonly number[] => missing().filter(id => !this.notRelayed.has(id) && awaitsRelay(this, id))
+    const awaited = (): readonly number[] =>
+      missing().filter(id => !this.relayTimedOut.has(id) && awaitsRelay(this, id))
     // A restarted process may find work that its predecessor has left.
     await this.forInstances(() => missing().length === 0)
     const readyAt = cluster.now
@@ -134,48 +144,55 @@ export class RecordWaits {
       isOverdue(this.lateWriteWaitMs, LATE_WORK_MS / 3) &&
       (isOverdue(POLLING_JOB_MS, POLLING_JOB_MS) || awaited().length === 0)
     await this.until('writes that are missing', () => missing().length === 0 || !this.canContinue || isOver())
-    const inVain = this.canContinue ? awaited() : []
-    for (const id of inVain) this.notRelayed.add(id)
-    const isLeftOut = (id: number): boolean => !this.notRelayed.has(id) && awaitsRelay(this, id, 'full')
-    if (this.relayWait === 'if-suspected') for (const id of missing().filter(isLeftOut)) this.relayNotAwaited.add(id)
-    for (const id of this.relayNotAwaited)
-      if (!expected.hasMissingWrite(id) || this.notRelayed.has(id)) this.relayNotAwaited.delete(id)
+    this.noteRelayOutcome(this.canContinue ? awaited() : [], missing)
+  }
+
+  /** @param timedOut the records for which no relay has come in the full time */
+  private noteRelayOutcome(timedOut: readonly number[], missing: () => readonly number[]): void {
+    const { cluster, expected, relayNotAwaited, relayTimedOut } = this
+    for (const id of timedOut) relayTimedOut.add(id)
+    // A finding about a record whose wait was skipped needs another run, with the full wait.
+    const wasSkipped = (id: number): boolean => !relayTimedOut.has(id) && awaitsRelay(this, id, 'full')
+    if (this.relayWait === 'if-suspected') for (const id of missing().filter(wasSkipped)) relayNotAwaited.add(id)
+    for (const id of relayNotAwaited)
+      if (!expected.hasMissingWrite(id) || relayTimedOut.has(id)) relayNotAwaited.delete(id)
     if (cluster.attribution.pollsOwnWrites) this.missingRelay = undefined
-    else if (inVain.length > 0) {
-      this.missingRelay = inVain.every(id => expected.isSentBeforeAck(id)) ? 'ruled-out' : 'not-seen'
+    else if (timedOut.length > 0) {
+      this.missingRelay = timedOut.every(id => expected.isSentBeforeAck(id)) ? 'ruled-out' : 'not-seen'
       this.relayWait = 'if-suspected'
     }
   }
 
-  forInstances(isNeedless = (): boolean => false): Promise<void> {
-    const isOver = (): boolean => isNeedless() || this.isReady || !this.canContinue
+  forInstances(canSkip = (): boolean => false): Promise<void> {
+    const isOver = (): boolean => canSkip() || this.isReady || !this.canContinue
     return this.until('all instances to read', isOver, scaledTimeout(STALL_MS))
   }
 
-  forQuiet(ms: Millis, isNeedless = (): boolean => false): Promise<void> {
-    const isQuiet = (): boolean => this.unknownReason !== undefined || this.cluster.isQuietFor(ms) || isNeedless()
+  forQuiet(ms: Millis, canSkip = (): boolean => false): Promise<void> {
+    const isQuiet = (): boolean => this.unknownReason !== undefined || this.cluster.isQuietFor(ms) || canSkip()
     return this.until('the service to come to rest', isQuiet)
   }
 
   /**
-   * Waits until `isOver`, and tells the user `what` is awaited if that takes long.
+   * Waits for a condition, and tells the user `what` is awaited if that takes long.
    * @param limitMs if it is absent, a generous default applies, and exceeding that makes the verdict unknown
    */
-  readonly until = async (what: string, hasCome: () => boolean, limitMs?: Millis): Promise<void> => {
+  readonly until = async (what: string, condition: () => boolean, limitMs?: Millis): Promise<void> => {
     const { cluster } = this
     const isOver = (): boolean => {
       if (cluster.keepsCrashing)
         this.giveUp('start-failed', 'the service crashes each time that it has fetched its records')
-      return hasCome()
+      return condition()
     }
     // Both faults of a pair may last for `outageMs`.
-    const allMs = limitMs ?? scaledTimeout(MAX_WAIT_MS) + 2 * (this.definition.outageMs ?? 0) + this.addedMs
-    if (await cluster.until(isOver, Math.min(allMs, LONG_WAIT_MS))) return
+    const totalMs = limitMs ?? scaledTimeout(MAX_WAIT_MS) + 2 * (this.definition.outageMs ?? 0) + this.conditionsMs
+    if (await cluster.until(isOver, Math.min(totalMs, LONG_WAIT_MS))) return
     this.note?.(`waiting for ${what}${limitMs === undefined ? '' : `, for at most ${timeSpan(limitMs)}`}`)
-    if (!(await cluster.until(isOver, allMs - LONG_WAIT_MS)) && limitMs === undefined)
-      this.giveUp('still-writing', `the trial waited ${timeSpan(allMs)} for ${what}`)
+    if (!(await cluster.until(isOver, totalMs - LONG_WAIT_MS)) && limitMs === undefined)
+      this.giveUp('still-writing', `the trial waited ${timeSpan(totalMs)} for ${what}`)
   }
 
+  /** Makes the verdict of the run unknown. The first reason is kept. */
   giveUp(code: ReasonCode, reason: string): void {
     this.unknownReason ??= coded(code, `${reason} (${SERVICE_ACTIVITY.in(this.cluster.trial.outside).lastOutput})`)
   }

@@ -12,7 +12,7 @@ import type { CommandService } from '../../../service/workload/command-workload.
 const eventsOf = ({ served }: Plan): readonly ProcessEvent[] =>
   [...served!.inputs].flatMap(input => (input[1] === 'service' ? [input[3] as ProcessEvent] : []))
 
-/** Lists the limits of the harness that the processes have hit, since their later output may hide those lines. */
+/** Lists the unsupported features that the processes have used, such as HTTP/2. Later output may hide those lines. */
 export const harnessLimitsHit = (plan: Plan): readonly string[] =>
   eventsOf(plan).some(event => event.kind === 'line' && event.text === NO_HTTP2) ? [NO_HTTP2] : []
 

@@ -4,7 +4,7 @@
  */
 import type { ReferenceStep } from '../../../service/baseline/reference-runs.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
-import { type Batch, allInputOf } from './input-batches.ts'
+import { allInputOf, type Batch } from './input-batches.ts'
 import type { ReferenceInput, ReferenceRun } from './run-reference.ts'
 
 /** The cache is limited, because shrinking tries many inputs, and each run keeps all its rows. */
@@ -24,7 +24,7 @@ export class ReferenceCache {
   private entries: readonly Entry[] = []
   private readonly hasSeeds: boolean
 
-  /** @param hasSeeds whether records that are never sent can have rows in the database */
+  /** @param hasSeeds whether the database is seeded with rows for all records, so that unsent records affect a run */
   constructor(hasSeeds: boolean) {
     this.hasSeeds = hasSeeds
   }
@@ -34,30 +34,31 @@ export class ReferenceCache {
   }
 
   get(batches: readonly Batch[], input: ReferenceInput): ReferenceRun | undefined {
-    return this.inAnyOrder(batches, input).find(one => orderOf(one.input) === orderOf(input))?.run
+    return this.matchesInAnyOrder(batches, input).find(one => orderOf(one.input) === orderOf(input))?.run
   }
 
-  /** Returns the order of a run that differs from the wanted one at most in the order of its steps. */
+  /** Returns the steps of a cached run that differs from the wanted one at most in the order of its steps. */
   knownOrder(batches: readonly Batch[], input: ReferenceInput): readonly ReferenceStep[] | undefined {
-    return this.inAnyOrder(batches, input)[0]?.input.steps
+    return this.matchesInAnyOrder(batches, input)[0]?.input.steps
   }
 
-  private inAnyOrder(batches: readonly Batch[], wanted: ReferenceInput): readonly Entry[] {
+  private matchesInAnyOrder(batches: readonly Batch[], wanted: ReferenceInput): readonly Entry[] {
     const key = this.keyOf(batches, wanted)
     // A run without records is made to see a timer fire, so any run that has lasted long enough will do.
-    const fits = ({ input: { endsAt }, run }: Entry): boolean =>
+    const hasMatchingDuration = ({ input: { endsAt }, run }: Entry): boolean =>
       wanted.steps.length === 0
         ? run.observation.endedAt >= wanted.endsAt
         : Math.max(endsAt, wanted.endsAt) <= DURATION_FACTOR * Math.min(endsAt, wanted.endsAt)
-    return this.entries.filter(one => one.key === key && fits(one))
+    return this.entries.filter(one => one.key === key && hasMatchingDuration(one))
   }
 
+  /** The key holds everything that affects the result, except for the order and the timing of the steps. */
   private keyOf(batches: readonly Batch[], input: ReferenceInput): string {
     const { steps, move, stepUs, skipsGeneratedKeys } = input
-    const places = new Map(steps.map(({ id, partition, gap }) => [id - FIRST_ID, [partition ?? 'any', gap]]))
+    const partitionsAndGaps = new Map(steps.map(({ id, partition, gap }) => [id - FIRST_ID, [partition ?? 'any', gap]]))
     const records = allInputOf(batches)
-      .filter(({ id }) => this.hasSeeds || places.has(id))
-      .map(send => [send, places.get(send.id)])
+      .filter(({ id }) => this.hasSeeds || partitionsAndGaps.has(id))
+      .map(send => [send, partitionsAndGaps.get(send.id)])
     return JSON.stringify([records, move, stepUs === undefined, skipsGeneratedKeys])
   }
 }

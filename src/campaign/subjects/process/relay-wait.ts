@@ -6,21 +6,23 @@
 import { msToUs } from '../../../base/time.ts'
 import { Sinks } from '../../../service/definition/sinks.ts'
 import type { RecordWaits } from './record-waits.ts'
-import { TIMER_WRITE_MS, LATE_WORK_MS } from './wait-limits.ts'
+import { LATE_WORK_MS, TIMER_WRITE_MS } from './wait-limits.ts'
 
 /**
- * - `full`: the run waits for every such record.
+ * How a run waits for a relay:
+ * - `full`: it waits for every such record.
  * - `if-suspected`: it waits only if the traffic suggests a relay, since an earlier wait has shown none.
- * - `none`: it repeats a failure whose run has ruled out a relay.
+ * - `none`: it does not wait, because it repeats a failure whose run has ruled out a relay.
  */
 export type RelayWait = 'full' | 'if-suspected' | 'none'
 
 /**
- * The result of a whole wait that has brought neither the send nor any polling. A relay is `ruled-out` if, in addition,
- * the baseline shows the send before the record's commit or response.
+ * The result of a full wait that has seen neither the send nor any polling. A relay is `ruled-out` if, in addition, the
+ * baseline shows the send before the record's commit or response. Otherwise it is only `not-seen`.
  */
 export type MissingRelay = 'not-seen' | 'ruled-out'
 
+/** Whether the run must wait for a relay to make the missing send of this record. */
 export function awaitsRelay(waits: RecordWaits, id: number, relayWait = waits.relayWait): boolean {
   const { cluster, expected } = waits
   const { pollsOwnWrites } = cluster.attribution
@@ -44,8 +46,7 @@ function wouldBeLost({ cluster: { tracker }, expected, definition }: RecordWaits
 function seemsToPoll({ cluster, expected, lateWriteWaitMs }: RecordWaits, id: number): boolean {
   const program = expected.programOfMissingWrite(id)
   if (program !== undefined && !cluster.attribution.pollingPrograms.includes(program)) return false
-  return (
-    cluster.lastQueryAt > cluster.tracker.lastProgressAt + msToUs(LATE_WORK_MS / 3) ||
-    lateWriteWaitMs > LATE_WORK_MS + 2 * TIMER_WRITE_MS
-  )
+  const queriesWhileIdle = cluster.lastQueryAt > cluster.tracker.lastProgressAt + msToUs(LATE_WORK_MS / 3)
+  const baselineHasTimerWrites = lateWriteWaitMs > LATE_WORK_MS + 2 * TIMER_WRITE_MS
+  return queriesWhileIdle || baselineHasTimerWrites
 }

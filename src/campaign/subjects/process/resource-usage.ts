@@ -10,50 +10,53 @@ import type { Millis } from '../../../base/time.ts'
 /**
  * A run is allowed this multiple of its measured memory, since it needs more to replace a process or check a result.
  */
-const MEMORY_RESERVE = 2
+const MEMORY_HEADROOM = 2
 
 export interface ResourceUsage {
   /** The processors that one run has kept busy, on average. */
   readonly processorsPerRun: number
-  /** The processors that other programs have left to the sweep. */
+  /** The number of processors that are available to the sweep, because other programs do not use them. */
   readonly processors: number
+  /** The peak memory of one run. */
   readonly bytesPerRun: number
-  /** The memory that is free beside one run. */
+  /** The memory that is free while one run is in progress. */
   readonly freeBytes: number
 }
 
 export function runsThatFit({ processorsPerRun, processors, bytesPerRun, freeBytes }: ResourceUsage): number {
-  const byMemory = 1 + Math.floor(freeBytes / (MEMORY_RESERVE * bytesPerRun))
+  const byMemory = 1 + Math.floor(freeBytes / (MEMORY_HEADROOM * bytesPerRun))
   return Math.max(1, Math.min(Math.round(processors / processorsPerRun), byMemory) || 1)
 }
 
-const sample = () => ({
+const takeSample = () => ({
   at: performance.now(),
   own: ownUse(),
   idleMs: cpus().reduce((sum, { times }) => sum + times.idle, 0),
 })
 
 export class ResourceMeter {
-  private readonly first = sample()
+  private readonly first = takeSample()
   private bytesPerRun = 0
   private freeBytes = Infinity
 
   /**
-   * Returns the use since this object was created.
-   * @param furtherMs the total duration of the runs in other threads
-   * @returns undefined if the operating system does not report the use
+   * Returns the usage since this object was created.
+   * @param workerMs the total duration of the runs in worker threads
+   * @returns undefined if the operating system does not report the usage
    */
-  measure(furtherMs: Millis): ResourceUsage | undefined {
+  measure(workerMs: Millis): ResourceUsage | undefined {
     const { first } = this
-    const { at, own, idleMs } = sample()
+    const { at, own, idleMs } = takeSample()
     if (own === undefined || first.own === undefined) return undefined
-    if (furtherMs === 0) {
+    // Memory is only measured while there is a single run.
+    if (workerMs === 0) {
       this.bytesPerRun = Math.max(this.bytesPerRun, own.bytes)
       this.freeBytes = Math.min(this.freeBytes, process.availableMemory())
     }
-    const [wallMs, usedMs] = [at - first.at, own.processorMs - first.own.processorMs]
+    const wallMs = at - first.at
+    const usedMs = own.processorMs - first.own.processorMs
     return {
-      processorsPerRun: usedMs / (wallMs + furtherMs),
+      processorsPerRun: usedMs / (wallMs + workerMs),
       processors: Math.min(availableParallelism(), containerQuota(), (usedMs + idleMs - first.idleMs) / wallMs),
       bytesPerRun: this.bytesPerRun,
       freeBytes: this.freeBytes,

@@ -1,6 +1,7 @@
 /**
- * Estimates how long runs of real processes take with their reference runs, from the baseline and the experiments so
- * far. The progress line shows these estimates, and they decide whether a run still fits into `--time`.
+ * Estimates how long runs of real processes take, including the reference runs (the same input without faults) that
+ * check them. The estimates come from the baseline and the experiments so far. The progress line shows them, and they
+ * decide whether a run still fits into `--time`.
  */
 import type { Millis } from '../../../base/time.ts'
 import type { Conditions } from '../../../config/conditions.ts'
@@ -26,11 +27,12 @@ export class RunCosts {
     this.recordTimes = [recordMs]
   }
 
-  /** The first start is often the slowest by far, because caches are cold. */
+  /** Keeps the shortest startup time. The first start is often the slowest by far, because caches are cold. */
   addStart(ms: Millis): void {
     this.startMs = Math.min(this.startMs, ms)
   }
 
+  /** Measures an experiment. `lastingMs` is the time of its lasting faults, such as an outage, which is left out. */
   add({ seconds, ids, recordMs }: FinishedExperiment, lastingMs: Millis): void {
     this.measured++
     if (recordMs) this.recordTimes.push(recordMs)
@@ -48,19 +50,19 @@ export class RunCosts {
     return Math.round(this.totalMs / this.measured) || MIN_EXPERIMENT_MS
   }
 
-  /** A reference run gets the records of these experiments, and about one such batch for the baseline. */
+  /** Estimates a reference run. It gets the records of these experiments, and about one such batch for the baseline. */
   referenceMs(experiments: number): Millis {
-    return this.startMs + LATE_WORK_MS + (1 + experiments) * this.batchSize * this.serialMs
+    return this.startMs + LATE_WORK_MS + (1 + experiments) * this.batchSize * this.referenceRecordMs
   }
 
-  /** The duration of a whole run with brief experiments, including its check. */
+  /** Estimates a whole run whose experiments have no lasting faults, including its check. */
   runMs(experiments: number, conditions: Conditions = {}): Millis {
     const { backlog = 0, fullBatches = 0, keyBursts = 0, latency = 0 } = conditions
     const { kafkaOutage = 0, startWithoutKafka = 0, startWithoutDatabase = 0 } = conditions
-    const added = backlog + experiments * (fullBatches + keyBursts)
+    const addedRecords = backlog + experiments * (fullBatches + keyBursts)
     const startMs = this.startMs + LATE_WORK_MS + startWithoutDatabase + this.batchSize * this.recordMs
     const experimentMs = this.baseExperimentMs + this.batchSize * latency + kafkaOutage + startWithoutKafka
-    const addedMs = added * (this.recordMs + latency + this.serialMs)
+    const addedMs = addedRecords * (this.recordMs + latency + this.referenceRecordMs)
     return startMs + experiments * experimentMs + addedMs + this.referenceMs(experiments)
   }
 
@@ -68,7 +70,8 @@ export class RunCosts {
     return this.totalRecords / Math.max(1, this.measured)
   }
 
-  private get serialMs(): Millis {
+  /** The time that a reference run needs for each record. */
+  private get referenceRecordMs(): Millis {
     return this.recordMs + scaledTimeout(REFERENCE_STEP_MS)
   }
 }

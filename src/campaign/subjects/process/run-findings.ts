@@ -12,7 +12,7 @@ import { type Experiment, isSameExperiment } from '../../../plan/sweep/experimen
 import type { ProcessRun } from './run-processes.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 
-/** Returns the records that wrote the wrong row, or undefined if the finding is not from the state comparison. */
+/** Returns the records that wrote a wrong row, or undefined if the finding is not from the comparison of the state. */
 export const writersOf = (finding: Finding): readonly RowWriter[] | undefined => builtInEvidence(finding).writers
 
 /** Whether the wrong row has no single writer: a total has many, and a row that a timer writes has none. */
@@ -33,17 +33,18 @@ export function experimentIndexOf(run: ProcessRun, finding: Finding): number | u
   // A violation in the calls of an API shows at its last call, but may name a write of any earlier experiment.
   const { impossible } = builtInEvidence(finding)
   if (impossible !== undefined) return experimentIndexOfRecord(run, impossible.id)
-  const ofWriters = writersOf(finding)?.map(({ id }) => experimentIndexOfRecord(run, id))
-  if (ofWriters !== undefined) return new Set(ofWriters).size === 1 ? ofWriters[0] : undefined
+  const writerIndices = writersOf(finding)?.map(({ id }) => experimentIndexOfRecord(run, id))
+  if (writerIndices !== undefined) return new Set(writerIndices).size === 1 ? writerIndices[0] : undefined
   const named = [...stored].filter(([, { partition, offset }]) =>
     finding.records?.some(record => record.key === partition && record.offset === offset),
   )
   const ids = [...idsIn(`${finding.title} ${JSON.stringify(finding.evidence)}`), ...named.map(([id]) => id)]
-  const found = ids.map(id => experimentIndexOfRecord(run, id)).filter(at => at >= 0)
-  return found.length > 0 ? Math.min(...found) : ids.some(id => faultFree.has(id)) ? -1 : undefined
+  const indices = ids.map(id => experimentIndexOfRecord(run, id)).filter(at => at >= 0)
+  if (indices.length > 0) return Math.min(...indices)
+  return ids.some(id => faultFree.has(id)) ? -1 : undefined
 }
 
-/** A limit applies to a whole run, so its one finding names a record only as an example. */
+/** Whether the anomaly is about a whole run, as an exceeded limit is. Its finding names a record only as an example. */
 export const isOfWholeRun = (anomaly: string): boolean => anomaly === 'limit-exceeded'
 
 /** Whether the result lists every finding of this anomaly. A result keeps only the first few. */
@@ -73,23 +74,31 @@ export function experimentResultsOf(
   const { conditions } = run.plan
   return run.finished.map(({ experiment, isInjected, isWeak, seconds }, index) => {
     const failure = failureAt(index)
-    return {
+    const isBesideFailure = failure === undefined && located.length > 0 && !areOthersValid
+    let ownVerdict = verdict
+    if (failure !== undefined) ownVerdict = 'invalid'
+    else if (located.length > 0) ownVerdict = areOthersValid ? 'valid' : 'unknown'
+    // The JSON output has these fields in this order, and only those that apply.
+    let result: ExperimentResult = {
       experiment,
       isInjected,
       ...(isWeak && { isWeak }),
-      verdict: located.length === 0 ? verdict : failure ? 'invalid' : areOthersValid ? 'valid' : 'unknown',
-      ...(!failure && located.length > 0 && !areOthersValid && { isBesideFailure: true }),
+      verdict: ownVerdict,
+      ...(isBesideFailure && { isBesideFailure }),
       seconds,
-      ...(conditions && { conditions }),
-      ...(conditions && experiment.length === 0 && { name: Object.keys(conditions).join(', ') }),
-      ...(failure && { anomaly: failure.anomaly }),
     }
+    if (conditions) result = { ...result, conditions }
+    if (conditions && experiment.length === 0) result = { ...result, name: Object.keys(conditions).join(', ') }
+    return failure === undefined ? result : { ...result, anomaly: failure.anomaly }
   })
 }
 
 /**
  * Corrects the outcomes after a confirmation. A fault may show only in the records of a later experiment, so the
- * confirmation decides which experiment has failed.
+ * confirmation decides which experiment has failed. For example:
+ * 1. The check finds a lost record of experiment 3, which is therefore the suspect.
+ * 2. The confirmation fails again with experiment 2 alone.
+ * 3. Experiment 2 becomes invalid, and experiment 3 becomes unknown.
  * @param tried the result of `experimentResultsOf` for the run that has failed
  * @param suspect the index of the experiment at which `tried` shows the failure
  * @param failing the experiments that have failed again; empty if the failure needs none, or never recurred
@@ -102,14 +111,16 @@ export function withConfirmation(
   failing: readonly Experiment[],
   confirmed: readonly string[] = [],
 ): readonly ExperimentResult[] {
-  return tried.map(({ anomaly: own, isBesideFailure, ...one }, index) => {
-    if (own !== undefined && own !== anomaly && confirmed.includes(own)) return tried[index]!
+  return tried.map(({ anomaly: ownAnomaly, isBesideFailure, ...one }, index) => {
+    if (ownAnomaly !== undefined && ownAnomaly !== anomaly && confirmed.includes(ownAnomaly)) return tried[index]!
     const isFailing = failing.some(other => isSameExperiment(other, one.experiment))
-    const isAlone = failing.length === 1 && (isFailing || (tried.length === 1 && one.experiment.length === 0))
-    if (isAlone || (index === suspect && isFailing)) return { ...one, verdict: 'invalid', anomaly }
-    const isDoubtful = index === suspect || (one.verdict === 'valid' && isFailing)
+    const isOnlyCause = failing.length === 1 && (isFailing || (tried.length === 1 && one.experiment.length === 0))
+    if (isOnlyCause || (index === suspect && isFailing)) return { ...one, verdict: 'invalid', anomaly }
+    const becomesUnknown = index === suspect || (one.verdict === 'valid' && isFailing)
     // If nothing has failed again, the sweep itself says why the suspect has no verdict.
-    const beside = (isBesideFailure === true || (isDoubtful && failing.length > 0)) && { isBesideFailure: true }
-    return { ...one, ...beside, ...(isDoubtful ? { verdict: 'unknown' } : own !== undefined && { anomaly: own }) }
+    const hasNoOwnVerdict = isBesideFailure === true || (becomesUnknown && failing.length > 0)
+    const result = hasNoOwnVerdict ? { ...one, isBesideFailure: true } : one
+    if (becomesUnknown) return { ...result, verdict: 'unknown' }
+    return ownAnomaly === undefined ? result : { ...result, anomaly: ownAnomaly }
   })
 }

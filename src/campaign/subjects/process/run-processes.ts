@@ -1,6 +1,6 @@
 /**
- * Performs one run of a sweep of real processes. It starts a new cluster and new processes, feeds the baseline, runs
- * some experiments, and checks the result.
+ * Performs one run of a sweep of real processes. It starts a new cluster and new processes, feeds the baseline (input
+ * without faults), runs some experiments, and checks the result against reference runs.
  */
 import { MechanismRecorder } from '../../../../checkers/known-issues/mechanism-recorder.ts'
 import type { FinishedRun, PlanFacts, Workload } from '../../../../workloads/contract.ts'
@@ -23,12 +23,12 @@ import { lastTopics } from './survey-last-topics.ts'
 import { isAtInternalTopic } from './streams-points.ts'
 import type { MissingRelay } from './relay-wait.ts'
 import type { RunPhase } from './time-reserve.ts'
-import type { ReferenceRunner, ProcessReferences } from './process-references.ts'
+import type { ProcessReferences, ReferenceRunner } from './process-references.ts'
 import { harnessLimitsHit } from './recording-warnings.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { type ProcessPlan, processPlan } from './process-plan.ts'
 import type { Outside } from '../../../../workloads/outside.ts'
-import { BASELINE_BATCHES, type Batch, allInputOf } from './input-batches.ts'
+import { allInputOf, BASELINE_BATCHES, type Batch } from './input-batches.ts'
 import { hasStoredInput } from '../../../config/input.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import { newWatch, SERVICE_WATCH } from '../../../service/watch.ts'
@@ -37,7 +37,7 @@ export interface ProcessRunOptions extends LiveOptions {
   readonly seed: string
   readonly instances: number
   readonly references: ProcessReferences
-  /** Returns a thread for reference runs beside this run, if the machine has room for one. */
+  /** Returns a thread that makes reference runs in parallel with this run, if the machine has room for one. */
   readonly parallel?: () => ReferenceRunner | undefined
   readonly maxExperiments: number
   /** Conditions hold for the whole run, so `baseline` must come from an earlier run without them. */
@@ -48,9 +48,11 @@ export interface ProcessRunOptions extends LiveOptions {
   readonly input?: readonly Batch[] | undefined
   /** Chooses the next experiment. @returns undefined to end the run */
   next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[]): Experiment | undefined
-  /** Whether `next` ignores suspicions, so that an experiment need not wait for missing writes. */
+  /**
+   * Whether `next` ignores signs of a failure in the traffic, so that an experiment need not wait for missing writes.
+   */
   readonly ignoresSuspicions?: boolean
-  /** The comparison of an earlier run, which takes the place of reference runs. */
+  /** The comparison of an earlier run. If it is set, this run needs no reference runs. */
   readonly comparison?: ServiceComparison | undefined
   readonly onPhase?: ((phase: RunPhase) => void) | undefined
   readonly onFinished?: (experiment: FinishedExperiment) => void
@@ -67,23 +69,28 @@ export interface ProcessRun {
   readonly comparison?: ServiceComparison | undefined
   /** The reference runs of the comparison that a report can show. */
   readonly references?: readonly TracedReference[]
-  /** The input for a token. It is undefined if all experiments get records of the same form, so no token needs them. */
+  /** The input for a replay token. It is undefined if all experiments get records of the same form. */
   readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
+  /** What a full wait for an outbox relay has shown, if no relay came. */
   readonly missingRelay?: MissingRelay | undefined
-  /** As in `RecordWaits`. */
+  /** The records for whose relay the run has not waited. */
   readonly relayNotAwaited?: readonly number[] | undefined
-  /** Whether a window of the wall clock has ended during the run or its reference runs. */
+  /** Whether the run or its reference runs have crossed a multiple of five minutes, at which a time window may end. */
   readonly crossesWindow?: boolean | undefined
+  /** Why the service can only run as a single instance, if that is so. */
   readonly singleInstanceReason: string | undefined
   /** The last lines of the process that has written most, and the statements that have failed. */
   readonly output: readonly string[]
   readonly facts: PlanFacts
+  /** The state that the run has kept outside the simulation, such as the side effects. */
   readonly outside: Outside
   readonly connections: Connections
   /** The feeds of which a record has led to a write. */
   readonly busyFeeds: ReadonlySet<string>
-  /** Only of a survey: the topics whose readers have written nothing for their records. */
+  /**
+   * The topics whose consumers have written nothing for their records. Only a survey (see `run-survey.ts`) sets this.
+   */
   readonly lastTopics?: readonly string[]
   /** The records that were fed and must have side effects. */
   readonly checkedRecords: readonly { readonly id: number; readonly topic: string }[]
@@ -97,19 +104,19 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
   const firstWindow = currentWindow()
   const service = commandOf(workload)!
   const planned = processPlan(service, { ...options, experiments: BASELINE_BATCHES + options.maxExperiments })
-  const { plan: empty, batches } = planned
+  const { plan: planWithoutRecording, batches } = planned
   const live = new LiveRun(service, planned, options)
   const { cluster, runner } = live
-  const plan = { ...empty, served: { ...empty.served!, inputs: cluster.inputs } }
+  const plan = { ...planWithoutRecording, served: { ...planWithoutRecording.served!, inputs: cluster.inputs } }
   const mechanisms = new MechanismRecorder()
-  const state: Progress = { baseline: options.baseline, finished: [] }
+  const state: RunState = { baseline: options.baseline, finished: [] }
   const references: TracedReference[] = []
   const serve = (trial: RunningTrial) => {
     // The watch collects what is needed to diagnose a failing baseline.
     if (options.baseline === undefined) SERVICE_WATCH.set(trial.outside, newWatch())
     return live.serve(trial, async () => {
       options.onPhase?.('baseline')
-      await runAll(runner, planned, options, state)
+      await runBaselineAndExperiments(runner, planned, options, state)
       options.onPhase?.('checking')
     })
   }
@@ -119,33 +126,36 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     const source = { ...options, baseline: state.baseline, batches }
     if (plan.conditions?.recordSize && (await options.references.rejectsLarge(observeRun(definition, run), source)))
       cluster.append({ rejectsLarge: true })
-    // The stall is the risk, and a reference run with the same records would only stall as well.
-    const isDecided = options.isRiskSearch === true && state.finished.at(-1)?.stall !== undefined
-    const given = isDecided ? options.references.baselineComparison : options.comparison
-    const comparison = given ?? (await options.references.compare(definition, observeRun(definition, run), source))
+    // In a search for risks a stall is the result, and a reference run with the same records would only stall as well.
+    const hasStalledProbe = options.isRiskSearch === true && state.finished.at(-1)?.stall !== undefined
+    const knownComparison = hasStalledProbe ? options.references.baselineComparison : options.comparison
+    const comparison =
+      knownComparison ?? (await options.references.compare(definition, observeRun(definition, run), source))
     state.comparison = comparison
-    if (given === undefined) references.push(...options.references.traced)
+    if (knownComparison === undefined) references.push(...options.references.traced)
     if (comparison !== undefined) cluster.append({ comparison })
   }
   const result = await runMasked(plan, workload, {}, async () => {
     await workload.prepare?.(plan.served.migratedAtMs)
     const observers = [...live.observers, mechanisms]
-    const checked = await runServed(empty, workload, serve, { observers, beforeVerdict }).finally(() =>
+    const checked = await runServed(planWithoutRecording, workload, serve, { observers, beforeVerdict }).finally(() =>
       workload.ended?.(),
     )
     return attributeRun({ plan, result: checked, seen: mechanisms.seen }, workload)
   })
   const { output, connections } = live
   const { facts, outside } = cluster.trial
-  // The definition chooses broken records and late topics. They are stored, so that a token survives its changes.
-  const isChosen = (plan.conditions?.brokenRecords && service.definition.brokenRecords) || plan.conditions?.lateTopics
+  // The definition decides on broken records and late topics. They are stored, so that a token survives its changes.
+  const dependsOnDefinition =
+    (plan.conditions?.brokenRecords && service.definition.brokenRecords) || plan.conditions?.lateTopics
   return {
     ...state,
     plan,
     result,
     references,
     instances: options.instances,
-    input: options.input ?? (isChosen || hasStoredInput(allInputOf(planned.input)) ? planned.input : undefined),
+    input:
+      options.input ?? (dependsOnDefinition || hasStoredInput(allInputOf(planned.input)) ? planned.input : undefined),
     topics: cluster.topics,
     singleInstanceReason: runner.singleInstanceReason,
     missingRelay: runner.waits.missingRelay,
@@ -177,13 +187,15 @@ function trafficOf({ cluster, runner }: LiveRun, options: ProcessRunOptions) {
   }
 }
 
+/** Whether the check of this run needs reference runs. A survey avoids them where the traffic tells enough. */
 function needsReferences(
   { cluster, runner }: LiveRun,
   { isSurvey }: ProcessRunOptions,
-  { baseline }: Progress,
+  { baseline }: RunState,
 ): boolean {
   const messages = runner.checkedIds.map(id => cluster.tracker.messagesOf(id))
-  if (runner.singleInstanceReason !== undefined || messages.every(passed => passed.length === 0)) return false
+  if (runner.singleInstanceReason !== undefined || messages.every(recordMessages => recordMessages.length === 0))
+    return false
   const checksState = LEARNED.in(cluster.trial.outside)!.severities.wrongState === 'failure'
   // The traffic has shown no write, but a database function may have written something.
   if (baseline === undefined) return checksState && isSurvey !== true && runner.unknownReason === undefined
@@ -192,23 +204,30 @@ function needsReferences(
   const { feeds, entities = [] } = LEARNED.in(cluster.trial.outside)!
   if (checksState && (entities.length > 0 || feeds.some(({ filtered }) => filtered))) return true
   // An id in an internal topic is no result, so only the comparison can check an aggregate that is made from it.
-  const writes = messages.map(passed =>
-    passed.filter(({ kind, point }) => kind === 'write' && !isAtInternalTopic(point, cluster.topics.groups)),
+  const writes = messages.map(recordMessages =>
+    recordMessages.filter(({ kind, point }) => kind === 'write' && !isAtInternalTopic(point, cluster.topics.groups)),
   )
-  return checksState && writes.some(own => own.length > 0 && own.every(({ isAttributedByTime }) => isAttributedByTime))
+  return (
+    checksState &&
+    writes.some(
+      recordWrites => recordWrites.length > 0 && recordWrites.every(({ isAttributedByTime }) => isAttributedByTime),
+    )
+  )
 }
 
-interface Progress {
+/** What a run has produced so far. */
+interface RunState {
   baseline: ProcessBaseline | undefined
   comparison?: ServiceComparison | undefined
   readonly finished: FinishedExperiment[]
 }
 
-async function runAll(
+/** Feeds the baseline, and then runs the experiments that `options.next` chooses. */
+async function runBaselineAndExperiments(
   runner: ExperimentRunner,
   { plan, batches }: ProcessPlan,
   options: ProcessRunOptions,
-  state: Progress,
+  state: RunState,
 ) {
   const baseline = await runner.runBaseline(batches, options.baseline)
   if (baseline === undefined) return
@@ -225,10 +244,10 @@ async function runAll(
       batch,
       baseline,
       isRiskSearch,
-      waitsLate: !ignoresSuspicions,
+      waitsForLateWrites: !ignoresSuspicions,
     })
-    const earlier = state.finished.at(-1)?.uncommitted ?? []
-    state.finished.push({ ...finished, ids: [...earlier, ...finished.ids] })
+    const carriedOver = state.finished.at(-1)?.uncommitted ?? []
+    state.finished.push({ ...finished, ids: [...carriedOver, ...finished.ids] })
     options.onFinished?.(finished)
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Performs one reference run with real processes: a single instance gets the records of a trial without faults. The
- * state that it leaves is what the trial's state is compared with.
+ * final state of its databases and topics is what the trial's final state is compared with.
  */
 import type { FinishedRun, Workload } from '../../../../workloads/contract.ts'
 import { EXCEEDED_LIMIT, IS_INPUT_SENT } from '../../../../workloads/outside.ts'
@@ -12,7 +12,7 @@ import { observeRun } from '../../../service/observation/observe-run.ts'
 import { CALLER_HOST } from '../../../service/requests/sent-requests.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
 import { commandOf, LEARNED } from '../../../service/workload/command-workload.ts'
-import { type Batch, allInputOf } from './input-batches.ts'
+import { allInputOf, type Batch } from './input-batches.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
 import { processPlan } from './process-plan.ts'
 import { commitsRarely } from './record-waits.ts'
@@ -32,7 +32,7 @@ export interface ReferenceSource extends LiveOptions {
 
 export interface ReferenceInput extends SerialInput {
   readonly steps: readonly ReferenceStep[]
-  /** The first step waits until the wall clock is this long before the end of a minute. */
+  /** If this is set, the first step waits until the wall clock is this long before the end of a minute. */
   readonly beforeMinuteMs?: Millis
 }
 
@@ -47,7 +47,10 @@ export interface ReferenceRun {
 /** The services that have left work undone when a reference run stopped them before their next commit. */
 const needsCommitInterval = new WeakSet<Workload>()
 
-/** A service that commits rarely is not waited for, as long as it flushes and commits everything at SIGTERM. */
+/**
+ * Makes a reference run. It does not wait for the next commit of a service that commits rarely, and relies on the flush
+ * and commit at SIGTERM instead. If that leaves work undone, the run is repeated with the full wait.
+ */
 export async function runReference(
   workload: Workload,
   source: ReferenceSource,
@@ -55,8 +58,8 @@ export async function runReference(
 ): Promise<ReferenceRun> {
   const service = commandOf(workload)!
   const records = allInputOf(source.batches).map(send => ({ ...send, client: CALLER_HOST }))
-  const plain = processPlan(service, {
-    // Random numbers of the databases must differ between the two runs of a pair.
+  const unmoved = processPlan(service, {
+    // A run and its repetition differ in `skipsGeneratedKeys`, and so get different random numbers in the databases.
     seed: `${source.seed}/reference/${input.skipsGeneratedKeys}`,
     feeds: source.feeds,
     metadata: source.metadata,
@@ -65,20 +68,20 @@ export async function runReference(
     experiments: 1,
     input: [{ records, targets: [], trailers: [] }],
   })
-  const planned = { ...plain, plan: withMovedInput(plain.plan, input.move) }
+  const planned = { ...unmoved, plan: withMovedInput(unmoved.plan, input.move) }
   const stopsEarly = commitsRarely(source.baseline) && !needsCommitInterval.has(workload)
   const live = new LiveRun(service, planned, source)
   const { cluster, runner } = live
-  const sent = new Set(input.steps.map(({ id }) => id))
-  let beganAt = Date.now()
+  const sentIds = new Set(input.steps.map(({ id }) => id))
+  let startedAt = Date.now()
   const work = async (): Promise<void> => {
     const { beforeMinuteMs } = input
-    beganAt = Date.now()
-    if (beforeMinuteMs !== undefined) beganAt += MINUTE_MS - ((beganAt + beforeMinuteMs) % MINUTE_MS)
-    await cluster.until(() => Date.now() >= beganAt)
+    startedAt = Date.now()
+    if (beforeMinuteMs !== undefined) startedAt += MINUTE_MS - ((startedAt + beforeMinuteMs) % MINUTE_MS)
+    await cluster.until(() => Date.now() >= startedAt)
     const isSent = (): boolean => IS_INPUT_SENT.in(cluster.trial.outside) === true
     await runner.runSerial(
-      records.filter(({ id }) => sent.has(FIRST_ID + id)),
+      records.filter(({ id }) => sentIds.has(FIRST_ID + id)),
       isSent,
       source.baseline,
       stopsEarly,
@@ -114,6 +117,6 @@ export async function runReference(
     observation: failure === undefined ? observation : { ...observation, isStuck: true, lastOutput: failure.reason },
     traced: { plan: planned.plan, history: finished.history, trace },
     // The clock of a database may be a second behind.
-    endedMinutes: Math.floor(Date.now() / MINUTE_MS) - Math.floor((beganAt - 1_000) / MINUTE_MS),
+    endedMinutes: Math.floor(Date.now() / MINUTE_MS) - Math.floor((startedAt - 1_000) / MINUTE_MS),
   }
 }

@@ -50,14 +50,15 @@ export interface ShareResult {
   readonly connections?: Connections
   /** What was wrong with the run. This keeps the sweep from being valid, even if the problem does not recur. */
   readonly unknownReason?: UnknownReason
-  /** The position of the experiment that seems to have failed. */
+  /** The index in the share of the experiment that seems to have failed. */
   readonly suspect?: number
-  /** The violation that the check has found, unless it is only a risk. */
+  /** The violation that the check has found, unless the run only looks for risks. */
   readonly failure?: Failure | undefined
 }
 
 export type ShareRunner = (share: Share, signal: AbortSignal) => Promise<ShareResult>
 
+/** Returns the function that runs shares in this thread. The shares reuse each other's reference runs. */
 export function shareRunner(workload: Workload): ShareRunner {
   const service = commandOf(workload)!
   const references = new ProcessReferences(workload)
@@ -66,7 +67,7 @@ export function shareRunner(workload: Workload): ShareRunner {
     const run = await runProcesses(workload, {
       ...share,
       signal,
-      // The first run of a thread supplies the baseline for its state comparisons, which must have no broken records.
+      // The first reference run is the baseline of all later comparisons, so it must have no broken records.
       references: share.conditions?.brokenRecords === undefined ? references : new ProcessReferences(workload),
       network: await chooseNetwork(service, share.switches, () => {}),
       feeds: feedsNamed(share.feeds, service.definition),
@@ -78,17 +79,21 @@ export function shareRunner(workload: Workload): ShareRunner {
     const [failure] = failuresOf(run)
     if (result.verdict === 'valid')
       return { tried: experimentResultsOf(run, 'valid'), result, candidate: wholeRunCandidate(run), connections }
-    // Processes that cannot start beside those of the main thread say nothing about the service.
+    // If the processes cannot start while those of the main thread run, that says nothing about the service.
     if (finished.length === 0 || verdictOf(run).verdict === 'valid') return { tried: [], connections }
     const { reason, reasonCode } = failure
       ? coded('not-reproduced', `showed ${failure.anomaly}, unconfirmed: ${failure.title}`)
       : reworded(verdictOf(run), why => `had no verdict: ${why}`)!
-    const last = experimentText(finished.at(-1)!.experiment)
-    const unknownReason = { reason: `a run in another thread, which ended with '${last}', ${reason}`, reasonCode }
+    const lastExperiment = experimentText(finished.at(-1)!.experiment)
+    const unknownReason = {
+      reason: `a run in another thread, which ended with '${lastExperiment}', ${reason}`,
+      reasonCode,
+    }
     const suspect = (failure && experimentIndexOf(run, failure)) ?? finished.length - 1
     const { plan, baseline, relayNotAwaited, crossesWindow } = run
-    const plain = { plan, result, baseline, relayNotAwaited, crossesWindow }
-    const seen = failure && !share.isRiskSearch ? { ...unconfirmedViolation(run, failure), run: plain } : undefined
-    return { tried: [], connections, unknownReason, suspect, failure: seen }
+    const sendableRun = { plan, result, baseline, relayNotAwaited, crossesWindow }
+    const violation =
+      failure && !share.isRiskSearch ? { ...unconfirmedViolation(run, failure), run: sendableRun } : undefined
+    return { tried: [], connections, unknownReason, suspect, failure: violation }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Runs a service with a `command` once without faults, and summarises what it read, wrote and rejected. `trial init`
- * and `trial doctor` use this survey to propose or diagnose a definition.
+ * Runs a service's real processes once without faults (a survey), and summarizes what they read, wrote and rejected.
+ * `trial init` and `trial doctor` use the survey to propose or diagnose a definition.
  */
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
@@ -36,14 +36,15 @@ export async function surveyCommand(workload: Workload, options: SurveyOptions):
   return surveyOf(subject, (await runSubjects([subject], { signal: options.signal }))[0]!)
 }
 
-/** Summarises the last run of the service. */
+/** Summarizes the last run of the service. */
 export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectResult): CommandSurvey {
   const { sweep, runs, runner, warnings } = subject
   const feeds = runner.feeds.map(({ name }) => name)
   const run = runs.at(-1)
   const baseline = run?.baseline
   const failure = run && failuresOf(run)[0]
-  const { places = [], state = [], filtered } = (run && sinkCountsOf(run.result.results)) ?? {}
+  // `places` and `place` are the names of sinks in the JSON output.
+  const { places: sinkCounts = [], state = [], filtered } = (run && sinkCountsOf(run.result.results)) ?? {}
   const { reads = new Set<string>(), writes = [], groups = [] } = run?.topics ?? {}
   const rejections = run ? [...rejectedFeeds(run.checkedRecords, SIDE_EFFECTS.in(run.outside))] : []
   const rejected = rejections.map(([feed]) => feed)
@@ -51,9 +52,11 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     ([feed, sink]) => `records of ${feed} reach ${sink}, so the service seems to reject them`,
   )
   const idle = feeds.filter(name => run?.busyFeeds.has(name) !== true || rejected.includes(name))
-  const isRejected = rejected.length > 0 && idle.length === feeds.length
-  const withIds = places.flatMap(({ place, reached }) => (reached > 0 ? place : []))
-  const compared = state.flatMap(({ sink, method }) => (method === undefined ? [] : sink))
+  const rejectsAllInput = rejected.length > 0 && idle.length === feeds.length
+  const sinksWithIds = sinkCounts.flatMap(({ place: sink, reached }) => (reached > 0 ? sink : []))
+  const comparedSinks = state.flatMap(({ sink, method }) => (method === undefined ? [] : sink))
+  // The commit of a record that fails waits for the backoff of its retries, which is no commit interval.
+  const hasRareCommits = commitsRarely(baseline) && verdict === 'valid' && rejection === undefined
   return {
     verdict: verdict === 'valid' && rejection !== undefined ? 'unknown' : verdict,
     reason: reason ?? failure?.title ?? rejection,
@@ -65,7 +68,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     lastTopics: [...writes].filter(
       name => run?.lastTopics?.includes(name) && !feeds.includes(name) && !isOwnTopic(name, groups),
     ),
-    places: isRejected ? [] : [...new Set([...withIds, ...compared])],
+    sinks: rejectsAllInput ? [] : [...new Set([...sinksWithIds, ...comparedSinks])],
     instances: runner.instances,
     output: run?.output ?? [],
     refused: sweep.network!.refused,
@@ -74,12 +77,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     filtered,
     rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, SIDE_EFFECTS.in(run.outside))),
     isBlocked: verdict !== 'valid' && run !== undefined && EXPERIMENT_STATE.in(run.outside).uncommitted.size > 0,
-    // The commit of a record that fails waits for the backoff of its retries, which is no commit interval.
-    ...(commitsRarely(baseline) &&
-      verdict === 'valid' &&
-      rejection === undefined && {
-        rareCommits: { waitMs: baseline!.commitMs!, hasStreams: baseline!.hasStreams === true },
-      }),
+    ...(hasRareCommits && { rareCommits: { waitMs: baseline!.commitMs!, hasStreams: baseline!.hasStreams === true } }),
     run: run && {
       history: run.result.history,
       facts: run.facts,

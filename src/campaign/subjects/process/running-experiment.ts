@@ -1,6 +1,6 @@
 /**
- * Runs one experiment on real processes that have already started. It feeds the experiment's records, injects its
- * faults, and checks that the service recovers.
+ * Runs one experiment on real processes that have already started. It feeds the experiment's records and injects its
+ * faults. It may then feed a few more records (trailers), to check that the service has recovered.
  */
 import { timeSpan } from '../../../base/words.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
@@ -31,7 +31,7 @@ export interface ExperimentInput {
   readonly batch: Batch
   readonly baseline: ProcessBaseline
   /** Whether to wait for missing writes after the experiment. Otherwise only the end of the run waits for them. */
-  readonly waitsLate: boolean
+  readonly waitsForLateWrites: boolean
   /** Whether a violation in this run is only a risk, which does not change the verdict. */
   readonly isRiskSearch?: boolean | undefined
   /** Sends records. @returns the ids of those that must have side effects */
@@ -40,16 +40,19 @@ export interface ExperimentInput {
 
 export interface FinishedExperiment {
   readonly experiment: Experiment
+  /** The records of the experiment that must have side effects. */
   readonly ids: readonly number[]
   /** The trailing records whose commit was not waited for. The fault of the next experiment may hit them too. */
   readonly uncommitted: readonly number[]
+  /** Whether all faults have reached their injection points and had an effect. */
   readonly isInjected: boolean
+  /** Whether the fault has hit a record for which a loss might not show. */
   readonly isWeak?: boolean
   /** Whether the traffic suggests missing or repeated writes. Only the check at the end of the run decides. */
   readonly suspicion: 'missing' | 'repeated' | undefined
   readonly stall?: Stall | undefined
   readonly seconds: number
-  /** As in the baseline, but for the records of this experiment. It is 0 if none had to wait for another. */
+  /** The time that an instance needed for each record while others were waiting. It is 0 if none had to wait. */
   readonly recordMs?: number
 }
 
@@ -77,8 +80,8 @@ export class RunningExperiment {
 
   async run(): Promise<FinishedExperiment> {
     const { waits, cluster, ids, injector } = this
-    const { experiment, waitsLate } = this.input
-    const began = performance.now()
+    const { experiment, waitsForLateWrites } = this.input
+    const startedAt = performance.now()
     await waits.forInstances()
     const { startWithoutKafka } = cluster.conditions
     if (startWithoutKafka !== undefined) {
@@ -90,19 +93,22 @@ export class RunningExperiment {
     if (stall === undefined && this.mustCommitTrailers) await awaitCommits(waits, ids, this.trailers ?? [])
     // The process that was paused may still write.
     await waits.forQuiet(experiment.some(({ fault }) => fault === 'pause') ? 5 * SETTLE_MS : SETTLE_MS)
-    if (waitsLate) await waits.forWrites(ids)
+    if (waitsForLateWrites) await waits.forWrites(ids)
     const { expected, definition } = waits
     const isRepeated = !definition.allowed?.includes('handled-twice') && ids.some(id => expected.hasRepeatedWrite(id))
+    let suspicion: FinishedExperiment['suspicion']
+    if (ids.some(id => expected.hasMissingWrite(id))) suspicion = 'missing'
+    else if (isRepeated) suspicion = 'repeated'
     return {
       experiment,
       ids,
       uncommitted: (this.trailers ?? []).filter(id => !cluster.tracker.isCommitted(id)),
-      isInjected: injector.count === experiment.length && injector.hasHit,
+      isInjected: injector.injectedCount === experiment.length && injector.hasHadEffect,
       ...(injector.isWeak && { isWeak: true }),
-      suspicion: ids.some(id => expected.hasMissingWrite(id)) ? 'missing' : isRepeated ? 'repeated' : undefined,
+      suspicion,
       stall,
       recordMs: recordMsOf(ids.map(id => cluster.tracker.messagesOf(id))),
-      seconds: Math.round(performance.now() - began) / 1_000,
+      seconds: Math.round(performance.now() - startedAt) / 1_000,
     }
   }
 
@@ -122,7 +128,7 @@ export class RunningExperiment {
   /** A Kafka outage begins only after the faults, because the faults need running brokers. */
   private get areFaultsOver(): boolean {
     const { length } = this.input.experiment
-    return length === 0 || (this.injector.count === length && !this.injector.isBusy && this.waits.isReady)
+    return length === 0 || (this.injector.injectedCount === length && !this.injector.isBusy && this.waits.isReady)
   }
 
   private async injectFaults(): Promise<void> {
@@ -142,26 +148,27 @@ export class RunningExperiment {
       this.feedTrailers()
       await this.settle()
     }
-    if (injector.count === 0 && this.isDone) {
+    if (injector.injectedCount === 0 && this.isDone) {
       await this.awaitLatePoint()
       await this.settle()
     }
     cluster.intercept = () => undefined
   }
 
-  private settle(isEnough = (): boolean => false): Promise<void> {
+  /** Waits until no fault is in progress, and the service has finished the records or is stuck. */
+  private settle(canStopEarly = (): boolean => false): Promise<void> {
     const { waits, cluster, injector } = this
     const limitMs = Math.min(STALL_MS, waits.definition.recoveryMs ?? Infinity)
     const isStuck = (): boolean => waits.isInLoop || this.isInCrashLoop || cluster.isQuietFor(limitMs)
     return waits.until(
       'the records of the experiment to be written and committed',
-      () => !injector.isBusy && this.outage?.isBusy !== true && (isEnough() || this.isDone || isStuck()),
+      () => !injector.isBusy && this.outage?.isBusy !== true && (canStopEarly() || this.isDone || isStuck()),
     )
   }
 
   private feedTrailers(): readonly number[] {
     this.trailers = this.input.feed(this.input.batch.trailers)
-    this.faultsBeforeTrailers = this.injector.count
+    this.faultsBeforeTrailers = this.injector.injectedCount
     this.ids.push(...this.trailers)
     return this.trailers
   }
@@ -172,13 +179,13 @@ export class RunningExperiment {
   private async awaitLatePoint(): Promise<void> {
     const { waits, cluster, injector, ids } = this
     const kind = this.firstPoint?.kind
-    const hasCome = (): boolean => injector.isBusy || injector.count > 0
-    if (kind === 'start') await cluster.until(hasCome, scaledTimeout(HEARTBEAT_MS))
-    if (kind === 'write' || kind === 'read') await waits.forWrites(ids, hasCome)
+    const hasFired = (): boolean => injector.isBusy || injector.injectedCount > 0
+    if (kind === 'start') await cluster.until(hasFired, scaledTimeout(HEARTBEAT_MS))
+    if (kind === 'write' || kind === 'read') await waits.forWrites(ids, hasFired)
     if (kind !== 'commit' || !commitsRarely(this.input.baseline)) return
     const isOver = (): boolean =>
       ids.every(id => cluster.tracker.isCommitted(id)) || cluster.isQuietFor(FIRST_COMMIT_MS)
-    await waits.until('a commit of offsets', () => hasCome() || waits.isInLoop || isOver())
+    await waits.until('a commit of offsets', () => hasFired() || waits.isInLoop || isOver())
   }
 
   /**
@@ -187,12 +194,14 @@ export class RunningExperiment {
   private async checkRecovery(): Promise<Stall | undefined> {
     const { waits } = this
     const { experiment } = this.input
+    // A new process has shown its recovery by starting, but a process that has survived its fault must prove it.
     const isReplaced = ['kill', 'deploy'].includes(experiment.at(-1)?.fault ?? '')
-    const needsProof = (this.injector.count > 0 && !isReplaced) || this.outage !== undefined || this.waiting.length > 0
+    const needsTrailers =
+      (this.injector.injectedCount > 0 && !isReplaced) || this.outage !== undefined || this.unprocessed.length > 0
     const mayRecover = waits.canContinue && !this.isInCrashLoop
-    if (this.trailers === undefined && mayRecover && (!waits.isReady || (needsProof && this.isDone))) {
+    if (this.trailers === undefined && mayRecover && (!waits.isReady || (needsTrailers && this.isDone))) {
       this.feedTrailers()
-      await this.settle(() => this.waiting.length === 0)
+      await this.settle(() => this.unprocessed.length === 0)
     }
     const { recoveryMs } = waits.definition
     // A record that went to a dead-letter sink, or needs no write, waits until the next commit.
@@ -206,7 +215,7 @@ export class RunningExperiment {
     const startMs = scaledTimeout(Math.max(STALL_MS, recoveryMs ?? 0))
     if (stall === undefined)
       await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canContinue, startMs)
-    if (stall === undefined && waits.isReady) await this.settle(() => this.waiting.length === 0)
+    if (stall === undefined && waits.isReady) await this.settle(() => this.unprocessed.length === 0)
     const after = `after '${experimentText(experiment)}'`
     const timedOut = stall === undefined ? this.timedOutTrailer : undefined
     if (timedOut !== undefined) {
@@ -217,7 +226,7 @@ export class RunningExperiment {
       )
       return { id: timedOut, waitedMs: RESPONSE_TIMEOUT_MS, isRequest: true }
     }
-    if (stall === undefined && waits.canContinue) stall = await this.probe()
+    if (stall === undefined && waits.canContinue) stall = await this.sendRecoveryProbes()
     if (stall !== undefined) waits.giveUp('not-recovered', `${after} ${stallText(stall)}`)
     else if (!this.isDone && !waits.isReady && !waits.isInLoop)
       waits.giveUp('not-recovered', `${after} an instance did not read again within ${timeSpan(startMs)}`)
@@ -228,7 +237,7 @@ export class RunningExperiment {
    * Sends more input to a service that refuses its input, perhaps because a circuit breaker is open. Refused input
    * requires no side effects, so without this test a service that refuses everything would pass.
    */
-  private async probe(): Promise<Stall | undefined> {
+  private async sendRecoveryProbes(): Promise<Stall | undefined> {
     const { waits, ids } = this
     const { batch, feed } = this.input
     if (this.trailers === undefined) return undefined
@@ -245,19 +254,20 @@ export class RunningExperiment {
 
   /** Whether the trailers came after all faults, to a service that commits promptly in the baseline. */
   private get mustCommitTrailers(): boolean {
-    const [{ baseline }, { count }] = [this.input, this.injector]
+    const { baseline } = this.input
+    const count = this.injector.injectedCount
     const hadFaults = count > 0 || this.outage !== undefined
     return hadFaults && count === this.faultsBeforeTrailers && commitWaitMs(baseline) > 0 && !baseline.holdsRecords
   }
 
   /** A request that was sent after all faults had ended, and never got a response. */
   private get timedOutTrailer(): number | undefined {
-    if (this.injector.count > this.faultsBeforeTrailers) return undefined
+    if (this.injector.injectedCount > this.faultsBeforeTrailers) return undefined
     return this.trailers?.find(id => this.cluster.tracker.outcomeOf(id) === 'timed-out')
   }
 
   /** The records that have neither all their writes nor a committed offset. */
-  private get waiting(): readonly number[] {
+  private get unprocessed(): readonly number[] {
     return this.ids.filter(id => !this.cluster.tracker.isCommitted(id) && this.waits.expected.hasMissingWrite(id))
   }
 
@@ -266,18 +276,19 @@ export class RunningExperiment {
    * batch. So fetched records count only if several wait, and the service otherwise commits all its records.
    */
   private get stuckRecord(): number | undefined {
-    const { waits, waiting } = this
+    const { waits, unprocessed } = this
     const { commitMs, holdsRecords } = this.input.baseline
-    const isConclusive = commitMs !== undefined && !holdsRecords && waiting.length > 1
-    const isStuck = isConclusive || this.isInCrashLoop || !waiting.every(waits.isFetched) || !waits.isReady
+    const isConclusive = commitMs !== undefined && !holdsRecords && unprocessed.length > 1
+    const isStuck = isConclusive || this.isInCrashLoop || !unprocessed.every(waits.isFetched) || !waits.isReady
     if (!waits.canContinue) return undefined
-    return (isStuck ? waiting[0] : undefined) ?? this.ids.find(id => this.cluster.tracker.awaitsResponse(id))
+    return (isStuck ? unprocessed[0] : undefined) ?? this.ids.find(id => this.cluster.tracker.awaitsResponse(id))
   }
 }
 
+/** Describes a stall, for the reason of an unknown verdict. */
 export function stallText({ id, waitedMs, evidence, isRequest, refusal }: Stall): string {
-  const fate = refusal === undefined ? 'still waits' : `ended with ${refusal}`
-  const what = isRequest === true ? `did not accept request ${id}` : `record ${id} ${fate}`
+  const outcome = refusal === undefined ? 'still waits' : `ended with ${refusal}`
+  const what = isRequest === true ? `did not accept request ${id}` : `record ${id} ${outcome}`
   const text = `the service made no progress for ${timeSpan(waitedMs)}, and ${what}`
   return evidence === undefined ? `${text}. Set \`recoveryMs\` to say how long it may take` : text
 }

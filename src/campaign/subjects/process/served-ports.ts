@@ -5,16 +5,16 @@ import type { ServiceDefinition } from '../../../service/definition/definition.t
 import { OWN_PORT } from '../../../service/runtime/process/served-requests.ts'
 import { settingsOf } from '../../../service/injection/input-steps.ts'
 
-/** Maps the name of each program that takes requests to its ports. */
+/** Maps the name of each program that takes requests to the ports that they name, or else to the default port. */
 export function servedPorts(
   definition: ServiceDefinition,
   operations: readonly PlanOperation[],
 ): ReadonlyMap<string, readonly number[]> {
   const requests = operations.flatMap(step => (step.f === 'request' ? settingsOf(definition, step) : []))
   return new Map(
-    [...groupBy(requests, ({ service = definition.name }) => service)].map(([program, own]) => {
-      const named = [...new Set(own.flatMap(({ port }) => port ?? []))]
-      return [program, named.length > 0 ? named : [OWN_PORT]]
+    [...groupBy(requests, ({ service = definition.name }) => service)].map(([program, programRequests]) => {
+      const namedPorts = [...new Set(programRequests.flatMap(({ port }) => port ?? []))]
+      return [program, namedPorts.length > 0 ? namedPorts : [OWN_PORT]]
     }),
   )
 }

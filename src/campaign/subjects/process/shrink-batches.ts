@@ -11,7 +11,11 @@ import { BASELINE_BATCHES, type Batch } from './input-batches.ts'
 const MAX_RUNS = 60
 const MAX_MS = 120_000
 
-/** @param fails runs a candidate, and keeps it if it fails */
+/**
+ * Removes records and then simplifies values, for as long as the failure remains.
+ * @param budget the most runs that the user allows
+ * @param fails runs a candidate, and keeps it if it fails
+ */
 export async function shrinkBatches(
   batches: readonly Batch[],
   input: WorkloadInput,
@@ -19,20 +23,21 @@ export async function shrinkBatches(
   fails: (candidate: readonly Batch[]) => Promise<boolean>,
 ): Promise<void> {
   // A failure that needs no fault has only baseline batches. Then the first is shrunk, since every run feeds it.
-  const isShrunk = (index: number): boolean =>
+  const mayShrink = (index: number): boolean =>
     index >= BASELINE_BATCHES || (index === 0 && batches.length === BASELINE_BATCHES)
   const deadline = Date.now() + MAX_MS
-  let [smallest, runs] = [batches, 0]
+  let smallest = batches
+  let runs = 0
   const failing: FailingInput = {
     get operations() {
-      return smallest.flatMap(({ records }, index) => (isShrunk(index) ? records : []))
+      return smallest.flatMap(({ records }, index) => (mayShrink(index) ? records : []))
     },
     get isOver() {
       return runs >= Math.min(budget, MAX_RUNS) || Date.now() >= deadline
     },
     async tryOperations(operations) {
       const candidate = smallest.map((batch, index) => {
-        if (!isShrunk(index)) return batch
+        if (!mayShrink(index)) return batch
         const records = operations.filter(one => batch.records.some(({ id }) => id === one.id)) as InputOperation[]
         return {
           ...batch,
@@ -40,7 +45,8 @@ export async function shrinkBatches(
           targets: batch.targets.filter(one => records.some(({ id }) => FIRST_ID + id === one)),
         }
       })
-      if (candidate.some(({ targets }, index) => isShrunk(index) && targets.length === 0)) return false
+      // A batch must keep a record at which its fault can be aimed.
+      if (candidate.some(({ targets }, index) => mayShrink(index) && targets.length === 0)) return false
       runs++
       if (!(await fails(candidate))) return false
       smallest = candidate

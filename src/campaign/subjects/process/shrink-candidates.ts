@@ -1,6 +1,10 @@
 /**
  * When a run with many experiments has failed, this file proposes smaller runs (candidates) that may show the same
- * failure. `confirm.ts` tries them in order.
+ * failure. `confirm.ts` tries them in order. For example, if a record of the third experiment was lost, the candidates
+ * are:
+ * 1. the third experiment with a single instance;
+ * 2. the third, the second and the first experiment, each alone;
+ * 3. the first three experiments together.
  */
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { RowWriter } from '../../../../checkers/sinks.ts'
@@ -11,9 +15,10 @@ import { experimentIndexOf, isSharedRow, writersOf } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 
-/** At most this many experiments are tried alone. With stored input, `MAX_WITH_INPUT` applies instead. */
+/** At most this many experiments are tried alone. */
 const MAX_SUSPECTS = 3
-const MAX_WITH_INPUT = 8
+/** More experiments are tried alone if the input is generated, because each of them then has different records. */
+const MAX_SUSPECTS_WITH_INPUT = 8
 
 /** Everything that is needed to run some experiments again. */
 export interface Candidate {
@@ -22,7 +27,7 @@ export interface Candidate {
   readonly conditions?: Conditions | undefined
   /** The generated records of the baseline and of these experiments. */
   readonly input?: readonly Batch[] | undefined
-  /** The input variant, for a token. A confirmation keeps the variant of the run that has failed. */
+  /** The input variant (a changed form of the input). Only a replay token needs it here. */
   readonly variant?: string | undefined
   /** The default is KRaft. */
   readonly metadata?: MetadataMode | undefined
@@ -35,8 +40,9 @@ export interface Candidate {
 function byEvidence(finished: ProcessRun['finished'], writers: readonly RowWriter[]): readonly number[] {
   const weights = finished.map(({ ids, suspicion, experiment, isInjected }) => {
     if (experiment.length === 1 && !isInjected) return -1
-    const own = writers.filter(({ id }) => ids.includes(id))
-    return 3 * Number(suspicion === 'missing') + Number(own.length > 0) + Number(own.some(one => one.deliveries > 1))
+    const ownWriters = writers.filter(({ id }) => ids.includes(id))
+    const wasRedelivered = ownWriters.some(one => one.deliveries > 1)
+    return 3 * Number(suspicion === 'missing') + Number(ownWriters.length > 0) + Number(wasRedelivered)
   })
   return [...finished.keys()].sort((a, b) => weights[b]! - weights[a]!)
 }
@@ -66,9 +72,9 @@ export const wholeRunCandidate = ({ finished, input, instances, plan }: ProcessR
 })
 
 /** Lists the candidates for a finding, smallest first. The last one is reported if none of them fails again. */
-export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boolean): readonly Candidate[] {
-  const { finished, input, instances } = found
-  const { conditions } = found.plan
+export function candidatesOf(failedRun: ProcessRun, finding: Finding, shrinks: boolean): readonly Candidate[] {
+  const { finished, input, instances } = failedRun
+  const { conditions } = failedRun.plan
   const candidate = (
     indices: readonly number[],
     experiments = indices.map(index => finished[index]!.experiment),
@@ -85,46 +91,44 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
   })
   const all = [...finished.keys()]
   // Such a run has no faults and only tries its input or its conditions, so no experiment can be removed.
-  const isOfInput = (input ?? conditions) !== undefined && all.length === 1 && finished[0]!.experiment.length === 0
-  if (!shrinks || all.length === 0 || isOfInput) return [candidate(all)]
-  const at = experimentIndexOf(found, finding)
-  const isLocated = at !== undefined && at >= 0
-  // A fault may show only in the records of the next experiment, for example if it has lost state. With generated
-  // input, experiments also differ in their records, and the run may have ended at the one that looked wrong.
-  const before = isLocated ? all.slice(0, at + 1) : all
-  const isShared = !isLocated && isSharedRow(finding)
-  const likeliest = isShared
-    ? byEvidence(finished, writersOf(finding)!)
-    : isLocated || (input && found.plan.variant === undefined)
-      ? before.toReversed()
-      : before
-  const suspects = likeliest.slice(0, input ? MAX_WITH_INPUT : MAX_SUSPECTS)
-  const first = suspects.slice(0, 1)
-  const { experiment } = finished[first[0]!]!
+  const testsOnlyInput = (input ?? conditions) !== undefined && all.length === 1 && finished[0]!.experiment.length === 0
+  if (!shrinks || all.length === 0 || testsOnlyInput) return [candidate(all)]
+  const failedIndex = experimentIndexOf(failedRun, finding)
+  const isInBaseline = failedIndex === -1
+  const isLocated = failedIndex !== undefined && !isInBaseline
+  const isUnlocatedRow = !isLocated && isSharedRow(finding)
+  // A fault may show only in the records of the next experiment, for example if it has lost state.
+  const upToFailure = isLocated ? all.slice(0, failedIndex + 1) : all
+  let likeliestFirst: readonly number[] = upToFailure
+  if (isUnlocatedRow) likeliestFirst = byEvidence(finished, writersOf(finding)!)
+  // With generated input, experiments differ in their records, and the run may have ended at one that looked wrong.
+  else if (isLocated || (input && failedRun.plan.variant === undefined)) likeliestFirst = upToFailure.toReversed()
+  const suspects = likeliestFirst.slice(0, input ? MAX_SUSPECTS_WITH_INPUT : MAX_SUSPECTS)
+  const mainSuspect = suspects.slice(0, 1)
+  const { experiment } = finished[mainSuspect[0]!]!
+
+  const withoutFaults: Candidate[] = []
+  if (isInBaseline || (input && !isLocated)) withoutFaults.push(candidate([]))
+  // The cause may need no fault: the input values, the conditions, or a race between the instances.
+  if (input || conditions || (isUnlocatedRow && instances > 1)) {
+    const indices = isLocated ? mainSuspect : all
+    const noFaults = indices.map(() => [])
+    withoutFaults.push(candidate(indices, noFaults))
+  }
+
+  const smaller: Candidate[] = []
+  // Without the pause, the records of a variant race only by accident, and such a token would often pass. So the run
+  // without faults gets a single instance, which cannot race.
+  const pauseWidensRace = failedRun.plan.variant !== undefined && experiment[0]?.fault === 'pause'
+  if (pauseWidensRace) smaller.push(...withoutFaults.slice(-1).map(one => ({ ...one, instances: 1 })))
+  else smaller.push(...withoutFaults)
   // A single instance starts sooner and waits for no rebalance, but a pause needs a second instance to take over.
-  const isSimple = instances > 1 && experiment.length === 1 && experiment[0]!.fault !== 'pause'
-  const alone = isSimple ? [{ ...candidate(first), instances: 1 }] : []
-  const withoutFaults = [
-    ...(at === -1 || (input && !isLocated) ? [candidate([])] : []),
-    // The cause may need no fault: the input values, the conditions, or a race between the instances.
-    ...(input || conditions || (isShared && instances > 1)
-      ? [
-          candidate(
-            isLocated ? first : all,
-            (isLocated ? first : all).map(() => []),
-          ),
-        ]
-      : []),
-  ]
-  // The records of a variant also race without the pause, but only by chance, so such a token would often pass.
-  const widensRace = found.plan.variant !== undefined && experiment[0]?.fault === 'pause'
-  const smaller = [
-    ...(widensRace ? withoutFaults.slice(-1).map(one => ({ ...one, instances: 1 })) : withoutFaults),
-    ...alone,
-    ...(experiment.length > 1 ? experiment.map(fault => candidate(first, [[fault]])) : []),
-    ...suspects.map(index => candidate([index])),
-  ]
-  return all.length === 1 ? smaller : [...smaller, candidate(before)]
+  if (instances > 1 && experiment.length === 1 && experiment[0]!.fault !== 'pause')
+    smaller.push({ ...candidate(mainSuspect), instances: 1 })
+  // One fault of a pair may be enough.
+  if (experiment.length > 1) smaller.push(...experiment.map(fault => candidate(mainSuspect, [[fault]])))
+  smaller.push(...suspects.map(index => candidate([index])))
+  return all.length === 1 ? smaller : [...smaller, candidate(upToFailure)]
 }
 
 export const hasFaults = ({ experiments }: Candidate): boolean => experiments.flat().length > 0
@@ -133,7 +137,7 @@ export const hasFaults = ({ experiments }: Candidate): boolean => experiments.fl
  * Returns the candidate with the fault that has probably caused the finding. There is none if the finding is in the
  * baseline, or if the run has added conditions or an input variant, which are then the likelier cause.
  */
-export function suspectedFault(found: ProcessRun, finding: Finding, candidates: readonly Candidate[]) {
-  if (candidates.length === 1 || (found.plan.conditions ?? found.plan.variant) !== undefined) return undefined
-  return experimentIndexOf(found, finding) === -1 ? undefined : candidates.find(hasFaults)
+export function suspectedFault(failedRun: ProcessRun, finding: Finding, candidates: readonly Candidate[]) {
+  if (candidates.length === 1 || (failedRun.plan.conditions ?? failedRun.plan.variant) !== undefined) return undefined
+  return experimentIndexOf(failedRun, finding) === -1 ? undefined : candidates.find(hasFaults)
 }

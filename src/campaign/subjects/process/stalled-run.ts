@@ -9,12 +9,13 @@ import type { ProcessRun } from './run-processes.ts'
 
 export const hasStalled = ({ finished }: ProcessRun): boolean => finished.at(-1)?.stall !== undefined
 
+/** Returns the stall as a finding (`subject`), its experiment, and the smallest run that should repeat it. */
 export function describeStall(run: ProcessRun) {
   const { stall, experiment, isInjected } = run.finished.at(-1)!
   const subject = findingOf(run.plan.workload, stallFinding(stall!))
-  const isAlone = ({ experiments, instances }: Candidate): boolean =>
+  const isLastExperimentAlone = ({ experiments, instances }: Candidate): boolean =>
     experiments.length === 1 && experiments[0] === experiment && instances === run.instances
   // If the fault of the last experiment was never injected, an earlier experiment has stalled the service.
   const candidates = candidatesOf(run, subject, isInjected)
-  return { subject, experiment, candidate: candidates.find(isAlone) ?? candidates.at(-1)! }
+  return { subject, experiment, candidate: candidates.find(isLastExperimentAlone) ?? candidates.at(-1)! }
 }

@@ -11,6 +11,7 @@ export function isAtInternalTopic(name: string, groups: Iterable<string>): boole
   return (api === 'Produce' || api === 'Fetch') && isOwnTopic(topic, groups)
 }
 
+/** Gives the first rank to the last commit and the last output, and the last rank to points at internal topics. */
 export function withStreamsRanks(
   points: readonly InjectionPoint[],
   groups: readonly string[],

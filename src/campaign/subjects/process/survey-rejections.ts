@@ -1,5 +1,5 @@
 /**
- * Guesses from the names of topics and columns whether a service has rejected the records that `trial init` made up.
+ * Guesses from the names of topics and columns whether a service has rejected the records that `trial init` generated.
  * `init` then proposes other records. No verdict depends on this guess.
  */
 import { isNamedDeadLetterTopic } from '../../../service/definition/released-roles.ts'
@@ -9,7 +9,7 @@ import { shortened } from '../../../base/shortened.ts'
 const ERROR_COLUMN = /^(?:last_?)?(?:error|exception|stack_?trace)(?:_?(?:message|msg|text|details?))?$/i
 const NO_ERROR = /^(?:\W*|0|ok|none|null|nil|false)$/i
 const SUCCESS_COLUMN = /^(?:is_?|was_?)?(?:success(?:ful)?|succeeded)$/i
-const RETRIES = /^topic .*retr(?:y|ies)/i
+const RETRY_TOPIC = /^topic .*retr(?:y|ies)/i
 const MAX_QUOTED = 300
 
 /** Describes the error that a row of a log table records. A status such as `DECLINED` is an ordinary result. */
@@ -22,24 +22,25 @@ function errorIn({ sink, row = {} }: SideEffect): string | undefined {
 }
 
 /**
- * Describes where a record was rejected, if it was.
- * @param traces all side effects of that record
+ * Describes where a record was rejected: in a dead-letter topic, or if all its side effects are retries or errors.
+ * @param sideEffects all side effects of that record
  */
-function failureIn(traces: readonly SideEffect[]): string | undefined {
+function rejectionIn(sideEffects: readonly SideEffect[]): string | undefined {
   // A dead letter decides alone, since a row in an inbox or a record in a retry topic may have come before it.
-  const deadLetter = traces.find(({ sink }) => sink.startsWith('topic ') && isNamedDeadLetterTopic(sink))
-  const failures = traces.map(trace => (RETRIES.test(trace.sink) ? trace.sink : errorIn(trace)))
-  return deadLetter?.sink ?? (failures.includes(undefined) ? undefined : failures[0])
+  const deadLetter = sideEffects.find(({ sink }) => sink.startsWith('topic ') && isNamedDeadLetterTopic(sink))
+  const rejections = sideEffects.map(effect => (RETRY_TOPIC.test(effect.sink) ? effect.sink : errorIn(effect)))
+  return deadLetter?.sink ?? (rejections.includes(undefined) ? undefined : rejections[0])
 }
 
 type FedRecords = readonly { readonly id: number; readonly topic: string }[]
 
-const isForFailures = (feed: string): boolean => isNamedDeadLetterTopic(feed) || RETRIES.test(`topic ${feed}`)
+/** Whether the feed is itself a dead-letter or retry topic, whose records say nothing about a rejection. */
+const isForFailures = (feed: string): boolean => isNamedDeadLetterTopic(feed) || RETRY_TOPIC.test(`topic ${feed}`)
 
 /** Returns the ids of the records that the service seems to have rejected. */
-export const rejectedRecords = (records: FedRecords, traces: readonly SideEffect[]): readonly number[] =>
+export const rejectedRecords = (records: FedRecords, sideEffects: readonly SideEffect[]): readonly number[] =>
   records.flatMap(({ id, topic }) =>
-    isForFailures(topic) || failureIn(traces.filter(({ text }) => idsIn(text).has(id))) === undefined ? [] : id,
+    isForFailures(topic) || rejectionIn(sideEffects.filter(({ text }) => idsIn(text).has(id))) === undefined ? [] : id,
   )
 
 /**
@@ -47,16 +48,16 @@ export const rejectedRecords = (records: FedRecords, traces: readonly SideEffect
  * may get past a unique key.
  * @returns for each such feed, the sink in which one of its records has ended
  */
-export function rejectedFeeds(records: FedRecords, traces: readonly SideEffect[]): ReadonlyMap<string, string> {
+export function rejectedFeeds(records: FedRecords, sideEffects: readonly SideEffect[]): ReadonlyMap<string, string> {
   const rejected = new Map<string, string>()
   for (const feed of new Set(records.map(({ topic }) => topic))) {
     if (isForFailures(feed)) continue
-    const own = records
+    const effectsByRecord = records
       .filter(({ topic }) => topic === feed)
-      .map(({ id }) => traces.filter(({ text }) => idsIn(text).has(id)))
+      .map(({ id }) => sideEffects.filter(({ text }) => idsIn(text).has(id)))
       .filter(effects => effects.length > 0)
-    const failures = own.flatMap(effects => failureIn(effects) ?? [])
-    if (2 * failures.length > own.length) rejected.set(feed, failures[0]!)
+    const rejections = effectsByRecord.flatMap(effects => rejectionIn(effects) ?? [])
+    if (2 * rejections.length > effectsByRecord.length) rejected.set(feed, rejections[0]!)
   }
   return rejected
 }

@@ -1,6 +1,6 @@
 /**
- * Collects the failures of a sweep of real processes. It decides which findings of a run are new, has them described
- * at once, and confirms them by running their experiments again.
+ * Collects the failures of a sweep of real processes. It decides which findings of a run are new, has them reported at
+ * once, and confirms them by running their experiments again.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Finding } from '../../../../checkers/contract.ts'
@@ -20,14 +20,14 @@ import { hasStalled } from './stalled-run.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 import type { Candidate } from './shrink-candidates.ts'
-import { needsAnotherRun, mayBeRelayed, whyInconclusive } from './inconclusive-violations.ts'
+import { mayBeRelayed, needsAnotherRun, whyInconclusive } from './inconclusive-violations.ts'
 
 /** A finding that is not confirmed yet. */
 export interface Suspect {
   readonly run: ProcessRun
   readonly finding: Finding
   /** The index of the run's first experiment among all experiments that the sweep has tried. */
-  readonly firstTried: number
+  readonly firstTriedIndex: number
 }
 
 /** The options that differ between the runs of one sweep. */
@@ -37,6 +37,7 @@ export type RunRequest = Pick<ProcessRunOptions, 'maxExperiments' | 'next'> &
     readonly deadline?: number
   }
 
+/** A violation that fails the campaign. Its run may come from a worker thread. */
 export type Failure = ReportableViolation<ReportedRun>
 
 type Start = (request: RunRequest) => Promise<ProcessRun>
@@ -58,12 +59,13 @@ export const requestFor = ({ experiments, instances, conditions, input }: Candid
 export class SweepFailures {
   /** Holds one failure for each anomaly and cause. A duplicate comes last. */
   readonly confirmed: Failure[] = []
-  /** The runs that were described before their confirmation. */
+  /** The runs whose failures were reported before their confirmation. */
   readonly reportedEarly: ReportedRun[] = []
   private readonly workload: Workload
   private readonly options: SweepOptions
-  /** The reports of the failures that await their confirmation, by their kind. */
-  private readonly pending = new Map<string, string | undefined>()
+  /** The paths of the early reports whose failures await their confirmation, by the kind of failure. */
+  private readonly earlyReports = new Map<string, string | undefined>()
+  /** The time that all confirmations have taken so far. */
   private spentMs = 0
 
   constructor(workload: Workload, options: SweepOptions) {
@@ -82,17 +84,20 @@ export class SweepFailures {
     return found
   }
 
-  /** Describes a failure before its confirmation, unless an equal one waits for that or a relay may repair it. */
+  /** Reports a failure before its confirmation, unless one of its kind is pending or an outbox relay may repair it. */
   async reportEarly(failure: Failure): Promise<void> {
     const kind = failureKindOf(failure.finding)
-    if (this.options.onUnconfirmed === undefined || this.pending.has(kind) || mayBeRelayed(failure)) return
+    if (this.options.onUnconfirmed === undefined || this.earlyReports.has(kind) || mayBeRelayed(failure)) return
     this.reportedEarly.push(failure.run)
-    this.pending.set(kind, await this.options.onUnconfirmed(failure))
+    this.earlyReports.set(kind, await this.options.onUnconfirmed(failure))
   }
 
-  /** @param tried the results of the sweep's experiments, which are updated with the outcome of the confirmation */
+  /**
+   * Shrinks and repeats a finding, and then counts it as a failure or makes the verdict unknown.
+   * @param tried the results of the sweep's experiments, which are updated with the outcome of the confirmation
+   */
   async confirm(
-    { run, finding, firstTried }: Suspect,
+    { run, finding, firstTriedIndex }: Suspect,
     tried: ExperimentResult[],
     start: Start,
     scheduler: Scheduler<unknown>,
@@ -100,9 +105,10 @@ export class SweepFailures {
     const { onConfirmed, causeOf, shrinks = true, shrinkBudget, note, onExperiment } = this.options
     await this.reportEarly(unconfirmedViolation(run, finding, shrinks))
     const kind = failureKindOf(finding)
-    const began = Date.now()
+    const startedAt = Date.now()
     let phase = `confirming ${finding.anomaly}`
     let cause: Promise<string | undefined> | undefined
+    // The cause is costly to find, and only serves to tell several failures apart.
     const causeIn = (one: ReportableViolation) =>
       (cause ??= scheduler.maxFailures > 1 ? causeOf?.(one.run, one.finding) : undefined)
     const confirmed = await confirm(run, finding, {
@@ -111,7 +117,7 @@ export class SweepFailures {
       input: this.workload.input,
       shrinkBudget,
       deadline: scheduler.deadline,
-      confirmsUntil: began + (this.options.confirmMs ?? Infinity) - this.spentMs,
+      confirmsUntil: startedAt + (this.options.confirmMs ?? Infinity) - this.spentMs,
       run: (candidate, shortcuts) => {
         const { experiments } = candidate
         onExperiment?.(`${phase}: ${experimentsText(experiments)}`)
@@ -120,28 +126,28 @@ export class SweepFailures {
       onRecurred: async failure => (failureKindOf(failure.finding) === kind ? this.reportEarly(failure) : undefined),
       onConfirmed: async smallest => {
         phase = `repeating ${finding.anomaly}`
-        if (!whyInconclusive(smallest) && scheduler.isNew(reasonFor(smallest, await causeIn(smallest))))
-          await onConfirmed?.({ ...smallest, firstReport: this.pending.get(kind) })
+        if (!whyInconclusive(smallest) && scheduler.isNew(failureKeyOf(smallest, await causeIn(smallest))))
+          await onConfirmed?.({ ...smallest, firstReport: this.earlyReports.get(kind) })
       },
     })
-    this.spentMs += Date.now() - began
-    const firstReport = this.pending.get(kind)
-    this.pending.delete(kind)
+    this.spentMs += Date.now() - startedAt
+    const firstReport = this.earlyReports.get(kind)
+    this.earlyReports.delete(kind)
     const unknown = whyInconclusive(confirmed)
     const { length } = run.finished
     const failing = unknown === undefined ? confirmed.experiments : []
-    const own = tried.slice(firstTried, firstTried + length)
+    const resultsOfRun = tried.slice(firstTriedIndex, firstTriedIndex + length)
     const suspect = experimentIndexOf(run, finding) ?? length - 1
     const earlier = this.confirmed.map(one => one.finding.anomaly)
-    tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
-    const where = firstReport === undefined ? '' : `\n  report  ${firstReport}`
+    tried.splice(firstTriedIndex, length, ...withConfirmation(resultsOfRun, suspect, finding.anomaly, failing, earlier))
+    const reportLine = firstReport === undefined ? '' : `\n  report  ${firstReport}`
     if (unknown === undefined) return this.add({ ...confirmed, firstReport }, scheduler, await causeIn(confirmed))
-    scheduler.unknown({ ...unknown, reason: unknown.reason + where })
-    const other = certainBeside(run, finding).find(one => scheduler.isNew(failureKindOf(one)))
-    if (other !== undefined) await this.confirm({ run, finding: other, firstTried }, tried, start, scheduler)
+    scheduler.unknown({ ...unknown, reason: unknown.reason + reportLine })
+    const other = otherCertainFailures(run, finding).find(one => scheduler.isNew(failureKindOf(one)))
+    if (other !== undefined) await this.confirm({ run, finding: other, firstTriedIndex }, tried, start, scheduler)
   }
 
-  /** Describes the failures of other threads. A report replays its run, so this thread must be between two runs. */
+  /** Reports the failures of worker threads. A report replays its run, so this thread must be between two runs. */
   async reportWorkerFailures(results: readonly ShareResult[], scheduler: Scheduler<unknown>): Promise<void> {
     for (const { failure } of results)
       if (failure && scheduler.isNew(failureKindOf(failure.finding)) && !this.reportedEarly.includes(failure.run))
@@ -150,21 +156,26 @@ export class SweepFailures {
 
   /** Counts the failures of other threads that have not recurred in this thread, or were not repeated. */
   addWorkerFailures(results: readonly ShareResult[], tried: ExperimentResult[], scheduler: Scheduler<unknown>): void {
-    for (const seen of results.flatMap(one => one.failure ?? [])) {
-      const kind = failureKindOf(seen.finding)
+    for (const workerFailure of results.flatMap(one => one.failure ?? [])) {
+      const kind = failureKindOf(workerFailure.finding)
       const at = tried.findIndex(
         ({ experiment, conditions }) =>
-          isSameExperiment(experiment, seen.experiments.at(-1)!) && isDeepStrictEqual(conditions, seen.conditions),
+          isSameExperiment(experiment, workerFailure.experiments.at(-1)!) &&
+          isDeepStrictEqual(conditions, workerFailure.conditions),
       )
-      const failure = { ...seen, runs: Number(at >= 0), firstReport: this.pending.get(kind) }
+      const failure = { ...workerFailure, runs: Number(at >= 0), firstReport: this.earlyReports.get(kind) }
       if (scheduler.failures >= scheduler.maxFailures || !scheduler.isNew(kind) || whyInconclusive(failure)) continue
-      if (at >= 0) tried[at] = { ...tried[at]!, verdict: 'invalid', anomaly: seen.finding.anomaly }
+      if (at >= 0) tried[at] = { ...tried[at]!, verdict: 'invalid', anomaly: workerFailure.finding.anomaly }
       this.options.warn?.(`${kind} was seen only in a parallel cluster. If instances share files, run with --jobs 1`)
       this.add({ ...failure, ...(scheduler.isTimeUp && { cutShort: 'time' }) }, scheduler)
     }
   }
 
-  /** A user who has read a failure may rebuild the program while the sweep goes on. @throws any other error */
+  /**
+   * Ends the sweep, but keeps its failures, after an error such as a missing program. A user who has read a failure may
+   * be rebuilding the program while the sweep goes on.
+   * @throws any other error
+   */
   tolerateRebuild(error: unknown, scheduler: Scheduler<unknown>): void {
     if (scheduler.failures === 0 || !(error instanceof TrialError) || error.code !== 'config') throw error
     this.options.warn?.(`the sweep ends early: ${error.message}`)
@@ -172,7 +183,7 @@ export class SweepFailures {
   }
 
   add(confirmed: Failure, scheduler: Scheduler<unknown>, cause?: string): void {
-    const reason = reasonFor(confirmed, cause)
+    const reason = failureKeyOf(confirmed, cause)
     // The smaller run may show a cause that is known already.
     if (!scheduler.isNew(reason)) return
     this.confirmed.push(confirmed)
@@ -188,15 +199,19 @@ function experimentsText([first = [], ...others]: readonly Experiment[]): string
     : `${text}, followed by ${count(others.length, 'other experiment')}`
 }
 
-const reasonFor = ({ finding }: Failure, cause = 'an unknown cause'): string => `${failureKindOf(finding)} by ${cause}`
+const failureKeyOf = ({ finding }: Failure, cause = 'an unknown cause'): string =>
+  `${failureKindOf(finding)} by ${cause}`
 
-/** Lists what the check of an undecided finding has shown for certain. Duplicates are confirmed after the sweep. */
-function certainBeside(run: ProcessRun, finding: Finding): readonly Finding[] {
+/**
+ * If `finding` needs another run to decide, returns the failures of this run that do not. Duplicates are left out,
+ * because they are confirmed after the sweep.
+ */
+function otherCertainFailures(run: ProcessRun, finding: Finding): readonly Finding[] {
   const isCertain = (one: Finding): boolean => !needsAnotherRun(unconfirmedViolation(run, one))
   if (isCertain(finding)) return []
   // Other anomalies may only follow from a write that was still to come.
   const mayLackWrites = hasStalled(run) || (run.relayNotAwaited ?? []).length > 0
-  const standsAlone = ({ anomaly }: Finding) =>
+  const isIndependent = ({ anomaly }: Finding) =>
     !mayLackWrites || anomaly === 'no-progress' || anomaly === 'never-handled'
-  return failuresOf(run).filter(one => !isDuplicate(one) && standsAlone(one) && isCertain(one))
+  return failuresOf(run).filter(one => !isDuplicate(one) && isIndependent(one) && isCertain(one))
 }

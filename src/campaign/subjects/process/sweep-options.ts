@@ -1,4 +1,7 @@
-/** Declares the options for a sweep of real processes. Limits of time and failures are options of the campaign. */
+/**
+ * Declares the options for a sweep of real processes, which tries each fault at each injection point. Limits on time
+ * and on the number of failures are options of the campaign.
+ */
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
@@ -23,15 +26,16 @@ export interface SweepOptions {
   readonly conditions?: Conditions | undefined
   /** The input variant of every experiment. By default a few variants get runs of their own. */
   readonly variant?: string | undefined
-  /** Whether other workloads get the part of `--time` that this sweep leaves. */
+  /** Whether other workloads run after this sweep, within the same `--time`. It then does not look for risks. */
   readonly sharesTime?: boolean | undefined
-  /** The time for all confirmations together. After it, only an incomplete check gets a further run. */
+  /** The time for all confirmations together. After it, a further run is only made if the verdict depends on it. */
   readonly confirmMs?: number | undefined
   /** The workloads with an earlier failure for whose replay `--time` was too short. */
   readonly unreplayed?: readonly string[] | undefined
   readonly metadata?: MetadataMode | undefined
-  /** Other threads that can run experiments. */
+  /** The worker threads that can run experiments. */
   readonly shareRunners?: readonly ShareRunner[]
+  /** The worker thread that can make reference runs. */
   readonly referenceThread?: ReferenceThread | undefined
   /** The most runs at a time. The default is as many as fit on the machine. */
   readonly jobs?: number | undefined
@@ -39,7 +43,7 @@ export interface SweepOptions {
   readonly causeOf?: ((run: ProcessRun, finding: Finding) => Promise<string | undefined>) | undefined
   /** This is set by `trial init` and `trial doctor`, which only ask what the service does without faults. */
   readonly isSurvey?: boolean
-  /** Leaves out the runs that can only give risks. */
+  /** Leaves out the runs that can only find risks, which are violations that do not change the verdict. */
   readonly skipsRisks?: boolean
   readonly shrinks?: boolean
   /** The most candidates to try when shrinking generated input. */
@@ -49,6 +53,7 @@ export interface SweepOptions {
   readonly signal?: AbortSignal | undefined
   /** Receives each line that a process writes. Secrets are not masked. */
   readonly onOutput?: (line: string) => void
+  /** Receives remarks on what the sweep is doing. */
   readonly note?: (sentence: string) => void
   /** Receives the warnings that the user must see even in a quiet run. */
   readonly warn?: (sentence: string) => void
@@ -56,7 +61,8 @@ export interface SweepOptions {
   readonly onUnconfirmed?: ((failure: Failure) => Promise<string | undefined>) | undefined
   /** Receives a new failure once it has recurred and is shrunk. Further repetitions change only its counts. */
   readonly onConfirmed?: ((failure: Failure) => Promise<void>) | undefined
-  /** Receives the result of all required runs, if the sweep goes on to look for risks. */
+  /** Receives a summary once all runs that decide the verdict have passed, if the sweep goes on to look for risks. */
   readonly onRequiredRunsPassed?: (sentence: string) => void
+  /** Receives the text for the progress line. */
   readonly onExperiment?: (text: string) => void
 }

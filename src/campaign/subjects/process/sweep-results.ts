@@ -1,4 +1,7 @@
-/** Interprets the runs and experiments of real processes, for the sweeps of both services and client libraries. */
+/**
+ * Reads verdicts and failures from the runs of real processes, and says why a sweep was cut short. The sweeps of both
+ * services and client libraries use these functions.
+ */
 import type { Finding, Verdict } from '../../../../checkers/contract.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import type { SubjectEnding } from '../core/subject.ts'
@@ -19,6 +22,7 @@ interface CheckedRun {
   readonly result: TrialResult
 }
 
+/** Converts a result to its form in the JSON output, where an experiment is called `round`. */
 export const asReported = ({ experiment, name, ...outcome }: ExperimentResult): TriedExperiment => ({
   round: name ?? experimentText(experiment),
   faults: experiment.length,
@@ -34,9 +38,9 @@ export const clusterBugOf = ({ result }: CheckedRun): Finding | undefined =>
 
 /** Returns the verdict on the processes, ignoring cluster bugs, with the reason if the verdict is unknown. */
 export function verdictOf({ result }: CheckedRun): { readonly verdict: Verdict } & UnknownReason {
-  const beside = besideClusterBugs(result)
-  const { reason = '', reasonCode } = reasonIn(beside) ?? whyUnknown(result) ?? {}
-  return { verdict: (beside ?? result).verdict, reason, reasonCode }
+  const withoutClusterBugs = besideClusterBugs(result)
+  const { reason = '', reasonCode } = reasonIn(withoutClusterBugs) ?? whyUnknown(result) ?? {}
+  return { verdict: (withoutClusterBugs ?? result).verdict, reason, reasonCode }
 }
 
 /** Names what has cut a sweep short. A failure of the baseline ends a sweep without reaching any limit. */
@@ -51,8 +55,11 @@ export function whyBasicFaultsUntried(
   waiting: readonly Experiment[],
 ): readonly UnknownReason[] {
   const missing = BASIC_FAULTS.filter(fault => {
-    const isAlone = (one: Experiment): boolean => one.length === 1 && one[0]!.fault === fault
-    return waiting.some(isAlone) && !tried.some(({ experiment, isInjected }) => isInjected && isAlone(experiment))
+    const isSingleFault = (one: Experiment): boolean => one.length === 1 && one[0]!.fault === fault
+    return (
+      waiting.some(isSingleFault) &&
+      !tried.some(({ experiment, isInjected }) => isInjected && isSingleFault(experiment))
+    )
   })
   return missing.length === 0
     ? []

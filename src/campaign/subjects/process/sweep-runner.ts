@@ -13,7 +13,7 @@ import type { FedTopicDefinition } from '../../../service/definition/definition.
 import type { Connections } from '../../../service/runtime/process/contract.ts'
 import type { NetworkChoice } from '../../../service/runtime/process/network/choose-network.ts'
 import { projectSecrets } from '../../../service/runtime/process/secrets/project-secrets.ts'
-import { type CommandService, commandOf } from '../../../service/workload/command-workload.ts'
+import { commandOf, type CommandService } from '../../../service/workload/command-workload.ts'
 import { withMaskedErrors } from '../../../trial/users/masked-run.ts'
 import { INTERRUPTED } from '../core/subject.ts'
 import { untilDeadline } from '../core/until-deadline.ts'
@@ -45,7 +45,7 @@ export class SweepRunner {
   speedsUpUntil = 0
   private relayWait: RelayWait = 'full'
   private references: ProcessReferences
-  private readonly ofVariants = new Map<string | undefined, SweepRunner>()
+  private readonly runnersByVariant = new Map<string | undefined, SweepRunner>()
   private readonly service: CommandService
   private readonly options: SweepOptions
 
@@ -58,52 +58,60 @@ export class SweepRunner {
     this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
   }
 
-  readonly start = async (own: RunRequest): Promise<ProcessRun> => {
+  /**
+   * Makes one run. The request overrides the shared settings.
+   * @throws INTERRUPTED at its deadline or at an interrupt
+   */
+  readonly start = async (request: RunRequest): Promise<ProcessRun> => {
     const { seed, signal, note, onOutput } = this.options
     if (signal?.aborted === true) throw INTERRUPTED
-    const { service, common } = this
-    const { inputSeed = 0, maxExperiments, conditions, deadline = Infinity } = own
+    const { service, commonOptions } = this
+    const { inputSeed = 0, maxExperiments, conditions, deadline = Infinity } = request
     const input =
-      own.input ?? (service.varied && variedBatches(service, `${seed}/${inputSeed}`, maxExperiments, conditions))
-    const began = Date.now()
+      request.input ?? (service.varied && variedBatches(service, `${seed}/${inputSeed}`, maxExperiments, conditions))
+    const startedAt = Date.now()
     const run = await untilDeadline(deadline, signal, limited =>
-      runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own, input, signal: limited }),
+      runProcesses(this.workload, { ...commonOptions, onOutput, onPhase: note, ...request, input, signal: limited }),
     )
     if (run.missingRelay !== undefined) this.relayWait = 'if-suspected'
-    this.firstRunMs ||= Date.now() - began
+    this.firstRunMs ||= Date.now() - startedAt
     this.connections.push(run.connections)
-    const isWhole = run.finished.length >= (own.ignoresSuspicions ? Math.max(1, maxExperiments) : 1)
-    if (own.conditions && isWhole && verdictOf(run).verdict === 'valid') this.passedConditions.push(own.conditions)
+    const ranAllExperiments = run.finished.length >= (request.ignoresSuspicions ? Math.max(1, maxExperiments) : 1)
+    if (request.conditions && ranAllExperiments && verdictOf(run).verdict === 'valid')
+      this.passedConditions.push(request.conditions)
     return run
   }
 
-  /** @throws TrialError('config') if the definition has no such variant */
+  /**
+   * Returns the runner for an input variant.
+   * @throws TrialError('config') if the definition has no such variant
+   */
   forVariant(name: string | undefined): SweepRunner {
-    const { workload, options, ofVariants, instances, network, connections, relayWait, speedsUpUntil } = this
+    const { workload, options, runnersByVariant, instances, network, connections, relayWait, speedsUpUntil } = this
     if (name === workload.variant) return this
-    const runner = ofVariants.get(name) ?? new SweepRunner(inVariant(workload, name), options)
-    ofVariants.set(name, runner)
+    const runner = runnersByVariant.get(name) ?? new SweepRunner(inVariant(workload, name), options)
+    runnersByVariant.set(name, runner)
     return Object.assign(runner, { instances, network, connections, relayWait, speedsUpUntil })
   }
 
-  /** The first reference run, which has got its records one at a time. */
+  /** What the first reference run has shown. That run got its records one at a time. */
   get baselineReference() {
     return this.references.baselineObservation
   }
 
   /** Makes a reference run with the variant. @returns how the service rejects that input, if it does */
   async whyVariantRejected(name: string): Promise<string | undefined> {
-    const { workload, service, references, common } = this.forVariant(name)
-    if (common.signal?.aborted === true) throw INTERRUPTED
-    const batches = variedBatches(service, common.seed, 1).map(batch => ({ ...batch, trailers: [] }))
-    const run = () => references.runWithAllInput({ ...common, baseline: this.baseline, batches })
-    const { plan } = processPlan(service, { ...common, experiments: batches.length, input: batches })
+    const { workload, service, references, commonOptions } = this.forVariant(name)
+    if (commonOptions.signal?.aborted === true) throw INTERRUPTED
+    const batches = variedBatches(service, commonOptions.seed, 1).map(batch => ({ ...batch, trailers: [] }))
+    const run = () => references.runWithAllInput({ ...commonOptions, baseline: this.baseline, batches })
+    const { plan } = processPlan(service, { ...commonOptions, experiments: batches.length, input: batches })
     return withMaskedErrors(plan, workload, async () =>
       masked(await service.varied!.whyDropped(service.schemas, this.baselineReference!, run)),
     )
   }
 
-  private get common() {
+  private get commonOptions() {
     const { seed, signal, note, isSurvey, only, metadata = only?.metadata } = this.options
     const { feeds, instances, baseline, network, references, relayWait, speedsUpUntil } = this
     const learned = { feeds, instances, baseline, network, references, relayWait }

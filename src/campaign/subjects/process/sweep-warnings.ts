@@ -1,4 +1,7 @@
-/** Collects what a finished sweep of real processes says about its network, its programs and its instances. */
+/**
+ * Collects the warnings of a finished sweep of real processes, for example about refused connections or a fallback to a
+ * single instance. It also returns the sweep's network report and the programs that no fault has hit.
+ */
 import { networkReport, networkWarnings } from '../../../service/runtime/process/network/network-report.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
 import { singleInstanceWarnings } from './instance-startup.ts'

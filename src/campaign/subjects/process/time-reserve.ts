@@ -15,13 +15,14 @@ const FIRST_CHECK_MS = 1_000
 
 export class TimeReserve {
   private readonly now: () => Millis
-  private phaseBegan: Millis = 0
+  private phaseStartedAt: Millis = 0
+  /** How long the latest start of the processes has taken. */
   startMs: Millis = 0
   /** The shortest check per experiment so far. The first check is slower, as it makes runs that later ones reuse. */
   private checkMs: Millis | undefined = undefined
   private readonly durations: Millis[] = []
   private isRunning = false
-  /** The experiments of the current run. */
+  /** The experiments of the current run, which are not checked yet. */
   unchecked: FinishedExperiment[] = []
   /** The time that the service needs for each record, which a reference run cannot undercut. */
   recordMs: Millis = 0
@@ -32,8 +33,8 @@ export class TimeReserve {
 
   enter(phase: RunPhase): void {
     this.isRunning = true
-    if (phase === 'baseline') this.startMs = this.now() - this.phaseBegan
-    this.phaseBegan = this.now()
+    if (phase === 'baseline') this.startMs = this.now() - this.phaseStartedAt
+    this.phaseStartedAt = this.now()
   }
 
   addExperiment(finished: FinishedExperiment): void {
@@ -42,17 +43,19 @@ export class TimeReserve {
   }
 
   endRun(): void {
-    const ms = Math.max(0, this.now() - this.phaseBegan - this.startMs)
+    const ms = Math.max(0, this.now() - this.phaseStartedAt - this.startMs)
     if (this.unchecked.length > 0) this.checkMs = Math.min(this.checkMs ?? Infinity, ms / this.unchecked.length)
     this.unchecked = []
     this.isRunning = false
   }
 
+  /** The time to reserve. */
   get ms(): Millis {
     const { startMs, durations, unchecked, isRunning, checkMs = FIRST_CHECK_MS } = this
     // A run that has started gets at least one experiment, because it must be checked anyway.
     if (durations.length === 0 || (isRunning && unchecked.length === 0)) return 0
     const experimentMs = durations.reduce((sum, ms) => sum + ms, 0) / durations.length
+    // The reference run needs a start of the processes. Between two runs, the next run needs another one.
     const starts = isRunning ? 1 : 2
     const workMs = this.recordMs * unchecked.flatMap(({ ids }) => ids).length
     return starts * startMs + experimentMs + Math.max(workMs, checkMs * (1 + unchecked.length))
@@ -60,8 +63,8 @@ export class TimeReserve {
 }
 
 /**
- * A sweep makes its first run however short its time is, unless the replay of an earlier failure has run until the
- * deadline. Such a sweep is given a single millisecond.
+ * Whether the replay of an earlier failure has used up all of `--time`, in which case the sweep is given a single
+ * millisecond. It then makes no run. Any other sweep makes its first run, however short its time is.
  */
 export const isUsedUpByReplays = ({ unreplayed = [] }: SweepOptions, name: string, deadline: number): boolean =>
   unreplayed.includes(name) && deadline - Date.now() <= 1

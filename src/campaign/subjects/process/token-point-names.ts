@@ -11,7 +11,10 @@ import type { Experiment } from '../../../plan/sweep/experiment.ts'
 /** Strips suffixes such as ` #2` (the occurrence) and ` for orders` (the feed) from the name of an injection point. */
 const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)?$/, '')
 
-/** Maps old names to current names. Old tokens name no program, and count the messages of all programs together. */
+/**
+ * Maps old names to current names. Old tokens name no program, and count the messages of all programs together. For
+ * example, the old `before OffsetCommit #2` may now be `before OffsetCommit in mailer`.
+ */
 function namesWithoutPrograms(points: readonly InjectionPoint[]): ReadonlyMap<string, string> {
   const counts = new Map<string, number>()
   const current = new Map<string, string>()
@@ -26,7 +29,7 @@ function namesWithoutPrograms(points: readonly InjectionPoint[]): ReadonlyMap<st
   return current
 }
 
-/** The experiments of a token, with the names that their injection points have in this baseline. */
+/** Returns the experiments of a token, with the names that their injection points have in this baseline. */
 export function withBaselineNames(
   stored: readonly Experiment[],
   points: readonly InjectionPoint[],
@@ -41,8 +44,9 @@ export function withBaselineNames(
 }
 
 /**
- * Masks the secrets in stored names as this release does.
- * @param known the injection points of the baseline
+ * Masks the secrets in stored names as this release does. It tries several spellings of each name, and takes the first
+ * one that the baseline has.
+ * @param known the names of the baseline's injection points
  */
 export function withCurrentNames(
   experiments: readonly Experiment[],
@@ -50,18 +54,20 @@ export function withCurrentNames(
   { masks, settings }: Pick<ProjectSecrets, 'masks' | 'settings'>,
   endpoints: readonly string[] = [],
 ): readonly Experiment[] {
-  const messages = new Set(known.map(messageOf))
-  // In the path of a call, an earlier release wrote the name of a secret variable in place of its value.
-  const named = settings
+  const knownMessages = new Set(known.map(messageOf))
+  // In the path of a call, an earlier release wrote the name of a secret variable instead of its value.
+  const secrets = settings
     .filter(({ name, isPrivate }) => isPrivate && isSecretName(name))
     .sort((a, b) => b.name.length - a.name.length)
   const current = (stored: string): string => {
     const message = messageOf(stored)
     const expanded = [String, encodeURIComponent].map(encode =>
-      named.reduce((rest, { name, value }) => rest.replaceAll(name, () => encode(value)), message),
+      secrets.reduce((rest, { name, value }) => rest.replaceAll(name, () => encode(value)), message),
     )
     const spellings = [message, ...[message, ...expanded].map(one => masks.hideInName(one))]
-    const found = [...spellings, ...spellings.map(one => withEndpoint(one, endpoints))].find(one => messages.has(one))
+    const found = [...spellings, ...spellings.map(one => withEndpoint(one, endpoints))].find(one =>
+      knownMessages.has(one),
+    )
     // An unknown path is hidden: it may be a secret that was replaced since, or that only the token's author has.
     return (found ?? masks.hideInName(message).replace(/ \/.+/, ' /…')) + stored.slice(message.length)
   }

@@ -27,7 +27,7 @@ export const MAX_REFUSAL_MS = 63_000
 export const TOPIC_DISCOVERY_MS = 330_000
 /** Default of `outageMs`. It outlasts the retries of most frameworks, but is too short to expire a client's session. */
 export const OUTAGE_MS = 10_000
-/** The longest refusal in a probe. It can be brief, because the sweep has already let the retries run out. */
+/** The longest refusal in a search for risks. It is brief, because the sweep has already let the retries run out. */
 export const PROBED_OUTAGE_MS = 2_000
 /** The wait for a heartbeat, which is longer than the usual `heartbeat.interval.ms`. */
 export const HEARTBEAT_MS = 3_500

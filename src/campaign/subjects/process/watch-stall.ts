@@ -11,6 +11,7 @@ import type { LiveCluster } from './live-cluster.ts'
 import type { RecordWaits } from './record-waits.ts'
 import { CERTAIN_STALL_MS, CRASH_LOOP, MAX_WAIT_MS, scaledTimeout, STALL_MS } from './wait-limits.ts'
 
+/** The longest wait for the cluster to become idle before the evidence is collected. */
 const SETTLE_CLUSTER_MS = 5_000
 
 export interface StallWatch {
@@ -32,7 +33,7 @@ export const isInCrashLoop = ({ cluster, definition }: RecordWaits): boolean =>
   cluster.isQuietFor(CRASH_LOOP.ms) &&
   cluster.activity.exitsSince(cluster.tracker.lastProgressAt) >= CRASH_LOOP.exits
 
-/** @returns undefined if the service recovers */
+/** Waits for the service to recover. @returns the stall, or undefined if the service recovers */
 export async function watchStall(waits: RecordWaits, watch: StallWatch): Promise<Stall | undefined> {
   const stall = await watchOnce(waits, watch)
   if (stall === undefined || waits.definition.allowed?.includes('no-progress') !== true) return stall
@@ -41,9 +42,13 @@ export async function watchStall(waits: RecordWaits, watch: StallWatch): Promise
   return watchOnce(waits, watch)
 }
 
+/**
+ * Waits for `recoveryMs` if it is set. Otherwise it waits for `STALL_MS`, and on to `CERTAIN_STALL_MS` if there is
+ * evidence of a stall or a sign that the service may still recover.
+ */
 async function watchOnce({ cluster, until }: RecordWaits, watch: StallWatch): Promise<Stall | undefined> {
   const { recoveryMs } = watch
-  const after = async (ms: Millis): Promise<Stall | undefined> => {
+  const stallAfter = async (ms: Millis): Promise<Stall | undefined> => {
     const isOver = (): boolean => watch.stuckRecord() === undefined || watch.isCertain() || cluster.isQuietFor(ms)
     // The wait needs a limit, because a service that cycles its records through a retry topic is never quiet.
     await until('the service to recover', isOver, scaledTimeout(ms + MAX_WAIT_MS))
@@ -55,14 +60,15 @@ async function watchOnce({ cluster, until }: RecordWaits, watch: StallWatch): Pr
     const { evidence, ...stall } = stallAt(id, cluster, recoveryMs)
     return isQuiet && evidence !== undefined ? { ...stall, evidence } : stall
   }
-  if (recoveryMs !== undefined) return after(recoveryMs)
-  const stall = await after(STALL_MS)
+  if (recoveryMs !== undefined) return stallAfter(recoveryMs)
+  const stall = await stallAfter(STALL_MS)
   if (stall === undefined) return undefined
   const since = cluster.tracker.lastProgressAt
   const mayRecover = cluster.activity.repeatsWarning(since, (since + cluster.now) / 2)
-  return stall.evidence === undefined && !mayRecover ? stall : after(CERTAIN_STALL_MS)
+  return stall.evidence === undefined && !mayRecover ? stall : stallAfter(CERTAIN_STALL_MS)
 }
 
+/** Collects the evidence. Errors and heartbeats count only if they also came in the second half of the stall. */
 function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefined): Stall {
   const { tracker, activity, instances, now, trial } = cluster
   const since = tracker.lastProgressAt
@@ -72,17 +78,19 @@ function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefine
   const groups = tracker.groupsAwaitedBy(id)
   const needsConsumer = groups.length > 0 || !tracker.isRequest(id)
   const hasStopped = isRunning && needsConsumer && !activity.hasConsumedSince(middle, groups)
-  const seen = error?.isExit === true ? 'exits' : hasStopped ? 'stopped-fetching' : error && 'repeats-error'
+  let symptom: Stall['evidence']
+  if (error?.isExit === true) symptom = 'exits'
+  else if (hasStopped) symptom = 'stopped-fetching'
+  else if (error !== undefined) symptom = 'repeats-error'
+  else if (recoveryMs !== undefined) symptom = 'recovery-time'
   // A broken cluster would cause the same symptoms, so they only count as evidence if the cluster has recovered.
-  const evidence = isIdle(trial) ? (seen ?? (recoveryMs === undefined ? undefined : 'recovery-time')) : undefined
-  const last = tracker.messagesOf(id).at(-1)?.point
-  return masked({
-    id,
-    ...EXPERIMENT_STATE.in(trial.outside).stored.get(id),
-    waitedMs: Math.round((now - since) / US_PER_MS),
-    ...(!needsConsumer && { isRequest: true as const }),
-    ...(evidence && { evidence }),
-    ...(error && { error: error.text, times: error.times }),
-    ...(last !== undefined && { lastPoint: last }),
-  })
+  const evidence = isIdle(trial) ? symptom : undefined
+  const lastPoint = tracker.messagesOf(id).at(-1)?.point
+  const partitionAndOffset = EXPERIMENT_STATE.in(trial.outside).stored.get(id)
+  let stall: Stall = { id, ...partitionAndOffset, waitedMs: Math.round((now - since) / US_PER_MS) }
+  if (!needsConsumer) stall = { ...stall, isRequest: true }
+  if (evidence !== undefined) stall = { ...stall, evidence }
+  if (error !== undefined) stall = { ...stall, error: error.text, times: error.times }
+  if (lastPoint !== undefined) stall = { ...stall, lastPoint }
+  return masked(stall)
 }

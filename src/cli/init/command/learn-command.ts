@@ -79,10 +79,10 @@ function isOtherKind(shape: Shape, other: Shape): boolean {
 
 function completed({ found }: CommandStart, learned: Learned): Learned {
   const { process: survey, topics } = learned.observed ?? {}
-  const { places = [], writes = [], instances } = survey ?? {}
-  // `places` also lists topics that the service reads back, which are results only if the draft says so.
+  const { sinks = [], writes = [], instances } = survey ?? {}
+  // `sinks` also lists topics that the service reads back, which are results only if the draft says so.
   const results = [
-    ...places.filter(place => parseSink(place).kind !== 'topic'),
+    ...sinks.filter(sink => parseSink(sink).kind !== 'topic'),
     ...writes.map(topic => sinkName('topic', topic)),
     ...Object.keys(learned.draft.sinks ?? {}),
   ]
@@ -90,7 +90,7 @@ function completed({ found }: CommandStart, learned: Learned): Learned {
   const draft: Draft = {
     ...tried,
     writes: [...new Set([...tried.writes, ...writes])],
-    fields: { ...tried.fields, ...(instances === 1 && places.length > 0 && { instances: '1' }) },
+    fields: { ...tried.fields, ...(instances === 1 && sinks.length > 0 && { instances: '1' }) },
   }
   const evidence = {
     project: found.project,
@@ -98,7 +98,7 @@ function completed({ found }: CommandStart, learned: Learned): Learned {
     results: learned.hasSideEffects ? results : [],
     reads: tried.writes.filter(topic => topics?.reads.has(topic) ?? true),
     observed: learned.observed,
-    known: [...places, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],
+    known: [...sinks, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],
   }
   return { ...learned, draft: withSinks(draft, evidence) }
 }

@@ -91,8 +91,8 @@ export class ChecksLearner implements Learner {
 
   /** Adapts the checks for a real process. There is no extra wait for late work, and a new try confirms each change. */
   private forProcess(draft: Draft, observed: Observed): Proposal | undefined {
-    const { anomaly, failedSink, idle, places } = observed.process!
-    if (places.every(isForFailures) && workingTopics(observed).length === 0) return undefined
+    const { anomaly, failedSink, idle, sinks } = observed.process!
+    if (sinks.every(isForFailures) && workingTopics(observed).length === 0) return undefined
     if (anomaly === 'handled-twice') {
       const counted = this.finished(draft, observed)
       const hasCounts = ({ feeds }: Draft): boolean => feeds.some(({ fields }) => 'times' in fields)

@@ -64,7 +64,7 @@ function withRecords(records: AddedRecords, count: number): Plan {
   const { given } = records
   const hot = records.partitionOf(given[0]!) ?? 0
   const all = given.map((send, nth) =>
-    nth < count && send.topic === given[0]!.topic ? records.placed(send, hot) : send,
+    nth < count && send.topic === given[0]!.topic ? records.withPartition(send, hot) : send,
   )
   for (let nth = all.length; nth < count + Math.min(LATE_RECORDS, given.length - 1); nth++)
     all.push(

@@ -22,7 +22,7 @@ export const brokenRecords: Condition = {
     const records = new AddedRecords(plan, service)
     const { given } = records
     const added = [...new Map(given.map(send => [send.topic, send])).values()].flatMap(model => {
-      const first = records.placed(records.withAnyKey({ ...model, partition: null }), 0)
+      const first = records.withPartition(records.withAnyKey({ ...model, partition: null }), 0)
       const partition = records.partitionOf(first)!
       const good = () => records.inPartition(first, partition)
       const kinds = kindsForValue(service.input.brokenKinds(model), value)

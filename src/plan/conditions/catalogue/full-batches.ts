@@ -43,7 +43,7 @@ function inBatches({ faults }: Plan, records: AddedRecords, size: number): reado
       const short = fullest.findLast(partition => counts[partition]! < size)
       if (short === undefined) break
       const next = left.shift() ?? records.inPartition(model, short)
-      const send = next.topic === model.topic ? records.placed(next, short) : next
+      const send = next.topic === model.topic ? records.withPartition(next, short) : next
       if (send.topic === model.topic) counts[records.partitionOf(send)!]!++
       round.push(send)
     }

@@ -21,7 +21,9 @@ export const idlePartitions: Condition = {
     const topic = plan.topics.find(({ name }) => name === sends[0]?.topic)
     if (topic === undefined) return plan
     const { name, partitions } = topic
-    const placed = sends.filter(send => send.topic === name).map(send => records.placed(send, send.id % partitions))
+    const placed = sends
+      .filter(send => send.topic === name)
+      .map(send => records.withPartition(send, send.id % partitions))
     const places = placed.map(send => records.partitionOf(send))
     const byPartition = Array.from({ length: partitions }, (_, index) =>
       placed.filter((_send, at) => places[at] === index),

@@ -14,7 +14,7 @@ export const offsetGaps: Condition = {
     const records = new AddedRecords(plan, service)
     return withChanged(
       plan,
-      records.given.map(send => records.placed(send, send.at % records.partitionsOf(send))),
+      records.given.map(send => records.withPartition(send, send.at % records.partitionsOf(send))),
     )
   },
 }

@@ -1,4 +1,7 @@
-/** Real processes under conditions: the runs that a sweep plans, the mistakes that they show, and failure or risk. */
+/**
+ * Tests real processes under conditions, such as a backlog: the input that a sweep generates, the bugs that each
+ * condition reveals, and whether a violation is a failure or only a risk.
+ */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -12,7 +15,7 @@ import type { Experiment } from '../../../../src/plan/sweep/experiment.ts'
 import { BASIC_FAULTS } from '../../../../src/plan/sweep/fault-catalogue.ts'
 import { REJECTED_LARGE } from '../../../../src/service/verdict/exceptions/large-records.ts'
 import { commandOf } from '../../../../src/service/workload/command-workload.ts'
-import { generateBatches, allInputOf } from '../../../../src/campaign/subjects/process/input-batches.ts'
+import { allInputOf, generateBatches } from '../../../../src/campaign/subjects/process/input-batches.ts'
 import { processSubject } from '../../../../src/campaign/subjects/process/campaign/run-command.ts'
 import { experimentToken, readExperimentToken } from '../../../../src/campaign/subjects/process/experiment-token.ts'
 import { chooseNetwork } from '../../../../src/service/runtime/process/network/choose-network.ts'
@@ -31,8 +34,8 @@ import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { NIGHTLY, variants } from '../../../long.ts'
 
 const BATCHER = fileURLToPath(new URL('../../../service/programs/real-batcher.cjs', import.meta.url))
-const OF_COMMAND = CATALOGUE.flatMap(({ name, runtimes }) => (runtimes.includes('command') ? name : []))
-const ALL_OFF = Object.fromEntries(OF_COMMAND.map(name => [name, false]))
+const COMMAND_CONDITIONS = CATALOGUE.flatMap(({ name, runtimes }) => (runtimes.includes('command') ? name : []))
+const ALL_OFF = Object.fromEntries(COMMAND_CONDITIONS.map(name => [name, false]))
 type Fields = Partial<ServiceOptions>
 
 afterAll(removeFolders)
@@ -48,8 +51,8 @@ const batcher = (mistake = '', fields: Fields = {}) =>
     env: { MAIL_URL: 'http://mail.example.com/send', MISTAKE: mistake, ...fields.env },
   })
 
-describe('the runs with conditions', () => {
-  it('keep their conditions and records in a token', () => {
+describe('the token of a run under conditions', () => {
+  it('keeps the conditions and records, in the oldest format that can hold them', () => {
     const conditions = { backlog: 5, fullBatches: 4, brokenRecords: 1, abortedRecords: 1, repeatedEvents: 1 }
     const input = generateBatches(commandOf(batcher())!, 'a', 1, conditions)
     const ids = allInputOf(input).map(({ id }) => id)
@@ -96,7 +99,7 @@ describe('the input under conditions', () => {
   })
 })
 
-it('counts only slow repetitions of a batch since the last commit', () => {
+it('repeated fetches count as a slow batch only if they are a timeout apart and follow the last commit', () => {
   let now = 0
   const tracker = new RecordTracker(() => now)
   for (const id of [1, 2]) tracker.add(id, 'orders')
@@ -108,6 +111,7 @@ it('counts only slow repetitions of a batch since the last commit', () => {
   expect(countSlowFetches(tracker, 2, 10_000)).toBe(1)
 })
 
+/** A bug of the test program, with the conditions that reveal it. */
 interface Mistake {
   readonly mistake: string
   readonly conditions: Conditions
@@ -189,17 +193,24 @@ describe.skipIf(process.platform === 'win32')('a real process', () => {
   }
   const outcomeOf = (run: ProcessRun) => failuresOf(run)[0]?.anomaly ?? (verdictOf(run).reason || run.result.verdict)
 
-  variants.each(MISTAKES)('that $mistake fails only under $conditions, and its twin passes', async one => {
-    const [wrong, twin] = [await runnerOf(one), await runnerOf({ ...one, mistake: '' })]
-    const plain = await wrong({})
-    const runs = [plain, await wrong(one.conditions, plain.baseline), await twin(one.conditions, plain.baseline)]
-    expect(runs.map(outcomeOf)).toEqual(['valid', one.anomaly ?? 'never-handled', 'valid'])
-    expect(runs.map(({ finished }) => finished[0]?.isInjected)).toEqual([true, true, true])
-    expect((await runTrial(runs[1]!.plan, batcher(one.mistake, one.fields))).digests).toEqual(runs[1]!.result.digests)
-  })
+  variants.each(MISTAKES)(
+    'with the bug $mistake fails only under $conditions, where the correct program passes',
+    async one => {
+      const [wrong, correct] = [await runnerOf(one), await runnerOf({ ...one, mistake: '' })]
+      const withoutConditions = await wrong({})
+      const runs = [
+        withoutConditions,
+        await wrong(one.conditions, withoutConditions.baseline),
+        await correct(one.conditions, withoutConditions.baseline),
+      ]
+      expect(runs.map(outcomeOf)).toEqual(['valid', one.anomaly ?? 'never-handled', 'valid'])
+      expect(runs.map(({ finished }) => finished[0]?.isInjected)).toEqual([true, true, true])
+      expect((await runTrial(runs[1]!.plan, batcher(one.mistake, one.fields))).digests).toEqual(runs[1]!.result.digests)
+    },
+  )
 })
 
-describe.skipIf(process.platform === 'win32')('a sweep', NIGHTLY, () => {
+describe.skipIf(process.platform === 'win32')('a sweep with conditions', NIGHTLY, () => {
   async function sweep(mistake: string, fields: Fields, options: Partial<SweepOptions>, limits: CampaignLimits = {}) {
     const output = { note() {}, warn() {}, progress() {}, attempt: (write: () => unknown) => (write(), true) }
     const reports = { out: emptyFolder(), writesReports: true, keepsTraces: false, configFile: undefined, words: [] }
@@ -209,7 +220,7 @@ describe.skipIf(process.platform === 'win32')('a sweep', NIGHTLY, () => {
     return summary
   }
 
-  it('fails within the bounds, with the smallest conditions that the failure needs', async () => {
+  it('fails for a loss within the stated bounds, and reports the smallest conditions that cause it', async () => {
     const fields = { conditions: { ...ALL_OFF, backlog: 100, latency: 10 } }
     const { verdict, reported, conditions } = await sweep('drops-overflow', fields, { faults: [] })
     expect(verdict).toBe('invalid')
@@ -221,17 +232,17 @@ describe.skipIf(process.platform === 'win32')('a sweep', NIGHTLY, () => {
   it.each([
     ['exits-at-large', 'unknown'],
     ['exits-at-new-field', 'valid'],
-  ])('of a service that %s within its `recordSize` is %s', async (mistake, verdict) => {
+  ])('of a service with the bug %s, within its stated `recordSize`, is %s', async (mistake, verdict) => {
     const fields = { conditions: { ...ALL_OFF, recordSize: 100_000 }, recoveryMs: 5_000 }
     expect((await sweep(mistake, fields, { faults: [] })).verdict).toBe(verdict)
   })
 
-  it('tries named conditions also without any fault', async () => {
+  it('tries the conditions that the user names even if no fault is chosen', async () => {
     const named = { faults: [], conditions: { brokenRecords: 1 }, shrinks: false }
     expect((await sweep('drops-batch', {}, named)).verdict).toBe('invalid')
   })
 
-  it('stays valid and complete beside a risk', async () => {
+  it('stays valid and complete when it finds a risk', async () => {
     // This shard gets the run with broken records, and hardly any experiment.
     const { conditions, ...summary } = await sweep('drops-batch', {}, {}, { shard: { index: 1, of: 1_000 } })
     expect(summary).toMatchObject({ verdict: 'valid', pass: { isComplete: true } })
@@ -240,7 +251,7 @@ describe.skipIf(process.platform === 'win32')('a sweep', NIGHTLY, () => {
     expect(conditions!.notTried).toHaveProperty('clockSkew')
   })
 
-  it('looks for no risk after --rounds has limited it', async () => {
+  it('does not look for risks if --rounds has left experiments out', async () => {
     const { verdict, conditions } = await sweep('drops-batch', {}, { rounds: 1 })
     expect({ verdict, ...conditions }).toMatchObject({ verdict: 'valid', runs: [], risks: [] })
     expect(conditions!.notTried).toHaveProperty('brokenRecords')

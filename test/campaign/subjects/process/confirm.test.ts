@@ -1,11 +1,16 @@
-/** How many runs the confirmation of a failure takes. Each run starts real processes, which may take a minute. */
+/**
+ * Tests how many runs the confirmation of a failure takes. That matters because each run starts real processes, which
+ * may take a minute.
+ */
 import { describe, expect, it, vi } from 'vitest'
 import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
 import { confirm } from '../../../../src/campaign/subjects/process/confirm.ts'
 import { failuresOf } from '../../../../src/campaign/subjects/process/sweep-results.ts'
 import type { ProcessRun } from '../../../../src/campaign/subjects/process/run-processes.ts'
 
-/** A run in which each experiment loses this many records. Its result lists only the first findings, as a real one. */
+/**
+ * Returns a run in which each experiment loses this many records. Like a real result, it lists only the first findings.
+ */
 function runLosing(losses: readonly number[]): ProcessRun {
   const finished = losses.map((_, at) => ({ experiment: [], ids: [0, 1, 2, 3, 4, 5].map(one => 10 * at + one) }))
   const lost = finished.flatMap(({ ids }, at) => ids.slice(0, losses[at]))
@@ -24,7 +29,7 @@ describe('the confirmation of a loss', () => {
     { losses: [5, 5, 5, 5, 5], sizes: [1, 1, 1, 1, 1], failed: 5 },
     // The second run has more findings than it lists, so it does not count.
     { losses: [1, 4, 4, 4, 4, 1, 0, 1, 1], sizes: [1, 4, 1, 1, 1, 1], failed: 4 },
-  ])('of $losses records takes runs with $sizes experiments', async ({ losses, sizes, failed }) => {
+  ])('takes runs of $sizes experiments if the experiments lose $losses records', async ({ losses, sizes, failed }) => {
     const found = runLosing(losses.slice(0, 1))
     const [left, started] = [[...losses], [] as number[]]
     const confirmed = await confirm(found, failuresOf(found)[0]!, {
@@ -39,16 +44,16 @@ describe('the confirmation of a loss', () => {
     expect(confirmed).toMatchObject({ failed, runs: 5 })
   })
 
-  it('tells the failure once, before its further repetitions', async () => {
+  it('announces the failure once, as soon as it has recurred', async () => {
     const found = runLosing([5])
     const events: string[] = []
     const confirmed = await confirm(found, failuresOf(found)[0]!, {
       isDefaultCheck: true,
       shrinks: false,
-      onConfirmed: async () => void events.push('told'),
+      onConfirmed: async () => void events.push('announced'),
       run: async () => runLosing([events.push('run') === 2 ? 5 : 0]),
     })
-    expect(events).toEqual(['run', 'run', 'told', 'run', 'run', 'run'])
+    expect(events).toEqual(['run', 'run', 'announced', 'run', 'run', 'run'])
     expect(confirmed).toMatchObject({ failed: 1, runs: 5 })
   })
 
@@ -59,7 +64,7 @@ describe('the confirmation of a loss', () => {
     [{ exceptions: {}, state: {} }, true],
     [{ exceptions: {}, state: { isPartial: true } }, false],
     [{ exceptions: {}, state: { isPartial: true }, shortfalls: [{}] }, true],
-  ])('with the comparison %j makes reference runs for its repetitions: %s', async (comparison, isNeeded) => {
+  ])('after the comparison %j needs reference runs for its repetitions: %s', async (comparison, isNeeded) => {
     const losing = (length: number) => Object.assign(runLosing(Array<number>(length).fill(1)), { comparison })
     const needs: boolean[] = []
     await confirm(losing(1), failuresOf(losing(1))[0]!, {
@@ -76,7 +81,7 @@ describe('the confirmation of a loss', () => {
   it.each([
     [{ deadline: 0 }, { failed: 0, runs: 0, cutShort: 'time' }],
     [{ confirmsUntil: 0 }, { failed: 0, runs: 0, cutShort: 'time' }],
-  ])('with %j ends as %j', async (limits, ending) => {
+  ])('starts no run if the limit %j has passed, and returns %j', async (limits, ending) => {
     const [found, run] = [runLosing([1]), vi.fn(async () => runLosing([1]))]
     const how = { isDefaultCheck: true, shrinks: false, ...limits, run }
     expect(await confirm(found, failuresOf(found)[0]!, how)).toMatchObject(ending)
@@ -87,23 +92,26 @@ describe('the confirmation of a loss', () => {
     ['ruled-out', 'none', false],
     ['not-seen', 'full', false],
     ['ruled-out', 'full', true],
-  ] as const)('after a relay was %s waits: %s', async (missingRelay, relayWait, isLeftOut) => {
-    const losing = runLosing([5])
-    const found = { ...losing, missingRelay, relayNotAwaited: isLeftOut ? losing.finished[0]!.ids : [] }
-    const waits = new Set<string | undefined>()
-    await confirm(found, failuresOf(found)[0]!, {
-      isDefaultCheck: true,
-      shrinks: false,
-      async run(_, shortcuts) {
-        waits.add(shortcuts.relayWait)
-        return found
-      },
-    })
-    expect([...waits]).toEqual([relayWait])
-  })
+  ] as const)(
+    'after a run in which an outbox relay was %s repeats it with the relay wait %s',
+    async (missingRelay, relayWait, isLeftOut) => {
+      const losing = runLosing([5])
+      const found = { ...losing, missingRelay, relayNotAwaited: isLeftOut ? losing.finished[0]!.ids : [] }
+      const waits = new Set<string | undefined>()
+      await confirm(found, failuresOf(found)[0]!, {
+        isDefaultCheck: true,
+        shrinks: false,
+        async run(_, shortcuts) {
+          waits.add(shortcuts.relayWait)
+          return found
+        },
+      })
+      expect([...waits]).toEqual([relayWait])
+    },
+  )
 })
 
-it('repeats an exceeded limit in runs of their own, because a run has one finding for all experiments', async () => {
+it('an exceeded limit is repeated in separate runs, because its one finding covers a whole run', async () => {
   const runExceeding = (experiments: number) => {
     const findings = [{ anomaly: 'limit-exceeded', status: 'bad', evidence: { id: 0 } }]
     return { ...runLosing(Array(experiments).fill(0)), result: { findings, results: [] } } as unknown as ProcessRun
@@ -121,7 +129,7 @@ it('repeats an exceeded limit in runs of their own, because a run has one findin
   expect([confirmed.failed, sizes]).toEqual([5, [1, 1, 1, 1, 1]])
 })
 
-it('confirms a broken promise of an API by another one, in runs of their own', async () => {
+it('a violated guarantee of an API counts as recurring if a repetition violates another guarantee', async () => {
   const runBreaking = (anomaly: string) => {
     const findings = [{ anomaly, status: 'bad', isBuiltIn: true, evidence: { id: 0, impossible: { id: 0 } } }]
     return { ...runLosing([0]), result: { findings, results: [] } } as unknown as ProcessRun

@@ -1,4 +1,7 @@
-/** Real processes under faults that outlast a retry, their stalls, and a duplicate beside a loss. */
+/**
+ * Tests real processes under faults that outlast a retry, such as a host that keeps failing. It also covers stalls,
+ * unusual input, and a sweep that finds both a duplicate and a loss.
+ */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -27,22 +30,22 @@ interface Outcome {
 afterAll(removeFolders)
 const trial = sharedProcess()
 
-async function run(env: object, more: object, ...flags: readonly string[]) {
+async function run(env: object, extraFields: object, ...flags: readonly string[]) {
   const folder = emptyFolder()
   const fields = {
     ...COMMON,
     command: [process.execPath, MAILER],
     env: { MAIL_URL: 'http://mail.example.com/send', ...env },
     outageMs: 2_000,
-    ...more,
+    ...extraFields,
   }
   writeFileSync(
     join(folder, 'trial.config.mjs'),
     `import { defineService } from ${JSON.stringify(ENTRY)}
     export default { workloads: [defineService(${JSON.stringify(fields)})] }`,
   )
-  const usual = ['--seed', 'a', '--jobs', '1', '--reporter', 'json', '--reporter', 'html=page.html']
-  const { code, stdout, stderr } = await trial(folder, 'run', '--config', 'trial.config.mjs', ...usual, ...flags)
+  const commonFlags = ['--seed', 'a', '--jobs', '1', '--reporter', 'json', '--reporter', 'html=page.html']
+  const { code, stdout, stderr } = await trial(folder, 'run', '--config', 'trial.config.mjs', ...commonFlags, ...flags)
   expect(stdout, stderr).not.toBe('')
   return { code, stderr, folder, ...(JSON.parse(stdout) as Outcome) }
 }
@@ -52,7 +55,7 @@ it.each([
   { entry: MAILER, ready: 'up' },
   { command: ['node'], outageMs: 0.5 },
   { command: ['node'], ready: '' },
-])('a definition with %j is refused', fields => {
+])('a definition with the invalid fields %j is rejected', fields => {
   expect(() => defineService({ ...COMMON, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))
 })
 
@@ -75,7 +78,7 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
     const flags = ['--faults', 'kill,refuse', '--max-failures', '1']
     const { code, stderr, failures, folder, passes } = await run(env, {}, ...flags)
     expect(code).toBe(1)
-    // The duplicate is announced at once all the same.
+    // The duplicate is still announced as soon as it is seen.
     expect(stderr.match(/(?<=^UNCONFIRMED )\S+/gm)).toEqual(['handled-twice', 'never-handled'])
     const tokens = stderr.match(/(?<= replay )r\d-\S+/g)!
     expect(tokens.map(token => readExperimentToken(token).anomaly)).toEqual(['handled-twice', 'never-handled'])
@@ -91,7 +94,7 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
     for (const { report } of failures) expect(table).toContain(`href="${report}"`)
   })
 
-  it('fails with no-progress after `recoveryMs`, and its token keeps ZooKeeper mode', async () => {
+  it('fails if it hangs for `recoveryMs`, and its token keeps ZooKeeper mode', async () => {
     const flags = ['--scenario', REFUSAL, '--metadata', 'zookeeper', '--report', 'never']
     const { code, failures } = await run({ ON_ERROR: 'hangs' }, { recoveryMs: 3_000 }, ...flags)
     expect(code).toBe(1)
@@ -99,7 +102,7 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
     expect(readExperimentToken(failures[0]!.token)).toMatchObject({ metadata: 'zookeeper', anomaly: 'no-progress' })
   })
 
-  it('gets no verdict without that time, since it may be backing off, but a token and a report', NIGHTLY, async () => {
+  it('is unknown if it hangs without `recoveryMs`, but gets a token and a report', NIGHTLY, async () => {
     const { code, passes, folder } = await run({ ON_ERROR: 'hangs' }, {}, '--faults', 'refuse', '--rounds', '1')
     const { round, token, report } = passes[0].stall!
     expect({ code, round }).toEqual({ code: 2, round: REFUSAL })
@@ -108,23 +111,27 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
   })
 })
 
-describe.skipIf(process.platform === 'win32')('a real process with harder input', NIGHTLY, () => {
-  it('passes if it handles all of it', async () => {
-    const more = { brokenRecords: true, backlog: 60, lateTopics: ['orders'] }
-    const { code, stderr, passes } = await run({}, more, '--faults', 'none')
-    expect(code, stderr).toBe(0)
-    expect(passes[0].tried).toMatchObject(Object.keys(more).map(round => ({ round, verdict: 'valid' })))
-  })
+describe.skipIf(process.platform === 'win32')(
+  'a real process with broken records, a backlog or late topics',
+  NIGHTLY,
+  () => {
+    it('passes if it handles all of it', async () => {
+      const extraFields = { brokenRecords: true, backlog: 60, lateTopics: ['orders'] }
+      const { code, stderr, passes } = await run({}, extraFields, '--faults', 'none')
+      expect(code, stderr).toBe(0)
+      expect(passes[0].tried).toMatchObject(Object.keys(extraFields).map(round => ({ round, verdict: 'valid' })))
+    })
 
-  it.each([
-    ['brokenRecords', { PARSES: '1' }, { brokenRecords: ['not-json'] }],
-    ['lateTopics', { PATTERN: '1' }, { lateTopics: [{ name: 'orders-2', like: 'orders' }] }],
-  ])('fails if it cannot handle %s', async (round, env, more) => {
-    const { code, stderr, passes } = await run(env, { ...more, recoveryMs: 3_000 }, '--faults', 'none')
-    expect(code, stderr).toBe(1)
-    expect(passes[0].tried).toMatchObject([{ round, verdict: 'invalid', anomaly: 'no-progress' }])
-  })
-})
+    it.each([
+      ['brokenRecords', { PARSES: '1' }, { brokenRecords: ['not-json'] }],
+      ['lateTopics', { PATTERN: '1' }, { lateTopics: [{ name: 'orders-2', like: 'orders' }] }],
+    ])('fails if it cannot handle %s', async (name, env, extraFields) => {
+      const { code, stderr, passes } = await run(env, { ...extraFields, recoveryMs: 3_000 }, '--faults', 'none')
+      expect(code, stderr).toBe(1)
+      expect(passes[0].tried).toMatchObject([{ round: name, verdict: 'invalid', anomaly: 'no-progress' }])
+    })
+  },
+)
 
 describe.skipIf(process.platform === 'win32')('a sweep in two threads', NIGHTLY, () => {
   it('tries each experiment once', async () => {
@@ -140,7 +147,7 @@ describe.skipIf(process.platform === 'win32')('a real process whose host has a l
   it.each([
     ['trusts-status', 'invalid'],
     ['correct', 'valid'],
-  ])('in the mode %s is %s', async (MODE, verdict) => {
+  ])('with the behaviour %s gets the verdict %s', async (MODE, verdict) => {
     const fields = {
       command: [process.execPath, join(MAILER, '../chat-poster.cjs')],
       env: { MODE, CHAT_URL: 'http://chat.example.com/post', BROKERS: '{kafka}' },

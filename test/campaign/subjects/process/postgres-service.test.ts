@@ -1,4 +1,7 @@
-/** Real processes with PostgreSQL: a wrong total, a user's check, an outbox, dead letters, and an end when idle. */
+/**
+ * Tests real processes that write to PostgreSQL: a wrong total, a user's check, an outbox, dead letters, and a process
+ * that exits when it is idle.
+ */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -21,7 +24,7 @@ const CONFIG = ['--config', 'trial.config.mjs']
 
 afterAll(removeFolders)
 
-function project(variant: string, more: string): string {
+function project(variant: string, extraFields: string): string {
   const folder = emptyFolder()
   const fields = {
     name: 'biller',
@@ -34,44 +37,48 @@ function project(variant: string, more: string): string {
   writeFileSync(
     join(folder, 'trial.config.mjs'),
     `import { defineService } from ${JSON.stringify(ENTRY)}
-    const fields = { ...${JSON.stringify(fields)}, postgres: { migrations: './schema.sql' }, ${more} }
+    const fields = { ...${JSON.stringify(fields)}, postgres: { migrations: './schema.sql' }, ${extraFields} }
     export default { workloads: [defineService(fields)] }`,
   )
   return folder
 }
 
-async function run(variant: string, more: string, ...flags: readonly string[]) {
-  const usual = [...CONFIG, '--seed', 'a', '--reporter', 'json']
-  const { code, stdout, stderr } = await trial(project(variant, more), 'run', ...usual, ...flags)
+async function run(variant: string, extraFields: string, ...flags: readonly string[]) {
+  const commonFlags = [...CONFIG, '--seed', 'a', '--reporter', 'json']
+  const { code, stdout, stderr } = await trial(project(variant, extraFields), 'run', ...commonFlags, ...flags)
   expect(stdout, stderr).not.toBe('')
   return { code, stderr, ...(JSON.parse(stdout) as { passes: readonly Sweep[]; failures: readonly object[] }) }
 }
 
 describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', LONG, () => {
-  it('gets no verdict if it only writes dead letters', NIGHTLY, async () => {
+  it('gets the verdict unknown if it writes only dead letters', NIGHTLY, async () => {
     const { code, stderr } = await run('logs-errors', `sinks: { 'table bills': { role: 'dead-letter' } }`)
     expect(code, stderr).toBe(2)
     expect(stderr).toContain('table bills')
   })
 
-  it('fails for a total without ids, and its recording fails without any process', { timeout: 600_000 }, async () => {
-    const experiments = [[{ fault: 'cut', point: 'after postgres UPDATE totals (no id)' } as const]]
-    const token = experimentToken({ workload: 'biller', anomaly: 'wrong-state', instances: 1, experiments })
-    const folder = project('adds-again', 'sinks: {}')
-    const live = await trial(folder, 'replay', token, ...CONFIG, '--out', 'runs')
-    const [stored = ''] = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(path =>
-      path.endsWith('verdict.json'),
-    )
-    expect(live.code, live.stderr).toBe(1)
-    expect(JSON.parse(readFileSync(join(folder, stored), 'utf8'))).toMatchObject({
-      finding: { anomaly: 'wrong-state', evidence: { place: 'table totals', drift: 'surplus' } },
-    })
-    const withoutProcess = project('', `sinks: {}, command: ['false']`)
-    const replayed = await trial(withoutProcess, 'replay', join(folder, dirname(stored)), ...CONFIG, '--no-report')
-    expect(replayed.code, replayed.stderr).toBe(1)
-  })
+  it(
+    'fails if it adds to a total twice, and its recording replays without the program',
+    { timeout: 600_000 },
+    async () => {
+      const experiments = [[{ fault: 'cut', point: 'after postgres UPDATE totals (no id)' } as const]]
+      const token = experimentToken({ workload: 'biller', anomaly: 'wrong-state', instances: 1, experiments })
+      const folder = project('adds-again', 'sinks: {}')
+      const live = await trial(folder, 'replay', token, ...CONFIG, '--out', 'runs')
+      const [stored = ''] = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(path =>
+        path.endsWith('verdict.json'),
+      )
+      expect(live.code, live.stderr).toBe(1)
+      expect(JSON.parse(readFileSync(join(folder, stored), 'utf8'))).toMatchObject({
+        finding: { anomaly: 'wrong-state', evidence: { place: 'table totals', drift: 'surplus' } },
+      })
+      const withoutProcess = project('', `sinks: {}, command: ['false']`)
+      const replayed = await trial(withoutProcess, 'replay', join(folder, dirname(stored)), ...CONFIG, '--no-report')
+      expect(replayed.code, replayed.stderr).toBe(1)
+    },
+  )
 
-  it('fails for a dead letter beyond its `limits`', { timeout: 600_000 }, async () => {
+  it('fails if it writes more dead letters than its `limits` allow', { timeout: 600_000 }, async () => {
     const experiments = [[{ fault: 'cut', point: 'before postgres INSERT bills' } as const]]
     const token = experimentToken({ workload: 'biller', anomaly: 'limit-exceeded', instances: 1, experiments })
     const sinks = `writes: [{ name: 'failed' }], sinks: { 'topic failed': { role: 'dead-letter' } }`
@@ -81,13 +88,13 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
     expect(stdout + stderr).toContain('limits.deadLetters')
   })
 
-  it("passes a user's check, although it ends whenever it is idle", NIGHTLY, async () => {
+  it("passes a user's check, although it exits whenever it is idle", NIGHTLY, async () => {
     const { code, stderr, passes } = await run('ends-when-idle', `instances: 2, ${CHECK}`, '--rounds', '1')
     expect(code, stderr).toBe(0)
     expect(passes[0]!.tried).toMatchObject([{ isInjected: true }])
   })
 
-  it('gets a fault in the relay of its outbox', NIGHTLY, async () => {
+  it('passes when it is killed in the relay of its outbox', NIGHTLY, async () => {
     const { code, stderr, passes } = await run('outbox', `allowed: ['handled-twice']`, '--rounds', '1')
     expect(code, stderr).toBe(0)
     expect(passes[0]!.tried).toMatchObject([{ round: 'kill before postgres UPDATE outbox', isInjected: true }])

@@ -1,4 +1,4 @@
-/** The evidence by which a stall is told from a service that backs off. */
+/** Tests the evidence that distinguishes a stalled service from one that is backing off. */
 import { expect, it } from 'vitest'
 import { ProcessActivity } from '../../../../src/campaign/subjects/process/process-activity.ts'
 
@@ -8,7 +8,7 @@ function activityAt() {
   return { activity, at: (time: number): ProcessActivity => ((now = time), activity) }
 }
 
-it('takes a member that sends heartbeats for one that consumes, whatever else its process fetches', () => {
+it('a group member is active only if it sends heartbeats, whatever else its process fetches', () => {
   const { activity, at } = activityAt()
   at(1).noteHeartbeat('sink')
   at(9).noteHeartbeat('workers')
@@ -21,7 +21,7 @@ it('takes a member that sends heartbeats for one that consumes, whatever else it
   expect(activity.hasConsumedSince(10, [])).toBe(false)
 })
 
-it('counts an error whose times and ids differ as one, and only while it keeps coming', () => {
+it('errors that differ only in times and ids count as one repeated error while they keep coming', () => {
   const { activity, at } = activityAt()
   activity.beginExperiment()
   for (const time of [1, 2, 3, 4]) at(time).noteLogLine(`10:00:0${time} ERROR epoch ${time}a is fenced`)
@@ -29,7 +29,7 @@ it('counts an error whose times and ids differ as one, and only while it keeps c
   expect([activity.repeatedError(3, 4), activity.repeatedError(2, 5)]).toEqual([undefined, undefined])
 })
 
-it('ignores errors that also come without faults, and lines that name none', () => {
+it('errors of the baseline and lines without an error are no evidence of a stall', () => {
   const { activity, at } = activityAt()
   activity.noteLogLine('ERROR no metrics')
   activity.beginExperiment()
@@ -38,7 +38,7 @@ it('ignores errors that also come without faults, and lines that name none', () 
   expect(activity.repeatedError(0, 0)).toBeUndefined()
 })
 
-it('ignores a line that an earlier experiment has had, but not an exit', () => {
+it('a log line from an earlier experiment is no evidence of a stall, but a repeated exit is', () => {
   const { activity, at } = activityAt()
   for (const time of [1, 2, 3]) {
     activity.beginExperiment()
@@ -49,7 +49,7 @@ it('ignores a line that an earlier experiment has had, but not an exit', () => {
   expect(activity.repeatedError(0, 0)).toMatchObject({ isExit: true, times: 3 })
 })
 
-it('takes a repeated line that is no error as a reason to wait, and not as evidence', () => {
+it('a repeated warning extends the wait for a recovery, but is no evidence of a stall', () => {
   const { activity, at } = activityAt()
   activity.noteLogLine('export failed')
   activity.beginExperiment()

@@ -1,9 +1,9 @@
-/** A request whose record the service consumes itself is acknowledged twice: by the response, and by a commit. */
+/** Tests when the tracker considers the work on an input record or request to be finished. */
 import { expect, it } from 'vitest'
 import { ExpectedWrites } from '../../../../src/campaign/subjects/process/expected-writes.ts'
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
 
-it('takes neither the response for the commit of a record, nor for the end of the work', () => {
+it('a request whose record the service consumes itself is finished only when that record is committed', () => {
   let now = 1
   const tracker = new RecordTracker(
     () => now,
@@ -30,7 +30,7 @@ it.each([
   [true, 0, true],
   [false, 2, true],
 ])(
-  'waits for no write that a cache (%s) has combined with one at time %i',
+  'if a cache combines writes (%s) and another record is written at time %i, a write is missing: %s',
   (combinesWrites, writtenAt, hasMissingWrite) => {
     let now = writtenAt
     const tracker = new RecordTracker(() => now)

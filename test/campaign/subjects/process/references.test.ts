@@ -1,4 +1,7 @@
-/** Tests what saves the time of reference runs with real processes, and where each saving ends. */
+/**
+ * Tests how reference runs (the input of a trial without faults) of real processes are reused or shortened, and how
+ * much time is reserved for them.
+ */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { defineService } from '../../../../src/index.ts'
@@ -30,7 +33,7 @@ const inputOf = (ids: readonly number[], endsAt = 0): ReferenceInput => ({
   endsAt,
 })
 
-describe('a kept reference run', () => {
+describe('a cached reference run', () => {
   const run = { observation: { endedAt: 12 } } as ReferenceRun
   const withKeys = (keys: string) =>
     [{ records: [...keys].map((key, at) => ({ id: at + 1, key })), trailers: [] }] as unknown as Batch[]
@@ -44,14 +47,14 @@ describe('a kept reference run', () => {
     ['records that come at once', false, 'abc', { ...inputOf([1, 2], 10), stepUs: undefined }, false],
     ['a shorter idle time', false, 'xyz', inputOf([], 5), true],
     ['a longer idle time', false, 'abc', inputOf([], 13), false],
-  ])('is reused only if it fits %s', (_, hasSeeds, keys, wanted, isReused) => {
+  ])('is reused for a request with %s: %s', (_, hasSeeds, keys, wanted, isReused) => {
     const cache = new ReferenceCache(hasSeeds)
     for (const ids of [[1, 2], []]) cache.add(withKeys('abc'), inputOf(ids, 10), run)
     expect(cache.get(withKeys(keys), wanted) === run).toBe(isReused)
   })
 })
 
-it('reserves time for the next experiment, and for the check of all experiments of its run', () => {
+it('the time reserve covers the next experiment, and the check of all experiments of its run', () => {
   let now = 0
   const reserve = new TimeReserve(() => now)
   const start = (): void => {

@@ -1,4 +1,7 @@
-/** How long a run waits for the send of a record that is stored and committed, on a clock that the test moves. */
+/**
+ * Tests how long a run waits for an outbox relay to send a record that is stored and committed. The tests move the
+ * clock themselves.
+ */
 import { expect, it } from 'vitest'
 import { msToUs } from '../../../../src/base/time.ts'
 import { resolveService } from '../../../../src/service/definition/resolve-service.ts'
@@ -42,7 +45,7 @@ function afterKill({ relayAt = Infinity, pollsOwnWrites = false, commitsFirst = 
   return Object.defineProperty(waits, 'isReady', { get: () => cluster.now >= 20 * SECOND })
 }
 
-it('waits for a relay that the baseline has not shown, for a minute from the restart', async () => {
+it('a run waits a minute from the restart for a relay that the baseline has not shown', async () => {
   const waits = afterKill({ relayAt: 80 })
   await waits.forWrites([2])
   expect([waits.expected.hasMissingWrite(2), waits.missingRelay]).toEqual([false, undefined])
@@ -52,24 +55,30 @@ it.each([
   [{}, 'ruled-out'],
   [{ commitsFirst: true }, 'not-seen'],
   [{ pollsOwnWrites: true }, undefined],
-])('with %j waits once in vain, and concludes: %s', async (service, missingRelay) => {
-  const waits = afterKill(service)
-  await waits.forWrites([2])
-  await waits.forWrites([2])
-  expect([Math.round(waits.cluster.now / SECOND), waits.missingRelay]).toEqual([86, missingRelay])
-})
+])(
+  'a run with the service %j waits only once for a missing relay, which it then considers %s',
+  async (service, missingRelay) => {
+    const waits = afterKill(service)
+    await waits.forWrites([2])
+    await waits.forWrites([2])
+    expect([Math.round(waits.cluster.now / SECOND), waits.missingRelay]).toEqual([86, missingRelay])
+  },
+)
 
 it.each([
   [false, 21],
   [true, 85],
-])('in a repetition with polling: %s, waits until second %i', async (pollsOwnWrites, seconds) => {
-  const waits = afterKill({ pollsOwnWrites })
-  waits.relayWait = 'none'
-  await waits.forWrites([2])
-  expect(Math.round(waits.cluster.now / SECOND)).toBe(seconds)
-})
+])(
+  'a repetition waits for a relay only if the service polls (%s), and so ends at second %i',
+  async (pollsOwnWrites, seconds) => {
+    const waits = afterKill({ pollsOwnWrites })
+    waits.relayWait = 'none'
+    await waits.forWrites([2])
+    expect(Math.round(waits.cluster.now / SECOND)).toBe(seconds)
+  },
+)
 
-it('notes a record whose wait was left out because of an earlier one', async () => {
+it('a run that skips the wait for a relay remembers the record that it has not waited for', async () => {
   const waits = afterKill({ relayAt: 80 })
   waits.relayWait = 'if-suspected'
   await waits.forWrites([2])

@@ -1,4 +1,7 @@
-/** Shards of a sweep of real processes, whose baselines may differ, and what their merged files lack. */
+/**
+ * Tests the shards of a sweep of real processes, whose baselines may differ, and whether `trial merge` notices what
+ * they have left out.
+ */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
@@ -25,15 +28,15 @@ const POINTS = [...write('a'), ...write('b')]
 
 afterAll(removeFolders)
 
-function shardOf(index: number, points: readonly InjectionPoint[], most = Infinity, of = 2): Sweep {
+function shardOf(index: number, points: readonly InjectionPoint[], maxExperiments = Infinity, of = 2): Sweep {
   const scheduler = new Scheduler<Experiment>({ name: 'a', capabilities: [], async run() {} }, { shard: { index, of } })
   const sweep = new PlannedSweep(scheduler, points, planSweep(points, { faults: EXPERIMENT_FAULTS, seed: 'a' }))
-  while (scheduler.waiting.length > 0 && sweep.tried.length < most)
+  while (scheduler.waiting.length > 0 && sweep.tried.length < maxExperiments)
     sweep.tried.push({ experiment: sweep.take()!, isInjected: true, verdict: 'valid', seconds: 1 })
   return sweep.coverage()
 }
 
-/** Each shard ends by its time limit, which excuses missing trials. */
+/** Returns what a merge of these shards reports as missing. Each shard has ended at its time limit. */
 function missingIn(shards: readonly Sweep[], changes: object = {}): readonly string[] {
   const path = join(emptyFolder(), 'shards.jsonl')
   const lines = shards.flatMap((pass, at) => {
@@ -58,11 +61,11 @@ it('two shards together try each experiment once', () => {
 
 it.each([
   ['has its points in another order', true, [...write('b'), ...write('a')], Infinity],
-  ['has a further point that may not come again', true, [...write('c', true), ...POINTS], Infinity],
+  ['has an extra, optional point', true, [...write('c', true), ...POINTS], Infinity],
   ['lacks a point', false, write('a'), Infinity],
   ['runs out of time', false, POINTS, 2],
-])('if one shard %s, the merge covers the sweep: %s', (_, isCovered, points, most) => {
-  const shards = [shardOf(0, POINTS), shardOf(1, points, most)]
+])('if one shard %s, the merge covers the sweep: %s', (_, isCovered, points, maxExperiments) => {
+  const shards = [shardOf(0, POINTS), shardOf(1, points, maxExperiments)]
   expect(joinShards(shards).isComplete).toBe(isCovered)
   expect(missingIn(shards)).toHaveLength(isCovered ? 0 : 1)
 })
@@ -75,7 +78,7 @@ it.each([
   expect(missingIn([shardOf(0, POINTS), shardOf(1, POINTS)], changes)).toHaveLength(1)
 })
 
-it('a shard that gets only points that need not come again has a verdict without them', () => {
+it('a shard that has only optional points is valid even if no fault fires', () => {
   const points = [...write('c', true), ...POINTS]
   const options = { faults: ['kill'], seed: 'a', switches: {} } as const
   const shard = { index: 0, of: 1_000 }

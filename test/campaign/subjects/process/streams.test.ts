@@ -38,20 +38,23 @@ it.each([
   ['OffsetCommit', [OUTPUT, 'OffsetCommit']],
   ['OffsetCommit', [WRITE, READ, 'OffsetCommit', OUTPUT, 'OffsetCommit']],
   ['EndTxn #2', [WRITE, ...TRANSACTION, READ, OUTPUT, ...TRANSACTION]],
-])('kills before %s, then at the output, and comes to internal topics last: %j', (commit, requests) => {
-  const sweep = (hasStreams: boolean) =>
-    planSweep(baselineOf(requests, hasStreams).points, { faults: EXPERIMENT_FAULTS, seed: 'a' }).singles.map(
-      experimentText,
-    )
-  const texts = sweep(true)
-  expect(texts.slice(0, 2)).toEqual([`kill before ${commit}`, `kill before ${OUTPUT}`])
-  expect(texts.slice(2, 6).map(text => text.split(' ')[0])).toEqual(['cut', 'pause', 'deploy', 'crash'])
-  const areInternal = texts.map(text => text.includes('repartition'))
-  expect(areInternal).toEqual(areInternal.toSorted((a, b) => Number(a) - Number(b)))
-  expect(texts.toSorted()).toEqual(sweep(false).toSorted())
-})
+])(
+  'a sweep of Kafka Streams kills before %s first, then at the output, and at internal topics last: %j',
+  (commit, requests) => {
+    const sweep = (hasStreams: boolean) =>
+      planSweep(baselineOf(requests, hasStreams).points, { faults: EXPERIMENT_FAULTS, seed: 'a' }).singles.map(
+        experimentText,
+      )
+    const texts = sweep(true)
+    expect(texts.slice(0, 2)).toEqual([`kill before ${commit}`, `kill before ${OUTPUT}`])
+    expect(texts.slice(2, 6).map(text => text.split(' ')[0])).toEqual(['cut', 'pause', 'deploy', 'crash'])
+    const areInternal = texts.map(text => text.includes('repartition'))
+    expect(areInternal).toEqual(areInternal.toSorted((a, b) => Number(a) - Number(b)))
+    expect(texts.toSorted()).toEqual(sweep(false).toSorted())
+  },
+)
 
-it('tells the commit interval of Kafka Streams from the slow work of another service', () => {
+it('a late write counts towards the commit interval only for Kafka Streams', () => {
   expect(baselineOf([OUTPUT, 'OffsetCommit'])).toMatchObject({ commitMs: 30_000, writeDelayMs: 30_000 })
   expect(baselineOf([OUTPUT, 'OffsetCommit'], false)).toMatchObject({ commitMs: 0, writeDelayMs: 10_000 })
 })

@@ -1,4 +1,7 @@
-/** What becomes of a violation of real processes, depending on its repetitions and on the time that is left. */
+/**
+ * Tests whether a violation of real processes becomes a failure or an unknown verdict, depending on its repetitions and
+ * on the time that is left.
+ */
 import { expect, it, vi } from 'vitest'
 import { TrialError } from '../../../../src/base/trial-error.ts'
 import { defineService } from '../../../../src/service/workload/define-service.ts'
@@ -32,7 +35,7 @@ const REBUILDING = new TrialError('config', 'the program does not exist')
 
 function sweep(isLate: boolean, confirmMs = Infinity) {
   const events: string[] = []
-  const onUnconfirmed = async () => events.push('described') && 'report.html'
+  const onUnconfirmed = async () => events.push('reported') && 'report.html'
   const scheduler = new Scheduler({ name: 'a', capabilities: [], async run() {} }, { timeMs: isLate ? -1 : 0 })
   return { events, scheduler, failures: new SweepFailures(workload, { onUnconfirmed, confirmMs } as never) }
 }
@@ -48,58 +51,65 @@ it.each<[string, object, object, 'at the deadline' | 'after half the time' | 'in
   ['a stale copy', { anomaly: 'not-converged' }, {}, 'in time'],
   ['a loss of a stalled run', LOSS, STALLED, 'in time', 'not-reproduced'],
   ['a loss of a stalled run', LOSS, STALLED, 'at the deadline', 'ended-early'],
-  ['a loss beside a send that was not awaited', LOSS, { relayNotAwaited: [1_000_002] }, 'at the deadline'],
+  ['a loss in a run that has not awaited another send', LOSS, { relayNotAwaited: [1_000_002] }, 'at the deadline'],
   ['a wrong total', WRONG_TOTAL, {}, 'in time'],
-  ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'after half the time', 'not-reproduced'],
-  ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'at the deadline', 'ended-early'],
+  ['a total across time windows', WRONG_TOTAL, { crossesWindow: true }, 'after half the time', 'not-reproduced'],
+  ['a total across time windows', WRONG_TOTAL, { crossesWindow: true }, 'at the deadline', 'ended-early'],
   ['a partly compared total', WRONG_TOTAL, { comparison: { state: { isPartial: true } } }, 'in time', 'not-reproduced'],
-  ['a generated record', LOSS, { input: GENERATED }, 'in time'],
-  ['a generated record', LOSS, { input: GENERATED }, 'at the deadline', 'ended-early'],
-])('describes %s that does not recur, and then decides (%#)', async (_, finding, fields, when, unknown) => {
-  const { events, scheduler, failures } = sweep(when === 'at the deadline', when === 'in time' ? Infinity : 0)
-  const run = { ...runWith(finding), ...fields }
-  const isRepeated = when === 'in time' || unknown === 'not-reproduced'
-  const start = async () => {
-    events.push('run')
-    return runWith(undefined)
-  }
-  await failures.confirm({ run, finding: failuresOf(run)[0]!, firstTried: 0 }, [], start, scheduler)
-  expect(events.slice(0, 2)).toEqual(isRepeated ? ['described', 'run'] : ['described'])
-  expect(scheduler.unknownReason?.reasonCode).toBe(unknown)
-  expect(failures.confirmed).toMatchObject(unknown ? [] : [{ failed: 0, firstReport: 'report.html' }])
-})
+  ['a loss of a generated record', LOSS, { input: GENERATED }, 'in time'],
+  ['a loss of a generated record', LOSS, { input: GENERATED }, 'at the deadline', 'ended-early'],
+])(
+  '%s that does not recur is reported at once, and fails unless another run must decide (%#)',
+  async (_, finding, fields, when, unknown) => {
+    const { events, scheduler, failures } = sweep(when === 'at the deadline', when === 'in time' ? Infinity : 0)
+    const run = { ...runWith(finding), ...fields }
+    const isRepeated = when === 'in time' || unknown === 'not-reproduced'
+    const start = async () => {
+      events.push('run')
+      return runWith(undefined)
+    }
+    await failures.confirm({ run, finding: failuresOf(run)[0]!, firstTriedIndex: 0 }, [], start, scheduler)
+    expect(events.slice(0, 2)).toEqual(isRepeated ? ['reported', 'run'] : ['reported'])
+    expect(scheduler.unknownReason?.reasonCode).toBe(unknown)
+    expect(failures.confirmed).toMatchObject(unknown ? [] : [{ failed: 0, firstReport: 'report.html' }])
+  },
+)
 
 it.each<[string, object, object, string, string?]>([
-  ['a send that was not awaited', LOSS, NOT_AWAITED, 'fails described stops'],
+  ['a send that was not awaited', LOSS, NOT_AWAITED, 'fails reported stops'],
   ['a send that a relay makes', LOSS, NOT_AWAITED, 'passes passes stops', 'not-reproduced'],
-  ['a send that an own check misses', { anomaly: 'unbilled' }, NOT_AWAITED, 'stops', 'ended-early'],
-  ['a loss in a program that is being rebuilt', LOSS, {}, 'described throws'],
-  ['a rare loss of a generated record', LOSS, { input: GENERATED }, 'described passes passes passes fails stops'],
-  ['a race of two instances', WRONG_TOTAL, { crossesWindow: true }, 'described passes stops', 'ended-early'],
-])('follows %s through its repetitions', async (_, finding, fields, steps, unknown) => {
-  const { events, scheduler, failures } = sweep(false)
-  const run = { ...runWith(finding), ...fields }
-  const outcomes = steps.split(' ').filter(step => step !== 'described')
-  const start = async () => {
-    const outcome = outcomes.shift()!
-    events.push(outcome)
-    if (outcomes.length === 0) throw outcome === 'stops' ? INTERRUPTED : REBUILDING
-    return runWith(outcome === 'fails' ? finding : undefined, run.input)
-  }
-  await failures.confirm({ run, finding: failuresOf(run)[0]!, firstTried: 0 }, [], start, scheduler)
-  expect([events.join(' '), scheduler.unknownReason?.reasonCode]).toEqual([steps, unknown])
-  expect(failures.confirmed).toMatchObject(unknown ? [] : [{ firstReport: 'report.html' }])
-})
+  ['a send that a custom check misses', { anomaly: 'unbilled' }, NOT_AWAITED, 'stops', 'ended-early'],
+  ['a loss in a program that is being rebuilt', LOSS, {}, 'reported throws'],
+  ['a rare loss of a generated record', LOSS, { input: GENERATED }, 'reported passes passes passes fails stops'],
+  ['a race of two instances', WRONG_TOTAL, { crossesWindow: true }, 'reported passes stops', 'ended-early'],
+])(
+  '%s gets the expected runs and verdict if its confirmation is cut short',
+  async (_, finding, fields, steps, unknown) => {
+    // `steps` lists the events in order: the early report, and the outcome of each further run.
+    const { events, scheduler, failures } = sweep(false)
+    const run = { ...runWith(finding), ...fields }
+    const outcomes = steps.split(' ').filter(step => step !== 'reported')
+    const start = async () => {
+      const outcome = outcomes.shift()!
+      events.push(outcome)
+      if (outcomes.length === 0) throw outcome === 'stops' ? INTERRUPTED : REBUILDING
+      return runWith(outcome === 'fails' ? finding : undefined, run.input)
+    }
+    await failures.confirm({ run, finding: failuresOf(run)[0]!, firstTriedIndex: 0 }, [], start, scheduler)
+    expect([events.join(' '), scheduler.unknownReason?.reasonCode]).toEqual([steps, unknown])
+    expect(failures.confirmed).toMatchObject(unknown ? [] : [{ firstReport: 'report.html' }])
+  },
+)
 
 it.each<[string, boolean, object, object]>([
   ['a stall', true, STALLED, { anomaly: 'no-progress' }],
   ['another loss', true, NOT_AWAITED, { ...LOSS, evidence: { id: 1_000_002 } }],
   ['a stale copy', false, STALLED, { anomaly: 'not-converged' }],
-])('counts %s that follows an undecided loss in the same check: %s', async (_, counts, fields, other) => {
+])('%s is a failure although a loss in the same run needs another run: %s', async (_, counts, fields, other) => {
   const { scheduler, failures } = sweep(true)
   const findings = [LOSS, other].flatMap(one => failuresOf(runWith(one)))
   const run = { ...runWith(LOSS), ...fields, result: { ...runWith(LOSS).result, findings } }
-  await failures.confirm({ run, finding: findings[0]!, firstTried: 0 }, [], () => Promise.reject(), scheduler)
+  await failures.confirm({ run, finding: findings[0]!, firstTriedIndex: 0 }, [], () => Promise.reject(), scheduler)
   expect(failures.confirmed).toMatchObject(counts ? [{ finding: other }] : [])
 })
 
@@ -119,25 +129,25 @@ async function verdictAfter(first: ProcessRun, options: object, timeMs = 0) {
 it.each([
   [undefined, 'unknown'],
   [LOSS, 'invalid'],
-])('with time only for learning a baseline that shows %j, is %s', async (finding, verdict) => {
+])('a sweep that has time only for a baseline with the finding %j is %s', async (finding, verdict) => {
   expect(await verdictAfter({ ...runWith(finding), finished: [] }, { conditions: { latency: 1 } }, 1)).toBe(verdict)
 })
 
-it.each(['never-handled', 'handled-twice'])('counts %s in the run that only learns the baseline', async anomaly => {
+it.each(['never-handled', 'handled-twice'])('a sweep fails for %s in its baseline run', async anomaly => {
   const first = { ...runWith({ ...LOSS, anomaly }), finished: [] }
   expect(await verdictAfter(first, { conditions: { latency: 1 }, scenario: KILL })).toBe('invalid')
 })
 
-it('keeps a duplicate if the user rebuilds the program while the sweep goes on', async () => {
+it('a sweep still fails for a duplicate if the user rebuilds the program meanwhile', async () => {
   expect(await verdictAfter(runWith({ ...LOSS, anomaly: 'handled-twice' }), { faults: ['kill'] })).toBe('invalid')
 })
 
-it('tries the suspected fault first, but does not blame it for what the input does alone', async () => {
+it('a confirmation tries the suspected fault first, and does not blame it if the input alone fails', async () => {
   const { scheduler, failures } = sweep(false)
   const run = runWith(LOSS, GENERATED)
   const faults: unknown[] = []
   await failures.confirm(
-    { run, finding: failuresOf(run)[0]!, firstTried: 0 },
+    { run, finding: failuresOf(run)[0]!, firstTriedIndex: 0 },
     [],
     async ({ next }) => (faults.push(next({} as never, [])) <= 2 ? run : runWith(undefined)),
     scheduler,
@@ -146,7 +156,7 @@ it('tries the suspected fault first, but does not blame it for what the input do
   expect([scheduler.failures, scheduler.unknownReason?.reasonCode]).toEqual([0, 'unaccounted-record'])
 })
 
-it.each([0, 1])("counts another thread's violation after %i valid repetitions", runs => {
+it.each([0, 1])("a worker thread's violation is a failure after %i valid repetitions", runs => {
   const [{ scheduler, failures }, run] = [sweep(runs === 0), runWith(LOSS)]
   const tried = Array(runs).fill({ experiment: KILL, verdict: 'valid' })
   failures.addWorkerFailures([{ tried: [], failure: unconfirmedViolation(run, failuresOf(run)[0]!) }], tried, scheduler)
@@ -154,21 +164,21 @@ it.each([0, 1])("counts another thread's violation after %i valid repetitions", 
   expect(tried).toMatchObject(Array(runs).fill({ verdict: 'invalid' }))
 })
 
-it('lets no sweep pass while an earlier failure has not been replayed', () => {
+it('a sweep is unknown while an earlier failure of its service has not been replayed', () => {
   const planned = { allTried: [{ experiment: KILL, isInjected: true }] }
   const ended = { name: 'a', scheduler: sweep(true).scheduler, planned, points: [], isTimeOver: false }
   const reasons = (...unreplayed: string[]) => whyIncomplete({ faults: [], unreplayed } as never, ended as never)
   expect([reasons('a'), reasons('b')]).toMatchObject([[{ reasonCode: 'ended-early' }], []])
 })
 
-it('starts no process after the replay of an earlier failure has used up the time', async () => {
+it('a sweep starts no process if the replay of an earlier failure has used up the time', async () => {
   const options = { seed: 'a', faults: [], jobs: 1, switches: {}, unreplayed: ['a'] }
   const subject = new ProcessSubject(workload, options)
   vi.spyOn(subject.runner, 'start').mockRejectedValue(new Error('started'))
   expect(await runSubjects([subject], { timeMs: 1 })).toMatchObject([{ verdict: 'unknown', reasonCode: 'ended-early' }])
 })
 
-it('aborts work at its deadline', async () => {
+it('`untilDeadline` aborts its work, but not before the deadline', async () => {
   const deadline = Date.now() + 20
   await untilDeadline(
     deadline,
@@ -178,7 +188,7 @@ it('aborts work at its deadline', async () => {
   expect(Date.now()).toBeGreaterThanOrEqual(deadline)
 })
 
-it('begins a sweep with a kill before the send that a commit has overtaken', () => {
+it('a sweep begins with a kill before a send whose response comes after the commit', () => {
   const names = ['before Produce copies', 'before OffsetCommit', 'after Produce copies', 'after OffsetCommit']
   const points = names.map(
     name => ({ name, protocol: 'kafka', kind: name.includes('Produce') ? 'write' : 'commit' }) as const,

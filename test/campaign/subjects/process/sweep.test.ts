@@ -1,12 +1,15 @@
-/** A service with a `command`: its experiments, its verdict, and the limits and shards of its campaign. */
+/**
+ * Tests whole sweeps of a service that runs as real processes: the experiments, the verdict, the replay token, and the
+ * limits and shards of the campaign.
+ */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { Sweep, Repetition } from '../../../../src/plan/sweep/sweep.ts'
+import type { Repetition, Sweep } from '../../../../src/plan/sweep/sweep.ts'
 import { sweepTable } from '../../../../src/plan/sweep/sweep-table.ts'
 import { isExperimentToken } from '../../../../src/base/token-form.ts'
-import { readExperimentToken, experimentToken } from '../../../../src/campaign/subjects/process/experiment-token.ts'
+import { experimentToken, readExperimentToken } from '../../../../src/campaign/subjects/process/experiment-token.ts'
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
 import { wrappedLine } from '../../../../src/cli/wrap.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../../cli/run-cli.ts'
@@ -22,29 +25,29 @@ interface Outcome {
 afterAll(removeFolders)
 
 describe('the tracker', () => {
-  it('takes a record for committed only when its transaction is, and in every topic that the service reads', () => {
-    const ways = new RecordTracker(() => 0)
+  it('counts a record as committed only once its transactions commit in every topic that the service reads', () => {
+    const tracker = new RecordTracker(() => 0)
     const commit = (topic: string, state: string): void => {
       const offsets = [{ topic, partition: 0, offset: 4 }]
-      ways.observe({ kind: 'offset-committed', groupId: 'g', memberId: '', producerId: 7, offsets })
-      expect(ways.isCommitted(1)).toBe(false)
-      ways.observe({ kind: 'transaction-state', producerId: 7, state } as Parameters<RecordTracker['observe']>[0])
+      tracker.observe({ kind: 'offset-committed', groupId: 'g', memberId: '', producerId: 7, offsets })
+      expect(tracker.isCommitted(1)).toBe(false)
+      tracker.observe({ kind: 'transaction-state', producerId: 7, state } as Parameters<RecordTracker['observe']>[0])
     }
-    ways.add(1, 'orders')
-    for (const topic of ['orders', 'inner', 'results']) ways.noteOffset(1, `${topic}-0`, 3)
-    ways.noteSubscription('g', 'inner')
+    tracker.add(1, 'orders')
+    for (const topic of ['orders', 'inner', 'results']) tracker.noteOffset(1, `${topic}-0`, 3)
+    tracker.noteSubscription('g', 'inner')
     commit('orders', 'CompleteCommit')
     commit('inner', 'CompleteAbort')
-    expect(ways.isCommitted(1)).toBe(false)
+    expect(tracker.isCommitted(1)).toBe(false)
     commit('inner', 'CompleteCommit')
-    expect(ways.isCommitted(1)).toBe(true)
+    expect(tracker.isCommitted(1)).toBe(true)
   })
 })
 
 it.each([
   ['cut', 'r1-'],
   ['refuse', 'r2-'],
-] as const)('a token with the fault %s has format %s, and is refused when it is cut off', (fault, prefix) => {
+] as const)('a token with the fault %s has format %s, and is rejected if it is truncated', (fault, prefix) => {
   const experiments = [[{ fault, point: 'before Produce copies' }]]
   const pinned = { workload: 'a', anomaly: 'never-handled', instances: 1, experiments }
   const token = experimentToken(pinned)
@@ -87,7 +90,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     return folder
   }
 
-  it('that commit first end a campaign with -x 1 and only kills; the token and the folder replay that', async () => {
+  it('that commit before their write fail at a kill, which the token and the run folder replay', async () => {
     const folder = projectWith(['commits-first', 'commits-first'], { name: 'simulated', entry: COPIER[1], feeds })
     const flags = '-x 1 --faults kill --add-reporter line --progress counter'.split(' ')
     const { code, stderr, failures, sideEffects, passes } = await run(folder, ...flags)
@@ -114,35 +117,35 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     })
   })
 
-  it('that commit by a timer while their write is held get that cause', NIGHTLY, async () => {
+  it('that auto-commit while a write is in flight fail with the cause write-not-awaited', NIGHTLY, async () => {
     const experiments = [[{ fault: 'kill', point: 'before Produce copies' } as const]]
     const token = experimentToken({ workload: 'node', anomaly: 'never-handled', instances: 1, experiments })
     const { code, stdout, stderr } = await trial(emptyFolder(), 'replay', token, ...service('commits-by-timer'))
     expect(code, stderr).toBe(1)
     expect(stdout).toContain('write-not-awaited')
-    // The hold only aims the kill.
+    // The report names only the kill as a fault, and not the holding back of the write.
     expect(stdout.match(/(?<=Fault: |One fault: ).*/g)).toEqual(['kill before Produce copies.'])
   })
 
-  it('that reject every record get no verdict', async () => {
+  it('that reject every record get the verdict unknown', async () => {
     const outcome = await run(emptyFolder(), '--rounds', '0', ...service('rejects-all'))
     expect(outcome).toMatchObject({ code: 2, unknown: 1, failures: [] })
     expect(JSON.stringify(outcome)).toMatch(/"reason":"[^"]*orders\.DLT/)
   })
 
-  it('that never start get no verdict, with their output', async () => {
+  it('that never start get the verdict unknown, and their output is shown', async () => {
     const { code, stderr } = await run(emptyFolder(), '--', 'sh', '-c', 'echo no such $((6 * 7)); exit 3')
     expect(code).toBe(2)
     expect(stderr).toContain('no such 42')
   })
 
-  it('share --time, so the second service does not start once the first has used it up', async () => {
+  it('of a second service do not start once the first service has used up --time', async () => {
     const outcome = await run(projectWith(['commits-first', 'commits-first']), '--time', '100ms')
     expect(outcome).toMatchObject({ code: 2, ended: 'time', passes: [{ workload: 'a', tried: [], cutShort: 'time' }] })
     expect(outcome.stderr).toContain('--time is too short')
   })
 
-  it('that pass print at most 12 lines, which count the experiments', NIGHTLY, async () => {
+  it('that pass get a summary of at most 12 lines, which counts the experiments', NIGHTLY, async () => {
     const flags = 'run --seed a --jobs 1 --rounds 1 --progress none'.split(' ')
     const { code, stdout, stderr } = await trial(projectWith(['none']), ...flags)
     const lines = `${stderr}${stdout}`.trimEnd().split('\n')
@@ -150,7 +153,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(lines.flatMap(line => wrappedLine(line)).length, stdout).toBeLessThanOrEqual(12)
   })
 
-  it('run in shards, which are valid only together', async () => {
+  it('that are tested in shards get a valid merge only from all shards together', async () => {
     const folder = projectWith(['none'])
     for (const shard of [1, 2]) {
       const flags = `--faults kill --rounds 3 --shard ${shard}/2 --add-reporter jsonl=${shard}.jsonl`

@@ -1,4 +1,7 @@
-/** The speed of real processes decides the size of their input, the estimates, and which runs fit into `--time`. */
+/**
+ * Tests how the speed of real processes is measured, and how it decides the size of their input and which runs fit into
+ * `--time`.
+ */
 import { expect, it, vi } from 'vitest'
 import { defineService } from '../../../../src/index.ts'
 import { BASIC_FAULTS } from '../../../../src/plan/sweep/fault-catalogue.ts'
@@ -14,13 +17,16 @@ it.each([
   ['works slowly', [0, 0, 0], [1_000, 2_000, 3_000], 1_000],
   ['writes a late batch', [0, 0, 0], [5_000, 5_001, 5_002], 1],
   ['waits for input', [0, 1_000, 2_000], [1, 1_001, 2_001], 0],
-])('measures a service that %s', (_, fetches, writes, ms) => {
-  const records = fetches.map((fetch, at) => [
-    { kind: 'fetch' as const, host: 'a', time: 1_000 * fetch },
-    { kind: 'write' as const, host: 'a', time: 1_000 * writes[at]! },
-  ])
-  expect(recordMsOf(records)).toBe(ms)
-})
+])(
+  'the time per record of a service that %s, with fetches at %j and writes at %j, is %i ms',
+  (_, fetches, writes, ms) => {
+    const records = fetches.map((fetch, at) => [
+      { kind: 'fetch' as const, host: 'a', time: 1_000 * fetch },
+      { kind: 'write' as const, host: 'a', time: 1_000 * writes[at]! },
+    ])
+    expect(recordMsOf(records)).toBe(ms)
+  },
+)
 
 function sweepOf({ recordMs = 0, timeMs = 0, skipsRisks = false, conditions = {} }) {
   const workload = defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }], conditions })
@@ -47,7 +53,7 @@ it.each([
   [{ recordMs: 1_000 }, [4, 60]],
   [{ recordMs: 1_000, conditions: { backlog: 150 }, skipsRisks: true }, [4, 150]],
   [{ skipsRisks: true }, [8]],
-])('with %j, full batches and backlogs have %j records', async (given, sizes) => {
+])('a sweep with %j feeds full batches and backlogs of %j records', async (given, sizes) => {
   const { sweep, runs } = sweepOf(given)
   await sweep.runWithinBounds()
   expect(sweep.remainingMs(0, true) === 0).toBe('skipsRisks' in given)
@@ -55,7 +61,7 @@ it.each([
   expect(runs.flatMap(one => one?.fullBatches ?? one?.backlog ?? [])).toEqual(sizes)
 })
 
-it('gives --time to the first tier of a slow service, and warns of a bound that does not fit', async () => {
+it('a slow service runs its likeliest experiments first, and is warned of a bound that exceeds --time', async () => {
   const { sweep, runs, warn } = sweepOf({ recordMs: 1_000, timeMs: 600_000, conditions: { backlog: 1_000 } })
   await sweep.runWithinBounds(true)
   expect([runs, sweep.awaitsFirstTier]).toEqual([[], true])

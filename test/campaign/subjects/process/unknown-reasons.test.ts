@@ -1,4 +1,4 @@
-/** What keeps a pass of real processes from being valid. */
+/** Tests the reasons for which a sweep or survey of real processes without a failure is still not valid. */
 import { expect, it } from 'vitest'
 import { whyMostFaultsMissed, whyWriteUntested } from '../../../../src/campaign/subjects/process/incomplete-sweep.ts'
 import type { ProcessBaseline } from '../../../../src/campaign/subjects/process/process-baseline.ts'
@@ -20,22 +20,23 @@ it.each<[string, boolean, (id: number) => readonly SideEffect[]]>([
   ['a row without an error', false, id => [log(id, { error_message: null, is_success: true })]],
   ['a result beside a row with an error', false, id => [log(id, { error: 'no mail' }), record('bills', id)]],
   ['a payment that was declined', false, id => [log(id, { status: 'FAILED' })]],
-])('takes %s for a rejected feed: %s', (_, isRejected, tracesOf) => {
-  const calm = IDS.map(id => ({ id, topic: 'orders' }))
-  expect(rejectedFeeds(calm, IDS.flatMap(tracesOf)).has('orders')).toBe(isRejected)
+])('a survey that sees %s considers the feed rejected: %s', (_, isRejected, sideEffectsOf) => {
+  const fedRecords = IDS.map(id => ({ id, topic: 'orders' }))
+  expect(rejectedFeeds(fedRecords, IDS.flatMap(sideEffectsOf)).has('orders')).toBe(isRejected)
 })
 
-it('doubts a pass in which most moments never came, also at their second try', () => {
-  const doubts = (...rounds: readonly string[]) =>
+it('a sweep is unknown if most faults missed their injection points, even at the second try', () => {
+  // A try is the name of a point, followed by `+` if the fault was injected.
+  const reasonCount = (...tries: readonly string[]) =>
     whyMostFaultsMissed(
-      rounds.map(text => ({
+      tries.map(text => ({
         experiment: [{ fault: 'kill', point: text[0]! }],
         isInjected: text[1] === '+',
         verdict: 'valid',
         seconds: 1,
       })),
     ).length
-  expect([doubts('a+', 'b-', 'c-'), doubts('a+', 'b-', 'c-', 'b+', 'c-'), doubts()]).toEqual([1, 0, 0])
+  expect([reasonCount('a+', 'b-', 'c-'), reasonCount('a+', 'b-', 'c-', 'b+', 'c-'), reasonCount()]).toEqual([1, 0, 0])
 })
 
 it.each([
@@ -44,22 +45,28 @@ it.each([
   [{ isUncertain: true }, ['before-', 'before-'], 0],
   [{}, ['before-', 'before-', 'after+'], 0],
   [{}, ['before-'], 0],
-])('doubts a sweep in which no fault has hit a usual write: %j %j', (fields, rounds, doubts) => {
-  const points = ['before', 'after'].map(
-    phase => ({ name: `${phase} Produce parcels`, kind: 'write', protocol: 'kafka', ...fields }) as const,
-  )
-  const tried = rounds.map(text => {
-    const experiment = [{ fault: 'cut', point: `${text.slice(0, -1)} Produce parcels` }] as const
-    return { experiment, isInjected: text.endsWith('+'), verdict: 'valid', seconds: 1 } as const
-  })
-  expect(whyWriteUntested(tried, points)).toHaveLength(doubts)
-})
+])(
+  'a sweep is unknown if all tries missed a common write: point %j, tries %j, reasons %i',
+  (fields, tries, reasonCount) => {
+    const points = ['before', 'after'].map(
+      phase => ({ name: `${phase} Produce parcels`, kind: 'write', protocol: 'kafka', ...fields }) as const,
+    )
+    const tried = tries.map(text => {
+      const experiment = [{ fault: 'cut', point: `${text.slice(0, -1)} Produce parcels` }] as const
+      return { experiment, isInjected: text.endsWith('+'), verdict: 'valid', seconds: 1 } as const
+    })
+    expect(whyWriteUntested(tried, points)).toHaveLength(reasonCount)
+  },
+)
 
 it.each<[string, readonly string[], readonly string[], number]>([
   ['is traced', ['mailer'], ['start', 'write'], 0],
   ['is not traced', ['mailer'], ['start'], 1],
   ['does not exist', [], ['start'], 0],
-])('doubts a system only for untraced work: the work of a program %s', (_, writingPrograms, kinds, reasons) => {
-  const points = [{ kind: 'write', program: 'api' }, ...kinds.map(kind => ({ kind, program: 'mailer' }))]
-  expect(whyProgramUnchecked({ points, writingPrograms } as unknown as ProcessBaseline)).toHaveLength(reasons)
-})
+])(
+  'a sweep of several programs is unknown only for untraced writes: the work of a program %s',
+  (_, writingPrograms, kinds, reasons) => {
+    const points = [{ kind: 'write', program: 'api' }, ...kinds.map(kind => ({ kind, program: 'mailer' }))]
+    expect(whyProgramUnchecked({ points, writingPrograms } as unknown as ProcessBaseline)).toHaveLength(reasons)
+  },
+)

@@ -92,7 +92,7 @@ export class LibraryCluster extends LiveSimulation implements LiveSession, Obser
       if (phase === 'before' && step.kind === 'fetch') return this.beforeFetch(peer)
       const name = `${phase} ${step.name}`
       if (!this.points.has(name)) this.points.set(name, { ...step, name, role })
-      return this.aim({ name, step: { ...step, program: role }, host, peer, cut })
+      return this.aim({ point: name, message: { ...step, program: role }, host, peer, cut })
     }
     return {
       request(bytes) {

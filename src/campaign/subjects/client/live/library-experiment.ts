@@ -198,10 +198,11 @@ export class RunningExperiment {
     const point = cluster.points.get(aimed.point)
     const isAtStart = point !== undefined && isOfStart(point)
     const hit = new Set<string>()
-    cluster.aim = message => {
-      if (message.name !== aimed.point || hit.has(message.host) || (!isAtStart && hit.size > 0)) return undefined
-      hit.add(message.host)
-      return this.hold(aimed, message)
+    cluster.aim = intercepted => {
+      if (intercepted.point !== aimed.point || hit.has(intercepted.host) || (!isAtStart && hit.size > 0))
+        return undefined
+      hit.add(intercepted.host)
+      return this.hold(aimed, intercepted)
     }
     if (isAtStart) await this.kill(point.role)
     const idle = watchProgress(cluster)
@@ -212,21 +213,21 @@ export class RunningExperiment {
     return this.injected > injected && this.hasHit
   }
 
-  private hold({ fault }: AimedFault, message: InterceptedMessage): Hold {
+  private hold({ fault }: AimedFault, intercepted: InterceptedMessage): Hold {
     const { cluster } = this
     const { outageMs } = this.limits
-    const step = { ...message.step, timeoutMs: Math.min(message.step.timeoutMs ?? Infinity, outageMs) }
+    const step = { ...intercepted.message, timeoutMs: Math.min(intercepted.message.timeoutMs ?? Infinity, outageMs) }
     this.running++
     return new Promise(release => {
       // A procedure enters the simulation, so it must not run within the event that has sent this message.
       setImmediate(() => {
         FAULT_PROCEDURES[fault]!({
-          ...message,
-          step,
+          ...intercepted,
+          message: step,
           cluster,
           outageMs,
           release,
-          reactions: this.reactionsTo(message),
+          reactions: this.reactionsTo(intercepted),
           inject: (...actions) => void (injectActions(cluster, actions) && this.injected++),
           missed: () => void (this.hasHit = false),
         })

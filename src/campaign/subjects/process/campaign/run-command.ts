@@ -1,6 +1,6 @@
 /**
- * Connects the sweep of a service with a `command` to `trial run`. It adds worker threads, terminal output and reports,
- * and summarises the whole sweep as one trial of the campaign.
+ * Connects the sweep of a service that runs as real processes (its definition has a `command`) to `trial run`. It adds
+ * worker threads, terminal output and reports, and summarizes the whole sweep as one trial of the campaign.
  */
 import type { Finding } from '../../../../../checkers/contract.ts'
 import type { Workload } from '../../../../../workloads/contract.ts'
@@ -20,7 +20,7 @@ import { reasonOf } from '../../../../trial/same-failure.ts'
 import type { ShrunkFailure } from '../../../../trial/shrink-failure.ts'
 import { mergeTrialNotes, NOTE_LEVELS } from '../../../../trial/users/notes.ts'
 import { addSinkCounts } from '../../../../trial/users/sink-counts.ts'
-import { type TrialSummary, summaryOf } from '../../trial-summary.ts'
+import { summaryOf, type TrialSummary } from '../../trial-summary.ts'
 import { type CampaignOutput, printStep } from '../../core/output.ts'
 import { unshrunk } from '../../../../trial/shrink-failure.ts'
 import {
@@ -45,19 +45,25 @@ export interface CommandRun
     SweepReports {
   /** Receives a failure early, before it is repeated further. The summary has it again, with the final counts. */
   readonly onFailure?: (failure: ReportedFailure) => void
-  /** Receives the survey of a service that fails without faults. If it is set, the service's output is not printed. */
+  /**
+   * Receives a survey (a description of the run without faults) if the service fails already there. If this is set, the
+   * service's output is not printed.
+   */
   readonly onFailedBaseline?: ((workload: Workload, survey: CommandSurvey) => void) | undefined
   /** Receives the result of the failing run, or else of the last run. */
   readonly onResult?: (result: ProcessRun['result']) => void
 }
 
-const SHOWN_LINES = 15
+/** This many of the service's last lines are printed if the verdict is unknown. */
+const SHOWN_OUTPUT_LINES = 15
 
 type SweepSummary = Omit<TrialSummary, 'index'>
+type Writable<T> = { -readonly [Key in keyof T]: T[Key] }
 
-const warner = (name: string, output: CampaignOutput) => (sentence: string) =>
+const warningPrinter = (name: string, output: CampaignOutput) => (sentence: string) =>
   output.warn(`warning: ${name}: ${masked(sentence)}`)
 
+/** Creates the subject that a campaign runs for this service. `onSummary` gets its summary at the end. */
 export function processSubject(
   workload: Workload,
   run: CommandRun,
@@ -66,7 +72,7 @@ export function processSubject(
 ): ProcessSubject {
   const { name } = workload
   const threads = new SweepThreads(name, run.configFile)
-  const told = new Set<Finding>()
+  const reportedFindings = new Set<Finding>()
   const subject = new ProcessSubject(workload, {
     ...run,
     shareRunners: threads.runners,
@@ -77,16 +83,17 @@ export function processSubject(
     onConfirmed: async failure => {
       if (run.onFailure === undefined) return
       run.onFailure((await reportConfirmed(failure, workload, run, output, 'early')).reported)
-      told.add(failure.finding)
+      reportedFindings.add(failure.finding)
     },
     onRequiredRunsPassed: sentence => output.note(`${name}: ${sentence}`),
-    warn: warner(name, output),
+    warn: warningPrinter(name, output),
     note: sentence => printStep(`${name}: ${masked(sentence)}`, output),
     onExperiment: text => output.progress(`${name}: ${text}`, true),
   })
   return Object.assign(subject, {
-    report: async (result: SubjectResult) => onSummary?.(await summarise(subject, result, run, output, told)),
-    // The threads must end their processes first.
+    report: async (result: SubjectResult) =>
+      onSummary?.(await summarize(subject, result, run, output, reportedFindings)),
+    // The worker threads must stop their processes before they are terminated.
     close: () => subject.parallelRuns.stop().then(() => threads.close()),
   })
 }
@@ -99,71 +106,81 @@ export async function runCommand(
 ): Promise<SweepSummary & { readonly hasMissedFaults: boolean }> {
   const subject = processSubject(workload, run, output)
   const [result] = await runSubjects([subject], { signal: run.signal, onProgress: line => output.progress(line, true) })
-  return { ...(await summarise(subject, result!, run, output)), hasMissedFaults: subject.pinned?.isMoved === true }
+  return { ...(await summarize(subject, result!, run, output)), hasMissedFaults: subject.pinned?.isMoved === true }
 }
 
 /**
  * Writes the reports of a finished sweep, and returns its summary.
- * @param told the findings that were already reported early
+ * @param reportedFindings the findings that were already reported early
  */
-async function summarise(
-  swept: ProcessSubject,
+async function summarize(
+  subject: ProcessSubject,
   result: SubjectResult,
   run: CommandRun,
   output: CampaignOutput,
-  told: ReadonlySet<Finding> = new Set(),
+  reportedFindings: ReadonlySet<Finding> = new Set(),
 ): Promise<SweepSummary> {
-  const { name, workload, sweep, runs, began } = swept
+  const { name, workload, sweep, runs, startedAt } = subject
   const { verdict } = result
-  const failures = swept.failures.confirmed
-  const warn = warner(name, output)
-  if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(swept, result, run, output)
-  const deciding = failures[0]?.run ?? runs.at(-1)
-  if (deciding !== undefined) run.onResult?.(deciding.result)
-  swept.warnings.forEach(warn)
-  const bug = failures.length === 0 ? firstClusterBug(runs, workload) : undefined
+  const failures = subject.failures.confirmed
+  const warn = warningPrinter(name, output)
+  if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(subject, result, run, output)
+  const decidingRun = failures[0]?.run ?? runs.at(-1)
+  if (decidingRun !== undefined) run.onResult?.(decidingRun.result)
+  subject.warnings.forEach(warn)
+  const clusterBug = failures.length === 0 ? firstClusterBug(runs, workload) : undefined
   const reports = []
   for (const failure of failures) {
     const { finding, failed, runs: repetitions } = failure
-    const isTold = told.has(finding)
-    reports.push(await reportConfirmed(failure, workload, run, output, isTold ? 'renewed' : 'final'))
+    const wasReported = reportedFindings.has(finding)
+    reports.push(await reportConfirmed(failure, workload, run, output, wasReported ? 'renewed' : 'final'))
     // If a failure is intermittent, the user must know that one passing replay does not prove a fix.
-    if (isTold && (failed < repetitions || output.verbose === true))
+    if (wasReported && (failed < repetitions || output.verbose === true))
       output.note(`${name}: ${finding.anomaly} came back in ${failed} of ${count(repetitions, 'run')}`)
   }
   const stalled = failures.some(one => one.finding.anomaly === 'no-progress') ? undefined : runs.find(hasStalled)
   const stall = stalled && (await reportStall(stalled, workload, run, output))
-  const risky = [...swept.variants.risks, ...(swept.conditions?.risks ?? [])]
+  const confirmedRisks = [...subject.variants.risks, ...(subject.conditions?.risks ?? [])]
   const risks = []
-  for (const risk of risky) risks.push(await reportRisk(risk, workload, run, output))
-  const tried = conditionResultsOf(swept)
-  const stored = run.writesReports
-    ? [...[...failures, ...risky].map(one => one.run), ...swept.failures.reportedEarly, stalled, bug]
-    : []
+  for (const risk of confirmedRisks) risks.push(await reportRisk(risk, workload, run, output))
+  const conditionResults = conditionResultsOf(subject)
   new Set(runs.flatMap(({ plan }) => harnessLimitsHit(plan))).forEach(warn)
-  new Set(stored.flatMap(one => (one ? secretsInData(one.plan, commandOf(workload)!) : []))).forEach(warn)
-  const [first, ...others] = reports
-  const furtherFailures = others.map(({ failure, reported }) => ({
-    ...reported,
-    reason: reasonOf(name, failure.finding, reported.causes?.[0]?.code),
-    isRepeated: false,
-  }))
-  return {
-    ...sumOf(swept),
-    ...allowedDamage(swept, run),
+  if (run.writesReports) {
+    const stored = [
+      ...[...failures, ...confirmedRisks].map(one => one.run),
+      ...subject.failures.reportedEarly,
+      stalled,
+      clusterBug,
+    ]
+    new Set(stored.flatMap(one => (one ? secretsInData(one.plan, commandOf(workload)!) : []))).forEach(warn)
+  }
+  const failsOnClusterBug = clusterBug !== undefined && run.switches.failOnClusterBug
+  const summary: Writable<SweepSummary> = {
+    ...totalsOf(subject),
+    ...allowedDamage(subject, run),
     seed: run.seed,
     workload: name,
-    verdict: bug !== undefined && run.switches.failOnClusterBug ? 'invalid' : verdict,
-    wallMs: performance.now() - began,
-    pass: { ...sweep, ...(stall && { stall: stall.fields }) },
-    ...(tried && { conditions: { ...masked(tried), risks } }),
-    ...reworded(reasonIn(result), reason => [reason, ...(stall?.lines ?? [])].join('\n')),
-    ...(bug && (run.switches.failOnClusterBug ? { failure: bug } : { clusterBug: bug })),
-    ...first,
-    ...(furtherFailures.length > 0 && { furtherFailures }),
+    verdict: failsOnClusterBug ? 'invalid' : verdict,
+    wallMs: performance.now() - startedAt,
+    pass: stall ? { ...sweep, stall: stall.fields } : { ...sweep },
   }
+  if (conditionResults !== undefined) summary.conditions = { ...masked(conditionResults), risks }
+  const unknownReason = reworded(reasonIn(result), reason => [reason, ...(stall?.lines ?? [])].join('\n'))
+  Object.assign(summary, unknownReason)
+  if (failsOnClusterBug) summary.failure = clusterBug
+  else if (clusterBug !== undefined) summary.clusterBug = clusterBug
+  const [firstReport, ...otherReports] = reports
+  Object.assign(summary, firstReport)
+  if (otherReports.length > 0)
+    summary.furtherFailures = otherReports.map(({ failure, reported }) => ({
+      ...reported,
+      reason: reasonOf(name, failure.finding, reported.causes?.[0]?.code),
+      isRepeated: false,
+    }))
+  return summary
 }
 
+/** Collects the worst damage, such as dead letters, that valid runs had within the definition's `limits`. */
 function allowedDamage(
   { runs, parallelRuns, workload }: ProcessSubject,
   options: CommandRun,
@@ -178,22 +195,24 @@ function allowedDamage(
   return damage.length === 0 ? {} : { damage: worstDamage(damage) }
 }
 
-function explainUnknown(swept: ProcessSubject, result: SubjectResult, run: CommandRun, output: CampaignOutput): void {
-  const last = swept.runs.findLast(one => one.result.verdict !== 'valid')
-  const isOfBaseline = last?.finished.length === 0 || last?.result.results.some(({ isHopeless }) => isHopeless)
-  if (run.onFailedBaseline !== undefined && isOfBaseline && swept.runs.length === 1)
-    run.onFailedBaseline(swept.workload, surveyOf(swept, result))
-  else for (const line of last?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
+/** Hands a failed baseline to `onFailedBaseline`. Otherwise it prints the service's last output. */
+function explainUnknown(subject: ProcessSubject, result: SubjectResult, run: CommandRun, output: CampaignOutput): void {
+  const last = subject.runs.findLast(one => one.result.verdict !== 'valid')
+  const failedInBaseline = last?.finished.length === 0 || last?.result.results.some(({ isHopeless }) => isHopeless)
+  if (run.onFailedBaseline !== undefined && failedInBaseline && subject.runs.length === 1)
+    run.onFailedBaseline(subject.workload, surveyOf(subject, result))
+  else for (const line of last?.output.slice(-SHOWN_OUTPUT_LINES) ?? []) output.note(`  | ${line}`)
 }
 
-function sumOf({ runs, parallelRuns }: ProcessSubject) {
+/** Adds up the statistics of all runs, including those of worker threads. */
+function totalsOf({ runs, parallelRuns }: ProcessSubject) {
   const all = [...parallelRuns.results, ...runs].flatMap(({ result }) => (result ? summaryOf(result, 0) : []))
-  const added = (counts: readonly (Readonly<Record<string, number>> | undefined)[]) => {
+  const sumByKey = (counts: readonly (Readonly<Record<string, number>> | undefined)[]) => {
     const sums: Record<string, number> = {}
     for (const [name, times] of counts.flatMap(one => Object.entries(one ?? {}))) sums[name] = (sums[name] ?? 0) + times
     return sums
   }
-  const [places, ...further] = all.flatMap(({ sideEffects }) => sideEffects ?? [])
+  const [firstSinkCounts, ...otherSinkCounts] = all.flatMap(({ sideEffects }) => sideEffects ?? [])
   // Notes about waits and early crashes are left out, because they would depend on the load of the machine.
   const notes = mergeTrialNotes(all.flatMap(one => one.notes ?? [])).filter(
     ({ kind }) => kind === 'race' || NOTE_LEVELS[kind] === 'warning',
@@ -203,12 +222,12 @@ function sumOf({ runs, parallelRuns }: ProcessSubject) {
     virtualUs: all.reduce((sum, { virtualUs }) => sum + virtualUs, 0),
     events: all.reduce((sum, { events }) => sum + events, 0),
     digest: all.at(-1)?.digest ?? '',
-    marks: added(all.map(({ marks }) => marks)),
-    anomalies: added(all.map(({ anomalies }) => anomalies)),
-    allowedOfUsers: added(all.map(({ allowedOfUsers }) => allowedOfUsers)),
+    marks: sumByKey(all.map(({ marks }) => marks)),
+    anomalies: sumByKey(all.map(({ anomalies }) => anomalies)),
+    allowedOfUsers: sumByKey(all.map(({ allowedOfUsers }) => allowedOfUsers)),
     known: all.flatMap(({ known }) => known),
     owed: all.at(-1)?.owed ?? [],
-    ...(places && { sideEffects: further.reduce(addSinkCounts, places) }),
+    ...(firstSinkCounts && { sideEffects: otherSinkCounts.reduce(addSinkCounts, firstSinkCounts) }),
   }
 }
 

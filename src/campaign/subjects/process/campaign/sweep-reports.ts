@@ -6,14 +6,14 @@ import { dirname, resolve } from 'node:path'
 import type { Workload } from '../../../../../workloads/contract.ts'
 import { earlyLines } from '../../../../replay/early-lines.ts'
 import { type ReportRequest, traceRun } from '../../../../replay/failure-report.ts'
-import { reportFailure, type ReportedFailure, type ReportOptions } from '../../../../replay/run-store/report-failure.ts'
+import { type ReportedFailure, reportFailure, type ReportOptions } from '../../../../replay/run-store/report-failure.ts'
 import { homeOf, reproduceLines } from '../../../../replay/reproduce-lines.ts'
 import { pathHere, trialCommand } from '../../../../replay/shell-command.ts'
 import { DEFAULT_OUT, prepareReport } from '../../../../replay/run-store/write-artifacts.ts'
 import { masked } from '../../../../base/secrets/secrets.ts'
 import type { Sweep } from '../../../../plan/sweep/sweep.ts'
 import { count } from '../../../../base/words.ts'
-import type { Candidate } from '../shrink-candidates.ts'
+import { type Candidate, hasFaults } from '../shrink-candidates.ts'
 import type { ReportableViolation } from '../confirm.ts'
 import { experimentText } from '../../../../plan/sweep/experiment.ts'
 import { experimentToken } from '../experiment-token.ts'
@@ -29,6 +29,7 @@ import { shortIdOf } from '../../../../replay/run-store/short-ids.ts'
 import type { Switches } from '../../../../config/switches.ts'
 import { riskFields } from '../../../../replay/risk-fields.ts'
 
+/** The options of the campaign that affect reports. */
 export interface SweepReports {
   readonly out: string
   readonly writesReports: boolean
@@ -39,7 +40,7 @@ export interface SweepReports {
   readonly words?: readonly string[] | undefined
 }
 
-const textOf = ({ experiments }: Candidate): string =>
+const describeExperiments = ({ experiments }: Candidate): string =>
   experiments.flat().length === 0 ? experimentText([]) : experiments.map(experimentText).join('; ')
 
 /** If the report cannot be written, the error is printed and the failure is returned without one. */
@@ -47,17 +48,17 @@ export async function writeReport(
   failed: ShrunkFailure & Pick<ReportRequest, 'references'>,
   workload: Workload,
   settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces'> &
-    Pick<ReportOptions, 'home' | 'repeated' | 'isRenewed' | 'place'>,
+    Pick<ReportOptions, 'home' | 'repeated' | 'isRenewed' | 'folderChoice'>,
   output: CampaignOutput,
 ): Promise<ReportedFailure> {
-  const { out, writesReports, keepsTraces, home, repeated, place, isRenewed = false } = settings
+  const { out, writesReports, keepsTraces, home, repeated, folderChoice, isRenewed = false } = settings
   const options = {
     out,
     write: writesReports,
     trace: keepsTraces,
     home,
     isRenewed,
-    place,
+    folderChoice,
     ...(repeated && { repeated }),
   }
   const { failure, write } = await reportFailure(failed, workload, options)
@@ -66,32 +67,38 @@ export async function writeReport(
 }
 
 /**
- * Describes a failure that has just been seen, since a user or a CI job may end the campaign during its confirmation.
- * The reporters get it only later, so that each of them has it once.
+ * Reports a failure that has just been seen, since a user or a CI job may end the campaign during its confirmation. The
+ * campaign's reporters get the failure only later, so that each of them gets it once.
  * @returns the path of the report
  */
 export async function reportUnconfirmed(
-  seen: Failure,
+  failure: Failure,
   workload: Workload,
   options: SweepReports,
   output: CampaignOutput,
 ): Promise<string | undefined> {
   try {
-    const { reported } = await reportConfirmed(seen, workload, options, output, 'unconfirmed')
+    const { reported } = await reportConfirmed(failure, workload, options, output, 'unconfirmed')
     output.warn(reported.text.replace(/^FAIL/, 'UNCONFIRMED'))
     return reported.report ?? undefined
   } catch {
-    // An error in the explanation must not cost the user the command. The final report will show that error.
-    const { command } = repetitionOf(seen, seen.finding.anomaly, '', workload, options)
-    output.warn(earlyLines({ plan: seen.run.plan, finding: seen.finding }, workload, command))
+    // The user still needs the replay command if the report cannot be built. The final report will show the error.
+    const { command } = reproductionOf(failure, failure.finding.anomaly, '', workload, options)
+    output.warn(earlyLines({ plan: failure.run.plan, finding: failure.finding }, workload, command))
     return undefined
   }
 }
 
-/** `early`: more repetitions follow. `renewed`: the report replaces an early one. */
-type Stage = 'unconfirmed' | 'early' | 'renewed' | 'final'
+/**
+ * How far the confirmation of a failure has come when its report is written.
+ * - `unconfirmed`: the failure was seen once.
+ * - `early`: it has recurred, and more repetitions follow.
+ * - `renewed`: the confirmation has ended, and the report replaces an early one.
+ * - `final`: the confirmation has ended, and there was no early report.
+ */
+type ConfirmationStage = 'unconfirmed' | 'early' | 'renewed' | 'final'
 
-function howOftenOf({ failed, runs, cutShort }: Failure, stage: Stage): string {
+function describeRepetitions({ failed, runs, cutShort }: Failure, stage: ConfirmationStage): string {
   if (stage === 'unconfirmed') return 'it failed once. That is unconfirmed so far'
   if (stage === 'early') return 'it failed again when the experiment was repeated'
   if (failed > 0) return `it failed again in ${failed} of ${count(runs, 'run')}`
@@ -107,25 +114,28 @@ export async function reportConfirmed(
   workload: Workload,
   options: SweepReports,
   output: CampaignOutput,
-  stage: Stage,
+  stage: ConfirmationStage,
 ): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
   const { run, finding, experiments, instances, failed, runs, firstReport } = confirmed
-  const howOften = `With ${count(instances, 'real process', 'real processes')}, ${howOftenOf(confirmed, stage)}.`
-  const repeated = repetitionOf(confirmed, finding.anomaly, howOften, workload, options)
+  const howOften = `With ${count(instances, 'real process', 'real processes')}, ${describeRepetitions(confirmed, stage)}.`
+  const repeated = reproductionOf(confirmed, finding.anomaly, howOften, workload, options)
   const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
   const home = homeOf(workload, options.configFile)
   const isRenewed = stage === 'renewed' || firstReport !== undefined
-  const place = stage === 'unconfirmed' ? 'new' : firstReport ? { replaces: dirname(firstReport) } : undefined
+  let folderChoice: ReportOptions['folderChoice']
+  if (stage === 'unconfirmed') folderChoice = 'new'
+  else if (firstReport) folderChoice = { replaces: dirname(firstReport) }
   const reported = await writeReport(
     { ...failure, references: run.references, needsConditions: confirmed.needsConditions },
     workload,
-    { ...options, home, repeated, isRenewed, place },
+    { ...options, home, repeated, isRenewed, folderChoice },
     output,
   )
-  const repetition = { round: textOf(confirmed), faults: experiments.flat().length, failed, runs }
+  const repetition = { round: describeExperiments(confirmed), faults: experiments.flat().length, failed, runs }
   return { failure, reported: { ...reported, token: repeated.token, repetition } }
 }
 
+/** Reports a risk, which is a violation that does not change the verdict. */
 export async function reportRisk(
   risk: ReportableViolation,
   workload: Workload,
@@ -136,19 +146,22 @@ export async function reportRisk(
   const { anomaly, title, token, command, report, causes: [cause] = [] } = reported
   // The command is printed on the line of the risk, so it uses a short id: a token may hold all records.
   const out = resolve(options.out) === resolve(DEFAULT_OUT) ? [] : ['--out', pathHere(options.out)]
-  const short = report === null ? undefined : trialCommand('replay', shortIdOf(token!), ...out)
+  const shortCommand = report === null ? undefined : trialCommand('replay', shortIdOf(token!), ...out)
   const { variant } = risk.run.plan
-  const faults = risk.experiments.flat().length > 0 && { faults: textOf(risk) }
+  // Each of these fields is left out of the JSON output unless it applies.
+  const variantField = variant === undefined ? {} : { variant }
+  const faultsField = hasFaults(risk) ? { faults: describeExperiments(risk) } : {}
+  const requireField = risk.require === undefined ? {} : { require: risk.require }
   return {
     conditions: risk.conditions ?? {},
-    ...(variant !== undefined && { variant }),
+    ...variantField,
     anomaly,
     title,
     ...riskFields(risk.finding, cause),
-    ...faults,
-    ...(risk.require !== undefined && { require: risk.require }),
+    ...faultsField,
+    ...requireField,
     token,
-    command: command.replace(trialCommand('replay', token!), whole => short ?? whole),
+    command: command.replace(trialCommand('replay', token!), longCommand => shortCommand ?? longCommand),
     report,
   }
 }
@@ -161,7 +174,7 @@ export async function reportStall(
   output: CampaignOutput,
 ): Promise<{ readonly fields: NonNullable<Sweep['stall']>; readonly lines: readonly string[] }> {
   const { subject, candidate, experiment } = describeStall(run)
-  const repeated = repetitionOf({ ...candidate, run }, subject.anomaly, 'It was seen once.', workload, options)
+  const repeated = reproductionOf({ ...candidate, run }, subject.anomaly, 'It was seen once.', workload, options)
   let report: string | null = null
   if (options.writesReports) {
     const { finding: _, ...request } = unshrunk({ plan: run.plan, result: run.result, finding: subject, workload })
@@ -193,17 +206,18 @@ export function replayOf(
     conditions,
     variant,
   })
-  const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
+  const isDefaultConfig = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
   const home = homeOf(workload, configFile)
-  const definedBy = masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)])
+  const definitionArguments = masked(words) ?? (isDefaultConfig ? [] : ['--config', pathHere(configFile)])
   const command =
     home === 'test' && words === undefined
       ? reproduceLines({ home, target: token, anomaly, expect: 'valid' }).command
-      : trialCommand('replay', token, ...(isolate ? ['--isolate'] : []), ...definedBy)
+      : trialCommand('replay', token, ...(isolate ? ['--isolate'] : []), ...definitionArguments)
   return { token, command }
 }
 
-function repetitionOf(
+/** Builds the part of a report that names the faults, says how often they failed, and shows how to replay them. */
+function reproductionOf(
   candidate: Candidate & Pick<Failure, 'run'>,
   anomaly: string,
   howOften: string,
@@ -221,7 +235,7 @@ function repetitionOf(
     faults:
       faults === 0
         ? 'None: it happens without any fault.'
-        : `${faults === 1 ? 'One fault' : `${faults} faults`}: ${textOf(candidate)}${restart}.`,
+        : `${faults === 1 ? 'One fault' : `${faults} faults`}: ${describeExperiments(candidate)}${restart}.`,
     howFound: howOften,
   }
 }

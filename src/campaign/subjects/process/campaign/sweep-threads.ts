@@ -1,6 +1,6 @@
 /**
- * Manages the worker threads of a service's sweep. They run shares (subsets of the experiments) and reference runs. A
- * thread is started when it gets its first request.
+ * Manages the worker threads of a sweep of real processes. One thread makes reference runs (a run's input without
+ * faults), and each of the others runs shares (subsets of the experiments). A thread starts with its first request.
  */
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { IS_COMPILED, programFile } from '../../../../base/package-folder.ts'
@@ -22,8 +22,8 @@ export class SweepThreads {
     if (configFile === undefined || !IS_COMPILED) return
     this.references = this.referenceThread({ workload, configFile })
     this.runners = Array.from({ length: MAX_RUNS - 1 }, () => {
-      const run = this.runner<Share, ShareResult>({ workload, configFile })
-      // If the thread fails, nothing was tried, so its experiments return to the sweep.
+      const run = this.requestSender<Share, ShareResult>({ workload, configFile })
+      // If the thread fails, the result has no experiments, so the main thread runs them instead.
       return async (share, signal) => (await run(share, signal)) ?? { tried: [] }
     })
   }
@@ -33,36 +33,37 @@ export class SweepThreads {
     await Promise.all(this.workers.map(worker => worker.terminate()))
   }
 
+  /** Creates the thread for reference runs. Its requests run one after the other. */
   private referenceThread(workerData: SweepWorkerData): ReferenceThread {
-    const run = this.runner<ReferenceRequest, ReferenceRun>(workerData)
+    const run = this.requestSender<ReferenceRequest, ReferenceRun>(workerData)
     const stopped = new AbortController()
-    let last: Promise<ReferenceRun | undefined> = Promise.resolve(undefined)
+    let lastRequest: Promise<ReferenceRun | undefined> = Promise.resolve(undefined)
     return {
-      run: request => (last = last.then(() => run(request, stopped.signal)).catch(() => undefined)),
+      run: request => (lastRequest = lastRequest.then(() => run(request, stopped.signal)).catch(() => undefined)),
       async stop() {
         stopped.abort()
-        await last
+        await lastRequest
       },
     }
   }
 
-  /** The returned function gives undefined if the thread has failed or was stopped. */
-  private runner<Request, Result>(workerData: SweepWorkerData) {
-    let thread: { readonly worker: Worker; readonly ended: Promise<undefined> } | undefined
+  /** Returns a function that sends requests to a new thread. It gives undefined if that has failed or was stopped. */
+  private requestSender<Request, Result>(workerData: SweepWorkerData) {
+    let thread: { readonly worker: Worker; readonly exited: Promise<undefined> } | undefined
     return async (request: Request, signal: AbortSignal): Promise<Result | undefined> => {
       if (signal.aborted) return undefined
-      const { worker, ended } = (thread ??= this.start(workerData))
+      const { worker, exited } = (thread ??= this.startWorker(workerData))
       const stop = (): void => worker.postMessage('stop')
       signal.addEventListener('abort', stop)
       worker.postMessage(request)
       const result = new Promise<Result | undefined>(resolve => worker.once('message', resolve))
-      return Promise.race([result, ended]).finally(() => signal.removeEventListener('abort', stop))
+      return Promise.race([result, exited]).finally(() => signal.removeEventListener('abort', stop))
     }
   }
 
-  private start(workerData: SweepWorkerData) {
+  private startWorker(workerData: SweepWorkerData) {
     const worker = new Worker(SCRIPT, { env: SHARE_ENV, workerData }).on('error', () => {})
     this.workers.push(worker)
-    return { worker, ended: new Promise<undefined>(resolve => worker.once('exit', () => resolve(undefined))) }
+    return { worker, exited: new Promise<undefined>(resolve => worker.once('exit', () => resolve(undefined))) }
   }
 }

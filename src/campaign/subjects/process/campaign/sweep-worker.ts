@@ -1,6 +1,7 @@
 /**
- * This is the entry point of a worker thread that helps with the sweep of a service with a `command`. It receives
- * shares (subsets of the experiments) or reference runs from the main thread, and posts their results back.
+ * This is the entry point of a worker thread in a sweep of real processes. It receives shares (subsets of the
+ * experiments) or requests for reference runs (a run's input without faults) from the main thread, and posts their
+ * results back. After an error it posts `undefined`, and the main thread does the work itself.
  */
 import { parentPort, workerData } from 'node:worker_threads'
 import { type ReferenceRequest, runRequestedReference } from '../parallel-reference.ts'
@@ -13,15 +14,15 @@ export interface SweepWorkerData {
 }
 
 const { configFile, workload } = workerData as SweepWorkerData
-const loaded = loadConfiguredWorkloads(configFile).then(all => all.find(({ name }) => name === workload)!)
+const loadedWorkload = loadConfiguredWorkloads(configFile).then(all => all.find(({ name }) => name === workload)!)
 const stopped = new AbortController()
 let runShare: ShareRunner | undefined
 
 async function run(request: Share | ReferenceRequest): Promise<void> {
   const result =
     'experiments' in request
-      ? (runShare ??= shareRunner(await loaded))(request, stopped.signal)
-      : runRequestedReference(await loaded, request, stopped.signal)
+      ? (runShare ??= shareRunner(await loadedWorkload))(request, stopped.signal)
+      : runRequestedReference(await loadedWorkload, request, stopped.signal)
   parentPort!.postMessage(await result)
 }
 

@@ -1,7 +1,7 @@
 /**
  * Applies the conditions (ordinary events in production, such as old or large records) that change the input or the
- * plan of a run with real processes. Replay tokens store the input without these changes, so no change may depend on
- * the seed.
+ * plan of a run with real processes. A replay token stores the conditions and the input without these changes, but no
+ * seed. So no change may depend on the seed.
  */
 import type { Conditions, ServiceFacts } from '../../../../config/conditions.ts'
 import { inputGroups, type InputOperation, isInputOperation } from '../../../../config/input.ts'
@@ -17,7 +17,7 @@ import { isCall } from '../../../../service/api/service-api.ts'
 import type { ResolvedService } from '../../../../service/definition/resolved-service.ts'
 import { isTarget, sourceOf } from '../../../../service/injection/input-steps.ts'
 import { FIRST_ID } from '../../../../service/side-effects.ts'
-import { BASELINE_BATCHES, type Batch, allInputOf } from '../input-batches.ts'
+import { allInputOf, BASELINE_BATCHES, type Batch } from '../input-batches.ts'
 
 type Steps = readonly InputOperation[]
 
@@ -36,20 +36,21 @@ export const hasLateFeeds = (conditions: Conditions | undefined, batches: readon
 
 export function applyConditionsToBatches(batches: readonly Batch[], service: PlannedService): readonly Batch[] {
   const { idlePartitions, repeatedRequests, addedPartitions } = service.plan.conditions ?? {}
-  const isRepeated = (step: InputOperation): boolean => step.f === 'request' && !isCall(service.definition, step)
+  const isRepeatableRequest = (step: InputOperation): boolean =>
+    step.f === 'request' && !isCall(service.definition, step)
   return (idlePartitions ? withEmptyPartition(batches, service) : batches).map((batch, index) => {
-    let records = asInSimulation('recordAge', batch.records, service)
+    let records = applyAsInSimulation('recordAge', batch.records, service)
     // Only the first batch after the baseline gets large records, because the run's recording stores every byte.
-    if (index === BASELINE_BATCHES) records = asInSimulation('recordSize', records, service)
-    if (index >= BASELINE_BATCHES) records = asInSimulation('overtakingSteps', records, service)
+    if (index === BASELINE_BATCHES) records = applyAsInSimulation('recordSize', records, service)
+    if (index >= BASELINE_BATCHES) records = applyAsInSimulation('overtakingSteps', records, service)
     if (repeatedRequests && index >= BASELINE_BATCHES)
-      records = records.map(step => (isRepeated(step) ? repeated(step) : step))
+      records = records.map(step => (isRepeatableRequest(step) ? repeated(step) : step))
     // All keys change partition once, while no record is being processed, so that each key keeps its order.
-    return addedPartitions && index > 0 ? changed({ ...batch, records }, inAddedPartition) : { ...batch, records }
+    return addedPartitions && index > 0 ? mapInput({ ...batch, records }, inAddedPartition) : { ...batch, records }
   })
 }
 
-/** Gives the plan the input of `applyConditionsToBatches`, and what the conditions need of the cluster. */
+/** Puts the batches from `applyConditionsToBatches` into the plan, and adapts the cluster to the conditions. */
 export function applyConditionsToPlan(given: Plan, batches: readonly Batch[], feeds: readonly string[]): Plan {
   const { addedPartitions, rewind } = given.conditions ?? {}
   const sends = allInputOf(batches)
@@ -60,10 +61,14 @@ export function applyConditionsToPlan(given: Plan, batches: readonly Batch[], fe
   const ageMs = sends.filter(step => step.f === 'send').find(send => send.ageMs)?.ageMs
   if (ageMs !== undefined) plan = keepingOldInput(plan, ageMs, feeds)
   if (hasLateFeeds(given.conditions, batches)) plan = withLateFeeds(plan, feeds)
+  // The operator is a simulated admin client, which adds the partitions or resets the offsets.
   return addedPartitions || rewind ? withOperator(plan) : plan
 }
 
-/** A client may create a topic by naming it, so only feeds with the same number of partitions can be late together. */
+/**
+ * Lets the feeds be missing at the start. A client may auto-create such a topic, which then gets `num.partitions`
+ * partitions. So only the feeds with as many partitions as the first one are late.
+ */
 function withLateFeeds(plan: Plan, feeds: readonly string[]): Plan {
   const numPartitions = plan.topics.find(({ name }) => name === feeds[0])?.partitions
   if (numPartitions === undefined) return plan
@@ -74,7 +79,7 @@ function withLateFeeds(plan: Plan, feeds: readonly string[]): Plan {
 }
 
 /** Changes the steps as the condition changes the input of a simulated trial, and keeps their order. */
-function asInSimulation(name: keyof Conditions, steps: Steps, { plan, facts }: PlannedService): Steps {
+function applyAsInSimulation(name: keyof Conditions, steps: Steps, { plan, facts }: PlannedService): Steps {
   const value = plan.conditions?.[name]
   if (value === undefined) return steps
   const { operations } = conditionNamed(name).apply!({ ...plan, rootKey: 0, operations: steps }, value, facts)
@@ -85,7 +90,7 @@ function asInSimulation(name: keyof Conditions, steps: Steps, { plan, facts }: P
 const inAddedPartition = (steps: Steps): Steps =>
   steps.map(step => (step.f === 'send' ? { ...step, partition: null, isInAddedPartition: true } : step))
 
-const changed = (batch: Batch, change: (steps: Steps) => Steps): Batch => ({
+const mapInput = (batch: Batch, change: (steps: Steps) => Steps): Batch => ({
   ...batch,
   records: change(batch.records),
   trailers: change(batch.trailers),
@@ -93,26 +98,33 @@ const changed = (batch: Batch, change: (steps: Steps) => Steps): Batch => ({
 })
 
 /**
- * Leaves the partition with the fewest records empty, in all feeds of the same size, which may have to stay
- * co-partitioned. Its records move to the next partition, or are left out if their key decides the partition.
+ * Applies the condition `idlePartitions`. The partition with the fewest records stays empty, in all feeds with the same
+ * partition count, because they may have to stay co-partitioned. For example, if partition 2 of 3 is chosen:
+ * 1. A record that names partition 2 moves to partition 0.
+ * 2. A record whose key hashes to partition 2 is left out, together with the later steps of its entity.
  */
 function withEmptyPartition(batches: readonly Batch[], { definition, plan, facts }: PlannedService): readonly Batch[] {
   const records = new AddedRecords(plan, facts)
   const sends = allInputOf(batches).filter(step => step.f === 'send')
-  const size = sends.map(send => records.partitionsOf(send)).find(partitions => partitions > 1)
-  if (size === undefined) return batches
-  const placed = sends.flatMap(send =>
-    records.partitionsOf(send) === size ? records.placed(send, send.id % size) : [],
+  const partitionCount = sends.map(send => records.partitionsOf(send)).find(count => count > 1)
+  if (partitionCount === undefined) return batches
+  const assigned = sends.flatMap(send =>
+    records.partitionsOf(send) === partitionCount ? records.withPartition(send, send.id % partitionCount) : [],
   )
-  const places = placed.map(send => records.partitionOf(send))
-  const counts = Array.from({ length: size }, (_, partition) => places.filter(one => one === partition).length)
-  const empty = counts.lastIndexOf(Math.min(...counts))
-  const next = (empty + 1) % size
-  const byId = new Map(placed.map(send => [send.id, send.partition === empty ? { ...send, partition: next } : send]))
-  const keyed = new Set(
-    placed.flatMap(({ id, partition }, at) => (partition === null && places[at] === empty ? id : [])),
+  const partitions = assigned.map(send => records.partitionOf(send))
+  const counts = Array.from(
+    { length: partitionCount },
+    (_, partition) => partitions.filter(one => one === partition).length,
   )
-  const leftOut = new Set(inputGroups(allInputOf(batches)).flatMap(steps => fromFirst(steps, keyed)))
+  const emptyPartition = counts.lastIndexOf(Math.min(...counts))
+  const nextPartition = (emptyPartition + 1) % partitionCount
+  const byId = new Map(
+    assigned.map(send => [send.id, send.partition === emptyPartition ? { ...send, partition: nextPartition } : send]),
+  )
+  const idsHashedToEmpty = new Set(
+    assigned.flatMap(({ id, partition }, at) => (partition === null && partitions[at] === emptyPartition ? id : [])),
+  )
+  const leftOut = new Set(inputGroups(allInputOf(batches)).flatMap(steps => fromFirst(steps, idsHashedToEmpty)))
   const change = (steps: Steps): Steps => steps.flatMap(step => (leftOut.has(step) ? [] : (byId.get(step.id) ?? step)))
   return batches.map(batch => {
     const kept = batch.records.filter(step => !leftOut.has(step) && isTarget(definition, step))
@@ -121,6 +133,6 @@ function withEmptyPartition(batches: readonly Batch[], { definition, plan, facts
       .filter(({ id }) => batch.targets.includes(FIRST_ID + id))
       .flatMap(target => kept.find(step => step.id >= target.id && sourceOf(step) === sourceOf(target)) ?? [])
       .map(({ id }) => FIRST_ID + id)
-    return { ...changed(batch, change), targets, ...(batch.backlog && { backlog: change(batch.backlog) }) }
+    return { ...mapInput(batch, change), targets, ...(batch.backlog && { backlog: change(batch.backlog) }) }
   })
 }

@@ -25,7 +25,10 @@ export class EnvironmentChanges {
     this.isRiskSearch = isRiskSearch
   }
 
-  /** Lets the service start without its databases or without its feeds (input topics), and then provides them. */
+  /**
+   * Lets the service start without its databases or without its feeds (input topics), and then provides them. The
+   * startup time of the baseline says how long they must be missing.
+   */
   async startWithout(hasLateFeeds: boolean, { startMs = 0, readingPrograms = [] }: ProcessBaseline): Promise<void> {
     const { cluster } = this.waits
     const { startWithoutDatabase } = cluster.conditions
@@ -54,38 +57,48 @@ export class EnvironmentChanges {
     await until('the operator', () => finishedTasks.has(task))
   }
 
-  /** Waits until the service has fetched or skipped the first records after a change. */
+  /**
+   * Waits until the service has fetched or skipped the first records after a change.
+   * @returns a stall if it does not
+   */
   watchArrival(ids: readonly number[]): Promise<Stall | undefined> {
     const { cluster, isFetched } = this.waits
     const { tracker } = cluster
-    return this.watch(() => {
+    return this.watchForStall(() => {
       this.noteSkipped()
       if (!this.waits.isReady && ids.every(id => tracker.messagesOf(id).length === 0)) return ids[0]
       return ids.find(id => !isFetched(id) && !tracker.isCommitted(id))
     })
   }
 
-  /** Resets the offsets of the consumer groups, and waits until the service has read these records again. */
+  /**
+   * Resets the offsets of the consumer groups, and waits until the service has read these records again.
+   * @returns a stall if it does not
+   */
   async rewind(ids: readonly number[], { commitMs = 0 }: ProcessBaseline): Promise<Stall | undefined> {
     const { waits } = this
     const { tracker, trial } = waits.cluster
-    const [traffic, { stored }] = [TRAFFIC.in(trial.outside)!, EXPERIMENT_STATE.in(trial.outside)]
+    const traffic = TRAFFIC.in(trial.outside)!
+    const { stored } = EXPERIMENT_STATE.in(trial.outside)
     await waits.until('a commit of offsets', () => tracker.hasCommits, scaledTimeout(FIRST_COMMIT_MS))
     if (!tracker.hasCommits)
       return void waits.giveUp('condition-not-met', 'no group has committed an offset that could be reset')
     await this.operate('rewind')
     const feeds = new Set(waits.definition.feeds.map(({ name }) => name))
-    let fewest = Infinity
-    const stall = await this.watch(() => {
+    let fewestUncommitted = Infinity
+    const stall = await this.watchForStall(() => {
       const committed = traffic.committedOffsets
-      const open = ids.filter(id => {
+      const uncommitted = ids.filter(id => {
         const record = stored.get(id)
         return record !== undefined && (committed.get(record.partition) ?? 0) <= record.offset
       })
       // The tracker counts only the first read of a record as progress, so repeated work is counted here.
-      if (open.length < fewest) [fewest, tracker.lastProgressAt] = [open.length, waits.cluster.now]
+      if (uncommitted.length < fewestUncommitted) {
+        fewestUncommitted = uncommitted.length
+        tracker.lastProgressAt = waits.cluster.now
+      }
       // A service that stores its positions elsewhere never commits the records again, so catching up is enough.
-      return waits.isReady && traffic.hasCaughtUp(feeds) ? undefined : open[0]
+      return waits.isReady && traffic.hasCaughtUp(feeds) ? undefined : uncommitted[0]
     }, FIRST_COMMIT_MS + commitMs)
     await waits.forQuiet(waits.lateWriteWaitMs)
     return stall
@@ -111,13 +124,17 @@ export class EnvironmentChanges {
       if (offset < (resets?.get(partition) ?? 0)) tracker.markSkipped(id, partition, offset)
   }
 
-  private watch(stuckRecord: () => number | undefined, leastMs: Millis = 0): Promise<Stall | undefined> {
+  /**
+   * Waits until `stuckRecord` finds no record, or the service has stalled.
+   * @param minRecoveryMs the least time for the recovery, even if the definition's `recoveryMs` is shorter
+   */
+  private watchForStall(stuckRecord: () => number | undefined, minRecoveryMs: Millis = 0): Promise<Stall | undefined> {
     const { waits, isRiskSearch } = this
     const { recoveryMs } = waits.definition
     return watchStall(waits, {
       stuckRecord: () => (waits.canContinue ? stuckRecord() : undefined),
       isCertain: () => isRiskSearch && isInCrashLoop(waits),
-      recoveryMs: recoveryMs && Math.max(recoveryMs, leastMs),
+      recoveryMs: recoveryMs && Math.max(recoveryMs, minRecoveryMs),
     })
   }
 }

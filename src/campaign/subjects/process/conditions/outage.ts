@@ -6,7 +6,7 @@ import type { Millis } from '../../../../base/time.ts'
 import type { Hold } from '../../../../service/runtime/process/contract.ts'
 import { EXPERIMENT_STATE } from '../../../../service/workload/experiment-state.ts'
 import { isIdle } from '../../../../trial/cluster-health.ts'
-import type { LiveCluster, InterceptedMessage } from '../live-cluster.ts'
+import type { InterceptedMessage, LiveCluster } from '../live-cluster.ts'
 import type { ProcessBaseline } from '../process-baseline.ts'
 import { LATE_WORK_MS, STALL_MS } from '../wait-limits.ts'
 import { outageOf } from '../../../../plan/conditions/gaps.ts'
@@ -14,7 +14,11 @@ import { outageOf } from '../../../../plan/conditions/gaps.ts'
 const isProduce = (one: { readonly kind: string; readonly protocol: string }): boolean =>
   one.kind === 'write' && one.protocol === 'kafka'
 
-/** Resolves when the cluster works again. The time that a service has to recover counts from then. */
+/**
+ * Stops all brokers for `ms`, and resolves when the cluster works again. The time that a service has to recover counts
+ * from then.
+ * @param onDown is called as soon as the brokers are down
+ */
 export async function stopBrokers(cluster: LiveCluster, ms: Millis, onDown: () => void): Promise<void> {
   cluster.applyInput(['fault', outageOf(ms)])
   onDown()
@@ -28,6 +32,7 @@ export async function stopBrokers(cluster: LiveCluster, ms: Millis, onDown: () =
  * service produces none.
  */
 export class KafkaOutage {
+  /** Whether the outage is in progress. */
   isBusy = false
   private hasBegun = false
   private readonly cluster: LiveCluster
@@ -43,9 +48,10 @@ export class KafkaOutage {
     this.awaitsProduce = points.some(isProduce)
   }
 
-  intercept({ name, step }: InterceptedMessage): Hold {
-    const isWanted = name.startsWith('before') && (this.awaitsProduce ? isProduce(step) : step.kind === 'write')
-    return isWanted && step.ids.some(id => this.ids.includes(id)) ? this.begin() : undefined
+  /** Begins the outage if this message is a suitable write for a record of the experiment. */
+  intercept({ point, message }: InterceptedMessage): Hold {
+    const isTrigger = point.startsWith('before') && (this.awaitsProduce ? isProduce(message) : message.kind === 'write')
+    return isTrigger && message.ids.some(id => this.ids.includes(id)) ? this.begin() : undefined
   }
 
   /** @returns a promise that resolves when the brokers are down, or undefined if the outage has already begun */
@@ -53,7 +59,7 @@ export class KafkaOutage {
     if (this.hasBegun) return undefined
     this.hasBegun = this.isBusy = true
     return new Promise(release => {
-      // The outage enters the simulation, so it must not begin within the event that has sent a message.
+      // Stopping the brokers is an input to the simulation, which must not be applied from within one of its events.
       setImmediate(() => {
         this.run(release)
           .catch((error: unknown) => this.cluster.fail(error))

@@ -11,18 +11,28 @@ import { commitWaitMs, type RecordWaits } from '../record-waits.ts'
 import { FIRST_WRITE_MS, MAX_WAIT_MS, STALL_MS } from '../wait-limits.ts'
 
 /** A consumer that begins its batch for the third time has failed to commit it twice. */
-const MAX_ROUNDS = 3
+const MAX_SLOW_FETCHES = 3
 
-/** Counts the fetches of a record since the last commit that lie at least `timeoutMs` apart. */
+/**
+ * Counts the fetches of a record since the last commit that lie at least `timeoutMs` apart. With a timeout of 10 s,
+ * fetches at seconds 1, 2, 3, 12 and 23 count as three: those at 1, 12 and 23.
+ */
 export function countSlowFetches(tracker: RecordTracker, id: number, timeoutMs: Millis): number {
-  let next = tracker.ids.reduce((latest, one) => Math.max(latest, tracker.committedAt(one) ?? 0), 0)
-  let rounds = 0
-  for (const { kind, time } of tracker.messagesOf(id))
-    if (kind === 'fetch' && time >= next) [rounds, next] = [rounds + 1, time + msToUs(timeoutMs)]
-  return rounds
+  let countsFrom = tracker.ids.reduce((latest, one) => Math.max(latest, tracker.committedAt(one) ?? 0), 0)
+  let fetches = 0
+  for (const { kind, time } of tracker.messagesOf(id)) {
+    if (kind !== 'fetch' || time < countsFrom) continue
+    fetches++
+    countsFrom = time + msToUs(timeoutMs)
+  }
+  return fetches
 }
 
-/** @param ids the records of the backlog */
+/**
+ * Waits until the backlog is committed, or the service seems unable to commit it.
+ * @param ids the records of the backlog
+ * @returns a stall if the consumer keeps repeating a batch
+ */
 export async function watchSlowBatch(
   waits: RecordWaits,
   ids: readonly number[],
@@ -35,14 +45,23 @@ export async function watchSlowBatch(
   const timeoutMs = Math.min(...(baseline.groupTimeoutsMs ?? []))
   // A service may reduce its batches after some failures, so it gets time to recover. A run that only looks for risks
   // (violations that do not change the verdict) does not wait for that.
-  const patienceMs = definition.recoveryMs ?? (isRiskSearch ? 0 : STALL_MS)
+  const recoveryMs = definition.recoveryMs ?? (isRiskSearch ? 0 : STALL_MS)
   let stall: Stall | undefined
   await waits.until('the backlog to be committed', () => {
-    const open = ids.filter(id => !tracker.isCommitted(id))
-    const id = open.find(one => expected.hasWrites(one))
-    const times = id === undefined ? 0 : countSlowFetches(tracker, id, timeoutMs)
-    if (id === undefined || times < MAX_ROUNDS || expected.hasMissingWrite(id) || !cluster.isQuietFor(patienceMs))
-      return open.length === 0 || !waits.canContinue || cluster.isQuietFor(times > 1 ? MAX_WAIT_MS : FIRST_WRITE_MS)
+    const uncommitted = ids.filter(id => !tracker.isCommitted(id))
+    const id = uncommitted.find(one => expected.hasWrites(one))
+    const slowFetches = id === undefined ? 0 : countSlowFetches(tracker, id, timeoutMs)
+    if (
+      id === undefined ||
+      slowFetches < MAX_SLOW_FETCHES ||
+      expected.hasMissingWrite(id) ||
+      !cluster.isQuietFor(recoveryMs)
+    )
+      return (
+        uncommitted.length === 0 ||
+        !waits.canContinue ||
+        cluster.isQuietFor(slowFetches > 1 ? MAX_WAIT_MS : FIRST_WRITE_MS)
+      )
     const waitedMs = Math.round((cluster.now - tracker.messagesOf(id)[0]!.time) / US_PER_MS)
     stall = { id, ...EXPERIMENT_STATE.in(cluster.trial.outside).stored.get(id), waitedMs, evidence: 'repeats-batch' }
     return true

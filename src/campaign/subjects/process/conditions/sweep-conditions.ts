@@ -1,7 +1,8 @@
 /**
- * Adds runs under conditions (such as a backlog or a Kafka outage) to a sweep of real processes. Runs within the bounds
- * that the definition states count for the verdict. Runs beyond the bounds only look for risks. They come last and are
- * kept apart, so that they change neither the verdict nor another experiment.
+ * Adds runs under conditions (such as a backlog or a Kafka outage) to a sweep of real processes. A definition states
+ * bounds for them, such as the largest backlog that the service must handle. Runs within the bounds count for the
+ * verdict. Runs beyond the bounds (probes) only look for risks, which are violations that do not change the verdict.
+ * They come last and are kept apart, so that they cannot disturb another experiment.
  */
 import type { Millis } from '../../../../base/time.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
@@ -41,34 +42,36 @@ import {
   whyInapplicable,
 } from './condition-runs.ts'
 
-/** No search for a risk begins once conditions have taken this share of the time of the other experiments. */
-const SHARE_OF_TIME = 0.5
+/** No probe begins once all runs under conditions have taken this fraction of the time of the other experiments. */
+const RISK_TIME_FRACTION = 0.5
 /** The search for risks gets at least this time, even after a short sweep. */
 const MIN_RISK_MS = 30_000
 /** A run does not begin if it is expected to end this long after `--time`. */
 const MAX_OVERRUN_MS = 60_000
+/** The size of a padded record that no service can reject as too large. */
 const SMALL_RECORD_BYTES = 200
 
 export class SweepConditions {
   readonly risks: ReportableViolation[] = []
-  /** Whether the runs within the bounds were put off until the end of the first tier. */
+  /** Whether the runs within the bounds were put off until the first tier (the likeliest experiments) has ended. */
   awaitsFirstTier = false
   private readonly service: SweptService
   readonly plan: ConditionPlan
   readonly options: SweepOptions
   private readonly host: ConditionHost
+  /** How long the runs within the bounds have taken, or undefined until they are made. */
   private withinBoundsMs: Millis | undefined = undefined
 
   constructor(service: SweptService, options: SweepOptions, host: ConditionHost) {
     const { facts, baseline, faults } = service
-    const able = { runtime: 'command', faults, inputShare: inputScaleOf(host.costs.recordMs) } as const
-    this.plan = planConditions(facts, baseline, { ...able, whyNot: name => whyInapplicable(name, service) })
+    const abilities = { runtime: 'command', faults, inputShare: inputScaleOf(host.costs.recordMs) } as const
+    this.plan = planConditions(facts, baseline, { ...abilities, whyNot: name => whyInapplicable(name, service) })
     this.service = service
     this.options = options
     this.host = host
   }
 
-  /** Makes the runs for the input that the fields of the definition ask for. */
+  /** Makes the runs for the input that the definition asks for, such as `brokenRecords` or `lateTopics`. */
   async runDeclaredInput(): Promise<void> {
     const { service, options, host } = this
     const { scheduler } = host
@@ -77,14 +80,14 @@ export class SweepConditions {
       if (why !== undefined) scheduler.unknown(coded('condition-not-met', `\`${name}\` was not tried: ${why}`))
     }
     if (options.scenario === undefined && scheduler.shard.index === 0)
-      await this.require(this.plan.ofInput.map(one => ({ ...one, instances: service.instances })))
+      await this.runRequired(this.plan.ofInput.map(one => ({ ...one, instances: service.instances })))
   }
 
   /** Conditions that the user has named apply to the experiments, so a sweep without experiments needs an extra run. */
   async runNamedConditions(): Promise<void> {
     const { conditions = {} } = this.options
     if (hasConditions(conditions))
-      await this.require([{ conditions, experiments: [[]], instances: this.service.instances }])
+      await this.runRequired([{ conditions, experiments: [[]], instances: this.service.instances }])
   }
 
   /** Makes the runs within the stated bounds. Later calls do nothing. */
@@ -95,37 +98,40 @@ export class SweepConditions {
     const isSlow = inputScaleOf(this.host.costs.recordMs) < 1
     this.awaitsFirstTier = isInFirstTier && isSlow && deadline < Infinity && limit === undefined
     if (this.awaitsFirstTier) return
-    const began = Date.now()
-    await this.share(this.ownOf(this.plan.withinBounds), false, one => this.require([one]))
-    this.withinBoundsMs = Date.now() - began
+    const startedAt = Date.now()
+    await this.runOrDelegate(this.casesOfShard(this.plan.withinBounds), false, one => this.runRequired([one]))
+    this.withinBoundsMs = Date.now() - startedAt
   }
 
-  /** Estimates the runs that are still to come. The parameters are what `searchForRisks` is expected to get. */
-  remainingMs(sweptMs: Millis, isWhole: boolean): Millis {
-    const open = this.withinBoundsMs === undefined ? this.ownOf(this.plan.withinBounds) : []
-    const boundsMs = open.reduce((ms, one) => ms + this.msOf(one), 0)
-    if (this.whyNoRisks(isWhole) !== undefined) return boundsMs
-    const { length } = this.ownResponseProbes
-    const [allowedMs, probes] = [this.riskMs(sweptMs), this.ownOf(this.plan.probes)]
-    const ownTimeMs = probes[0]?.conditions.latency === undefined ? 0 : this.msOf(probes[0])
-    const probesMs = probes.reduce((ms, one) => (ms < allowedMs + ownTimeMs ? ms + this.msOf(one) : ms), 0)
+  /** Estimates the duration of the remaining runs. The parameters are as for `searchForRisks`. */
+  remainingMs(elapsedMs: Millis, isCompleteSweep: boolean): Millis {
+    const pending = this.withinBoundsMs === undefined ? this.casesOfShard(this.plan.withinBounds) : []
+    const boundsMs = pending.reduce((ms, one) => ms + this.estimateMs(one), 0)
+    if (this.whyNoRisks(isCompleteSweep) !== undefined) return boundsMs
+    const { length } = this.responseProbesOfShard
+    const allowedMs = this.riskBudgetMs(elapsedMs)
+    const probes = this.casesOfShard(this.plan.probes)
+    // A first probe with `latency` does not count against the time for risks.
+    const latencyProbeMs = probes[0]?.conditions.latency === undefined ? 0 : this.estimateMs(probes[0])
+    const probesMs = probes.reduce((ms, one) => (ms < allowedMs + latencyProbeMs ? ms + this.estimateMs(one) : ms), 0)
     return boundsMs + probesMs + (length > 0 ? this.host.costs.runMs(length) : 0)
   }
 
-  private msOf({ experiments, conditions }: ConditionCase): Millis {
+  private estimateMs({ experiments, conditions }: ConditionCase): Millis {
     return this.host.costs.runMs(experiments.length, conditions)
   }
 
   private overruns(one: ConditionCase): boolean {
-    return Date.now() + this.msOf(one) > this.host.scheduler.deadline + MAX_OVERRUN_MS
+    return Date.now() + this.estimateMs(one) > this.host.scheduler.deadline + MAX_OVERRUN_MS
   }
 
-  private riskMs(sweptMs: Millis): Millis {
+  private riskBudgetMs(elapsedMs: Millis): Millis {
     const { withinBoundsMs = 0 } = this
-    return Math.max(MIN_RISK_MS, SHARE_OF_TIME * (sweptMs - withinBoundsMs) - withinBoundsMs)
+    return Math.max(MIN_RISK_MS, RISK_TIME_FRACTION * (elapsedMs - withinBoundsMs) - withinBoundsMs)
   }
 
-  private async require(cases: readonly PlannedRun[]): Promise<void> {
+  /** Makes runs that count for the verdict, unless the sweep has reached a limit. */
+  private async runRequired(cases: readonly PlannedRun[]): Promise<void> {
     const { options, host } = this
     const { scheduler } = host
     for (const one of cases) {
@@ -133,26 +139,29 @@ export class SweepConditions {
       const isLate = scheduler.limit === 'time' || (!scheduler.limit && !options.conditions && this.overruns(one))
       if (isLate) options.warn?.(`--time ended the sweep before \`${names}\` was tried`)
       if (isLate || scheduler.limit === 'failures') {
-        this.list(one, 'not-run', 'the sweep ended early')
+        this.addToList(one, 'not-run', 'the sweep ended early')
         continue
       }
       const run = await this.start(one, false)
       if (options.conditions === undefined && (await this.refusesPadding(run, one))) {
-        // The service may be right to refuse the added text, so its bound is only reported as not reached.
-        await this.require(this.withoutLarge(one))
+        // A correct service may reject the padding of a large record, so that bound is only reported as not reached.
+        await this.runRequired(this.withoutLargeRecords(one))
         continue
       }
       await host.check(run)
       if (run.finished.length < one.experiments.length && scheduler.isTimeUp && verdictOf(run).verdict === 'valid') {
         options.warn?.(`--time ended the sweep before \`${names}\` was tried with all its faults`)
-        this.list(one, 'not-run', 'the sweep ended early')
+        this.addToList(one, 'not-run', 'the sweep ended early')
       }
       if (run.finished.length === 0)
         scheduler.unknown(coded('condition-not-met', `\`${names}\` was not tried: the service did no work`))
     }
   }
 
-  /** A service that stalls at a large record, but takes the same record with little padding, fails at its size. */
+  /**
+   * Whether the service rejects the padding of large records rather than their size. A service that stalls at a large
+   * record, but accepts the same record with little padding, does fail because of the size.
+   */
   private async refusesPadding(run: ProcessRun, one: PlannedRun): Promise<boolean> {
     if (verdictOf(run).reasonCode !== 'large-record-rejected') return false
     if (!hasStalled(run)) return true
@@ -164,31 +173,32 @@ export class SweepConditions {
 
   /**
    * Makes the runs beyond the stated bounds, as far as time allows.
-   * @param isWhole whether the sweep has tried all experiments of its shard, and `--rounds` has left out none
+   * @param elapsedMs how long the sweep has taken so far
+   * @param isCompleteSweep whether the sweep has tried all experiments of its shard, and `--rounds` has left out none
    */
-  async searchForRisks(sweptMs: Millis, isWhole: boolean): Promise<void> {
-    const cases = this.ownOf(this.plan.probes)
-    const why = this.whyNoRisks(isWhole)
-    if (why !== undefined) return cases.forEach(one => this.list(one, 'not-run', why))
-    const fromNow = (): number => Math.min(this.host.scheduler.deadline, Date.now() + this.riskMs(sweptMs))
-    await this.probeResponses(fromNow()).catch((error: unknown) => {
+  async searchForRisks(elapsedMs: Millis, isCompleteSweep: boolean): Promise<void> {
+    const cases = this.casesOfShard(this.plan.probes)
+    const why = this.whyNoRisks(isCompleteSweep)
+    if (why !== undefined) return cases.forEach(one => this.addToList(one, 'not-run', why))
+    const nextDeadline = (): number => Math.min(this.host.scheduler.deadline, Date.now() + this.riskBudgetMs(elapsedMs))
+    await this.probeResponses(nextDeadline()).catch((error: unknown) => {
       if (error !== INTERRUPTED && !(error instanceof TrialError)) throw error
     })
-    let deadline = fromNow()
-    await this.share(cases, true, async (one, isSuspect) => {
+    let deadline = nextDeadline()
+    await this.runOrDelegate(cases, true, async (one, isSuspect) => {
       try {
-        await this.seekIn(one, deadline, isSuspect)
+        await this.runProbe(one, deadline, isSuspect)
         // A batch that outlasts a timeout comes first, and would use up the time of all cheaper probes.
-        if (one === cases[0] && one.conditions.latency !== undefined) deadline = fromNow()
+        if (one === cases[0] && one.conditions.latency !== undefined) deadline = nextDeadline()
       } catch (error) {
         // The user's functions in the definition may throw under conditions beyond its bounds.
         if (error !== INTERRUPTED && !(error instanceof TrialError)) throw error
-        this.list(one, 'not-run', error instanceof TrialError ? error.message : 'the sweep ended early')
+        this.addToList(one, 'not-run', error instanceof TrialError ? error.message : 'the sweep ended early')
       }
     })
   }
 
-  private get ownResponseProbes() {
+  private get responseProbesOfShard() {
     const { service, options, host } = this
     if ((options.conditions ?? options.scenario) || !service.faults.includes('refuse')) return []
     const { index, of } = host.scheduler.shard
@@ -196,41 +206,45 @@ export class SweepConditions {
     return all.filter((_, at) => at % of === index)
   }
 
-  /** The probes share one run. After a risk the others run again, so that it hides none of them. */
+  /**
+   * Lets external hosts refuse calls with error responses that the definition does not list. These probes share one
+   * run. After a risk the others run again, so that the risk hides none of them.
+   */
   private async probeResponses(deadline: number): Promise<void> {
-    let probes = this.ownResponseProbes
-    const list = (some: typeof probes, result: RunResult, reason?: string): void => {
+    let probes = this.responseProbesOfShard
+    const listProbes = (some: typeof probes, result: RunResult, reason?: string): void => {
       for (const one of some) this.host.list.add({ ...plannedResponse(one), result, reason })
     }
     while (probes.length > 0 && Date.now() < deadline) {
       const candidate = { experiments: probes.map(({ refusal }) => [refusal]), instances: 1 }
       const run = await this.start(candidate, true).catch((error: unknown) => {
-        list(probes, 'not-run', 'the sweep ended early')
+        listProbes(probes, 'not-run', 'the sweep ended early')
         throw error
       })
-      const [{ verdict, reason }, finding] = [verdictOf(run), certainFailureOf(run)]
+      const { verdict, reason } = verdictOf(run)
+      const finding = certainFailureOf(run)
       if (verdict === 'valid') {
         const fired = probes.filter((_, at) => run.finished[at]?.isInjected)
-        list(fired, 'valid')
-        return list(
+        listProbes(fired, 'valid')
+        return listProbes(
           probes.filter(one => !fired.includes(one)),
           'missed',
           'the fault did not fire',
         )
       }
-      const found = finding && (await this.reduce({ ...candidate, run, finding, failed: 0, runs: 0 }, deadline))
-      if (found === undefined) return list(probes, 'unknown', reason || 'a violation could not be confirmed')
+      const found = finding && (await this.confirmRisk({ ...candidate, run, finding, failed: 0, runs: 0 }, deadline))
+      if (found === undefined) return listProbes(probes, 'unknown', reason || 'a violation could not be confirmed')
       const needed = probes.filter(({ refusal }) => found.experiments.some(one => isSameExperiment(one, [refusal])))
       if (needed.length === 0) return this.host.confirm(found)
-      list(needed, 'invalid')
+      listProbes(needed, 'invalid')
       this.risks.push({ ...found, require: requiringLine(needed) })
       probes = probes.filter(one => !needed.some(other => requiringLine([other]) === requiringLine([one])))
     }
-    list(probes, 'not-run', 'the time for risks was used up')
+    listProbes(probes, 'not-run', 'the time for risks was used up')
   }
 
   /** Gives all runs but the first to free threads. A run that does not pass there is repeated in this thread. */
-  private async share(
+  private async runOrDelegate(
     cases: readonly PlannedRun[],
     isRiskSearch: boolean,
     runHere: (one: PlannedRun, isSuspect: boolean) => Promise<void>,
@@ -241,59 +255,63 @@ export class SweepConditions {
       for (const later of cases
         .slice(cases.indexOf(one) + 1)
         .filter(other => !delegated.has(other) && mayBeDelegated(other))) {
-        // Runs for risks are lent only at the start, because their time may be over after the first run.
+        // Probes are delegated only at the start, because their time may be over after the first run.
         const passes = isRiskSearch && one !== cases[0] ? undefined : this.host.delegate(later, isRiskSearch)
         if (passes !== undefined) delegated.set(later, passes)
       }
       await runHere(one, false)
     }
     for (const [one, passes] of delegated)
-      if (await passes) this.list(one, 'valid')
+      if (await passes) this.addToList(one, 'valid')
       else await runHere(one, true)
   }
 
-  private ownOf(cases: readonly ConditionCase[]): readonly PlannedRun[] {
+  /** Returns this shard's part of the cases. There are none if the user has named conditions or a scenario. */
+  private casesOfShard(cases: readonly ConditionCase[]): readonly PlannedRun[] {
     const { index, of } = this.host.scheduler.shard
-    const own = (this.options.conditions ?? this.options.scenario) ? [] : cases.filter((_, at) => at % of === index)
+    const inShard = (this.options.conditions ?? this.options.scenario) ? [] : cases.filter((_, at) => at % of === index)
     // A single instance gets the whole load, starts sooner, and has no second one to hide that it does not recover.
     // So only a run that begins with a fault has all instances.
-    return own.map(one => ({ ...one, instances: one.experiments[0]!.length > 0 ? this.service.instances : 1 }))
+    return inShard.map(one => ({ ...one, instances: one.experiments[0]!.length > 0 ? this.service.instances : 1 }))
   }
 
-  private whyNoRisks(isWhole: boolean): string | undefined {
+  private whyNoRisks(isCompleteSweep: boolean): string | undefined {
     if (this.options.skipsRisks === true) return 'the search for risks is switched off'
     const { failures, unknownReason, isTimeUp } = this.host.scheduler
     const hasAllFaults = BASIC_FAULTS.every(fault => this.options.faults.includes(fault))
-    if (!isWhole || !hasAllFaults || failures > 0 || unknownReason !== undefined)
+    if (!isCompleteSweep || !hasAllFaults || failures > 0 || unknownReason !== undefined)
       return 'only a whole sweep that has passed looks for risks'
     return isTimeUp || this.options.sharesTime === true ? '--time leaves no time to look for risks' : undefined
   }
 
-  /** @param isSuspect whether the run has failed to pass in another thread, which makes it worth a late run */
-  private async seekIn(one: PlannedRun, deadline: number, isSuspect: boolean): Promise<void> {
+  /**
+   * Makes one probe, and shrinks its conditions if it shows a violation.
+   * @param isSuspect whether the run has not passed in a worker thread, which justifies running it after the deadline
+   */
+  private async runProbe(one: PlannedRun, deadline: number, isSuspect: boolean): Promise<void> {
     const { scheduler } = this.host
     const confirmed = new Map<ProbeRun['choice'], ReportableViolation>()
-    let last: ReportableViolation | undefined
+    let lastViolation: ReportableViolation | undefined
     const execute = async ({ choice: { conditions } }: ProbeRun): Promise<ProbeVerdict> => {
       const run = await this.start({ ...one, conditions }, true)
       const { verdict, reason } = verdictOf(run)
       if (verdict === 'valid') return { anomalies: [] }
       const finding = certainFailureOf(run)
-      last = finding && { ...one, conditions, input: run.input, run, finding, failed: 0, runs: 0 }
+      lastViolation = finding && { ...one, conditions, input: run.input, run, finding, failed: 0, runs: 0 }
       return finding ? { anomalies: [finding.anomaly] } : { anomalies: [], reason }
     }
-    const own = new RunList(this.host.list.stated)
+    const probeRuns = new RunList(this.host.list.stated)
     const isRejected = ({ reason }: ListedRun) => reason?.includes(REJECTED_LARGE)
-    const search = new RiskSearch(own, execute, {
+    const search = new RiskSearch(probeRuns, execute, {
       mayRun: conditions => {
         const isTimeUp = scheduler.isTimeUp || this.overruns({ ...one, conditions: conditions ?? {} })
-        const isLate = isTimeUp || (Date.now() >= deadline && !(isSuspect && last === undefined))
-        const why = scheduler.failures > 0 ? 'the sweep ended early' : isLate && 'the time for risks was used up'
-        if (why) this.list({ conditions }, 'not-run', why)
-        return !why
+        const isLate = isTimeUp || (Date.now() >= deadline && !(isSuspect && lastViolation === undefined))
+        if (scheduler.failures > 0) this.addToList({ conditions }, 'not-run', 'the sweep ended early')
+        else if (isLate) this.addToList({ conditions }, 'not-run', 'the time for risks was used up')
+        return scheduler.failures === 0 && !isLate
       },
       confirm: async () => {
-        const smallest = await this.reduce(last!, deadline)
+        const smallest = await this.confirmRisk(lastViolation!, deadline)
         const choice = { conditions: smallest?.conditions ?? {} }
         const isTombstone = choice.conditions.brokenRecords === valueOfKind('tombstone')
         if (smallest) confirmed.set(choice, { ...smallest, ...(isTombstone && { require: STATED_TOMBSTONES }) })
@@ -303,16 +321,16 @@ export class SweepConditions {
     // A single run holds all experiments. An interrupt must not lose the risks that are already confirmed.
     await search.probe({ ...one, experiments: [[]] }).finally(() => {
       this.risks.push(...search.risks.map(({ choice }) => confirmed.get(choice)!))
-      this.host.list.entries.push(...own.entries.filter(entry => !isRejected(entry)))
+      this.host.list.entries.push(...probeRuns.entries.filter(entry => !isRejected(entry)))
     })
-    const failure = own.first('failure')
+    const failure = probeRuns.first('failure')
     if (failure) await this.host.confirm(confirmed.get(failure.choice)!)
-    if (own.entries.some(isRejected))
-      for (const rest of this.withoutLarge(one)) await this.seekIn(rest, deadline, false)
+    if (probeRuns.entries.some(isRejected))
+      for (const rest of this.withoutLargeRecords(one)) await this.runProbe(rest, deadline, false)
   }
 
   /** Confirms and shrinks a violation. @returns undefined if the violation does not recur */
-  private async reduce(found: ReportableViolation, deadline: number): Promise<ReportableViolation | undefined> {
+  private async confirmRisk(found: ReportableViolation, deadline: number): Promise<ReportableViolation | undefined> {
     const { run, finding, conditions, experiments } = found
     // A stall has its own evidence and takes long to repeat, and a single condition leaves nothing to remove.
     const isAlone = conditionEntries(conditions).length === 1 && experiments.flat().length === 0
@@ -329,11 +347,9 @@ export class SweepConditions {
   }
 
   private start(candidate: Candidate, isRiskSearch: boolean, more?: Partial<RunRequest>): Promise<ProcessRun> {
-    const when = hasConditions(candidate.conditions)
-      ? `when ${describeConditions(candidate.conditions)}`
-      : candidate.experiments.flat().some(({ response }) => response)
-        ? 'when hosts refuse calls'
-        : 'without conditions'
+    let when = 'without conditions'
+    if (hasConditions(candidate.conditions)) when = `when ${describeConditions(candidate.conditions)}`
+    else if (candidate.experiments.flat().some(({ response }) => response)) when = 'when hosts refuse calls'
     this.options.onExperiment?.(`${isRiskSearch ? 'looking for risks' : 'trying the service'} ${when}`)
     // A probe must not pass with only some of its experiments, so it is interrupted instead.
     const { deadline } = this.host.scheduler
@@ -342,13 +358,13 @@ export class SweepConditions {
   }
 
   /** The other conditions of a run still need a verdict if the service has rejected its large records. */
-  private withoutLarge(one: PlannedRun): readonly PlannedRun[] {
+  private withoutLargeRecords(one: PlannedRun): readonly PlannedRun[] {
     const { recordSize = 1, ...conditions } = one.conditions
-    this.list({ conditions: { recordSize } }, 'missed', REJECTED_LARGE)
+    this.addToList({ conditions: { recordSize } }, 'missed', REJECTED_LARGE)
     return hasConditions(conditions) ? [{ ...one, conditions }] : []
   }
 
-  private list({ conditions = {} }: Pick<Candidate, 'conditions'>, result: RunResult, reason?: string): void {
+  private addToList({ conditions = {} }: Pick<Candidate, 'conditions'>, result: RunResult, reason?: string): void {
     this.host.list.add({ kind: 'conditions', choice: { conditions }, result, reason })
   }
 }

@@ -1,7 +1,10 @@
 /**
- * Adds runs with input variants (changed forms of the input) to a sweep of real processes. The sweep's planned faults
- * are still tested with the definition's input, in which no later record or request can hide the loss of an earlier
- * one. Each variant costs at least four starts of the service, so only a few variants are tried.
+ * Adds runs with input variants to a sweep of real processes. A variant is a changed form of the input, for example one
+ * in which several records share a key. An update variant sends new values for the same key: the definition may state
+ * such updates, or the baseline may suggest them.
+ *
+ * The sweep's planned faults are still tested with the definition's input, in which no later record or request can hide
+ * the loss of an earlier one. Each variant costs at least four starts of the service, so only a few are tried.
  */
 import type { Millis } from '../../../../base/time.ts'
 import {
@@ -43,39 +46,40 @@ type Check = (run: ProcessRun) => Promise<void>
 export class SweepVariants {
   /** The confirmed violations that are reported without changing the verdict. */
   readonly risks: ReportableViolation[] = []
-  private readonly plain: SweepRunner
+  private readonly baseRunner: SweepRunner
   private readonly options: SweepOptions
   /** The sweep's runs under conditions are added to this list too. */
   readonly list: RunList
   /** Maps each variant to the reason why the service rejects it, or to undefined if the service accepts the variant. */
-  private readonly reasons = new Map<string, string | undefined>()
-  private hasBegun = false
+  private readonly rejections = new Map<string, string | undefined>()
+  /** Whether the variants that can fail the campaign were started. */
+  private hasStarted = false
 
-  /** @param plain makes the runs with the input of the definition */
-  constructor(plain: SweepRunner, options: SweepOptions) {
-    this.list = new RunList(plain.workload.facts!.conditions)
-    this.plain = plain
+  /** @param baseRunner makes the runs with the unchanged input of the definition */
+  constructor(baseRunner: SweepRunner, options: SweepOptions) {
+    this.list = new RunList(baseRunner.workload.facts!.conditions)
+    this.baseRunner = baseRunner
     this.options = options
   }
 
   /** The variant that the user has named, unless only another service of the campaign has it. */
   get named(): string | undefined {
     const { variant } = this.options
-    return variant && this.plain.workload.variants?.workload(variant)?.variant
+    return variant && this.baseRunner.workload.variants?.workload(variant)?.variant
   }
 
   /** @throws TrialError('config') if the service rejects the named variant without faults */
   async runnerOfNamed(): Promise<SweepRunner> {
-    const { plain, named } = this
-    const why = await plain.whyVariantRejected(named!)
-    if (why !== undefined) throw unusableVariant(plain.workload, named!, why, this.names())
-    return plain.forVariant(named)
+    const { baseRunner, named } = this
+    const why = await baseRunner.whyVariantRejected(named!)
+    if (why !== undefined) throw unusableVariant(baseRunner.workload, named!, why, this.chosenVariants())
+    return baseRunner.forVariant(named)
   }
 
   /** Tries the variants that can fail the campaign, once they are due. Later calls do nothing. */
   async tryIfDue(plan: SweepPlan, scheduler: Scheduler<Experiment>, check: Check): Promise<void> {
-    if (this.hasBegun || !this.isDue(plan, scheduler)) return
-    this.hasBegun = true
+    if (this.hasStarted || !this.isDue(plan, scheduler)) return
+    this.hasStarted = true
     if (!this.givesOnlyRisks) await this.tryVariants(scheduler, check)
     await this.tryUpdates(scheduler, check)
   }
@@ -94,25 +98,26 @@ export class SweepVariants {
   /** Estimates the runs that are still to come. A reference run first shows whether the service accepts a variant. */
   remainingMs(plan: SweepPlan, scheduler: Scheduler<Experiment>, costs: RunCosts): Millis {
     if (!this.applies(plan, scheduler)) return 0
-    const { plain, hasBegun, wantsRisks } = this
-    const names = (this.givesOnlyRisks ? wantsRisks : !hasBegun) ? this.names() : []
+    const { baseRunner, hasStarted, wantsRisks } = this
+    const names = (this.givesOnlyRisks ? wantsRisks : !hasStarted) ? this.chosenVariants() : []
     const inputs = Math.min(MAX_VARIANTS, new Set(names.map(name => canBeMixed(name) || name)).size)
-    const updates = (hasBegun ? 0 : this.statedUpdates.length) + (wantsRisks ? this.inferredUpdates.length : 0)
-    const { length } = variantExperiments(plain.baseline!.points, plain.baseline!.points, this.options.faults)
+    const updates = (hasStarted ? 0 : this.statedUpdates.length) + (wantsRisks ? this.inferredUpdates.length : 0)
+    const { length } = variantExperiments(baseRunner.baseline!.points, baseRunner.baseline!.points, this.options.faults)
     return (inputs + updates) * (costs.runMs(LARGER_BATCHES * (1 + length)) + costs.referenceMs(2 * LARGER_BATCHES))
   }
 
+  /** @param check is given if a violation fails the campaign. Otherwise it is only a risk. */
   private async tryVariants(scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
-    const names = this.names()
+    const names = this.chosenVariants()
     const tried: string[] = []
-    const mayGoOn = (): boolean =>
+    const mayContinue = (): boolean =>
       tried.length < MAX_VARIANTS &&
-      [...this.reasons.values()].filter(Boolean).length < MAX_REJECTED &&
+      [...this.rejections.values()].filter(Boolean).length < MAX_REJECTED &&
       this.hasTime(scheduler)
     try {
-      for await (const name of this.accepted(names, mayGoOn)) {
+      for await (const name of this.acceptedVariants(names, mayContinue)) {
         tried.push(name)
-        await this.run(name, scheduler, check).catch((error: unknown) =>
+        await this.runVariant(name, scheduler, check).catch((error: unknown) =>
           this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
         )
       }
@@ -120,66 +125,77 @@ export class SweepVariants {
       // The sweep only looks for risks after it has passed, so an interruption here does not change its verdict.
       if (error !== INTERRUPTED || !this.givesOnlyRisks) throw error
     }
-    const isOpen = (name: string): boolean =>
-      !this.list.entries.some(({ choice }) => choice.variant === name) && this.reasons.get(name) === undefined
-    for (const name of names.filter(isOpen))
+    const isUntried = (name: string): boolean =>
+      !this.list.entries.some(({ choice }) => choice.variant === name) && this.rejections.get(name) === undefined
+    for (const name of names.filter(isUntried))
       if (!tried.flatMap(partsOfVariant).includes(name)) this.list.addVariant(name, 'not-run')
   }
 
   private get statedUpdates(): readonly string[] {
-    return this.plain.workload.facts!.conditions.statedUpdates ?? []
+    return this.baseRunner.workload.facts!.conditions.statedUpdates ?? []
   }
 
   private get inferredUpdates(): readonly string[] {
-    return this.candidates.flatMap(({ name, isKeyed }) => (isKeyed && !this.statedUpdates.includes(name) ? name : []))
+    return this.updateCandidates.flatMap(({ name, isKeyed }) =>
+      isKeyed && !this.statedUpdates.includes(name) ? name : [],
+    )
   }
 
-  private get candidates() {
-    const { workload, baselineReference: baseline } = this.plain
+  /** The update variants that the baseline suggests. */
+  private get updateCandidates() {
+    const { workload, baselineReference: baseline } = this.baseRunner
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return []
     const passed = this.list.entries.flatMap(({ choice, result }) => (result === 'valid' && choice.variant) || [])
     // Each candidate costs a start of the service, so a field is only tried if a run has shown an update by it.
     return updatesCandidates(variableInput(commandOf(workload)!.definition), baseline)
-      .filter(({ isUpsert, shared }) => isUpsert || this.reasons.get(shared) === NOT_APPLICABLE.replaced)
+      .filter(({ isUpsert, shared }) => isUpsert || this.rejections.get(shared) === NOT_APPLICABLE.replaced)
       .filter(({ isKeyed, shared }) => isKeyed || !passed.flatMap(partsOfVariant).includes(shared))
   }
 
   /** @param check if it is given, the stated updates are tried, and otherwise the inferred ones */
   private async tryUpdates(scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
-    const { workload, baselineReference: baseline } = this.plain
+    const { workload, baselineReference: baseline } = this.baseRunner
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return
     if (!this.hasTime(scheduler)) {
       for (const name of check ? this.statedUpdates : this.inferredUpdates) this.list.addVariant(name, 'not-run')
       return
     }
-    const candidates = check ? [] : this.candidates
-    const { updates, unstatedUpdates, dropped } = await chooseUpdates(workload, candidates, name => this.whyNot(name))
+    const candidates = check ? [] : this.updateCandidates
+    const { updates, unstatedUpdates, dropped } = await chooseUpdates(workload, candidates, name =>
+      this.whyRejected(name),
+    )
     for (const name of unstatedUpdates) this.list.addVariant(name, 'not-sent')
     this.drop(dropped)
     for (const name of updates.filter(one => check !== undefined || !this.statedUpdates.includes(one)))
       if (scheduler.isTimeUp) this.list.addVariant(name, 'not-run')
       else
-        await this.run(name, scheduler, check).catch((error: unknown) =>
+        await this.runVariant(name, scheduler, check).catch((error: unknown) =>
           this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
         )
   }
 
   /** A variant takes about as long as the first run did with its reference runs. */
   private hasTime({ limit, deadline }: Scheduler<Experiment>): boolean {
-    return limit === undefined && Date.now() + this.plain.firstRunMs < deadline
+    return limit === undefined && Date.now() + this.baseRunner.firstRunMs < deadline
   }
 
-  private async whyNot(name: string): Promise<string | undefined> {
-    const { plain, reasons } = this
-    if (!reasons.has(name))
-      reasons.set(name, await plain.whyVariantRejected(name).catch((error: unknown) => this.reasonOf(name, error)))
-    return reasons.get(name)
+  /** Returns why the service rejects a variant, if it does. Only the first call for a variant makes a reference run. */
+  private async whyRejected(name: string): Promise<string | undefined> {
+    const { baseRunner, rejections } = this
+    if (!rejections.has(name))
+      rejections.set(
+        name,
+        await baseRunner.whyVariantRejected(name).catch((error: unknown) => this.reasonOf(name, error)),
+      )
+    return rejections.get(name)
   }
 
-  private drop(reasons: Readonly<Record<string, string>>): void {
-    for (const [name, why] of Object.entries(reasons)) this.list.addVariant(name, 'dropped', why)
+  /** Lists these variants as dropped, each with its reason. */
+  private drop(rejections: Readonly<Record<string, string>>): void {
+    for (const [name, why] of Object.entries(rejections)) this.list.addVariant(name, 'dropped', why)
   }
 
+  /** Whether the definition lacks a statement that a violation under a variant would need to be a failure. */
   private get givesOnlyRisks(): boolean {
     return this.list.stated.unstatedForVariants.length > 0
   }
@@ -192,61 +208,65 @@ export class SweepVariants {
     const { conditions, variant } = this.options
     // Variants need a sweep with all single-fault experiments. A replay token or a scenario has none of them, and
     // `--rounds` may leave some out.
-    const isWhole = singles.length > 0 && singles.every(one => experiments.includes(one))
-    return isWhole && shard.index === 0 && (conditions ?? variant ?? unknownReason) === undefined
+    const isCompleteSweep = singles.length > 0 && singles.every(one => experiments.includes(one))
+    return isCompleteSweep && shard.index === 0 && (conditions ?? variant ?? unknownReason) === undefined
   }
 
+  /** Variants run after the first tier (the likeliest experiments), or last if the service commits rarely. */
   private isDue(plan: SweepPlan, scheduler: Scheduler<Experiment>): boolean {
-    const comesFirst = (one: Experiment): boolean => commitsRarely(this.plain.baseline) || plan.firstTier.includes(one)
+    const comesFirst = (one: Experiment): boolean =>
+      commitsRarely(this.baseRunner.baseline) || plan.firstTier.includes(one)
     return this.applies(plan, scheduler) && (scheduler.isTimeUp || !scheduler.waiting.some(comesFirst))
   }
 
-  private names(): readonly string[] {
-    const { workload, baselineReference: baseline } = this.plain
+  private chosenVariants(): readonly string[] {
+    const { workload, baselineReference: baseline } = this.baseRunner
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return []
     return chooseVariants(variableInput(commandOf(workload)!.definition), baseline, [])
   }
 
-  /** Yields the variants that the service accepts. A mix of several variants is yielded in place of the first one. */
-  private async *accepted(names: readonly string[], mayGoOn: () => boolean): AsyncIterable<string> {
-    const { plain, reasons } = this
+  /** Yields the variants that the service accepts. Variants that can be mixed in one input are yielded as one mix. */
+  private async *acceptedVariants(names: readonly string[], mayContinue: () => boolean): AsyncIterable<string> {
+    const { baseRunner, rejections } = this
     const why = async (name: string) =>
-      reasons.has(name) || mayGoOn() ? this.whyNot(name) : 'the sweep had no time for it'
+      rejections.has(name) || mayContinue() ? this.whyRejected(name) : 'the sweep had no time for it'
     let mix: Awaited<ReturnType<typeof acceptedMix>> | undefined
     for (const name of names) {
-      if (mix === undefined && canBeMixed(name) && mayGoOn()) {
+      if (mix === undefined && canBeMixed(name) && mayContinue()) {
         mix = await acceptedMix(names.filter(canBeMixed), why)
         this.drop(mix.dropped)
-        for (const [part, reason] of Object.entries(mix.inapplicable)) reasons.set(part, reason)
+        for (const [part, reason] of Object.entries(mix.inapplicable)) rejections.set(part, reason)
         if (mix.mixed !== undefined) yield mix.mixed
       }
-      if (!mayGoOn()) return
-      if (partsOfVariant(mix?.mixed ?? '').includes(name) || !plain.workload.variants!.workload(name)) continue
+      if (!mayContinue()) return
+      if (partsOfVariant(mix?.mixed ?? '').includes(name) || !baseRunner.workload.variants!.workload(name)) continue
       const reason = await why(name)
       if (reason === undefined) yield name
       else if (isRejection(reason)) this.drop({ [name]: reason })
     }
   }
 
-  private async run(name: string, scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
-    const { plain, list } = this
+  /** Runs a few experiments with the variant, and lists the result. */
+  private async runVariant(name: string, scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
+    const { baseRunner, list } = this
     const { faults, onExperiment, shrinks = true } = this.options
-    const runner = plain.forVariant(name)
+    const runner = baseRunner.forVariant(name)
     const run = await runner.start({
       maxExperiments: MAX_EXPERIMENTS,
       ignoresSuspicions: true,
       next: ({ points }, finished) => {
         const { length } = finished
         // Two reference runs may repeat these records.
-        const checkMs = 2 * (plain.baseline!.recordMs ?? 0) * finished.flatMap(({ ids }) => ids).length
+        const checkMs = 2 * (baseRunner.baseline!.recordMs ?? 0) * finished.flatMap(({ ids }) => ids).length
         const isLate = scheduler.isTimeUp || Date.now() + checkMs >= scheduler.deadline
-        const next = isLate ? undefined : variantExperiments(points, plain.baseline!.points, faults)[length]
+        const next = isLate ? undefined : variantExperiments(points, baseRunner.baseline!.points, faults)[length]
         if (next !== undefined) onExperiment?.(`when ${describeVariant(name)}: ${experimentText(next)}`)
         return next
       },
     })
     runner.baseline = run.baseline
-    const [{ verdict, reason }, [finding]] = [verdictOf(run), failuresOf(run)]
+    const { verdict, reason } = verdictOf(run)
+    const [finding] = failuresOf(run)
     const unstated = unstatedOf(list.stated, { variant: name })
     const counted = countsAs({ result: verdict, unstated })
     if (counted === 'passed' && run.finished.some(({ isInjected }) => isInjected)) list.addVariant(name, 'valid')
@@ -254,9 +274,9 @@ export class SweepVariants {
     else if (counted === 'gap') list.addVariant(name, 'unknown', reason)
     else if (counted !== 'risk') await check!(run)
     else {
-      const how = { isDefaultCheck: false, isRisk: true, shrinks, deadline: scheduler.deadline }
+      const confirmOptions = { isDefaultCheck: false, isRisk: true, shrinks, deadline: scheduler.deadline }
       const risk = await confirm(run, finding!, {
-        ...how,
+        ...confirmOptions,
         run: (candidate, shortcuts) => runner.start({ ...requestFor(candidate), ...shortcuts }),
       })
       if (risk.failed === 0)
@@ -268,6 +288,6 @@ export class SweepVariants {
 
   private reasonOf(name: string, error: unknown): string {
     if (error === INTERRUPTED) throw error
-    return reasonOfError(this.plain.workload, name, error)
+    return reasonOfError(this.baseRunner.workload, name, error)
   }
 }
