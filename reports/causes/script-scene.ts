@@ -16,7 +16,7 @@ import {
 import type { RecordActivity, ServiceRun } from '../story/service-run.ts'
 import type { ServiceWrite } from '../story/service-writes.ts'
 import { type StoredCopy, copiesOf } from '../story/stored-copies.ts'
-import { isHarness } from '../story/relevant-events.ts'
+import { isHarness } from '../story/host-names.ts'
 import { observedEvents, isSameProcess, clientActivity } from '../story/observed-events.ts'
 import type { Scene } from './scene.ts'
 

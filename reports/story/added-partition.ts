@@ -5,12 +5,12 @@
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { PartitionOffset } from './find-subject.ts'
+import { Priority } from './priority.ts'
 import type { RankedStep } from './user-steps.ts'
-
-const WORTH = 8
 
 export function addedPartitionSteps({ partition }: PartitionOffset, { partitions, events }: Timeline): RankedStep[] {
   const topic = partition.slice(0, partition.lastIndexOf('-'))
+  // A partition's first registration is its creation. Partition 0 is as old as the topic.
   const createdAt = (name: string): number => partitions[name]?.registration[0]?.[0] ?? Infinity
   const time = createdAt(partition)
   if (time === Infinity || createdAt(`${topic}-0`) >= time) return []
@@ -19,7 +19,7 @@ export function addedPartitionSteps({ partition }: PartitionOffset, { partitions
   return [
     {
       step: { code: 'partition-added', text, time, event, operation: null, source: null, isAdded: true },
-      priority: WORTH,
+      priority: Priority.AddedPartition,
     },
   ]
 }

@@ -23,22 +23,26 @@ import {
 
 type Run = Pick<FindingRun, 'timeline' | 'trace'>
 
-/** How far a process had fetched a partition when it responded. */
+/** Says how far a process had fetched a partition when it responded to an API call. */
 export interface LogPosition {
   readonly partition: string
   /** The offset of the first record that it had not fetched. */
   readonly position: number
   /** The offset after the last record that a consumer could fetch. */
   readonly end: number
-  /** Whether the process later fetches more of the partition, or is killed before it can. */
+  /**
+   * Whether the process later fetches more of the partition, or is killed before it can. If not, it has stopped
+   * reading.
+   */
   readonly wouldContinue: boolean
 }
 
-const LONGEST = 120
+const MAX_TEXT_LENGTH = 120
 const MAX_POSITIONS = 2
 /** If a key has more calls than this, the story shows only those that the finding names. */
 const FEW_CALLS = 6
 
+/** Returns the event in which the service responded to the call with this id. */
 export const responseTo = (id: number, { timeline, trace }: Run): TracedEvent<'service-responded'> | undefined =>
   observedEvents('service-responded', 'call', timeline, trace).find(({ data }) => data.id === id)
 
@@ -56,12 +60,12 @@ export function readableEndAt(partition: string, time: number, { partitions }: T
  * Returns whether a fault was still holding back a traced fetch response from a real process. A process that had
  * received the response would have fetched again.
  */
-function isHeld(
+function isFetchHeldBack(
   { event: { host, time } }: EventOfProcess,
   { event: response }: EventOfProcess,
   timeline: Timeline,
 ): boolean {
-  const isBetween = (at: number): boolean => at >= time && at <= response.time
+  const isBetween = (instant: number): boolean => instant >= time && instant <= response.time
   return (
     timeline.faults.some(
       ({ kind, involved, from }) => kind === 'hold-message' && involved?.includes(host) && isBetween(from),
@@ -75,21 +79,19 @@ export function positionsAt(
   { timeline, trace }: Run,
 ): readonly LogPosition[] {
   const positions = new Map<string, LogPosition>()
-  for (const poll of observedEvents('client-polled', 'polled', timeline, trace).filter(one =>
-    isSameProcess(one, response),
-  ))
+  const polls = observedEvents('client-polled', 'polled', timeline, trace).filter(poll => isSameProcess(poll, response))
+  for (const poll of polls)
     for (const { topic, partition: number, firstOffset, lastOffset } of poll.data.partitions) {
-      const [partition, wouldContinue] = [
-        partitionName(topic, number),
-        poll.index > response.index || isHeld(poll, response, timeline),
-      ]
+      const partition = partitionName(topic, number)
+      // If the process has not received this fetch yet, its position is where the previous one ended.
+      const wouldContinue = poll.index > response.index || isFetchHeldBack(poll, response, timeline)
       const position = wouldContinue ? (positions.get(partition)?.position ?? firstOffset) : lastOffset + 1
       const end = Math.max(wouldContinue ? 0 : position, readableEndAt(partition, response.event.time, timeline))
       positions.set(partition, { partition, position, end, wouldContinue })
     }
   const ends = observedEvents('process-stopped', 'stopped', timeline, trace)
   const isKilled = ends.some(end => isSameProcess(end, response) && end.data.how.endsWith('crash'))
-  return [...positions.values()].map(one => ({ ...one, wouldContinue: one.wouldContinue || isKilled }))
+  return [...positions.values()].map(position => ({ ...position, wouldContinue: position.wouldContinue || isKilled }))
 }
 
 /** Returns a phrase such as `position 3 of 5 in settings-0`, for the partitions in which the process lags most. */
@@ -101,39 +103,41 @@ export function positionText(id: number, run: Run): string | undefined {
   return texts.length === 0 ? 'no record fetched' : `position ${texts.slice(0, MAX_POSITIONS).join(', ')}`
 }
 
+/** Caller 0 is the harness, which reads every key once more at the end. */
 export const callerName = ({ caller }: ApiCall): string => (caller === 0 ? 'final-reader' : `caller ${caller}`)
 
-const shown = (value: Json): string => shownWithin(JSON.stringify(masked(value)), LONGEST)
+const shownValue = (value: Json): string => shownWithin(JSON.stringify(masked(value)), MAX_TEXT_LENGTH)
 
-/** Returns undefined if the finding is not about API calls. */
+/** Returns a step for each call that shows the violation, or undefined if the finding is not about API calls. */
 export function apiCallSteps(finding: Finding, run: FindingRun): StoryStep[] | undefined {
   const evidence = callEvidenceOf(finding)
   if (evidence === undefined) return undefined
   const ids = [...evidence.against, evidence.impossible].map(({ id }) => id)
   const all = callsIn(run.history)
-  const hasKeys = all.some(({ key }) => key !== evidence.key)
-  const last = all.find(({ id }) => id === evidence.id)!.completed.index
-  // A call that the service has refused may have taken effect all the same.
+  const hasOtherKeys = all.some(({ key }) => key !== evidence.key)
+  const violationIndex = all.find(({ id }) => id === evidence.id)!.completed.index
+  // A failed write that reached an instance is kept, because it may have taken effect despite the error.
   const earlier = all.filter(({ key, final, invoked, completed, host, value }) => {
-    const isIdle = completed.type === 'fail' && (host === null || value === null)
-    return key === evidence.key && final === undefined && invoked.index < last && !isIdle
+    const cannotMatter = completed.type === 'fail' && (host === null || value === null)
+    return key === evidence.key && final === undefined && invoked.index < violationIndex && !cannotMatter
   })
   const calls = all.filter(call => ids.includes(call.id) || (earlier.length <= FEW_CALLS && earlier.includes(call)))
   return calls
     .sort((a, b) => a.completed.index - b.completed.index)
-    .map((call, at): StoryStep => {
+    .map((call, position): StoryStep => {
+      // As in Jepsen, `f` is the name of the operation, and the type `info` means that its outcome is unknown.
       const { id, f, key, value, result = null, host, invoked, completed } = call
       const response = responseTo(id, run)
-      const overlaps = at > 0 && invoked.index < calls[at - 1]!.completed.index
+      const overlaps = position > 0 && invoked.index < calls[position - 1]!.completed.index
       const who = `${overlaps ? 'Meanwhile, ' : ''}${callerName(call)}`
       const isResultShown = completed.type === 'ok' && (result !== null || id === evidence.id || value === null)
       const how =
         response === undefined || (completed.type === 'info' && !String(completed.error).startsWith('status'))
           ? `gives no response (${completed.error})`
-          : `responds ${response.data.status}${isResultShown ? `: ${shown(result)}` : ''} (${positionText(id, run)})`
-      const creation = all.find(one => one.id === call.item)
-      const item = creation === undefined ? '' : ` for the item of ${creation.f} ${shown(creation.value)}`
-      const what = `${f}${value === null ? item : ` ${shown(value)}`}${hasKeys ? ` on key ${key}` : ''}`
+          : `responds ${response.data.status}${isResultShown ? `: ${shownValue(result)}` : ''} (${positionText(id, run)})`
+      const creation = all.find(other => other.id === call.item)
+      const item = creation === undefined ? '' : ` for the item of ${creation.f} ${shownValue(creation.value)}`
+      const what = `${f}${value === null ? item : ` ${shownValue(value)}`}${hasOtherKeys ? ` on key ${key}` : ''}`
       const unknown = completed.type === 'info' ? ', so the outcome is unknown' : ''
       return {
         code: 'request',

@@ -9,13 +9,14 @@ export function appendSteps(
   { partition, offset }: PartitionOffset,
   timeline: Timeline,
 ): StoryStep[] {
-  // Before the topic was created again, or its log truncated, another record may have had the offset.
+  // Compare the contents too, because another record may have had this offset before a truncation or before the topic
+  // was recreated.
   const text = timeline.partitions[partition]?.records[offset]
   const first = leaderAppends(timeline).find(
-    one => one.partition === partition && one.offset === offset && one.text === text,
+    append => append.partition === partition && append.offset === offset && append.text === text,
   )
   if (first === undefined) return []
-  const place = isNamedByOffset ? '' : ` to ${partition} at offset ${offset}`
+  const destination = isNamedByOffset ? '' : ` to ${partition} at offset ${offset}`
   const producer = isRepeated(first, timeline) ? producerText(first) : ''
-  return [{ ...appendStep(first, name, timeline), text: `${first.host} appends ${name}${place}${producer}.` }]
+  return [{ ...appendStep(first, name, timeline), text: `${first.host} appends ${name}${destination}${producer}.` }]
 }

@@ -10,17 +10,18 @@ import { isWriteStatement, sinkOf, queriesIn, type Query, restOfTransaction, tem
 import { observedEvents, type EventOfProcess, idsIn, isSameProcess } from './observed-events.ts'
 import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
+/** One Kafka send, database statement or HTTP call of a service. A retry is another attempt. */
 export interface Attempt extends EventOfProcess {
   readonly kind: 'send' | 'statement' | 'call'
-  /** What follows the kind in a sentence: `to bills`, `POST https://example.com/bills`, or the statement. */
+  /** The words that follow the kind in a sentence: `to bills`, `POST https://example.com/bills`, or the statement. */
   readonly detail: string
   /** The topic, table or endpoint. It is the same for attempts that do the same work for different records. */
   readonly sink: string
-  /** Distinguishes the kinds of access to one sink. For a statement, it is the text without its values. */
+  /** The attempt without its values: a normalized statement, the method of a call, or the sink of a send. */
   readonly template: string
   /** The statement, the URL with the body, or each record of a send. */
   readonly contents: readonly string[]
-  /** More of the statement or call, if `contents` cuts it off. */
+  /** A longer version of the statement or call, if `contents` is truncated. */
   readonly uncut?: string | undefined
   readonly query?: Query
   readonly isWrite: boolean
@@ -40,9 +41,12 @@ export interface Attempt extends EventOfProcess {
   readonly isInjected: boolean
 }
 
-const LONGEST = 120
+const MAX_TEXT_LENGTH = 120
 
-/** A query may have a token that the process got at run time. The ids in a path only look like one. */
+/**
+ * Masks credentials in the query string, which may have a token that the process got at run time. The path is left
+ * alone, because its ids only look like tokens.
+ */
 export const shownUrl = (url: string): string => url.replace(/\?.*/s, withoutCredentials)
 
 /** Returns a phrase such as `send to bills`. */
@@ -61,12 +65,13 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
   const refusals = observedEvents('service-refused', 'retry', timeline, trace)
   return observedEvents('service-sent', 'call', timeline, trace).flatMap(({ data: { id, batches }, ...send }) =>
     batches.map(({ topic, partition, records }): Attempt => {
-      const isAfter = (one: EventOfProcess): boolean => one.index > send.index && isSameProcess(one, send)
+      const isAfter = (response: EventOfProcess): boolean =>
+        response.index > send.index && isSameProcess(response, send)
       const success = stored.find(
-        one => one.data.id === id && one.data.topic === topic && one.data.partition === partition && isAfter(one),
+        ack => ack.data.id === id && ack.data.topic === topic && ack.data.partition === partition && isAfter(ack),
       )
       const request = sendRequest(partitionName(topic, partition))
-      const refusal = success ? undefined : refusals.find(one => one.data.request === request && isAfter(one))
+      const refusal = success ? undefined : refusals.find(error => error.data.request === request && isAfter(error))
       const [detail, sink, ids] = [`to ${topic}`, sinkName('topic', topic), idsIn(records.join(' '))]
       return {
         ...send,
@@ -88,14 +93,14 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
 }
 
 function statementsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
-  const hits = observedEvents('dependency-failed', 'failed', timeline, trace)
+  const injectedErrors = observedEvents('dependency-failed', 'failed', timeline, trace)
   return queriesIn(timeline, trace).map(query => {
-    const { data, end, ...act } = query
+    const { data, end, ...start } = query
     const error = end?.data.error ?? undefined
     return {
-      ...act,
+      ...start,
       kind: 'statement',
-      detail: shownWithin(data.sql, LONGEST),
+      detail: shownWithin(data.sql, MAX_TEXT_LENGTH),
       sink: sinkOf(data),
       template: templateOf(data),
       contents: [data.sql],
@@ -107,8 +112,11 @@ function statementsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       result: error === undefined ? end?.data.result : undefined,
       error,
       isRefused: error !== undefined,
-      isInjected: hits.some(
-        hit => hit.data.client === act.event.host && hit.index > act.index && hit.index < (end?.index ?? Infinity),
+      isInjected: injectedErrors.some(
+        injection =>
+          injection.data.client === start.event.host &&
+          injection.index > start.index &&
+          injection.index < (end?.index ?? Infinity),
       ),
     }
   })
@@ -118,17 +126,15 @@ function statementsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
 export function withTransactionEnd(attempt: Attempt, queries: readonly Query[]): Attempt {
   if (attempt.query?.end?.data.isOpen !== true || attempt.error !== undefined) return attempt
   const rest = restOfTransaction(attempt.query, queries)
-  const { data, end } = rest.find(one => typeof one.end?.data.error === 'string' && isFatal(one, rest)) ?? rest.at(-1)!
+  const { data, end } =
+    rest.find(query => typeof query.end?.data.error === 'string' && isFatal(query, rest)) ?? rest.at(-1)!
   const error = end?.data.error ?? undefined
-  return {
-    ...attempt,
-    end,
-    error,
-    ...((end === undefined || error !== undefined) && { detail: shownWithin(data.sql, LONGEST) }),
-  }
+  if (end !== undefined && error === undefined) return { ...attempt, end, error }
+  // Name the statement at which the transaction broke off, rather than this one.
+  return { ...attempt, end, error, detail: shownWithin(data.sql, MAX_TEXT_LENGTH) }
 }
 
-/** An error is not fatal if a later write in the same transaction succeeds. */
+/** Returns whether an error doomed its transaction. It did not if a later write in the same transaction succeeds. */
 const isFatal = (failed: Query, transaction: readonly Query[]): boolean =>
   !transaction.some(
     ({ index, data, end }) => index > failed.index && isWriteStatement(data) && end?.data.error === null,
@@ -136,57 +142,60 @@ const isFatal = (failed: Query, transaction: readonly Query[]): boolean =>
 
 /** Lists the HTTP calls. A stubbed endpoint responds immediately, unless a fault hits the call. */
 export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
-  const hits = observedEvents('dependency-failed', 'failed', timeline, trace).filter(
+  const injectedErrors = observedEvents('dependency-failed', 'failed', timeline, trace).filter(
     ({ data }) => data.operation === 'call',
   )
   const calls = observedEvents('service-called', 'call', timeline, trace)
   // A call to another program of the trial takes time, so it is traced twice: when it starts and when it returns.
   const pending = observedEvents('service-awaits-call', 'call', timeline, trace).filter(
-    one => !calls.some(call => call.index > one.index && call.data.url === one.data.url && isSameProcess(call, one)),
+    started =>
+      !calls.some(
+        call => call.index > started.index && call.data.url === started.data.url && isSameProcess(call, started),
+      ),
   )
-  return [...calls, ...pending].map(({ data: given, ...call }, nth) => {
-    const {
-      method,
-      url,
-      body,
-      uncut,
-      headers = [],
-      response = '',
-      status = 200,
-    } = { response: undefined, status: undefined, headers: undefined, uncut: undefined, ...given }
+  // The entries from `calls.length` on are the pending calls, which have no response.
+  return [...calls, ...pending].map(({ data: traced, ...call }, nth) => {
+    // A pending call lacks these fields.
+    const fields = { response: undefined, status: undefined, headers: undefined, uncut: undefined, ...traced }
+    const { method, url, body, uncut, headers = [], response = '', status = 200 } = fields
     const subject = `${method} ${url}`
-    const previous = calls.findLast((one, at) => at < nth && one.data.url === url && isSameProcess(one, call))
-    const hit = hits.findLast(
-      ({ data, ...one }) =>
-        data.subject === subject &&
-        one.index < call.index &&
-        one.index > (previous?.index ?? -1) &&
-        isSameProcess(one, call),
+    const previous = calls.findLast(
+      (other, position) => position < nth && other.data.url === url && isSameProcess(other, call),
     )
-    const injected = hit?.data.error
-    const isAnswered = injected !== 'no-response' && nth < calls.length
+    // An injected error is traced before the call that it hits, and after the previous call to the same URL.
+    const injection = injectedErrors.findLast(
+      ({ data, ...injected }) =>
+        data.subject === subject &&
+        injected.index < call.index &&
+        injected.index > (previous?.index ?? -1) &&
+        isSameProcess(injected, call),
+    )
+    const injectedError = injection?.data.error
+    const containedIds = idsIn([url, uncut ?? body, ...headers].join(' '))
+    const hasResponse = injectedError !== 'no-response' && nth < calls.length
     const sink = `${method} ${url.replace(/\?.*/s, '').replace(RECORD_IDS, '{id}')}`
     return {
       ...call,
-      event: { ...call.event, source: call.event.source ?? hit?.event.source ?? null },
+      event: { ...call.event, source: call.event.source ?? injection?.event.source ?? null },
       kind: 'call',
-      detail: `${method} ${shownWithin(shownUrl(url), LONGEST)}`,
+      detail: `${method} ${shownWithin(shownUrl(url), MAX_TEXT_LENGTH)}`,
       sink,
       template: method,
       contents: [`${url} ${body}`.trim()],
       uncut: uncut && `${url} ${uncut}`,
-      isRefused: (status ?? 0) >= 300 || injected === 'reset-before' || injected === 'response',
-      isInjected: hit !== undefined,
+      isRefused: (status ?? 0) >= 300 || injectedError === 'reset-before' || injectedError === 'response',
+      isInjected: injection !== undefined,
       isWrite: !/^(?:GET|HEAD|OPTIONS)$/i.test(method),
-      ids: [...new Set([...idsIn([url, uncut ?? body, ...headers].join(' ')), ...(hit?.data.ids.map(String) ?? [])])],
+      ids: [...new Set([...containedIds, ...(injection?.data.ids.map(String) ?? [])])],
       headers,
-      end: isAnswered ? call : undefined,
-      result: isAnswered && status !== null ? `${status} ${response}`.trim() : undefined,
-      error: status !== null && status >= 300 ? `status ${status}` : injected && CALL_ERRORS[injected],
+      end: hasResponse ? call : undefined,
+      result: hasResponse && status !== null ? `${status} ${response}`.trim() : undefined,
+      error: status !== null && status >= 300 ? `status ${status}` : injectedError && CALL_ERRORS[injectedError],
     }
   })
 }
 
+/** Says how each kind of injected error looks to the caller. */
 const CALL_ERRORS: Readonly<Record<string, string>> = {
   response: 'a failure response',
   'reset-before': 'ECONNRESET',

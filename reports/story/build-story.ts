@@ -1,6 +1,7 @@
 /**
- * Builds the story of a failure, which is the short list of events that explain it. It starts from the checker's steps,
- * and fills the gaps with events of the run while there is room. `complete-story.ts` then adds the required steps.
+ * Builds the story of a failure, which is the short list of events that explain it. It drafts the story from the
+ * checker's steps, and fills the gaps with events of the run while there is room. `complete-story.ts` then adds the
+ * required steps. `story.ts` defines the terms.
  */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
@@ -32,6 +33,7 @@ import { lostMembershipSteps } from './lost-membership.ts'
 import { monitorStory } from './monitor-steps.ts'
 import { withOutputs } from './output-steps.ts'
 import { withSkippingCommit } from './skipping-commit.ts'
+import { Priority } from './priority.ts'
 import { findRemoved, type RecordRemovals, removedRecordSteps } from './removed-record.ts'
 import { sequenceResetSteps } from './sequence-reset.ts'
 import { sentRecordSteps } from './sent-record.ts'
@@ -52,7 +54,7 @@ export interface StoryInput {
   readonly history: readonly Operation[]
   /** Whether the workload is built in, and so has no check written by a user. */
   readonly isShipped?: boolean
-  /** The evidence of the causes that the report names. */
+  /** The steps that prove the causes that the report names. */
   readonly causeSteps?: readonly StoryStep[]
   /** The first of these causes. */
   readonly cause?: Cause | undefined
@@ -62,146 +64,165 @@ export interface StoryInput {
   readonly inputs?: readonly SentInput[]
 }
 
+/** A draft is filled with events of the run until it has this many steps. */
 const MAX_STEPS = 7
-const MAX_WAITS = 6
-const OF_FATE: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
-const TELL_WHOLE_STORY: ReadonlySet<Cause['code']> = new Set(['overwritten', 'output-before-commit', 'seeks-back'])
+const MAX_WAIT_STEPS = 6
+/** These steps say where a record was written. */
+const WRITE_CODES: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
+/** The steps of these causes are a complete story, so they need no draft. */
+const SELF_CONTAINED_CAUSES: ReadonlySet<Cause['code']> = new Set(['overwritten', 'output-before-commit', 'seeks-back'])
 /** Events up to this long before the first step may have led to it. */
-const BEFORE_US = 1_500_000
+const LOOKBACK_US = 1_500_000
 
 export function buildStory(input: StoryInput): StoryStep[] {
   const { plan, finding, timeline, causeSteps = [] } = input
   if (finding === undefined) return withoutRepeats(causeSteps)
-  const isUserFinding = isUsersFinding(finding, input)
+  const isUserFinding = isFromUserCheck(finding, input)
   const run = { ...input, finding, isUserFinding, nameOf: hostNamer(plan), programs: programsOf(plan) }
+  // A finding about recorded operations, rather than records, is explained by the causal chain of those operations.
   const question = suiteQuestion(run)
-  // A cause that was derived from the chain has all of the chain's steps as its evidence.
+  // A cause that was derived from the causal chain already has all of the chain's steps.
   const draft = question && (causeSteps.length > 0 ? [] : operationSteps(chainOf(question, run), run))
-  const story = completeStory(draft ?? draftOf(run), run)
-  // Add handovers only for a workload's clients. For a service, the causes already include the relevant rebalances.
+  const story = completeStory(draft ?? draftStory(run), run)
+  // Only scripts (which have `call-begun` events) get handover steps. The causes of a service already include the
+  // relevant rebalances.
   if (!isUserFinding || finding.anomaly === 'no-progress' || story.some(({ isOfKafka }) => isOfKafka)) return story
   if (!timeline.events.some(({ code }) => code === 'call-begun')) return story
-  const handovers = handoverSteps(story, { ...run, ...spanOf(story, timeline) })
+  const handovers = handoverSteps(story, { ...run, ...periodOf(story, timeline) })
   const added = handovers.filter(isNotCoveredBy(story.filter(({ code }) => code !== 'event')))
   return completeStory([...withSkippingCommit(story, run), ...added], run)
 }
 
-/** Returns the steps that the story has in addition to the evidence of the causes. */
-function draftOf(run: StoryRun): StoryStep[] {
+/** Returns the steps that the story has in addition to those of the causes. */
+function draftStory(run: StoryRun): StoryStep[] {
   const { finding, timeline, isUserFinding, causeSteps = [], cause } = run
   const calls = apiCallSteps(finding, run)
   if (calls !== undefined) return calls
   const rewind = rewindSteps(run)
   if (rewind.length > 0) return rewind
-  const isStuck = finding.anomaly === 'no-progress'
-  const waits = isUserFinding && isStuck ? waitSteps(run).filter(isNotCoveredBy(causeSteps)).slice(0, MAX_WAITS) : []
-  // Restarts and rebalances around a stuck record are symptoms, and a row may have dozens of other writers.
-  if (causeSteps.length > 0 && (isStuck || stateEvidenceOf(finding) || (cause && TELL_WHOLE_STORY.has(cause.code))))
+  const isStalled = finding.anomaly === 'no-progress'
+  const waits =
+    isUserFinding && isStalled ? waitSteps(run).filter(isNotCoveredBy(causeSteps)).slice(0, MAX_WAIT_STEPS) : []
+  // The steps of a cause are enough here. Restarts and rebalances around a stalled record are only symptoms, and a row
+  // may have dozens of other writers.
+  if (
+    causeSteps.length > 0 &&
+    (isStalled || stateEvidenceOf(finding) || (cause && SELF_CONTAINED_CAUSES.has(cause.code)))
+  )
     return waits
-  const ofService = isUserFinding ? serviceSteps(run) : undefined
+  const fromService = isUserFinding ? serviceSteps(run) : undefined
   const violation = isUserFinding ? undefined : violationOf(finding)
-  const steps = ofService ?? (violation === undefined ? ownSteps(run) : monitorStory(ownSteps(run), violation, run))
+  let steps = fromService ?? checkerAndEventSteps(run)
+  if (violation !== undefined) steps = monitorStory(steps, violation, run)
   if (!causeSteps.some(({ isOfKafka }) => isOfKafka)) return [...steps.filter(isNotCoveredBy(waits)), ...waits]
-  // The causes already cover the sends, so keep only the input and the results of the user's code.
-  const isOfSend = ({ code, event }: StoryStep): boolean =>
-    timeline.events[event ?? -1]?.code === 'service-sent' || (code === 'appended' && ofService !== undefined)
-  return steps.filter(step => CONTEXT_CODES.has(step.code) && !isOfSend(step))
+  // Kafka lost or duplicated the record, and the causes show its sends. Keep only the input and the results of the
+  // user's code.
+  const isAboutSend = ({ code, event }: StoryStep): boolean =>
+    timeline.events[event ?? -1]?.code === 'service-sent' || (code === 'appended' && fromService !== undefined)
+  return steps.filter(step => CONTEXT_CODES.has(step.code) && !isAboutSend(step))
 }
 
-/** Returns undefined unless a service has received an input that the finding is about. */
+/** Returns the steps of a service's causal chain, or undefined if it received no input that the finding is about. */
 function serviceSteps(story: StoryRun): StoryStep[] | undefined {
   const { plan, causeSteps = [] } = story
   const run = { ...story, isReal: plan.served !== undefined }
   const question = serviceQuestion(run)
   const steps = question && inputSteps(chainOf(question, run), run)
-  // If the story is too long, the evidence of a cause takes precedence.
+  // Steps with `isOnChain` are never dropped from a long story. Clear it, so that a cause's steps take precedence.
   return causeSteps.length === 0 ? steps : steps?.map(({ isOnChain: _, ...step }) => step)
 }
 
-/** A user's own check has the name of its workload. */
-const isUsersFinding = ({ checker }: Finding, { plan, isShipped = false }: StoryInput): boolean =>
+/** The findings of a user's own check have the workload's name in `checker`. */
+const isFromUserCheck = ({ checker }: Finding, { plan, isShipped = false }: StoryInput): boolean =>
   checker === plan.workload && !isShipped
 
-function ownSteps(input: StoryRun): StoryStep[] {
-  const { plan, finding, timeline, trace, history, nameOf, isUserFinding } = input
-  const ofChecker = withoutLateCauses(checkerSteps(finding, { timeline, trace, history }))
-  const all = withOutputs(ofChecker, history, finding.anomaly === 'duplicate-output')
-  // The steps of a user's finding only list what happened to the clients (`client-events.ts`): `userSteps` adds what
-  // became of the record that the finding is about.
-  const run = { ...input, isReal: plan.served !== undefined }
-  const names = namesInSteps(finding, ofChecker, timeline)
+/** Drafts a story from the checker's steps, the steps about the record, the faults and the most relevant events. */
+function checkerAndEventSteps(run: StoryRun): StoryStep[] {
+  const { finding, timeline, trace, history, nameOf, isUserFinding } = run
+  const explanation = withoutLateCauses(checkerSteps(finding, { timeline, trace, history }))
+  const allFromChecker = withOutputs(explanation, history, finding.anomaly === 'duplicate-output')
+  const names = namesInSteps(finding, explanation, timeline)
   const isNamed = (name: string): boolean => names.has(name) || (isUserFinding && hasName(userText(finding), name))
-  const key = violationOf(finding)?.partition ?? finding.key ?? null
-  const told: UserStory = isUserFinding
+
+  // The steps of a user's finding only list what happened to the clients (`client-events.ts`). `userSteps` adds what
+  // became of the record that the finding is about.
+  const findingPartition = violationOf(finding)?.partition ?? finding.key ?? null
+  const userStory: UserStory = isUserFinding
     ? userSteps(run)
-    : { steps: [], partition: key, hosts: new Set<string>(), since: 0, isAboutReading: false }
-  const { partition, hosts, since, maxSteps = MAX_STEPS } = told
-  const given = all.filter(
-    ({ time, about = [] }) =>
-      (time === null || time >= since) && !(isUserFinding && isOfOthers(about, partition, timeline)),
-  )
+    : { steps: [], partition: findingPartition, hosts: new Set<string>(), since: 0, isAboutReading: false }
+  const { partition, hosts, since, maxSteps = MAX_STEPS } = userStory
+  const fromChecker = allFromChecker
+    .filter(({ time }) => time === null || time >= since)
+    .filter(({ about = [] }) => !(isUserFinding && isAboutOtherPartitions(about, partition, timeline)))
+
+  // The brokers' logs show when the record was lost, removed or duplicated.
   const removed = isUserFinding ? undefined : findRemoved(finding, timeline, trace)
-  const fate = removed === undefined ? sentRecordSteps(finding, timeline, trace) : removedRecordSteps(removed, timeline)
-  const finalAt = fate.find(({ isDecisive }) => isDecisive)?.time ?? Infinity
-  const forgotten = expiredStateSteps(finding, isNamed, timeline, trace).filter(({ time }) => (time ?? 0) <= finalAt)
-  const whatRemoved = [...fate, ...forgotten]
-  const renumbered = sequenceResetSteps(finding, isNamed, timeline, trace)
-  const withLeaders = (steps: readonly StoryStep[]): StoryStep[] => [
-    ...steps,
-    ...leaderChangeSteps(finding, steps, timeline),
-  ]
-  const ofRecord = isUserFinding
-    ? [
-        ...withReasons(told.steps, given),
-        ...lostMembershipSteps(given, told.steps, timeline),
-        ...coordinatorSteps(given, timeline),
-      ]
-    : told.steps
-  const others = (isUserFinding ? withoutRedundantClientSteps(given, told.steps) : given).filter(
-    isNotCoveredBy(ofRecord.map(({ step }) => step)),
-  )
-  const facts = isUserFinding
-    ? mostTelling(others, ofRecord, told.steps, maxSteps)
-    : withLeaders(merged(withoutGap(given, removed, timeline), whatRemoved))
-  const faults = faultSteps(finding, { ...input, story: facts })
-  const room = maxSteps - faults.length
-  const steps = [
-    ...(isUserFinding ? mostTelling(others, ofRecord, told.steps, room) : withoutReads(facts, room)),
-    ...faults,
-    ...renumbered,
-  ]
+  const recordSteps =
+    removed === undefined ? sentRecordSteps(finding, timeline, trace) : removedRecordSteps(removed, timeline)
+  const decidedAt = recordSteps.find(({ isDecisive }) => isDecisive)?.time ?? Infinity
+  const expired = expiredStateSteps(finding, isNamed, timeline, trace).filter(({ time }) => (time ?? 0) <= decidedAt)
+  const brokerSteps = [...recordSteps, ...expired]
+  const sequenceResets = sequenceResetSteps(finding, isNamed, timeline, trace)
+
+  const mainSteps = (room: number): StoryStep[] => {
+    if (isUserFinding) return userCheckSteps(fromChecker, userStory, room, timeline)
+    const merged = mergeSteps(withoutGapStep(fromChecker, removed, timeline), brokerSteps)
+    return withoutSurplusReads([...merged, ...leaderChangeSteps(finding, merged, timeline)], room)
+  }
+  // The relevant faults depend on the steps, and then take up room. The steps are therefore chosen twice.
+  const faults = faultSteps(finding, { ...run, story: mainSteps(isUserFinding ? maxSteps : Infinity) })
+  const steps = [...mainSteps(maxSteps - faults.length), ...faults, ...sequenceResets]
+
   // These steps say what became of a record, and must not displace the events that say why.
-  const extra = renumbered.length + [...whatRemoved, ...all].filter(({ code }) => OF_FATE.has(code)).length
-  const added = relevantEventSteps(timeline, {
-    ...spanOf(steps, timeline),
-    count: Math.max(0, MAX_STEPS + extra - steps.length),
+  const writes = [...brokerSteps, ...allFromChecker].filter(({ code }) => WRITE_CODES.has(code))
+  const extraRoom = sequenceResets.length + writes.length
+  const eventSteps = relevantEventSteps(timeline, {
+    ...periodOf(steps, timeline),
+    count: Math.max(0, MAX_STEPS + extraRoom - steps.length),
     since,
     partition,
     hosts,
     isNamed,
     nameOf,
-    told: steps,
-    isIdle: isUserFinding ? isIrrelevantTo(told, steps, timeline) : () => false,
+    existingSteps: steps,
+    isIrrelevant: isUserFinding ? isIrrelevantTo(userStory, steps, timeline) : () => false,
     trace,
   })
-  return sortSteps(withSendOutcomes([...steps, ...added], timeline, trace))
+  return sortSteps(withSendOutcomes([...steps, ...eventSteps], timeline, trace))
+}
+
+/** Chooses at most `room` steps for a user's own check, from its client events and the steps about its record. */
+function userCheckSteps(
+  clientSteps: readonly StoryStep[],
+  { steps: recordSteps }: UserStory,
+  room: number,
+  timeline: Timeline,
+): StoryStep[] {
+  const ranked = [
+    ...preferCheckerSteps(recordSteps, clientSteps),
+    ...lostMembershipSteps(clientSteps, recordSteps, timeline),
+    ...coordinatorSteps(clientSteps, timeline),
+  ]
+  const isNew = isNotCoveredBy(ranked.map(({ step }) => step))
+  const otherClientSteps = withoutRedundantClientSteps(clientSteps, recordSteps).filter(isNew)
+  return highestRankedSteps([...ranked, ...rankClientSteps(otherClientSteps, recordSteps)], room)
 }
 
 /** Returns the period in which events may explain the steps. It ends at the decisive step, if there is one. */
-function spanOf(steps: readonly StoryStep[], { end }: Timeline): { from: number; to: number } {
+function periodOf(steps: readonly StoryStep[], { end }: Timeline): { from: number; to: number } {
   const times = timesOf(steps)
   if (times.length === 0) return { from: 0, to: end }
   const to = steps.find(({ isDecisive }) => isDecisive)?.time ?? Math.max(...times)
-  return { from: Math.min(...times) - BEFORE_US, to }
+  return { from: Math.min(...times) - LOOKBACK_US, to }
 }
 
 /** Merges two lists of steps. If both describe the same event, the checker's step is kept. */
-function merged(given: readonly StoryStep[], added: readonly StoryStep[]): StoryStep[] {
+function mergeSteps(fromChecker: readonly StoryStep[], added: readonly StoryStep[]): StoryStep[] {
   const decisive = added.find(({ isDecisive }) => isDecisive)?.event ?? -1
-  const same = given.find(({ event }) => event === decisive)
+  const same = fromChecker.find(({ event }) => event === decisive)
   return [
-    ...given.map((step): StoryStep => (step === same ? { ...step, isDecisive: true } : step)),
-    ...added.filter(isNotCoveredBy(given)),
+    ...fromChecker.map((step): StoryStep => (step === same ? { ...step, isDecisive: true } : step)),
+    ...added.filter(isNotCoveredBy(fromChecker)),
   ]
 }
 
@@ -213,7 +234,7 @@ function withoutLateCauses(steps: readonly StoryStep[]): StoryStep[] {
 }
 
 /** Returns whether a step is only about partitions other than the record's. */
-function isOfOthers(about: readonly string[], partition: string | null, { partitions }: Timeline): boolean {
+function isAboutOtherPartitions(about: readonly string[], partition: string | null, { partitions }: Timeline): boolean {
   const named = partition === null ? [] : about.filter(name => partitions[name] !== undefined)
   return named.length > 0 && !named.includes(partition!)
 }
@@ -223,22 +244,22 @@ function isOfOthers(about: readonly string[], partition: string | null, { partit
  * That step names the first gap in the replica's log, which may be another record. `removedRecordSteps` names the right
  * one.
  */
-function withoutGap(
-  given: readonly StoryStep[],
+function withoutGapStep(
+  fromChecker: readonly StoryStep[],
   removed: RecordRemovals | undefined,
   { events }: Timeline,
 ): readonly StoryStep[] {
   const host = removed?.late?.host
-  if (host === undefined) return given
-  return given.filter(
+  if (host === undefined) return fromChecker
+  return fromChecker.filter(
     ({ event }) => event === null || events[event]!.host !== host || events[event]!.code !== 'copied-past-gap',
   )
 }
 
 /** Prefers the checker's step for the same event, because it also says why the consumer's position changed. */
-const withReasons = (steps: readonly RankedStep[], given: readonly StoryStep[]): RankedStep[] =>
+const preferCheckerSteps = (steps: readonly RankedStep[], fromChecker: readonly StoryStep[]): RankedStep[] =>
   steps.map(({ step, priority }) => ({
-    step: given.find(({ event }) => event !== null && event === step.event) ?? step,
+    step: fromChecker.find(({ event }) => event !== null && event === step.event) ?? step,
     priority,
   }))
 
@@ -251,24 +272,22 @@ export function hostNamer(plan: Plan): (host: string) => string {
 }
 
 /**
- * The priorities of client events after and before the first event of the record or row. They compete with the steps of
- * user-steps.ts for room in the story.
+ * Assigns priorities to client events. Those after the last step about the record cannot explain it, and are dropped.
  */
-const CLIENT_WORTH = 7
-const CLIENT_BEFORE_WORTH = 2
-
-function mostTelling(
-  given: readonly StoryStep[],
-  steps: readonly RankedStep[],
-  ofRecord: readonly RankedStep[],
-  count: number,
-): StoryStep[] {
-  const times = timesOf(ofRecord.map(({ step }) => step))
+function rankClientSteps(clientSteps: readonly StoryStep[], recordSteps: readonly RankedStep[]): RankedStep[] {
+  const times = timesOf(recordSteps.map(({ step }) => step))
   const [from, to] = [Math.min(...times), Math.max(...times)]
-  const ofClients = given
+  return clientSteps
     .filter(({ time }) => times.length === 0 || time === null || time <= to)
-    .map(step => ({ step, priority: step.time !== null && step.time >= from ? CLIENT_WORTH : CLIENT_BEFORE_WORTH }))
-  const ranked = [...steps, ...ofClients].sort((a, b) => b.priority - a.priority)
+    .map(step => ({
+      step,
+      priority: step.time !== null && step.time >= from ? Priority.ClientEvent : Priority.EarlierClientEvent,
+    }))
+}
+
+/** Keeps the `count` steps with the highest priority. They are all marked as added, so that they are sorted by time. */
+function highestRankedSteps(steps: readonly RankedStep[], count: number): StoryStep[] {
+  const ranked = steps.toSorted((a, b) => b.priority - a.priority)
   return withoutRepeats(ranked.map(({ step }) => ({ ...step, isAdded: true }))).slice(0, count)
 }
 
@@ -276,7 +295,7 @@ function mostTelling(
  * Every trial ends with a client that reads everything. Where there is no room for all steps, the last of its reads is
  * enough to show what is missing.
  */
-function withoutReads(steps: readonly StoryStep[], count: number): StoryStep[] {
+function withoutSurplusReads(steps: readonly StoryStep[], count: number): StoryStep[] {
   const reads = steps.filter(step => step.code === 'read' && step.client === 'client-drain').slice(0, -1)
   const surplus = new Set(reads.slice(0, Math.max(0, steps.length - count)))
   return steps.filter(step => !surplus.has(step))

@@ -3,6 +3,7 @@ import type { GroupTimeline, Timeline } from '../trace/timeline/timeline.ts'
 import { valueAt } from '../trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
+import { Priority } from './priority.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
@@ -11,12 +12,15 @@ export const isRewind = ({ code }: StoryStep): boolean => code === 'committed-ba
 
 /** Assigns priorities to commit steps. `isWritten` says that the story also shows the write of the record's row. */
 export function rankCommits(steps: readonly StoryStep[], isWritten: boolean): RankedStep[] {
-  // A rewinding commit ranks highest, because it is the reason why the record is processed again.
-  const ordinary = isWritten && !steps.some(isRewind) ? 3 : 8
-  return steps.map(step => ({ step, priority: isRewind(step) ? 9 : ordinary }))
+  // An ordinary commit adds little if the story shows that the record was written, and it was not rewound.
+  const ordinary = isWritten && !steps.some(isRewind) ? Priority.CommitAfterWrite : Priority.Commit
+  return steps.map(step => ({ step, priority: isRewind(step) ? Priority.Rewind : ordinary }))
 }
 
-/** Returns each group's first commit past the record, and the first later commit that rewound to it or before it. */
+/**
+ * Returns each group's first commit past the record, and the first later commit that rewound to it or before it.
+ * Commits before the record's append (`writtenAt`) are ignored, because the offset then belonged to another record.
+ */
 export function commitSteps(
   { name }: StorySubject,
   { partition, offset }: PartitionOffset,
@@ -27,29 +31,31 @@ export function commitSteps(
     const commits = (committed[partition] ?? []).flatMap(([time, commit]) =>
       commit === null || time < writtenAt ? [] : [[time, commit] as const],
     )
-    const past = commits.findIndex(([, commit]) => commit.offset > offset)
-    if (past < 0) return []
-    const back = commits.findIndex(([, commit], row) => row > past && commit.offset <= offset)
-    const covered = commits[past]![1].offset === offset + 1 ? '' : ', like every record before that offset'
-    const steps = [commitStep('committed', commits[past]!, `: ${name} counts as done${covered}`)]
-    if (back >= 0)
-      steps.push(commitStep('committed-back', commits[back]!, `, which goes back: ${name} is to be read again`))
+    const passing = commits.findIndex(([, commit]) => commit.offset > offset)
+    if (passing < 0) return []
+    const rewinding = commits.findIndex(([, commit], position) => position > passing && commit.offset <= offset)
+    const covered = commits[passing]![1].offset === offset + 1 ? '' : ', like every record before that offset'
+    const steps = [commitStep('committed', commits[passing]!, `: ${name} counts as done${covered}`)]
+    if (rewinding >= 0)
+      steps.push(commitStep('committed-back', commits[rewinding]!, `, which goes back: ${name} is to be read again`))
     return steps
 
     function commitStep(
       code: 'committed' | 'committed-back',
-      [time, { offset: to, by }]: (typeof commits)[number],
+      [time, { offset: to, by: committer }]: (typeof commits)[number],
       meaning: string,
     ): StoryStep {
-      const index = eventsAt(timeline.events, time).find(at => timeline.events[at]!.kind === 'committed-offset')
-      const who = by === '' ? 'A client' : nameOf(by)
-      const { source, isDead } = committingCall(timeline, by, time)
-      const owner = otherOwner(members, partition, by, time)
+      const index = eventsAt(timeline.events, time).find(
+        eventIndex => timeline.events[eventIndex]!.kind === 'committed-offset',
+      )
+      const who = committer === '' ? 'A client' : nameOf(committer)
+      const { source, isDead } = committingCall(timeline, committer, time)
+      const owner = otherOwner(members, partition, committer, time)
       const text =
         `${who} commits offset ${to} of ${partition} for group ${group}${meaning}.` +
         (isDead ? ' It had sent the request before it died.' : '') +
         (owner === undefined ? '' : ` The partition belongs to ${nameOf(owner)} by then; Kafka does not check that.`)
-      const fact = { code, client: by, partition, offset: to, ...(owner !== undefined && { owner }) }
+      const fact = { code, client: committer, partition, offset: to, ...(owner !== undefined && { owner }) }
       return { ...fact, text, time, event: index ?? null, operation: null, source, isAdded: true }
     }
   })

@@ -12,8 +12,12 @@ import { mayHaveWritten, type ServiceOperation, type ServiceLog } from './operat
 export type ReferenceLogs = readonly [ServiceLog, ServiceLog]
 
 export interface WriteDifference {
-  /** Whether the write is extra, has other values, is missing or comes late, compared with the reference run. */
+  /**
+   * Whether the write is extra (`surplus`), has other values, is missing or comes late, compared with the reference
+   * run.
+   */
   readonly kind: 'surplus' | 'changed' | 'missing' | 'late'
+  /** The record or request for which the write was made. */
   readonly input: ServiceInput
   readonly delivery: InputDelivery | undefined
   /** The write that differs. A missing write is taken from the reference run. */
@@ -24,12 +28,15 @@ export interface WriteDifference {
   readonly index: number
 }
 
-/** A result that differs, and has led to a difference in the writes. */
+/** An operation whose result differs from the reference run, and has led to a difference in the writes. */
 export interface ResultDifference {
   readonly operation: ServiceOperation
   /** The same operation in the reference run. It is undefined for a failed operation that only this run has. */
   readonly reference: ServiceOperation | undefined
-  /** A write that was visible to the read in only one of the runs. `own` is undefined if this run never made it. */
+  /**
+   * A write that was visible to the read in only one of the runs. `own` is that write in the failing run, if it was
+   * made there, and `isVisible` says whether the failing run is the one that saw it.
+   */
   readonly racingWrite:
     | {
         readonly own: ServiceOperation | undefined
@@ -42,46 +49,58 @@ export interface ResultDifference {
 /** An operation without ids is not attributed to any record if more records than this are being processed. */
 const MAX_BATCH = 20
 
+/** Writes are compared only with writes of the same kind, such as the INSERTs into one table. */
 const kindOf = ({ writeKind }: ServiceOperation): string => writeKind
 export const tokensOf = (text: string): string[] => text.split(/[\s,'"(){}[\]]+/)
 
-/** Whether a text of the run differs in a part on which both reference runs agree. */
-function differs(own: string, usual: string, other: string | undefined): boolean {
-  if (other === undefined || usual === other) return other !== undefined && own !== usual
-  const [tokens, first, second] = [own, usual, other].map(tokensOf) as [string[], string[], string[]]
+/**
+ * Returns whether a text of the failing run differs in a part on which both reference runs agree. If they have `7 a1`
+ * and `7 b2`, then `7 c3` does not differ, but `8 c3` does.
+ */
+function differs(own: string, reference: string, secondReference: string | undefined): boolean {
+  if (secondReference === undefined) return false
+  if (reference === secondReference) return own !== reference
+  const [tokens, first, second] = [own, reference, secondReference].map(tokensOf) as [string[], string[], string[]]
   if (first.length !== second.length || first.length !== tokens.length) return false
-  return first.some((token, at) => token === second[at] && token !== tokens[at])
+  return first.some((token, index) => token === second[index] && token !== tokens[index])
 }
 
+/** Returns the ids of the inputs that the operation may belong to, or else the ids in its contents. */
 const idsOf = ({ deliveries, ids }: ServiceOperation): readonly string[] =>
   deliveries.length > 0 ? deliveries.map(({ input }) => input.id) : ids
 
 /** Returns false if the operation could also belong to another record of the batch. */
-export const surelyBelongsTo = (work: ServiceOperation, id: string): boolean =>
-  idsOf(work).length === 1 || work.ids.includes(id)
+export const surelyBelongsTo = (operation: ServiceOperation, id: string): boolean =>
+  idsOf(operation).length === 1 || operation.ids.includes(id)
 
+/** Compares the operations of the failing run (`own`) with those of the reference runs, input by input. */
 export class RunComparison {
   readonly reference: ServiceLog
   private readonly own: ServiceLog
+  /** The inputs that cannot be compared, because they were in a batch of more than `MAX_BATCH` records. */
   private readonly inLargeBatches = new Set<ServiceInput>()
   /** The operations by record id, first for this run and then for each reference run. */
   private readonly byId: readonly ReadonlyMap<string, readonly ServiceOperation[]>[]
 
   constructor(own: ServiceLog, references: ReferenceLogs) {
     // An operation that also runs while the service is idle, such as a timer's query, belongs to no record.
-    const idle = new Set(references[0].operations.flatMap(one => (idsOf(one).length === 0 ? one.signature : [])))
-    const isOfRecord = ({ query, signature, ids }: ServiceOperation) =>
-      !(query && isControl(query.data)) && (ids.length > 0 || !idle.has(signature))
-    const isOfMany = ({ deliveries, ids }: ServiceOperation): boolean =>
+    const timerSignatures = new Set(
+      references[0].operations.flatMap(operation => (idsOf(operation).length === 0 ? operation.signature : [])),
+    )
+    const belongsToRecord = ({ query, signature, ids }: ServiceOperation) =>
+      !(query && isControl(query.data)) && (ids.length > 0 || !timerSignatures.has(signature))
+    const isInLargeBatch = ({ deliveries, ids }: ServiceOperation): boolean =>
       deliveries.length > MAX_BATCH && ids.length === 0
     this.own = own
     this.reference = references[0]
-    for (const { deliveries } of own.operations.filter(one => isOfRecord(one) && isOfMany(one)))
+    for (const { deliveries } of own.operations.filter(belongsToRecord).filter(isInLargeBatch))
       for (const { input } of deliveries) this.inLargeBatches.add(input)
     this.byId = [own, ...references].map(({ operations }) => {
-      const told = operations.filter(one => isOfRecord(one) && !isOfMany(one))
-      const pairs = told.flatMap(work => idsOf(work).map(id => ({ id, work })))
-      return new Map([...groupBy(pairs, ({ id }) => id)].map(([id, all]) => [id, all.map(({ work }) => work)]))
+      const attributable = operations.filter(operation => belongsToRecord(operation) && !isInLargeBatch(operation))
+      const pairs = attributable.flatMap(operation => idsOf(operation).map(id => ({ id, operation })))
+      return new Map(
+        [...groupBy(pairs, ({ id }) => id)].map(([id, all]) => [id, all.map(({ operation }) => operation)]),
+      )
     })
   }
 
@@ -99,37 +118,44 @@ export class RunComparison {
 
   /** Finds the result that led to a differing write. Returns undefined if all results match the reference run. */
   reasonFor({ kind, input: { id }, delivery, index, write }: WriteDifference): ResultDifference | undefined {
-    const all = this.operationsFor(id).filter(({ deliveries }) => deliveries.includes(delivery!))
-    const isRetried = (one: ServiceOperation): boolean =>
-      one.isInterrupted &&
-      all.some(later => later.index > one.index && later.signature === one.signature && !later.isInterrupted)
-    const works = all.filter(one => !isRetried(one) && (kind === 'missing' || one.index < index))
-    const found = works.flatMap((work, at) => {
-      const nth = works.slice(0, at).filter(one => one.signature === work.signature).length
-      const [usual, other] = this.byId
-        .slice(1)
-        .map(log => log.get(id)?.filter(one => one.signature === work.signature)[nth])
-      const isNew = usual === undefined && work.effect !== 'done'
-      return isNew || (usual && differs(resultOf(work), resultOf(usual), other && resultOf(other)))
-        ? { operation: work, reference: usual }
-        : []
+    const duringDelivery = this.operationsFor(id).filter(({ deliveries }) => deliveries.includes(delivery!))
+    const isRetried = ({ isInterrupted, index: failedAt, signature }: ServiceOperation): boolean =>
+      isInterrupted &&
+      duringDelivery.some(later => later.index > failedAt && later.signature === signature && !later.isInterrupted)
+    const candidates = duringDelivery.filter(
+      operation => !isRetried(operation) && (kind === 'missing' || operation.index < index),
+    )
+    // The nth execution of an operation is compared with its nth execution in each reference run.
+    const differing = candidates.flatMap((operation, position) => {
+      const nth = candidates.slice(0, position).filter(({ signature }) => signature === operation.signature).length
+      const [reference, second] = this.inReferenceRuns(id, operation, nth)
+      const isNewFailure = reference === undefined && operation.effect !== 'done'
+      return isNewFailure || (reference && resultDiffers(operation, reference, second)) ? { operation, reference } : []
     })
-    // A skipped write is best explained by the last differing result before the point where it should have been made.
-    const guard = found.findLast(({ reference: usual }) => kind === 'missing' && (usual?.index ?? 0) < write.index)
-    // A differing result that may belong to another record of the batch leaves it open which request was the guard.
-    const mayBeGuard = (one: ServiceOperation): boolean => {
-      const [usual, other] = this.byId
-        .slice(1)
-        .map(log => log.get(id)?.find(({ signature }) => signature === one.signature))
-      if (usual === undefined || usual.index >= write.index || usual.index <= (guard?.reference?.index ?? -1))
-        return false
-      return !surelyBelongsTo(one, id) && differs(resultOf(one), resultOf(usual), other && resultOf(other))
+    // A skipped write is best explained by its guard: the last differing result before the point where it should have
+    // been made, such as a SELECT that finds the record already handled.
+    const guard = differing.findLast(({ reference }) => kind === 'missing' && (reference?.index ?? 0) < write.index)
+    // The guard is uncertain if a later result also differs, but may belong to another record of the batch.
+    const mayBeGuard = (operation: ServiceOperation): boolean => {
+      const [reference, second] = this.inReferenceRuns(id, operation, 0)
+      if (reference === undefined || reference.index >= write.index) return false
+      if (reference.index <= (guard?.reference?.index ?? -1)) return false
+      return !surelyBelongsTo(operation, id) && resultDiffers(operation, reference, second)
     }
-    if (kind === 'missing' && works.some(mayBeGuard)) return undefined
+    if (kind === 'missing' && candidates.some(mayBeGuard)) return undefined
     // An INSERT that finds its row already present is usually harmless, so prefer a read or an error.
-    const last =
-      guard ?? found.findLast(({ operation: work }) => !work.isWrite || work.error !== undefined) ?? found.at(-1)
-    return last && { ...last, racingWrite: last.reference && this.writeBehind(last.operation, last.reference) }
+    const reason =
+      guard ??
+      differing.findLast(({ operation }) => !operation.isWrite || operation.error !== undefined) ??
+      differing.at(-1)
+    return (
+      reason && { ...reason, racingWrite: reason.reference && this.racingWriteOf(reason.operation, reason.reference) }
+    )
+  }
+
+  /** Returns the nth execution of the same operation for this input in each of the two reference runs. */
+  private inReferenceRuns(id: string, { signature }: ServiceOperation, nth: number): (ServiceOperation | undefined)[] {
+    return this.byId.slice(1).map(log => log.get(id)?.filter(operation => operation.signature === signature)[nth])
   }
 
   private differencesOf(input: ServiceInput, deliveries: readonly InputDelivery[]): WriteDifference[] {
@@ -138,64 +164,82 @@ export class RunComparison {
     if (!this.byId[1]!.has(id) || this.inLargeBatches.has(input)) return []
     const [own, first, second] = this.byId.map(log => groupBy((log.get(id) ?? []).filter(mayHaveWritten), kindOf))
     return [...new Set([...own!.keys(), ...first!.keys()])].flatMap((kind): WriteDifference[] => {
-      const [writes = [], usual = [], other = []] = [own, first, second].map(one => one!.get(kind))
-      if (usual.length !== other.length) return []
-      const sure = writes.filter(one => surelyBelongsTo(one, id))
-      const told = (
-        what: WriteDifference['kind'],
+      const [writes = [], expected = [], secondExpected = []] = [own, first, second].map(byKind => byKind!.get(kind))
+      // If even the reference runs disagree on the number of writes, there is no right number.
+      if (expected.length !== secondExpected.length) return []
+      const certain = writes.filter(write => surelyBelongsTo(write, id))
+      const differenceAt = (
+        how: WriteDifference['kind'],
         write: ServiceOperation,
         counterpart: ServiceOperation | undefined,
       ): WriteDifference => {
-        const delivery = write.deliveries.find(one => one.input === input)
-        return { kind: what, input, delivery, write, counterpart, index: write.index }
+        const delivery = write.deliveries.find(candidate => candidate.input === input)
+        return { kind: how, input, delivery, write, counterpart, index: write.index }
       }
-      const changed = sure.flatMap((write, nth) => {
-        const [texts, same] = [[write, usual[nth], other[nth]].map(one => one?.contents.join()), usual[nth]]
-        const isComparable = same?.signature === write.signature && idsOf(write).length === 1
-        return isComparable && differs(texts[0]!, texts[1]!, texts[2]) ? told('changed', write, same) : []
+      const changed = certain.flatMap((write, nth) => {
+        const counterpart = expected[nth]
+        if (counterpart?.signature !== write.signature || idsOf(write).length !== 1) return []
+        const isChanged = differs(
+          write.contents.join(),
+          counterpart.contents.join(),
+          secondExpected[nth]?.contents.join(),
+        )
+        return isChanged ? differenceAt('changed', write, counterpart) : []
       })
-      const surplus = sure
-        .slice(usual.length)
-        .map(write => told('surplus', write, usual.length > 0 ? sure[0] : undefined))
-      const lacking = usual[writes.length]
-      const route = lacking?.deliveries[0]?.route
-      const delivery = lacking && deliveries.findLast(one => route === undefined || one.route === route)
+      const surplus = certain
+        .slice(expected.length)
+        .map(write => differenceAt('surplus', write, expected.length > 0 ? certain[0] : undefined))
+      // A missing write is blamed on the last delivery to the program that makes it in the reference run.
+      const missing = expected[writes.length]
+      const route = missing?.deliveries[0]?.route
+      const delivery = missing && deliveries.findLast(candidate => route === undefined || candidate.route === route)
       if (delivery === undefined) return [...changed, ...surplus]
       const { index } =
-        this.operationsFor(id).findLast(({ deliveries: during }) => during.includes(delivery)) ?? delivery.start
-      return [...changed, { kind: 'missing', input, delivery, write: lacking!, counterpart: undefined, index }]
+        this.operationsFor(id).findLast(operation => operation.deliveries.includes(delivery)) ?? delivery.start
+      return [...changed, { kind: 'missing', input, delivery, write: missing!, counterpart: undefined, index }]
     })
   }
 
   /** Finds the latest write to the data of this read that was committed before the read in only one of the runs. */
-  private writeBehind(read: ServiceOperation, usualRead: ServiceOperation): ResultDifference['racingWrite'] {
+  private racingWriteOf(read: ServiceOperation, referenceRead: ServiceOperation): ResultDifference['racingWrite'] {
     const values = read.query ? valuesIn(read.query.data) : []
+    // A write has the same key in both runs: its input, its kind and its number among those writes.
     const writesIn = (log: ReadonlyMap<string, readonly ServiceOperation[]>): Map<string, ServiceOperation> =>
       new Map(
-        [...log].flatMap(([id, works]) => {
-          const related = works.filter(
-            one => mayHaveWritten(one) && sinksWritten(one).some(place => touchesSink(read, place)),
+        [...log].flatMap(([id, operations]) => {
+          const related = operations.filter(
+            operation => mayHaveWritten(operation) && sinksWritten(operation).some(sink => touchesSink(read, sink)),
           )
           return [...groupBy(related, kindOf)].flatMap(([kind, same]) =>
-            same.map((one, nth) => [`${id} ${kind} ${nth}`, one] as const),
+            same.map((write, nth) => [`${id} ${kind} ${nth}`, write] as const),
           )
         }),
       )
-    const [own, usual] = this.byId.slice(0, 2).map(writesIn) as [
-      Map<string, ServiceOperation>,
-      Map<string, ServiceOperation>,
-    ]
-    const isBefore = (write: ServiceOperation | undefined, { index, end }: ServiceOperation): boolean =>
+    const own = writesIn(this.byId[0]!)
+    const reference = writesIn(this.byId[1]!)
+    const isCommittedBefore = (write: ServiceOperation | undefined, { index, end }: ServiceOperation): boolean =>
       write !== undefined && write.index !== index && write.settledIndex < (end?.index ?? index)
-    const found = [...new Set([...own.keys(), ...usual.keys()])]
-      .map(key => ({ own: own.get(key), reference: usual.get(key), isVisible: isBefore(own.get(key), read) }))
-      .filter(one => one.isVisible !== isBefore(one.reference, usualRead))
+    const found = [...new Set([...own.keys(), ...reference.keys()])]
+      .map(key => ({
+        own: own.get(key),
+        reference: reference.get(key),
+        isVisible: isCommittedBefore(own.get(key), read),
+      }))
+      .filter(candidate => candidate.isVisible !== isCommittedBefore(candidate.reference, referenceRead))
       .sort((a, b) => (a.own?.index ?? Infinity) - (b.own?.index ?? Infinity))
-    const shares = (write: ServiceOperation): boolean =>
+    // Prefer a write that has one of the read's values. Without such a value, only a single candidate is convincing.
+    const sharesValue = (write: ServiceOperation): boolean =>
       values.some(value => value.length > 1 && write.contents.join().includes(value))
-    const sharing = found.filter(one => shares((one.own ?? one.reference)!))
+    const sharing = found.filter(candidate => sharesValue((candidate.own ?? candidate.reference)!))
     return (sharing.length > 0 || found.length > 1 ? sharing : found).at(-1)
   }
 }
 
+const resultDiffers = (
+  own: ServiceOperation,
+  reference: ServiceOperation,
+  second: ServiceOperation | undefined,
+): boolean => differs(resultOf(own), resultOf(reference), second && resultOf(second))
+
+/** Returns what the service got back, as a text that can be compared and shown. */
 export const resultOf = ({ result, error }: ServiceOperation): string => error ?? result ?? 'no response'

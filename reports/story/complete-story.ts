@@ -1,6 +1,6 @@
 /**
  * Completes the draft of a failure's story. It adds the input that the finding names, the contributing faults and the
- * evidence of the causes. It also removes repeated steps, and marks the decisive step.
+ * steps of the causes. It also removes repeated steps, and marks the decisive step.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import type { StoryInput } from './build-story.ts'
@@ -11,10 +11,12 @@ import { namedInputSteps } from './input-steps.ts'
 import type { ServiceRun } from './service-run.ts'
 import { sortSteps, isNotCoveredBy, positionsIn, type StoryStep, withoutRepeats } from './story.ts'
 
+/** Everything from which a story is built. `isUserFinding` says that the finding is about the user's code. */
 export type StoryRun = StoryInput & ServiceRun & { readonly finding: Finding; readonly isUserFinding: boolean }
 
 /** The terminal shows at most this many steps, unless more are needed to prove a cause. */
 export const MAX_STORY_STEPS = 12
+/** Steps with these codes usually only give context, so a story that is too long may drop them. */
 export const CONTEXT_CODES: ReadonlySet<StoryStep['code']> = new Set([
   'sent',
   'appended',
@@ -28,19 +30,19 @@ export function completeStory(draft: readonly StoryStep[], run: StoryRun): Story
   // The checker's steps are always kept. Other steps are dropped if a cause describes the same event.
   const isRepeated = (step: StoryStep): boolean =>
     repeatsFault(step, causeSteps, timeline) || causeSteps.some(other => isSameCommit(step, other))
-  const own = draft.filter(step => !step.isAdded || (isNotCoveredBy(causeSteps)(step) && !isRepeated(step)))
-  const told = decided(sortSteps(withoutRepeats([...own, ...causeSteps])), run)
-  const faults = [faultSteps, buggifySteps].flatMap(stepsOf => stepsOf(finding, { ...run, story: told }))
-  const ofSubject = isUserFinding ? namedInputSteps(run, run.cause) : []
+  const kept = draft.filter(step => !step.isAdded || (isNotCoveredBy(causeSteps)(step) && !isRepeated(step)))
+  const steps = markDecisive(sortSteps(withoutRepeats([...kept, ...causeSteps])), run)
+  const faults = [faultSteps, buggifySteps].flatMap(stepsOf => stepsOf(finding, { ...run, story: steps }))
+  const inputSteps = isUserFinding ? namedInputSteps(run, run.cause) : []
   // The story of a duplicate record already has a step for each send.
-  const isTold = ({ code, operation }: StoryStep): boolean =>
-    code === 'sent' && told.some(step => step.code === code && (step.event !== null || step.operation === operation))
-  const lacking = ofSubject.filter(step => isNotCoveredBy(told)(step) && !isTold(step))
-  const story = decided(sortSteps(withoutRepeats([...lacking, ...told, ...faults])), run)
-  return isUserFinding ? shortened(story, [...causeSteps, ...ofSubject]) : story
+  const isSendShown = ({ code, operation }: StoryStep): boolean =>
+    code === 'sent' && steps.some(step => step.code === code && (step.event !== null || step.operation === operation))
+  const newInputSteps = inputSteps.filter(step => isNotCoveredBy(steps)(step) && !isSendShown(step))
+  const story = markDecisive(sortSteps(withoutRepeats([...newInputSteps, ...steps, ...faults])), run)
+  return isUserFinding ? shorten(story, [...causeSteps, ...inputSteps]) : story
 }
 
-/** One step may show the request of a commit, and the other the moment at which the coordinator stores it. */
+/** Two steps for one commit may differ in time: one shows the request, and the other when the offset is stored. */
 const isSameCommit = (a: StoryStep, b: StoryStep): boolean =>
   a.code === 'committed' &&
   b.code === 'committed' &&
@@ -48,22 +50,25 @@ const isSameCommit = (a: StoryStep, b: StoryStep): boolean =>
   a.partition === b.partition &&
   a.offset === b.offset
 
-/** The draft and each cause may mark a different step as decisive. The first cause takes precedence. */
-function decided(story: readonly StoryStep[], run: StoryRun): StoryStep[] {
-  const [at] = positionsIn(story, run.causeSteps?.filter(({ isDecisive }) => isDecisive).slice(0, 1) ?? [])
-  if (at === undefined) return withDecisiveStep(story, run)
-  return story.map(({ isDecisive: _, ...step }, place) => (place === at ? { ...step, isDecisive: true } : step))
+/** Leaves one decisive step. The draft and each cause may mark a different one, and the first cause wins. */
+function markDecisive(story: readonly StoryStep[], run: StoryRun): StoryStep[] {
+  const firstDecisive = run.causeSteps?.filter(({ isDecisive }) => isDecisive).slice(0, 1) ?? []
+  const [decisivePosition] = positionsIn(story, firstDecisive)
+  if (decisivePosition === undefined) return withDecisiveStep(story, run)
+  return story.map(({ isDecisive: _, ...step }, position) =>
+    position === decisivePosition ? { ...step, isDecisive: true } : step,
+  )
 }
 
 /** Shortens a long story by dropping log lines first, and then the last steps that only give context. */
-function shortened(story: readonly StoryStep[], needed: readonly StoryStep[]): StoryStep[] {
-  const kept = positionsIn(story, needed)
-  const spare = story
-    .filter((step, at) => step.isAdded && !step.isDecisive && !step.isOnChain && !kept.includes(at))
+function shorten(story: readonly StoryStep[], required: readonly StoryStep[]): StoryStep[] {
+  const kept = positionsIn(story, required)
+  const droppable = story
+    .filter((step, position) => step.isAdded && !step.isDecisive && !step.isOnChain && !kept.includes(position))
     .reverse()
   const surplus = [
-    ...spare.filter(({ code }) => code === 'logged'),
-    ...spare.filter(({ code }) => CONTEXT_CODES.has(code)),
+    ...droppable.filter(({ code }) => code === 'logged'),
+    ...droppable.filter(({ code }) => CONTEXT_CODES.has(code)),
   ].slice(0, Math.max(0, story.length - MAX_STORY_STEPS))
   return story.filter(step => !surplus.includes(step))
 }

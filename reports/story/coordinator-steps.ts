@@ -4,29 +4,29 @@
  */
 import { rebalanceIn } from '../trace/timeline/event-codes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
+import { Priority } from './priority.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import type { RankedStep } from './user-steps.ts'
 
-/** Expired offsets have the higher priority, because a rebalance explains only findings about commits. */
-const EXPIRY_WORTH = 9
-const REBALANCE_WORTH = 5
-
-/** @param given the client events from `client-events.ts` */
-export function coordinatorSteps(given: readonly StoryStep[], timeline: Timeline): RankedStep[] {
-  const steps = given.flatMap(step => {
+/** `clientSteps` are the client events that the finding lists as its steps (see `client-events.ts`). */
+export function coordinatorSteps(clientSteps: readonly StoryStep[], timeline: Timeline): RankedStep[] {
+  const steps = clientSteps.flatMap(step => {
     const { event } = step
     if (event === null) return []
     if (step.code === 'no-committed-offset') return expiredSteps(step.partition, event, timeline)
-    const isRefused = step.code === 'commit-failed' && step.error.startsWith('REBALANCE_IN_PROGRESS')
-    return isRefused ? rebalanceSteps(step.client, event, timeline) : []
+    const isRejected = step.code === 'commit-failed' && step.error.startsWith('REBALANCE_IN_PROGRESS')
+    return isRejected ? rebalanceSteps(step.client, event, timeline) : []
   })
-  return steps.map(step => ({ step, priority: step.code === 'rebalance' ? REBALANCE_WORTH : EXPIRY_WORTH }))
+  return steps.map(step => ({
+    step,
+    priority: step.code === 'rebalance' ? Priority.Rebalance : Priority.ExpiredOffsets,
+  }))
 }
 
-/** The last removal of offsets that had been committed for the partition. */
-function expiredSteps(partition: string, until: number, { events }: Timeline): StoryStep[] {
+/** Returns a step for the last removal of the partition's committed offsets. */
+function expiredSteps(partition: string, untilIndex: number, { events }: Timeline): StoryStep[] {
   const index = events.findLastIndex(
-    ({ code, about }, at) => at < until && code === 'offsets-removed' && about.includes(partition),
+    ({ code, about }, eventIndex) => eventIndex < untilIndex && code === 'offsets-removed' && about.includes(partition),
   )
   return index < 0
     ? []
@@ -41,23 +41,26 @@ interface Rebalance {
   readonly growth: number
 }
 
-/** The last rebalance before a refused commit, and the rebalance before it if that shows why the group rebalances. */
-function rebalanceSteps(host: string, until: number, timeline: Timeline): StoryStep[] {
+/**
+ * Returns a step for the last rebalance before a rejected commit. If no member joined or left in it, the rebalance
+ * before it is shown too, because that one says why the group is rebalancing.
+ */
+function rebalanceSteps(host: string, untilIndex: number, timeline: Timeline): StoryStep[] {
   const { events, groups } = timeline
-  const isOwn = (group: string): boolean =>
+  const hasHostAsMember = (group: string): boolean =>
     Object.values(groups[group]?.members ?? {}).some(member => member.host === host)
   const rebalances: Rebalance[] = []
-  for (let index = 0; index < until; index++) {
+  for (let index = 0; index < untilIndex; index++) {
     const begun = rebalanceIn(events[index]!)
-    if (begun === undefined || !isOwn(begun.groupId)) continue
+    if (begun === undefined || !hasHostAsMember(begun.groupId)) continue
     const { groupId: group, members } = begun
-    const before = rebalances.findLast(one => one.group === group)?.members ?? 0
+    const before = rebalances.findLast(rebalance => rebalance.group === group)?.members ?? 0
     rebalances.push({ index, group, members, growth: members - before })
   }
   const last = rebalances.at(-1)
   if (last === undefined) return []
-  const cause = last.growth === 0 ? rebalances.slice(0, -1).filter(({ group }) => group === last.group) : []
-  return [...cause.slice(-1), last].map(({ index, group, growth }) => {
+  const previous = last.growth === 0 ? rebalances.slice(0, -1).filter(({ group }) => group === last.group) : []
+  return [...previous.slice(-1), last].map(({ index, group, growth }) => {
     const why = growth === 0 ? ' again' : `, because a member has ${growth > 0 ? 'joined' : 'left'}`
     const effect = index === last.index ? ': members cannot commit until they have joined again' : ''
     return stepAt(

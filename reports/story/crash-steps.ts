@@ -1,10 +1,10 @@
-/** Builds story steps for clients that died, for example while handling a poll's records, and what they had written. */
+/** Builds story steps for a workload's clients that crashed, and says what they had written by then. */
 import { count } from '../../src/base/words.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { isHarness } from './relevant-events.ts'
+import { isHarness } from './host-names.ts'
 import { type TracedEvent, observedEvents, type ClientActivity } from './observed-events.ts'
 
 export interface InterruptedRun {
@@ -13,7 +13,7 @@ export interface InterruptedRun {
   readonly nameOf: (host: string) => string
 }
 
-/** @param name the record's name, such as `record 17` */
+/** Returns a step for each poll whose client died before it polled again. `name` is a phrase like `record 17`. */
 export function interruptedSteps(
   name: string,
   polls: readonly TracedEvent<'client-polled'>[],
@@ -21,7 +21,9 @@ export function interruptedSteps(
 ): StoryStep[] {
   const { events } = run.timeline
   return polls.flatMap(({ index, event: poll }) => {
-    const stop = events.findIndex(({ host, kind }, at) => at > index && host === poll.host && kind === 'stopped')
+    const stop = events.findIndex(
+      ({ host, kind }, eventIndex) => eventIndex > index && host === poll.host && kind === 'stopped',
+    )
     const step = stop < 0 ? undefined : interruption(name, { poll, stop: events[stop]! }, run)
     return step === undefined ? [] : [{ ...step, event: stop }]
   })
@@ -33,7 +35,7 @@ function interruption(
   { poll, stop }: { readonly poll: TimelineEvent; readonly stop: TimelineEvent },
   { trace, nameOf }: InterruptedRun,
 ): StoryStep | undefined {
-  const open = new Map<number, ObservationOf<'call-begun'>>()
+  const openCalls = new Map<number, ObservationOf<'call-begun'>>()
   let [rows, sends] = [0, 0]
   for (let row = poll.row + 1; row < stop.row; row++) {
     const traced = trace.at(row)
@@ -42,19 +44,18 @@ function interruption(
     if (event.kind === 'call-begun') {
       if (event.call === 'poll') return undefined
       if (event.call === 'send') sends++
-      open.set(event.id, event)
-    } else if (event.kind === 'call-ended') open.delete(event.id)
+      openCalls.set(event.id, event)
+    } else if (event.kind === 'call-ended') openCalls.delete(event.id)
     else if (event.kind === 'database-written') rows += event.rows.length
   }
-  const [call] = open.values()
+  const [call] = openCalls.values()
   const where = call === undefined ? '' : ` in ${call.call}()`
-  const writes = [
-    ...(rows === 0 ? [] : [`written ${rows === 1 ? 'a row' : `${rows} rows`}`]),
-    ...(sends === 0 ? [] : [`made ${count(sends, 'send')}`]),
-  ]
-  const done =
+  const writes: string[] = []
+  if (rows > 0) writes.push(`written ${rows === 1 ? 'a row' : `${rows} rows`}`)
+  if (sends > 0) writes.push(`made ${count(sends, 'send')}`)
+  const progress =
     writes.length === 0 ? `before it has written anything for ${name}` : `after it has ${writes.join(' and ')}`
-  const text = `${nameOf(stop.host)} dies${where}, ${done}.`
+  const text = `${nameOf(stop.host)} dies${where}, ${progress}.`
   return {
     code: 'process-ended',
     text,
@@ -67,32 +68,38 @@ function interruption(
 }
 
 /** With more crashes than this, none of them is a useful clue. */
-const MAX_DEATHS = 2
+const MAX_CRASHES = 2
 
 /**
  * Shows what each crashed client wrote before the crash and after its restart, if the finding names no record or row.
  */
 export function crashSteps({ writes }: ClientActivity, { timeline, trace, nameOf }: InterruptedRun): StoryStep[] {
-  const deaths = observedEvents('process-stopped', 'stopped', timeline, trace).filter(
+  const crashes = observedEvents('process-stopped', 'stopped', timeline, trace).filter(
     ({ event: { host }, data }) => host.startsWith('client') && !isHarness(host) && data.how.endsWith('crash'),
   )
-  // Only the scripts and services of users have names.
-  const ofUsers = deaths.filter(({ event: { host } }) => nameOf(host) !== host)
-  if (ofUsers.length > MAX_DEATHS) return []
-  // The rows of a service are not among these facts, and a script may have no database.
+  // `nameOf` adds a program's name only to the hosts that run a user's script or service.
+  const userCrashes = crashes.filter(({ event: { host } }) => nameOf(host) !== host)
+  if (userCrashes.length > MAX_CRASHES) return []
+  // Say nothing about rows if the trace has none. A service's rows are not in `writes`, and a script may have no
+  // database.
   const hasRows = writes.length > 0
-  return ofUsers.flatMap(({ index, event }) => {
-    const own = writes.filter(write => write.event.host === event.host)
-    const last = own.findLast(write => write.index < index)
-    const done = last === undefined ? 'before it has written any row' : `after it has written ${last.key}`
+  return userCrashes.flatMap(({ index, event }) => {
+    const ownWrites = writes.filter(write => write.event.host === event.host)
+    const last = ownWrites.findLast(write => write.index < index)
+    const progress = last === undefined ? 'before it has written any row' : `after it has written ${last.key}`
     const steps = [
-      stepAt({ code: 'process-ended' }, `${nameOf(event.host)} crashes${hasRows ? `, ${done}` : ''}.`, index, event),
+      stepAt(
+        { code: 'process-ended' },
+        `${nameOf(event.host)} crashes${hasRows ? `, ${progress}` : ''}.`,
+        index,
+        event,
+      ),
     ]
     const start = timeline.events.findIndex(
-      ({ host, kind }, at) => at > index && host === event.host && kind === 'started',
+      ({ host, kind }, eventIndex) => eventIndex > index && host === event.host && kind === 'started',
     )
     if (start < 0) return steps
-    const later = !hasRows || own.some(write => write.index > start) ? '' : ', and writes no row from then on'
+    const later = !hasRows || ownWrites.some(write => write.index > start) ? '' : ', and writes no row from then on'
     const text = `${nameOf(event.host)} starts again from the beginning of its code${later}.`
     return [...steps, stepAt({ code: 'process-restarted' }, text, start, timeline.events[start]!)]
   })

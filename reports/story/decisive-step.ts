@@ -6,10 +6,10 @@ import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
-import { isHarness } from './relevant-events.ts'
+import { isHarness } from './host-names.ts'
 
 /** The kinds of step that can do the damage. Reads, commits and log lines usually only give context. */
-const HARMS: ReadonlySet<StoryStep['code']> = new Set([
+const HARMFUL_CODES: ReadonlySet<StoryStep['code']> = new Set([
   'cause',
   'overtaken',
   'process-ended',
@@ -22,7 +22,7 @@ const HARMS: ReadonlySet<StoryStep['code']> = new Set([
 ])
 
 /** The commit of an unprocessed record counts too, because the record could have been redelivered until then. */
-const isHarm = (step: StoryStep): boolean => HARMS.has(step.code) || 'leavesUndone' in step
+const isHarmful = (step: StoryStep): boolean => HARMFUL_CODES.has(step.code) || 'leavesUndone' in step
 
 const isRepeat = (step: StoryStep): boolean => 'isRepeat' in step && step.isRepeat === true
 
@@ -40,30 +40,35 @@ function stepOfCause({ source, evidence }: Cause, steps: readonly StoryStep[]): 
   const { partition, committed } = evidence
   const isCommit = ({ code }: StoryStep): boolean => code === 'committed' || code === 'commit-requested'
   return (
-    steps.findLast(step => step.source === source && (isHarm(step) || isCommit(step))) ??
+    steps.findLast(step => step.source === source && (isHarmful(step) || isCommit(step))) ??
     steps.find(step => step.code === 'committed' && step.partition === partition && step.offset === committed)
   )
 }
 
+/**
+ * Marks one step as decisive, unless the story already has one. The harness's final reads only reveal the failure, so
+ * they are chosen only if nothing else has a time.
+ */
 export function withDecisiveStep(
   steps: readonly StoryStep[],
   { timeline, history, isUserFinding, cause }: Run,
 ): StoryStep[] {
   if (steps.some(({ isDecisive }) => isDecisive)) return [...steps]
-  const readFrom = history.find(operation => operation['drain'] === true)?.time ?? Infinity
+  const drainStart = history.find(operation => operation['drain'] === true)?.time ?? Infinity
   // The last step of a checker may only sum up what the logs hold at the end.
-  const last = steps.findLast(({ isAdded }) => !isAdded)
+  const lastCheckerStep = steps.findLast(({ isAdded }) => !isAdded)
   const isFinalRead = (step: StoryStep): boolean =>
     step.code === 'final-read' ||
     isHarness(step.host ?? timeline.events[step.event ?? -1]?.host ?? '') ||
-    (step === last && step.code === 'checker' && step.event === null && step.time! >= readFrom)
+    (step === lastCheckerStep && step.code === 'checker' && step.event === null && step.time! >= drainStart)
   const timed = steps.filter(({ time }) => time !== null)
-  const earlier = timed.filter(step => !isFinalRead(step))
+  const candidates = timed.filter(step => !isFinalRead(step))
+  const stallWithoutCause = candidates.some(({ code }) => code === 'cause')
+    ? undefined
+    : candidates.find(({ code }) => code === 'waiting')
+  const userMistake = isUserFinding ? (candidates.findLast(isHarmful) ?? candidates.findLast(isRepeat)) : undefined
+  const lastSpecific = candidates.findLast(({ code }) => code !== 'event' && code !== 'fault' && code !== 'sent')
   const decisive =
-    (cause && stepOfCause(cause, earlier)) ??
-    earlier.find(({ code }) => code === 'waiting' && !earlier.some(step => step.code === 'cause')) ??
-    (isUserFinding ? (earlier.findLast(isHarm) ?? earlier.findLast(isRepeat)) : undefined) ??
-    earlier.findLast(({ code }) => code !== 'event' && code !== 'fault' && code !== 'sent') ??
-    timed.at(-1)
+    (cause && stepOfCause(cause, candidates)) ?? stallWithoutCause ?? userMistake ?? lastSpecific ?? timed.at(-1)
   return steps.map(step => (step === decisive ? { ...step, isDecisive: true } : step))
 }

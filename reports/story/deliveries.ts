@@ -2,10 +2,11 @@
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { PartitionOffset } from './find-subject.ts'
-import { isHarness } from './relevant-events.ts'
+import { isHarness } from './host-names.ts'
 import { type TracedEvent, observedEvents, idsIn, isSameProcess, processOf } from './observed-events.ts'
 import type { ObservedRun } from './operation-log.ts'
 
+/** A record or an HTTP request that a service has received. All its deliveries share one such object. */
 export interface ServiceInput {
   readonly id: string
   /** A name such as `record 1000017` or `request 1000017`. */
@@ -21,14 +22,19 @@ export interface InputDelivery {
   readonly ids: readonly string[]
   /** Identifies the topic and the consuming program, because a downstream program may get a record with the same id. */
   readonly route: string
+  /** The fetch or the HTTP request with which the process received the input. */
   readonly start: TracedEvent<'client-polled'> | TracedEvent<'service-requested'>
-  /** The index of the event that ends the delivery: its commit, its response, or a redelivery to the same process. */
+  /**
+   * The index of the event that ends the delivery: its commit, its response, or a redelivery to the same process. It is
+   * Infinity if there is none.
+   */
   readonly endIndex: number
   /** The previous delivery of this id on the same route. */
   readonly previous: InputDelivery | undefined
 }
 
-type Start = Pick<InputDelivery, 'record' | 'ids' | 'start'> & { readonly id: string; readonly source: string }
+/** The beginning of a delivery. `source` is the record's topic, or empty for an HTTP request. */
+type DeliveryStart = Pick<InputDelivery, 'record' | 'ids' | 'start'> & { readonly id: string; readonly source: string }
 
 /** Returns the deliveries in chronological order. */
 export function deliveriesIn(run: ObservedRun): InputDelivery[] {
@@ -37,51 +43,43 @@ export function deliveriesIn(run: ObservedRun): InputDelivery[] {
   const byId = groupBy(starts, ({ id }) => id)
   const commits = groupBy(observedEvents('service-commits', 'call', timeline, trace), processOf)
   const responses = groupBy(observedEvents('service-responded', 'call', timeline, trace), ({ data }) => String(data.id))
-  const writers = new Map<string, ServiceInput>()
+  const inputs = new Map<string, ServiceInput>()
   const latest = new Map<string, InputDelivery>()
   return starts.map(({ id, source, record, ids, start }) => {
-    const isLater = (one: Start['start'] | TracedEvent<'service-responded'>) =>
-      one.index > start.index && isSameProcess(one, start)
-    const isPassed = (at: { topic: string; partition: number; offset: number }): boolean =>
-      at.offset > record!.offset && partitionName(at.topic, at.partition) === record!.partition
+    const isLater = (other: DeliveryStart['start'] | TracedEvent<'service-responded'>) =>
+      other.index > start.index && isSameProcess(other, start)
+    const isPastRecord = (commit: { topic: string; partition: number; offset: number }): boolean =>
+      commit.offset > record!.offset && partitionName(commit.topic, commit.partition) === record!.partition
     const end = record
-      ? commits.get(processOf(start))?.find(({ index, data }) => index > start.index && data.offsets.some(isPassed))
+      ? commits.get(processOf(start))?.find(({ index, data }) => index > start.index && data.offsets.some(isPastRecord))
       : responses.get(id)?.find(isLater)
-    const again = byId.get(id)!.find(one => one.source === source && isLater(one.start))
-    const writer = writers.get(id) ?? { id, name: `${record ? 'record' : 'request'} ${id}` }
+    const redelivery = byId.get(id)!.find(other => other.source === source && isLater(other.start))
+    const input = inputs.get(id) ?? { id, name: `${record ? 'record' : 'request'} ${id}` }
     const route = `${source} ${programs?.get(start.event.host) ?? ''}`
-    const until = Math.min(end?.index ?? Infinity, again?.start.index ?? Infinity)
-    const delivery = {
-      input: writer,
-      record,
-      ids,
-      route,
-      start,
-      endIndex: until,
-      previous: latest.get(`${id} ${route}`),
-    }
-    writers.set(id, writer)
+    const endIndex = Math.min(end?.index ?? Infinity, redelivery?.start.index ?? Infinity)
+    const delivery = { input, record, ids, route, start, endIndex, previous: latest.get(`${id} ${route}`) }
+    inputs.set(id, input)
     latest.set(`${id} ${route}`, delivery)
     return delivery
   })
 }
 
-function startsIn({ timeline, trace, inputs = [] }: ObservedRun): Start[] {
-  const sent = new Map(inputs.map(({ id, record: place }) => [`${place?.partition} ${place?.offset}`, String(id)]))
+function startsIn({ timeline, trace, inputs = [] }: ObservedRun): DeliveryStart[] {
+  const idByOffset = new Map(inputs.map(({ id, record }) => [`${record?.partition} ${record?.offset}`, String(id)]))
   const records = observedEvents('client-polled', 'polled', timeline, trace)
     .filter(({ data, event }) => data.isFetched === true && !isHarness(event.host))
     .flatMap(start =>
       start.data.partitions.flatMap(({ topic, partition: number, firstOffset, lastOffset }) =>
-        Array.from({ length: lastOffset - firstOffset + 1 }, (_, nth): Start[] => {
+        Array.from({ length: lastOffset - firstOffset + 1 }, (_, nth): DeliveryStart[] => {
           const record = { partition: partitionName(topic, number), offset: firstOffset + nth }
-          const carried = idsIn(timeline.partitions[record.partition]?.records[record.offset] ?? '')
+          const containedIds = idsIn(timeline.partitions[record.partition]?.records[record.offset] ?? '')
           // A record's own id is its largest, because ids increase and a record can refer only to earlier ones.
-          const id = sent.get(`${record.partition} ${record.offset}`) ?? carried.toSorted().at(-1)
-          return id === undefined ? [] : [{ id, source: topic, record, ids: [id, ...carried], start }]
+          const id = idByOffset.get(`${record.partition} ${record.offset}`) ?? containedIds.toSorted().at(-1)
+          return id === undefined ? [] : [{ id, source: topic, record, ids: [id, ...containedIds], start }]
         }).flat(),
       ),
     )
-  const requests = observedEvents('service-requested', 'call', timeline, trace).map((start): Start => {
+  const requests = observedEvents('service-requested', 'call', timeline, trace).map((start): DeliveryStart => {
     const { id, path, body, headers = [] } = start.data
     const ids = [String(id), ...idsIn([path, body, ...headers].join(' '))]
     return { id: String(id), source: '', record: undefined, ids, start }

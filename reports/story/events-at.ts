@@ -1,7 +1,7 @@
 /** Looks up events by time in the timeline, which is sorted chronologically. */
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 
-/** Index of the first event at this time or later. */
+/** Returns the index of the first event at this time or later. */
 export function firstEventFrom(events: readonly TimelineEvent[], time: number): number {
   let low = 0
   let high = events.length
@@ -13,7 +13,7 @@ export function firstEventFrom(events: readonly TimelineEvent[], time: number): 
   return low
 }
 
-/** Indices of the events at exactly this time. */
+/** Returns the indices of the events at exactly this time. */
 export function eventsAt(events: readonly TimelineEvent[], time: number): number[] {
   const indices: number[] = []
   for (let index = firstEventFrom(events, time); events[index]?.time === time; index++) indices.push(index)
@@ -27,7 +27,7 @@ interface WantedEvent {
   readonly host?: string
 }
 
-/** Index of such an event at exactly this time. */
+/** Returns the index of the first matching event at exactly this time, or null. */
 export function eventAt({ events }: Timeline, time: number, { kind, partition, host }: WantedEvent): number | null {
   const isWanted = (event: TimelineEvent): boolean =>
     event.kind === kind && event.about.includes(partition) && event.host === (host ?? event.host)
@@ -35,9 +35,9 @@ export function eventAt({ events }: Timeline, time: number, { kind, partition, h
 }
 
 /**
- * Whether an event came too early to concern the record of the finding: what clients did before `since`, the
- * offsets that were committed before it, and how groups divided their partitions, were about other records. Earlier
- * events of brokers may still have led to the failure.
+ * Returns whether an event came too early to concern the finding's record, whose first step is at `since`. Earlier
+ * client actions, offset commits and rebalances were about other records. Earlier events of brokers may still have led
+ * to the failure.
  */
 export const predatesRecord = ({ host, kind, time }: TimelineEvent, since: number): boolean =>
   time < since && (host.startsWith('client') || kind === 'committed-offset' || kind === 'group')

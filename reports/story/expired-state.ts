@@ -9,11 +9,18 @@ import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 
-const FORGETS_NAMED: ReadonlySet<ObservationKind> = new Set(['offsets-removed', 'group-deleted', 'transaction-state'])
-const FORGETS_PRODUCER: ReadonlySet<ObservationKind> = new Set(['producer-expired', 'producer-forgotten'])
+const COORDINATOR_EXPIRY_KINDS: ReadonlySet<ObservationKind> = new Set([
+  'offsets-removed',
+  'group-deleted',
+  'transaction-state',
+])
+const PRODUCER_EXPIRY_KINDS: ReadonlySet<ObservationKind> = new Set(['producer-expired', 'producer-forgotten'])
 const MAX_STEPS = 2
 
-/** Returns steps for the latest such events before the finding's last step. */
+/**
+ * Returns steps for the latest expiries before the finding's last step. `isNamed` says whether the finding is about
+ * a group or a transactional id.
+ */
 export function expiredStateSteps(
   { steps, key, evidence }: Finding,
   isNamed: (name: string) => boolean,
@@ -21,17 +28,17 @@ export function expiredStateSteps(
   trace: ColumnarTrace,
 ): StoryStep[] {
   const until = Math.max(...steps.flatMap(({ time }) => (time === undefined ? [] : [time])))
-  const isRepeat = Array.isArray(evidenceOf({ evidence }).offsets)
+  const isDuplicate = Array.isArray(evidenceOf({ evidence }).offsets)
   // Only key events (weight 2) count. A `transaction-state` event has that weight only when the id is removed.
-  const isForgotten = ({ weight, row, about }: TimelineEvent): boolean => {
+  const isRelevantExpiry = ({ weight, row, about }: TimelineEvent): boolean => {
     const traced = weight < 2 ? undefined : trace.at(row)
     if (traced?.type !== 'observation') return false
     const { kind } = traced.event
-    if (FORGETS_PRODUCER.has(kind)) return isRepeat && key !== undefined && about.includes(key)
-    return FORGETS_NAMED.has(kind) && about.some(name => partitions[name] === undefined && isNamed(name))
+    if (PRODUCER_EXPIRY_KINDS.has(kind)) return isDuplicate && key !== undefined && about.includes(key)
+    return COORDINATOR_EXPIRY_KINDS.has(kind) && about.some(name => partitions[name] === undefined && isNamed(name))
   }
   return events
-    .flatMap((event, index) => (event.time <= until && isForgotten(event) ? [{ event, index }] : []))
+    .flatMap((event, index) => (event.time <= until && isRelevantExpiry(event) ? [{ event, index }] : []))
     .slice(-MAX_STEPS)
     .map(({ event: { host, text, time }, index }) => ({
       code: 'state-forgotten',

@@ -1,4 +1,6 @@
-/** Builds story steps for the faults that contributed to a failure. */
+/**
+ * Builds story steps for the injected faults, such as crashes and network partitions, that contributed to a failure.
+ */
 import { faultBegunIn } from '../trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
@@ -12,53 +14,58 @@ import { type RunWithStory, whatBroke } from './what-broke.ts'
 
 /** Up to this many faults are all shown, because the run may be the replay of a shrunk plan. */
 const FEW_FAULTS = 3
-const SOON_US = 1_000_000
+/** A step this close to a fault may have been affected by it. */
+const NEAR_US = 1_000_000
 
-/** Its `story` has the steps that were found so far. */
+/**
+ * `story` has the steps that were found so far. `isMinimal` says that the plan is shrunk, so that every fault counts.
+ */
 export type FaultStepsRun = RunWithStory & { readonly isMinimal?: boolean }
 
-/** The steps for those faults of the failure that the story lacks. */
+/** Returns a step for each relevant fault that the story does not mention yet. */
 export function faultSteps(finding: Finding, run: FaultStepsRun): StoryStep[] {
   const { timeline, story } = run
   // A fault after a monitor's finding cannot have caused it.
   const until = violationOf(finding)?.time ?? Infinity
-  const choices = run.isMinimal === true ? randomFaultSteps([], 0, until, timeline).filter(isNotCoveredBy(story)) : []
-  const faults = neededFaults(finding, until, run).flatMap(index => {
+  const randomFaults =
+    run.isMinimal === true ? randomFaultSteps([], 0, until, timeline).filter(isNotCoveredBy(story)) : []
+  const faults = relevantFaults(finding, until, run).flatMap(index => {
     const event = timeline.events[index]!
-    if (story.some(step => tellsFault(step, event, timeline))) return []
+    if (story.some(step => describesFault(step, event, timeline))) return []
     const text = isHeldWrite(event, timeline) ? `At this point ${event.text}.` : `Fault: ${event.text}.`
     return [stepAt({ code: 'event' }, text, index, event)]
   })
-  return [...faults, ...choices]
+  return [...faults, ...randomFaults]
 }
 
 /**
  * Chooses the faults to show. Faults that caused an error in the story have priority. Then come the last faults in the
  * causal chain of the failure or, if there are none, those that hit a client around one of its steps.
  */
-function neededFaults(finding: Finding, until: number, run: FaultStepsRun): number[] {
+function relevantFaults(finding: Finding, until: number, run: FaultStepsRun): number[] {
   const { timeline, story } = run
   const { events, faults } = timeline
   const all = events.flatMap(({ code, kind, time }, index) =>
     code === 'fault' && kind === 'fault' && time <= until ? [index] : [],
   )
   if (run.isMinimal === true || all.length <= FEW_FAULTS) return all
-  // A chain has the faults that have touched it.
+  // A story that follows a causal chain already shows the faults that affected the chain.
   if (story.some(({ isOnChain }) => isOnChain)) return faultsBehindErrors(run).filter(index => all.includes(index))
   const chain = chainTo(timeline, whatBroke(finding, run))
-  const causing = all.filter(index => chain.some(({ event }) => event === index))
+  const inChain = all.filter(index => chain.some(({ event }) => event === index))
   const isNear = (index: number): boolean => {
     const fault = events[index]!
+    // A fault that never ends may affect every later step.
     const end = faults.findLast(({ id, from }) => id === faultBegunIn(fault) && from <= fault.time)?.to ?? Infinity
     return story.some(({ event }) => {
       const { host = '', time = 0, kind } = events[event ?? -1] ?? {}
-      const isHit = kind !== 'fault' && host.startsWith('client') && fault.involved.includes(host)
-      return isHit && time >= fault.time - SOON_US && time <= end + SOON_US
+      const isAffected = kind !== 'fault' && host.startsWith('client') && fault.involved.includes(host)
+      return isAffected && time >= fault.time - NEAR_US && time <= end + NEAR_US
     })
   }
-  const failing = faultsBehindErrors(run).filter(index => all.includes(index))
-  const others = (causing.length > 0 ? causing : all.filter(isNear)).filter(index => !failing.includes(index))
-  return [...others, ...failing].slice(-FEW_FAULTS)
+  const behindErrors = faultsBehindErrors(run).filter(index => all.includes(index))
+  const others = (inChain.length > 0 ? inChain : all.filter(isNear)).filter(index => !behindErrors.includes(index))
+  return [...others, ...behindErrors].slice(-FEW_FAULTS)
 }
 
 /**
@@ -67,15 +74,15 @@ function neededFaults(finding: Finding, until: number, run: FaultStepsRun): numb
  */
 function faultsBehindErrors({ timeline, trace, story }: FaultStepsRun): number[] {
   const { events, faults } = timeline
-  const told = story.flatMap(({ event }) => (event === null || events[event]!.kind === 'fault' ? [] : event))
-  const hits = observedEvents('dependency-failed', 'failed', timeline, trace).filter(({ index, data }) => {
+  const shown = story.flatMap(({ event }) => (event === null || events[event]!.kind === 'fault' ? [] : event))
+  const injectedErrors = observedEvents('dependency-failed', 'failed', timeline, trace).filter(({ index, data }) => {
     // A step refers to the start of its operation, which is the client's last event before the error.
     const last = lastWhere(events, index, ({ host, kind }) => host === data.client && kind !== 'fault')
-    return told.includes(index) || told.includes(last)
+    return shown.includes(index) || shown.includes(last)
   })
   return faults
     .filter(({ hosts, from, to }) =>
-      hits.some(({ event: { host, time } }) => hosts.includes(host) && from <= time && time <= (to ?? from)),
+      injectedErrors.some(({ event: { host, time } }) => hosts.includes(host) && from <= time && time <= (to ?? from)),
     )
     .map(fault => beginningOf(events, fault))
 }
@@ -83,18 +90,18 @@ function faultsBehindErrors({ timeline, trace, story }: FaultStepsRun): number[]
 /** Returns whether a step is about a fault that one of the other steps already describes. */
 export function repeatsFault({ event }: StoryStep, others: readonly StoryStep[], timeline: Timeline): boolean {
   const fault = timeline.events[event ?? -1]
-  return fault?.code === 'fault' && fault.kind === 'fault' && others.some(step => tellsFault(step, fault, timeline))
+  return fault?.code === 'fault' && fault.kind === 'fault' && others.some(step => describesFault(step, fault, timeline))
 }
 
 /** A step also describes a fault if it shows the process stop or the SIGTERM that the fault caused. */
-function tellsFault(step: StoryStep, fault: TimelineEvent, { events }: Timeline): boolean {
+function describesFault(step: StoryStep, fault: TimelineEvent, { events }: Timeline): boolean {
   if (step.code === 'fault') return step.id === faultBegunIn(fault)
-  const told = events[step.event ?? -1]
-  return told === fault || (told !== undefined && step.time === fault.time && isEnd(told, fault.host))
+  const shown = events[step.event ?? -1]
+  return shown === fault || (shown !== undefined && step.time === fault.time && isProcessEnd(shown, fault.host))
 }
 
 /**
- * Returns steps for random events, such as broken connections, up to the time `to`. If the run has many, it keeps only
+ * Returns steps for random faults, such as broken connections, up to the time `to`. If the run has many, it keeps only
  * the first few since `from` that involve all of these hosts.
  */
 export function randomFaultSteps(
@@ -112,9 +119,12 @@ export function randomFaultSteps(
     .map(({ event, index }) => stepAt({ code: 'event' }, `Fault: ${event.text}.`, index, event))
 }
 
-/** A real process's write is held back only to time a kill. Unlike the faults of a plan, this has no target hosts. */
+/**
+ * Returns whether the harness has held back a write of a real process, which it does only to time a kill. Unlike the
+ * faults of a plan, this has no target hosts.
+ */
 const isHeldWrite = (event: TimelineEvent, { faults }: Timeline): boolean =>
   faults.some(({ id, kind, hosts }) => id === faultBegunIn(event) && kind === HELD_WRITE && hosts.length === 0)
 
-const isEnd = ({ kind, host, code, fields }: TimelineEvent, affected: string): boolean =>
+const isProcessEnd = ({ kind, host, code, fields }: TimelineEvent, affected: string): boolean =>
   (kind === 'stopped' || (code === 'service-signalled' && fields.signal === 'SIGTERM')) && host === affected

@@ -1,4 +1,8 @@
-/** Finds the record and the row of the user's database that a finding is about. */
+/**
+ * Finds the subject of a finding: the record, and the row of the user's database, that it is about. A built-in check
+ * reports the record's id. A user's own check may give only a title, such as "Order 17 was never billed.", so its words
+ * are matched against the rows and records of the run.
+ */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
@@ -19,8 +23,10 @@ export const containsRecord = (
   { partition, offset }: PartitionOffset,
 ): boolean =>
   data.partitions.some(
-    one =>
-      partitionName(one.topic, one.partition) === partition && one.firstOffset <= offset && one.lastOffset >= offset,
+    entry =>
+      partitionName(entry.topic, entry.partition) === partition &&
+      entry.firstOffset <= offset &&
+      entry.lastOffset >= offset,
   )
 
 export interface StorySubject {
@@ -28,7 +34,7 @@ export interface StorySubject {
   readonly id: string
   /** The name for use in sentences, such as `record 17` or `the record at offset 4`. */
   readonly name: string
-  /** The name already has the partition and the offset. */
+  /** Whether `name` already includes the partition and the offset, as in `record 4 of alerts-0`. */
   readonly isNamedByOffset?: boolean
   /** The key of the row, or null if the finding's title names none. */
   readonly row: string | null
@@ -42,19 +48,19 @@ export function findSubject(
   timeline: Timeline,
 ): StorySubject | undefined {
   const [id] = reportedIds(finding)
-  const [given] = (finding.records ?? []).map(({ key, offset }) => ({ partition: key, offset }))
-  if (id === undefined) {
-    const named = subjectInText(userText(finding), finding, writes, timeline)
-    // The step that sends a record names it by its id, so the other steps must not name it by its offset.
-    const own = evidenceOf(finding).id
-    if (given && named?.isNamedByOffset && typeof own === 'string')
-      return { id: named.id, name: `record ${own}`, row: named.row, record: given }
-    if (named !== undefined && !isFieldName(named, timeline)) return { ...named, record: named.record ?? given ?? null }
-    const record = given ?? named?.record
-    return record ? fedRecord(record, timeline) : undefined
+  const [listed] = (finding.records ?? []).map(({ key, offset }) => ({ partition: key, offset }))
+  if (id !== undefined) {
+    const record = listed ?? findRecord(id, '', timeline)
+    return record === null ? undefined : { id, name: `record ${id}`, row: null, record }
   }
-  const record = given ?? findRecord(id, '', timeline)
-  return record === null ? undefined : { id, name: `record ${id}`, row: null, record }
+  const named = subjectInText(userText(finding), finding, writes, timeline)
+  // The step that sends a record names it by its id, so the other steps must not name it by its offset.
+  const evidenceId = evidenceOf(finding).id
+  if (listed && named?.isNamedByOffset && typeof evidenceId === 'string')
+    return { id: named.id, name: `record ${evidenceId}`, row: named.row, record: listed }
+  if (named !== undefined && !isFieldName(named, timeline)) return { ...named, record: named.record ?? listed ?? null }
+  const record = listed ?? named?.record
+  return record ? subjectOfRecord(record, timeline) : undefined
 }
 
 const textAt = ({ partition, offset }: PartitionOffset, { partitions }: Timeline): string =>
@@ -65,40 +71,43 @@ const isFieldName = ({ id, row, record }: StorySubject, timeline: Timeline): boo
   row === null && record !== null && !/\d/.test(id) && textAt(record, timeline).includes(`"${id}":`)
 
 /** Returns undefined if the record has no id by which its side effects could be found. */
-function fedRecord(record: PartitionOffset, timeline: Timeline): StorySubject | undefined {
+function subjectOfRecord(record: PartitionOffset, timeline: Timeline): StorySubject | undefined {
   const id = RECORD_ID.exec(textAt(record, timeline))?.[0]
   return id === undefined ? undefined : { id, name: `record ${id}`, row: null, record }
 }
 
 /** Finds the first word of a user's text that identifies a row or a record. */
 function subjectInText(
-  given: string,
+  text: string,
   { key, offset, records = [] }: Finding,
   writes: readonly RowWrite[],
   timeline: Timeline,
 ): StorySubject | undefined {
-  const title = withPlaces(given, timeline)
+  const title = withOffsetNames(text, timeline)
   const rows = [...new Set(writes.map(write => write.key))]
-  const place = key === undefined || offset === undefined ? null : { partition: key, offset }
-  const whole = rows.filter(row => hasName(title, row)).sort((a, b) => b.length - a.length)[0]
+  const findingRecord = key === undefined || offset === undefined ? null : { partition: key, offset }
+  const namedRow = rows.filter(row => hasName(title, row)).sort((a, b) => b.length - a.length)[0]
   // The 4 in the row `jobs-0/4` is an offset, so the row does not belong to the record with the id 4.
-  const isOfOther = (row: string): boolean => {
-    const at = records.length === 0 ? null : parsePartitionOffset(row, timeline)
-    return at !== null && !records.some(one => one.key === at.partition && one.offset === at.offset)
+  const belongsToOtherRecord = (row: string): boolean => {
+    const named = records.length === 0 ? null : parsePartitionOffset(row, timeline)
+    return named !== null && !records.some(record => record.key === named.partition && record.offset === named.offset)
   }
   const words = wordsOf(title)
-  const names = namesAmong(words, title)
-  if (whole !== undefined) names.unshift(lastPart(whole))
+  const names = candidateNames(words, title)
+  if (namedRow !== undefined) names.unshift(lastPart(namedRow))
   for (const name of names) {
     if (name === '') continue
-    const row = whole ?? rows.find(one => isRowOf(one, name) && !isOfOther(one)) ?? null
+    const row = namedRow ?? rows.find(rowKey => isRowOf(rowKey, name) && !belongsToOtherRecord(rowKey)) ?? null
     const record =
-      place ??
+      findingRecord ??
       parsePartitionOffset(name, timeline) ??
-      (/^\d+$/.test(name) && isPlace(name, title) ? null : findRecord(name, nounBefore(name, words), timeline))
+      (/^\d+$/.test(name) && isOffsetOrPartition(name, title)
+        ? null
+        : findRecord(name, nounBefore(name, words), timeline))
     if (row === null && record === null) continue
-    if (place !== null && !/\d/.test(name)) return { id: name, name: `the record at offset ${offset}`, row, record }
-    const id = spellingIn(given, name)
+    if (findingRecord !== null && !/\d/.test(name))
+      return { id: name, name: `the record at offset ${offset}`, row, record }
+    const id = spellingIn(text, name)
     return { id, name: `record ${id}`, row, record, ...(id !== name && { isNamedByOffset: true }) }
   }
   return undefined
@@ -110,31 +119,32 @@ const wordsOf = (title: string): string[] =>
     .split(SEPARATORS)
     .map(word => word.replace(/^\W+|\W+$/g, ''))
 
-function namesAmong(words: readonly string[], title: string): string[] {
+function candidateNames(words: readonly string[], title: string): string[] {
   const ids = [...title.matchAll(ID_IN_JSON)].map(([, id]) => id!)
   // Words with digits come before the others, because most ids contain digits.
   return [...ids, ...words.filter(word => /\d/.test(word)), ...words.filter(word => !/\d/.test(word))]
 }
 
 /** Returns the words of a user's text that may identify a record, with the likeliest first. */
-export function namesInText(given: string, timeline: Timeline): string[] {
-  const title = withPlaces(given, timeline)
-  return namesAmong(wordsOf(title), title).filter(name => !(/^\d+$/.test(name) && isPlace(name, title)))
+export function namesInText(text: string, timeline: Timeline): string[] {
+  const title = withOffsetNames(text, timeline)
+  return candidateNames(wordsOf(title), title).filter(name => !(/^\d+$/.test(name) && isOffsetOrPartition(name, title)))
 }
 
-/** A record that the title names by its offset keeps the words of the title: `4 of alerts-0`. */
+/** Undoes `withOffsetNames`, so that the story says `4 of alerts-0` as the title does, and not `alerts-0/4`. */
 function spellingIn(title: string, name: string): string {
   const end = name.lastIndexOf('/')
   const words = `${name.slice(end + 1)} of ${name.slice(0, end)}`
   return title.includes(words) ? words : name
 }
 
-/** For example, the rows `handled/17` and `handled:17` both belong to the id `17`. */
+/** Returns whether a row's key ends in the name. The rows `handled/17` and `handled:17` both belong to the id `17`. */
 export const isRowOf = (key: string, name: string): boolean =>
   key === name || key.endsWith(`/${name}`) || key.endsWith(`:${name}`)
 
-/** A title may show a whole record as JSON: `{"id":17,"key":"k9"}`. */
+/** These separate the words of a title, which may show a whole record as JSON: `{"id":17,"key":"k9"}`. */
 const SEPARATORS = /[\s{}[\]",]+/
+/** Captures the value of a JSON field whose name ends in `id`. */
 const ID_IN_JSON = /"\w*id":\s*"?([^\s",}\]]+)/gi
 
 /** Matches counts such as "2 times" and "3 commits were refused", whose numbers are not ids. */
@@ -143,31 +153,31 @@ const COUNT = /\b\d+ (?:times|records|rows)\b|\b\d+ \w+s (?=were\b|are\b|have\b)
 /**
  * Rewrites "Alert 4 of alerts-0" as "Alert alerts-0/4". The number is an offset, since an id would need no partition.
  */
-const withPlaces = (title: string, { partitions }: Timeline): string =>
+const withOffsetNames = (title: string, { partitions }: Timeline): string =>
   title.replace(/\b(\d+) of ([\w.-]*\w)/g, (words, offset: string, partition: string) =>
     partitions[partition]?.records[Number(offset)] === undefined ? words : `${partition}/${offset}`,
   )
 
 /**
- * Whether the number is an offset or a partition. In a title that speaks of these, only a number after a noun is the id
- * of a record: "order 17, at offset 3".
+ * Returns whether a number in the title is an offset or a partition, rather than an id. In a title that mentions
+ * offsets or partitions, only a number after a noun is an id. In "order 17, at offset 3", 17 is an id and 3 is not.
  */
-function isPlace(number: string, title: string): boolean {
+function isOffsetOrPartition(number: string, title: string): boolean {
   if (!/\b(?:partition|offset)s?\b/i.test(title)) return false
   const [, before, after] = new RegExp(`(\\w+) ${number}\\b(?: (\\w+))?`).exec(title) ?? []
-  return before === undefined || BEFORE_PLACES.test(before) || /^(?:of|in|to)$/.test(after ?? '')
+  return before === undefined || WORD_BEFORE_OFFSET.test(before) || /^(?:of|in|to)$/.test(after ?? '')
 }
 
-const BEFORE_PLACES = /^(?:partitions?|offsets?|from|to|at|of|in|and|or|until|after|before|between|is|was)$/i
+const WORD_BEFORE_OFFSET = /^(?:partitions?|offsets?|from|to|at|of|in|and|or|until|after|before|between|is|was)$/i
 
 /** Parses `orders-0/12` as a partition and an offset. `0/12` is accepted too, if only one topic has such a record. */
 export function parsePartitionOffset(name: string, { partitions }: Timeline): PartitionOffset | null {
-  const [, place, offset] = /^(?:(.+)[/@:])(\d+)$/.exec(name) ?? []
-  if (place === undefined) return null
+  const [, prefix, offset] = /^(?:(.+)[/@:])(\d+)$/.exec(name) ?? []
+  if (prefix === undefined) return null
   const found = Object.entries(partitions).filter(
     ([partition, { records }]) =>
       !partition.startsWith('__') &&
-      (partition === place || partition.endsWith(`-${place}`)) &&
+      (partition === prefix || partition.endsWith(`-${prefix}`)) &&
       records[Number(offset)] !== undefined,
   )
   return found.length === 1 ? { partition: found[0]![0], offset: Number(offset) } : null
@@ -181,47 +191,48 @@ const nounBefore = (name: string, words: readonly string[]): string =>
   words[words.indexOf(name) - 1]?.toLowerCase() ?? ''
 
 /**
- * Returns the record with the best `fitOf` score, or null if none matches. In a tie, the earliest record wins if the
+ * Returns the record with the best `matchScore`, or null if none matches. In a tie, the earliest record wins if the
  * name is their id or whole value, as after a repeated send. Any other tie is ambiguous, and gives null. Records of a
  * topic that the title names, such as `orders` for an order, take precedence.
  */
 function findRecord(name: string, noun: string, { partitions }: Timeline): PartitionOffset | null {
   let best: PartitionOffset | null = null
-  let most = 0
-  let isOnly = true
+  let bestScore = 0
+  let isUnique = true
   for (const [partition, { records }] of Object.entries(partitions)) {
     if (partition.startsWith('__')) continue
-    const named = noun.length > 2 && partition.startsWith(noun) ? IS_NAMED : 0
-    /** Offsets ascend, so after the first match no record of this partition can be an earlier one. */
-    let isBehind = false
+    const bonus = noun.length > 2 && partition.startsWith(noun) ? TOPIC_BONUS : 0
+    // Offsets ascend, so only the first match in this partition can be earlier than the best record so far.
+    let hasMatched = false
     for (const [offset, text] of Object.entries(records)) {
-      const fits = matchScore(text, name)
-      const fit = fits + named
-      if (fits === 0 || fit < most) continue
-      isOnly = fit > most
-      const place = { partition, offset: Number(offset) }
-      // Of equal records, as after a repeated send, the first one counts.
-      if (best === null || fit > most) best = place
-      else if (!isBehind && writtenAt(place, partitions) < writtenAt(best, partitions)) best = place
-      isBehind = true
-      most = fit
+      const match = matchScore(text, name)
+      const score = match + bonus
+      if (match === 0 || score < bestScore) continue
+      isUnique = score > bestScore
+      const record = { partition, offset: Number(offset) }
+      if (best === null || score > bestScore) best = record
+      else if (!hasMatched && firstAppendTime(record, partitions) < firstAppendTime(best, partitions)) best = record
+      hasMatched = true
+      bestScore = score
     }
   }
-  return isOnly || most % IS_NAMED >= ID_MATCH ? best : null
+  const scoreWithoutBonus = bestScore % TOPIC_BONUS
+  return isUnique || scoreWithoutBonus >= ID_MATCH ? best : null
 }
 
-/** When a broker first stored the record. */
-function writtenAt({ partition, offset }: PartitionOffset, partitions: Timeline['partitions']): number {
+/** Returns when a broker first stored the record. */
+function firstAppendTime({ partition, offset }: PartitionOffset, partitions: Timeline['partitions']): number {
   const batches = Object.values(partitions[partition]!.replicas).flatMap(replica => replica.batches)
-  const containsRecord = batches.filter(({ firstOffset, lastOffset }) => firstOffset <= offset && lastOffset >= offset)
-  return Math.min(...containsRecord.map(({ from }) => from))
+  const withRecord = batches.filter(({ firstOffset, lastOffset }) => firstOffset <= offset && lastOffset >= offset)
+  return Math.min(...withRecord.map(({ from }) => from))
 }
 
+/** The highest result of `matchScore`. */
 export const ID_MATCH = 3
 /** A long number counts as an id wherever it occurs in the record. */
 const LONG_ID = /^\d{7,}$/
-/** The bonus for records of a topic that the title names. It exceeds every score of `fitOf`. */
-const IS_NAMED = 10
+/** The bonus for records of a topic that the title names. It exceeds every result of `matchScore`. */
+const TOPIC_BONUS = 10
 
 /**
  * Scores how well a name matches a record: 3 for the whole value or an id in it, 2 for the key, 1 for another part of

@@ -12,19 +12,23 @@ import type { Attempt } from './attempts.ts'
 import { isInSink } from './row-match.ts'
 
 /**
- * Returns the `sinks` setting that would accept a failure, or an empty string if that would hide a loss. A column that
- * a lost write left unchanged looks like any other differing column, so only the cause reveals the loss.
+ * Returns the entry for the `sinks` setting with which a user can declare this failure acceptable, or an empty string
+ * if that entry would hide a real bug. A column that a lost write left unchanged looks like any other differing column,
+ * so only the cause reveals the loss.
  */
 export function acceptingSetting(finding: Finding, causes: readonly Cause[] = []): string | undefined {
   const entry = finding.status === 'bad' ? builtInEvidence(finding).accept : undefined
   const hidesLoss = stateEvidenceOf(finding) !== undefined && causes.some(losesWork)
   const hidesRollback =
     !builtInEvidence(finding).areCopies && causes.some(({ code }) => code === 'output-before-commit')
+  // The two calls have different idempotency keys, so their receiver could not have deduplicated them.
   const hidesOtherKey = causes.some(({ evidence }) => evidence['headers'] !== undefined)
   return entry && (hidesLoss || hidesRollback || hidesOtherKey) ? '' : entry
 }
 
-/** Whether the service also gets this error without faults. An error begins with its code, or is an HTTP status. */
+/**
+ * Returns whether the service also gets this error without faults. An error begins with its code, or is an HTTP status.
+ */
 export function isBaselineError(finding: Finding, { sink, error }: Pick<Attempt, 'sink' | 'error'>): boolean {
   const { baselineErrors = [] } = builtInEvidence(finding)
   const code = error?.replace(/^status /, '').split(' ', 1)[0]
@@ -40,20 +44,23 @@ export const userText = (finding: Finding): string =>
 /** Returns whether a user's `check` named the anomaly. The same name may mean something else in our catalogue. */
 export const isUserAnomaly = ({ isUsers, isBuiltIn }: Finding): boolean => isUsers === true && isBuiltIn !== true
 
-/** The ids of the records or requests that a built-in check reports. */
+/** Returns the ids of the records or requests that a built-in check reports. */
 export function reportedIds(finding: Finding): readonly string[] {
   const { id, later } = builtInEvidence(finding)
-  return [id, later?.id].flatMap(one => (one === undefined ? [] : String(one)))
+  return [id, later?.id].flatMap(reported => (reported === undefined ? [] : String(reported)))
 }
 
 export const isAboutId = (finding: Finding, id: number): boolean =>
   reportedIds(finding).includes(String(id)) || hasName(userText(finding), String(id))
 
+/** Returns whether the report restates the finding as one about the record that an upstream program has sent on. */
 export const isForwardedRecord = (finding: Finding): boolean => builtInEvidence(finding).isHandedOn === true
 
+/** Returns whether the default check of a service found no result for an input. */
 export const reportsMissingResult = ({ isBuiltIn, anomaly }: Finding): boolean =>
   isBuiltIn === true && anomaly === 'never-handled'
 
+/** A user's own check has no structured evidence, so here and in `reportsReordering` its wording decides. */
 export const reportsDuplicate = (finding: Finding): boolean =>
   finding.isBuiltIn
     ? builtInEvidence(finding).copies !== undefined
@@ -64,7 +71,7 @@ export const reportsReordering = (finding: Finding): boolean =>
     ? builtInEvidence(finding).later !== undefined
     : /\b(?:out.of.order|reorder|overt[ao]|key.order|wrong.order)/i.test(`${finding.anomaly} ${finding.title}`)
 
-/** The partition of a finding, and the hosts, groups, topics and transactional ids in its evidence. */
+/** Returns the partition of a finding, and the hosts, groups, topics and transactional ids in its evidence. */
 export function namesInFinding(finding: Finding): readonly string[] {
   const { topic, partition } = evidenceOf(finding)
   const inEvidence = typeof topic === 'string' && typeof partition === 'number' ? partitionName(topic, partition) : null

@@ -1,5 +1,6 @@
 /** Chooses which difference from the reference run (same input, no faults) best explains a finding. */
 import { serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import type { StateEvidence } from '../../checkers/sinks.ts'
 import { type WriteDifference, type ResultDifference, type ReferenceLogs, RunComparison } from './compare-runs.ts'
 import { findSubject } from './find-subject.ts'
 import { reportedIds } from './finding-fields.ts'
@@ -10,16 +11,18 @@ import { mayHaveWritten, type ServiceOperation, type ServiceLog, operationLog, s
 import { idsIn } from './observed-events.ts'
 
 export interface FirstDifference extends WriteDifference {
+  /** The differing result, such as that of a SELECT, that led to the differing write. */
   readonly reason: ResultDifference | undefined
   /** The write of another record to the same row that this one has replaced. */
   readonly overwritten: ServiceOperation | undefined
   readonly comparison: RunComparison
 }
 
+/** Returns whether the extra write has exactly the contents of the write that it repeats. */
 export const isIdenticalRepeat = ({ kind, write, counterpart }: WriteDifference): boolean =>
   kind === 'surplus' && write.contents.join() === counterpart?.contents.join()
 
-/** The ids of the records that the finding is about. */
+/** Returns the ids of the records that the finding is about. */
 export function subjectIds({ finding, timeline }: ServiceRun): readonly string[] {
   const writers = stateEvidenceOf(finding)?.writers.map(({ id }) => String(id))
   return writers ?? [findSubject(finding, [], timeline)?.id ?? reportedIds(finding)].flat()
@@ -30,59 +33,76 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
   const log = operationLog(run)
   const comparison = new RunComparison(log, references)
   const state = stateEvidenceOf(run.finding)
-  const { place, missed = [] } = serviceEvidence(run.finding)
-  const sinks = place === undefined ? missed : [place]
+  const { place: sink, missed = [] } = serviceEvidence(run.finding)
+  const sinks = sink === undefined ? missed : [sink]
   const ids = subjectIds(run)
-  const onRow = new Set(
-    state &&
-      [log, references[0]].flatMap(({ operations }) =>
-        attemptsOnRow(
-          operations.filter(one => touchesSink(one, state.place)),
-          state,
-        ),
-      ),
-  )
-  const isInQuestion = (write: ServiceOperation): boolean => sinks.some(sink => touchesSink(write, sink))
+  const bothRuns = [log, references[0]]
+  const onRow = new Set(state && bothRuns.flatMap(({ operations }) => operationsOnRow(operations, state)))
+  const writesReportedSink = (write: ServiceOperation): boolean => sinks.some(sink => touchesSink(write, sink))
   // If no statement names the sink, a trigger or a function writes it, and any write may be responsible.
-  const isNamed = [log, references[0]].some(({ operations }) =>
-    operations.some(one => one.isWrite && isInQuestion(one)),
+  const isSinkNamed = bothRuns.some(({ operations }) =>
+    operations.some(operation => operation.isWrite && writesReportedSink(operation)),
   )
-  const rankOf = (one: WriteDifference): number => {
-    const isOwn = ids.includes(one.input.id)
+  // The lowest rank wins. 0 is a write for the finding's record to the reported row or sink, 1 is another record's
+  // write to that row, and 2 is any other write for the finding's record. Infinity rules a difference out.
+  const rankOf = (difference: WriteDifference): number => {
+    const { kind, input, write, counterpart } = difference
+    const isForSubject = ids.includes(input.id)
     // Identical repeats rank lower, because they are usually harmless, as with an upsert.
-    const repeat = isIdenticalRepeat(one) ? 0.5 : 0
-    if (onRow.has(one.write) || (isOwn && isInQuestion(one.write))) return (isOwn ? 0 : 1) + repeat
-    if (isNamed && one.kind === 'surplus' && one.counterpart !== undefined) return Infinity
-    return isOwn || ids.length === 0 ? 2 + repeat : Infinity
+    const penalty = isIdenticalRepeat(difference) ? 0.5 : 0
+    if (onRow.has(write) || (isForSubject && writesReportedSink(write))) return (isForSubject ? 0 : 1) + penalty
+    if (isSinkNamed && kind === 'surplus' && counterpart !== undefined) return Infinity
+    return isForSubject || ids.length === 0 ? 2 + penalty : Infinity
   }
-  const all = comparison.differences()
-  const [changes = [], usual = []] = [log, references[0]].map(({ operations }) =>
-    operations.filter(one => onRow.has(one) && mayHaveWritten(one)).sort((a, b) => a.settledIndex - b.settledIndex),
+  const differences = comparison.differences()
+  const [rowWrites = [], referenceRowWrites = []] = bothRuns.map(({ operations }) =>
+    operations
+      .filter(operation => onRow.has(operation) && mayHaveWritten(operation))
+      .sort((a, b) => a.settledIndex - b.settledIndex),
   )
-  const [ranked] = all.filter(one => rankOf(one) < Infinity).sort((a, b) => rankOf(a) - rankOf(b))
+  const [best] = differences.filter(difference => rankOf(difference) < Infinity).sort((a, b) => rankOf(a) - rankOf(b))
   // Order matters only if the last write assigned the value. Increments give the same total in any order.
-  const isOverwritten = state !== undefined && changes.length > 0 && setsActualValue(changes.at(-1)!, state)
-  const first = ranked ?? (isOverwritten ? lateWrite(changes, usual) : undefined)
+  const isOverwritten = state !== undefined && rowWrites.length > 0 && setsActualValue(rowWrites.at(-1)!, state)
+  const first = best ?? (isOverwritten ? lateWrite(rowWrites, referenceRowWrites) : undefined)
   if (first === undefined) return undefined
   // This record may merely have read the effect of an earlier extra write, which is then the root cause.
-  const seen = comparison.reasonFor(first)?.racingWrite
-  const root = (seen?.isVisible && all.find(one => one.kind === 'surplus' && one.write === seen.own)) || first
-  const since = root.kind === 'surplus' ? (root.counterpart?.index ?? Infinity) : root.kind === 'missing' ? Infinity : 0
-  const overwritten = changes.findLast(
-    one => one.index > since && one.index < root.index && one.deliveries.every(({ input }) => input !== root.input),
+  const racing = comparison.reasonFor(first)?.racingWrite
+  const extraWrite = racing?.isVisible
+    ? differences.find(({ kind, write }) => kind === 'surplus' && write === racing.own)
+    : undefined
+  const root = extraWrite ?? first
+  return { ...root, reason: comparison.reasonFor(root), overwritten: overwrittenBy(root, rowWrites), comparison }
+}
+
+function operationsOnRow(operations: readonly ServiceOperation[], state: StateEvidence): ServiceOperation[] {
+  const onSink = operations.filter(operation => touchesSink(operation, state.place))
+  return attemptsOnRow(onSink, state)
+}
+
+/**
+ * Returns the last write of another input to the row before the differing write. A repeat replaces only what was
+ * written after the original, and a missing write replaces nothing.
+ */
+function overwrittenBy(
+  { kind, input, index, counterpart }: WriteDifference,
+  rowWrites: readonly ServiceOperation[],
+): ServiceOperation | undefined {
+  if (kind === 'missing') return undefined
+  const since = kind === 'surplus' ? (counterpart?.index ?? Infinity) : 0
+  return rowWrites.findLast(
+    write => write.index > since && write.index < index && write.deliveries.every(delivery => delivery.input !== input),
   )
-  return { ...root, reason: comparison.reasonFor(root), overwritten, comparison }
 }
 
 /** Detects that both runs made the same writes to the row, but a different one came last. */
 function lateWrite(
-  changes: readonly ServiceOperation[],
-  usual: readonly ServiceOperation[],
+  writes: readonly ServiceOperation[],
+  referenceWrites: readonly ServiceOperation[],
 ): WriteDifference | undefined {
-  const [write, last] = [changes.at(-1), usual.at(-1)]
+  const [write, last] = [writes.at(-1), referenceWrites.at(-1)]
   const [input, expected] = [write && soleInputOf(write), last && soleInputOf(last)]
   if (input === undefined || expected === undefined || input.id === expected.id) return undefined
-  if (!changes.some(one => soleInputOf(one)?.id === expected.id)) return undefined
+  if (!writes.some(write => soleInputOf(write)?.id === expected.id)) return undefined
   return {
     kind: 'late',
     input,
@@ -99,25 +119,37 @@ export interface DeletedRecord {
   readonly removal: ServiceOperation
 }
 
-/** Finds the DELETE that removed a record's row. The trace does not list deleted rows, so this needs other evidence. */
+/**
+ * Finds the DELETE that removed a record's row. The trace does not list deleted rows, so this needs indirect evidence.
+ * If the finding says that the sink lacks the record, a later DELETE counts if it has one of the row's values or is the
+ * only one. Otherwise a query must have missed the row.
+ */
 export function removalOf(id: string, run: ServiceRun, reference: ServiceLog | undefined): DeletedRecord | undefined {
   const { operations } = operationLog(run)
   const { missed = [] } = serviceEvidence(run.finding)
-  const changes = operations.filter(mayHaveWritten)
-  const removals = changes.filter(one => one.query && isDelete(one.query.data))
-  const finds = ({ isWrite, result = '' }: ServiceOperation): boolean => !isWrite && idsIn(result).includes(id)
-  const finders = new Set(reference?.operations.filter(finds).map(({ contents }) => contents.join()))
-  const writes = changes.filter(one => one.ids.includes(id) && !removals.includes(one))
-  for (const [stored, place] of writes.flatMap(one => sinksWritten(one).map(place => [one, place] as const))) {
-    const later = removals.filter(one => one.sink === place && one.index > stored.settledIndex)
+  const writes = operations.filter(mayHaveWritten)
+  const deletes = writes.filter(write => write.query && isDelete(write.query.data))
+  const findsRecord = ({ isWrite, result = '' }: ServiceOperation): boolean => !isWrite && idsIn(result).includes(id)
+  const referenceLookups = new Set(reference?.operations.filter(findsRecord).map(({ contents }) => contents.join()))
+  const recordWrites = writes.filter(write => write.ids.includes(id) && !deletes.includes(write))
+  for (const [stored, sink] of recordWrites.flatMap(write => sinksWritten(write).map(sink => [write, sink] as const))) {
+    const laterDeletes = deletes.filter(deletion => deletion.sink === sink && deletion.index > stored.settledIndex)
     const values = stored.query ? valuesIn(stored.query.data).filter(value => value.length > 1) : []
-    const naming = later.find(({ query }) => valuesIn(query!.data).some(value => values.includes(value)))
+    const deleteWithValue = laterDeletes.find(({ query }) =>
+      valuesIn(query!.data).some(value => values.includes(value)),
+    )
     // The row is gone if the query that finds it in the reference run is repeated after the DELETE and misses it.
-    const lookups = operations.filter(one => finders.has(one.contents.join()) && touchesSink(one, place))
-    const next = later.find(({ settledIndex }) => settledIndex > (lookups.findLast(finds)?.index ?? 0))
-    const isGone = lookups.some(({ index }) => index > (next?.settledIndex ?? Infinity))
-    const isLacking = missed.some(sink => isInSink(place, sink))
-    const removal = isLacking ? (naming ?? (later.length === 1 ? later[0] : undefined)) : isGone && next
+    const lookups = operations.filter(
+      operation => referenceLookups.has(operation.contents.join()) && touchesSink(operation, sink),
+    )
+    const nextDelete = laterDeletes.find(
+      ({ settledIndex }) => settledIndex > (lookups.findLast(findsRecord)?.index ?? 0),
+    )
+    const isGone = lookups.some(({ index }) => index > (nextDelete?.settledIndex ?? Infinity))
+    const isReportedMissing = missed.some(reported => isInSink(sink, reported))
+    const removal = isReportedMissing
+      ? (deleteWithValue ?? (laterDeletes.length === 1 ? laterDeletes[0] : undefined))
+      : isGone && nextDelete
     if (removal) return { stored, removal }
   }
   return undefined

@@ -1,4 +1,6 @@
-/** Begins the story of a user's code with its input: the records that the failure is about, with their values. */
+/**
+ * Builds the first steps in the story of a user's code, which show the records and requests that the failure is about.
+ */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { callEvidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
@@ -14,13 +16,13 @@ export interface SentInput {
   /** The id as the user's code sees it. */
   readonly id: number
   readonly isRequest: boolean
-  /** The trial has sent a tombstone or a malformed value. */
+  /** Whether the record is a tombstone or has a malformed value. */
   readonly isBroken?: true
-  /** Its topic or route, with key and value. */
+  /** The topic or HTTP route, with the key and the value. */
   readonly text: string
   readonly host: string
   readonly time: number
-  /** Index of its invocation in the history. */
+  /** The index of its invocation in the history. */
   readonly operation: number
   /** The record's partition and offset. It is null for a request, and if no client learned the offset. */
   readonly record: PartitionOffset | null
@@ -28,11 +30,11 @@ export interface SentInput {
 
 /** A story about more records than this is too hard to follow. The HTML report lists them all. */
 export const MAX_INPUTS = 3
-const LONGEST = 200
+const MAX_TEXT_LENGTH = 200
 
-/** @param name what the other steps call the record */
+/** Creates the step in which the trial sends an input. `name` must be what the other steps call the record. */
 export function sentStep({ id, text, host, time, operation }: SentInput, name = `record ${id}`): StoryStep {
-  const sentence = `${host} sends ${name} to ${shownWithin(text, LONGEST)}`
+  const sentence = `${host} sends ${name} to ${shownWithin(text, MAX_TEXT_LENGTH)}`
   return { code: 'sent', text: sentence, host, time, event: null, operation, source: null, isAdded: true }
 }
 
@@ -48,15 +50,17 @@ export function followedIds(finding: Finding, cause: Cause | undefined): readonl
   return writers.length === 0 ? reportedIds(finding) : writers.slice(0, MAX_INPUTS).map(({ id }) => String(id))
 }
 
-/** The steps with which the records or requests that the finding names enter the run. */
+/** Returns the steps with which the records or requests that the finding names enter the run. */
 export function namedInputSteps(run: UserRun, cause: Cause | undefined): StoryStep[] {
   const { finding, timeline, trace, nameOf } = run
   const followed = followedIds(finding, cause)
   const requests = followed.flatMap(id => {
-    const got = observedEvents('service-requested', 'call', timeline, trace).find(({ data }) => String(data.id) === id)
-    return got
-      ? [stepAt({ code: 'request' }, `${nameOf(got.event.host)} ${got.event.text}.`, got.index, got.event)]
-      : []
+    const received = observedEvents('service-requested', 'call', timeline, trace).find(
+      ({ data }) => String(data.id) === id,
+    )
+    if (received === undefined) return []
+    const { index, event } = received
+    return [stepAt({ code: 'request' }, `${nameOf(event.host)} ${event.text}.`, index, event)]
   })
   return [...requests, ...namedRecordSteps(run, followed)]
 }
@@ -66,23 +70,27 @@ function namedRecordSteps(
   followed: readonly string[],
 ): StoryStep[] {
   if (inputs.length === 0) return []
-  const ids = idsIn(finding)
+  const ids = inputIdsOf(finding)
   const subject = ids.length > 0 ? undefined : findSubject(finding, clientActivity(timeline, trace).writes, timeline)
-  const record = subject?.record
-  const isNamed = ({ id, record: place }: SentInput): boolean =>
-    ids.includes(id) || (place !== null && place.partition === record?.partition && place.offset === record.offset)
+  const subjectRecord = subject?.record
+  const isNamed = ({ id, record }: SentInput): boolean =>
+    ids.includes(id) ||
+    (record !== null && record.partition === subjectRecord?.partition && record.offset === subjectRecord.offset)
   const records = inputs.filter(({ isRequest }) => !isRequest)
-  // An input has one known offset, but a retry may have appended it at a second one, so also match by content.
-  const textAt = (place: PartitionOffset | null | undefined): string | undefined =>
-    place == null ? undefined : timeline.partitions[place.partition]?.records[place.offset]
-  const alike = records.filter(({ record: place }) => textAt(place) !== undefined && textAt(place) === textAt(record))
-  const named = records.some(isNamed) || alike.length > 1 ? records.filter(isNamed) : alike
+  // An input has one known offset, but a retry may have appended it at a second one. If the finding names that copy,
+  // the input is the only one with the same content.
+  const textAt = (record: PartitionOffset | null | undefined): string | undefined =>
+    record == null ? undefined : timeline.partitions[record.partition]?.records[record.offset]
+  const sameContent = records.filter(
+    ({ record }) => textAt(record) !== undefined && textAt(record) === textAt(subjectRecord),
+  )
+  const named = records.some(isNamed) || sameContent.length > 1 ? records.filter(isNamed) : sameContent
   // A row may have many writers besides those that the story follows.
-  const told = named.length > MAX_INPUTS ? named.filter(({ id }) => followed.includes(String(id))) : named
-  return told.map(input => sentStep(input, subject?.isNamedByOffset ? undefined : subject?.name))
+  const shown = named.length > MAX_INPUTS ? named.filter(({ id }) => followed.includes(String(id))) : named
+  return shown.map(input => sentStep(input, subject?.isNamedByOffset ? undefined : subject?.name))
 }
 
-const idsIn = (finding: Finding): number[] => [
+const inputIdsOf = (finding: Finding): number[] => [
   ...reportedIds(finding).map(Number),
   ...(stateEvidenceOf(finding)?.writers ?? []).map(({ id }) => id),
 ]

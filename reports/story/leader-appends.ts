@@ -21,20 +21,23 @@ export function leaderAppends({ partitions }: Timeline): AppendedRecord[] {
   const appends: AppendedRecord[] = []
   for (const [partition, { replicas, contents }] of Object.entries(partitions))
     for (const [host, { batches }] of Object.entries(replicas))
+      // `isFirstCopy` marks the leader's own append. A batch with a `writtenCrc` is only compaction's rewrite of one.
       for (const batch of batches.filter(({ isFirstCopy, writtenCrc }) => isFirstCopy && writtenCrc === null))
-        contents[batch.crc]?.forEach((text, at) => {
-          if (text !== null) appends.push({ partition, offset: batch.firstOffset + at, host, batch, text })
+        contents[batch.crc]?.forEach((text, position) => {
+          if (text !== null) appends.push({ partition, offset: batch.firstOffset + position, host, batch, text })
         })
   return appends.sort((a, b) => a.batch.from - b.batch.from)
 }
 
-/** The batch of an append in each replica that has ever had it. */
+/** Returns the copy (`cell`) of the appended batch in each replica that has ever had it. */
 export const replicasWith = ({ partition, batch }: AppendedRecord, { partitions }: Timeline) =>
   Object.entries(partitions[partition]!.replicas).flatMap(([host, { batches }]) =>
-    batches.filter(one => isSameBatch(one, batch)).map(cell => ({ host, cell })),
+    batches.filter(cell => isSameBatch(cell, batch)).map(cell => ({ host, cell })),
   )
 
-/** No replica has the record any more, although neither retention nor compaction has removed it. */
+/**
+ * Returns whether every replica that had the record has truncated or lost it. Retention and compaction do not count.
+ */
 export const isLost = (append: AppendedRecord, timeline: Timeline): boolean =>
   replicasWith(append, timeline).every(({ cell: { gone } }) => gone?.how === 'truncated' || gone?.how === 'lost')
 
@@ -55,17 +58,19 @@ export const producerText = (copy: Pick<AppendedRecord, 'batch' | 'offset'>): st
     ? ''
     : ` (producer id ${copy.batch.producerId}, epoch ${copy.batch.producerEpoch}, sequence ${sequenceOf(copy)})`
 
-/** Whether leaders have appended the same key and value to its topic more than once. */
+/** Returns whether leaders have appended the same key and value to the topic more than once. */
 export const isRepeated = (append: AppendedRecord, timeline: Timeline): boolean =>
-  leaderAppends(timeline).filter(one => one.text === append.text && topicOf(one) === topicOf(append)).length > 1
+  leaderAppends(timeline).filter(other => other.text === append.text && topicOf(other) === topicOf(append)).length > 1
 
-/** @param name a phrase such as `record 17` or `record 17 again` */
+/**
+ * Creates the step in which the leader appends the record. `name` is a phrase such as `record 17` or `record 17 again`.
+ */
 export function appendStep(append: AppendedRecord, name: string, timeline: Timeline) {
   const { partition, offset, host, batch } = append
   const producer = isRepeated(append, timeline) ? producerText(append) : ''
   const text = `${host} appends ${name}, at offset ${offset} of ${partition}${producer}.`
   const event = eventAt(timeline, batch.from, { kind: 'appended', partition, host })
-  return { code: 'appended', text, host, time: batch.from, event, ...ADDED } satisfies StoryStep
+  return { code: 'appended', text, host, time: batch.from, event, ...ADDED_STEP_FIELDS } satisfies StoryStep
 }
 
 /** Returns the step in which the last replica loses the record. The sentence `meaning` is appended to its text. */
@@ -77,7 +82,14 @@ export function lastCopyStep(append: AppendedRecord, meaning: string, timeline: 
   const { time } = cell.gone!
   const event = eventAt(timeline, time, { kind: 'truncated', partition, host })
   const how = event === null ? `loses offset ${offset} of ${partition}` : timeline.events[event]!.text
-  return { code: 'record-lost', text: `${host} ${how}. ${meaning}`, host, time, event, ...ADDED } satisfies StoryStep
+  return {
+    code: 'record-lost',
+    text: `${host} ${how}. ${meaning}`,
+    host,
+    time,
+    event,
+    ...ADDED_STEP_FIELDS,
+  } satisfies StoryStep
 }
 
-const ADDED = { operation: null, source: null, isAdded: true } as const
+const ADDED_STEP_FIELDS = { operation: null, source: null, isAdded: true } as const

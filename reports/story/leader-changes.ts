@@ -6,19 +6,28 @@ import type { StoryStep } from './story.ts'
 
 const MAX_CHANGES = 2
 
-/** @param told the steps so far. Leaders that they name, and changes outside their time, are left out. */
-export function leaderChangeSteps({ key }: Finding, told: readonly StoryStep[], timeline: Timeline): StoryStep[] {
+/**
+ * Returns steps for the last changes of leader between the first and the last of the existing steps, unless one of
+ * those steps already shows the change.
+ */
+export function leaderChangeSteps(
+  { key }: Finding,
+  existingSteps: readonly StoryStep[],
+  timeline: Timeline,
+): StoryStep[] {
+  // The registration is the controller's history of the partition: its leader, epoch and ISR over time.
   const registration = timeline.partitions[key ?? '']?.registration ?? []
-  const times = told.flatMap(step => (step.time === null || isFinalRead(step) ? [] : [step.time]))
+  const times = existingSteps.flatMap(step => (step.time === null || isFinalRead(step) ? [] : [step.time]))
   const [from, to] = [Math.min(...times), Math.max(...times)]
-  let last: string | null = null
-  const changes = registration.flatMap(([time, now]): StoryStep[] => {
-    const leader = now?.leader ?? null
-    if (leader === null || leader === last) return []
-    const isFirst = last === null
-    last = leader
-    const text = `${leader} becomes the leader of ${key} in epoch ${now!.epoch}`
-    if (isFirst || time <= from || time >= to || told.some(step => isSaid(step, leader, time))) return []
+  let previousLeader: string | null = null
+  const changes = registration.flatMap(([time, state]): StoryStep[] => {
+    const leader = state?.leader ?? null
+    if (leader === null || leader === previousLeader) return []
+    const isFirst = previousLeader === null
+    previousLeader = leader
+    const text = `${leader} becomes the leader of ${key} in epoch ${state!.epoch}`
+    if (isFirst || time <= from || time >= to || existingSteps.some(step => showsElection(step, leader, time)))
+      return []
     const event = eventsAt(timeline.events, time).find(index => {
       const { kind, about } = timeline.events[index]!
       return kind === 'elected' && about.includes(key!)
@@ -43,7 +52,10 @@ export function leaderChangeSteps({ key }: Finding, told: readonly StoryStep[], 
 const isFinalRead = ({ code, host }: StoryStep): boolean => code === 'final-read' || host === 'client-drain'
 
 /** The times may differ a little, because a broker takes over shortly after the controller has elected it. */
-const isSaid = (step: StoryStep, leader: string, at: number): boolean =>
-  step.code === 'elected' && step.leader === leader && step.time !== null && Math.abs(step.time - at) < SOON_US
+const showsElection = (step: StoryStep, leader: string, electedAt: number): boolean =>
+  step.code === 'elected' &&
+  step.leader === leader &&
+  step.time !== null &&
+  Math.abs(step.time - electedAt) < TAKEOVER_US
 
-const SOON_US = 500_000
+const TAKEOVER_US = 500_000

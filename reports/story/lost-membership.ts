@@ -2,28 +2,27 @@
 import { groupLeftIn } from '../trace/timeline/event-codes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
+import { Priority } from './priority.ts'
 import type { RankedStep } from './user-steps.ts'
 
-/** This is the same priority as that of client events, so that the story keeps both the removal and the loss. */
-const WORTH = 7
-
-/** Explains lost partitions among the client events (`given`), up to the last step about the record (`told`). */
+/** Explains lost partitions among the client events, up to the last step about the record. */
 export function lostMembershipSteps(
-  given: readonly StoryStep[],
-  told: readonly RankedStep[],
+  clientSteps: readonly StoryStep[],
+  recordSteps: readonly RankedStep[],
   { events }: Timeline,
 ): RankedStep[] {
-  const end = Math.max(...told.map(({ step }) => step.time ?? 0))
-  const loss = given
+  const end = Math.max(...recordSteps.map(({ step }) => step.time ?? 0))
+  const loss = clientSteps
     .filter(step => step.code === 'partitions-lost')
     .find(({ event, time }) => event !== null && time !== null && time <= end)
   if (loss?.event == null) return []
   const { host } = events[loss.event]!
   // A client that polled too slowly left the group by itself, and another step already says so.
-  if (given.some(step => step.code === 'left-group' && step.client === host)) return []
+  if (clientSteps.some(step => step.code === 'left-group' && step.client === host)) return []
   const removal = `removes ${host} from group ${loss.group}`
   const index = events.findLastIndex(
-    (event, at) => at < loss.event! && groupLeftIn(event) === loss.group && event.involved.includes(host),
+    (event, eventIndex) =>
+      eventIndex < loss.event! && groupLeftIn(event) === loss.group && event.involved.includes(host),
   )
   if (index < 0) return []
   const { host: coordinator, time } = events[index]!
@@ -31,7 +30,7 @@ export function lostMembershipSteps(
   return [
     {
       step: { code: 'member-removed', text, time, event: index, operation: null, source: null, isAdded: true },
-      priority: WORTH,
+      priority: Priority.MemberRemoved,
     },
   ]
 }

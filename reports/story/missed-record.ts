@@ -1,11 +1,15 @@
-/** Explains why none of a user's consumers received a record: they started after it, or it was deleted first. */
+/**
+ * Builds story steps that explain why none of a user's consumers received a record: they started after it, skipped over
+ * it, or it was deleted first.
+ */
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { valueAt } from '../trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
+import { Priority } from './priority.ts'
 import { stepAt, type StoryStep, untimedStep } from './story.ts'
-import { isHarness } from './relevant-events.ts'
+import { isHarness } from './host-names.ts'
 import { type TracedEvent, observedEvents, processOf, type ClientActivity } from './observed-events.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
@@ -13,91 +17,93 @@ interface WrittenRecord extends PartitionOffset {
   readonly writtenAt: number
 }
 
-const WORTH = 9
-/** The step about delayed replication has the same priority as the append that it follows. */
-const HELD_WORTH = 4
 /** A record that became readable sooner than this was replicated as usual. */
-const HELD_US = 300_000
+const SLOW_REPLICATION_US = 300_000
 
 export function missedSteps(
   { name }: StorySubject,
   record: WrittenRecord,
-  facts: ClientActivity,
+  activity: ClientActivity,
   run: UserRun,
 ): RankedStep[] {
   const { timeline } = run
-  const read = facts.polls.filter(({ event }) => !isHarness(event.host))
+  const userPolls = activity.polls.filter(({ event }) => !isHarness(event.host))
   // If the workload has no consumers, nobody was expected to read the record.
-  const reads = ({ host, code, fields }: TimelineEvent): boolean =>
+  const startsConsuming = ({ host, code, fields }: TimelineEvent): boolean =>
     !isHarness(host) && code === 'call-begun' && (fields.call === 'subscribe' || fields.call === 'assign')
-  if (read.length === 0 && facts.resets.length === 0 && !timeline.events.some(reads)) return []
-  const reasons = [...deletedSteps(record, run), ...behindSteps(name, record, facts, run)]
+  if (userPolls.length === 0 && activity.resets.length === 0 && !timeline.events.some(startsConsuming)) return []
+  const reasons = [...deletedSteps(record, run), ...laterStartSteps(name, record, activity, run)]
   // A service's client library fetches by itself, and may have no poll() method.
-  const isOfService = read.some(({ data }) => data.isFetched)
+  const isService = userPolls.some(({ data }) => data.isFetched)
   const steps = [
-    ...(reasons.length > 0 ? reasons : passedSteps(name, record, read, run)),
+    ...(reasons.length > 0 ? reasons : skipSteps(name, record, userPolls, run)),
     untimedStep(
       { code: 'record-missed' },
-      `No client of the workload ever ${isOfService ? `reads ${name}` : `gets ${name} from poll()`}.`,
+      `No client of the workload ever ${isService ? `reads ${name}` : `gets ${name} from poll()`}.`,
     ),
   ]
   return [
-    ...steps.map(step => ({ step, priority: WORTH })),
-    ...heldSteps(name, record, timeline).map(step => ({ step, priority: HELD_WORTH })),
+    ...steps.map(step => ({ step, priority: Priority.MissedRecord })),
+    ...slowReplicationSteps(name, record, timeline).map(step => ({ step, priority: Priority.Append })),
   ]
 }
 
-const isIn =
+const isPartition =
   (name: string) =>
   ({ topic, partition }: { readonly topic: string; readonly partition: number }): boolean =>
     partitionName(topic, partition) === name
 
 function deletedSteps({ partition, offset }: PartitionOffset, { timeline, trace }: UserRun): StoryStep[] {
   const deleted = observedEvents('log-start', 'retention', timeline, trace).find(
-    ({ data }) => isIn(partition)(data) && data.offset > offset,
+    ({ data }) => isPartition(partition)(data) && data.offset > offset,
   )
   if (deleted === undefined) return []
   const { event, index } = deleted
   return [stepAt({ code: 'record-removed' }, `${event.host} ${event.text}.`, index, event)]
 }
 
-function behindSteps(
+/**
+ * Returns a step if a consumer reset its position to an offset after the record, as `auto.offset.reset=latest` does.
+ */
+function laterStartSteps(
   name: string,
   { partition, offset }: PartitionOffset,
-  facts: ClientActivity,
+  activity: ClientActivity,
   run: UserRun,
 ): StoryStep[] {
-  const behind = facts.resets.find(
-    ({ data, event }) => isIn(partition)(data) && data.to > offset && !isHarness(event.host),
+  const reset = activity.resets.find(
+    ({ data, event }) => isPartition(partition)(data) && data.to > offset && !isHarness(event.host),
   )
-  if (behind === undefined) return []
-  const { event, data, index } = behind
+  if (reset === undefined) return []
+  const { event, data, index } = reset
   const text = `${run.nameOf(event.host)} begins to read ${partition} at offset ${data.to}, after ${name}.`
   return [stepAt({ code: 'record-missed' }, text, index, event)]
 }
 
-/** The first poll that returned later records. */
-function passedSteps(
+/** Returns a step for the first poll that returned later records of the partition. */
+function skipSteps(
   name: string,
   { partition, offset, writtenAt }: WrittenRecord,
   polls: readonly TracedEvent<'client-polled'>[],
   { timeline, nameOf }: UserRun,
 ): StoryStep[] {
-  const spanOf = ({ data }: TracedEvent<'client-polled'>) => data.partitions.find(isIn(partition))
-  const passed = polls.find(poll => poll.event.time >= writtenAt && (spanOf(poll)?.firstOffset ?? -1) > offset)
-  if (passed === undefined) return []
-  const { event, index } = passed
-  const next = spanOf(passed)!.firstOffset
-  const last = polls.findLast(
-    poll => poll.index < index && processOf(poll) === processOf(passed) && spanOf(poll) !== undefined,
+  const rangeOf = ({ data }: TracedEvent<'client-polled'>) => data.partitions.find(isPartition(partition))
+  const laterPoll = polls.find(poll => poll.event.time >= writtenAt && (rangeOf(poll)?.firstOffset ?? -1) > offset)
+  if (laterPoll === undefined) return []
+  const { event, index } = laterPoll
+  const next = rangeOf(laterPoll)!.firstOffset
+  const previousPoll = polls.findLast(
+    poll => poll.index < index && processOf(poll) === processOf(laterPoll) && rangeOf(poll) !== undefined,
   )
-  const isKept =
-    last !== undefined &&
-    spanOf(last)!.lastOffset + 1 === next &&
+  // The topic was recreated between two polls. A consumer that had read offset 5 of the old topic goes on at offset 6,
+  // and skips offsets 0 to 5 of the new one. A null registration marks the deletion.
+  const hasStalePosition =
+    previousPoll !== undefined &&
+    rangeOf(previousPoll)!.lastOffset + 1 === next &&
     timeline.partitions[partition]?.registration.some(
-      ([time, registered]) => registered === null && time > last.event.time && time < event.time,
+      ([time, registered]) => registered === null && time > previousPoll.event.time && time < event.time,
     )
-  const why = isKept ? ': it has kept its position from the deleted topic' : ''
+  const why = hasStalePosition ? ': it has kept its position from the deleted topic' : ''
   return [
     stepAt(
       { code: 'record-missed' },
@@ -109,7 +115,11 @@ function passedSteps(
 }
 
 /** Shows that the high watermark stayed below the record for a while, because replicas in the ISR were down. */
-function heldSteps(name: string, { partition, offset, writtenAt }: WrittenRecord, timeline: Timeline): StoryStep[] {
+function slowReplicationSteps(
+  name: string,
+  { partition, offset, writtenAt }: WrittenRecord,
+  timeline: Timeline,
+): StoryStep[] {
   const { replicas = {}, registration = [] } = timeline.partitions[partition] ?? {}
   const readableAt = Math.min(
     ...Object.values(replicas).map(
@@ -117,14 +127,16 @@ function heldSteps(name: string, { partition, offset, writtenAt }: WrittenRecord
     ),
   )
   const isr = valueAt(registration, writtenAt)?.isr ?? []
-  const away = timeline.hosts.flatMap(({ name: host, process }) => {
+  const unavailable = timeline.hosts.flatMap(({ name: host, process }) => {
     const status = valueAt(process, writtenAt)?.status ?? 'up'
     return isr.includes(host) && status !== 'up' ? [`${host} is ${status}`] : []
   })
-  if (away.length === 0 || readableAt === Infinity || readableAt - writtenAt < HELD_US) return []
+  if (unavailable.length === 0 || readableAt === Infinity || readableAt - writtenAt < SLOW_REPLICATION_US) return []
   const text =
     `Consumers cannot read ${name} until ${(readableAt / 1e6).toFixed(3)} s: every replica in the ISR must have it ` +
-    `first, and ${away.join(' and ')}.`
-  const event = eventsAt(timeline.events, writtenAt).findLast(at => timeline.events[at]!.kind === 'appended') ?? null
+    `first, and ${unavailable.join(' and ')}.`
+  const event =
+    eventsAt(timeline.events, writtenAt).findLast(eventIndex => timeline.events[eventIndex]!.kind === 'appended') ??
+    null
   return [{ ...untimedStep({ code: 'record-held' }, text), time: writtenAt, event }]
 }

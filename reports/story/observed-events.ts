@@ -1,4 +1,7 @@
-/** Reads from the trace what a user's code did: the records that it received, and the rows that it read and changed. */
+/**
+ * Reads observations from the trace, each joined with its timeline event. It also collects what the clients of a
+ * workload did: the records that they received, and the rows that they read and changed.
+ */
 import type { ObservationKind, ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
@@ -6,7 +9,7 @@ import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
 /** A timeline event, together with the full data that the trace has for it. */
 export interface TracedEvent<K extends ObservationKind> {
-  /** Index in the timeline's events. */
+  /** The index of the event in the timeline. */
   readonly index: number
   readonly event: TimelineEvent
   readonly data: ObservationOf<K>
@@ -20,12 +23,12 @@ export const processOf = ({
   incarnation,
 }: Pick<TracedEvent<ObservationKind>, 'event' | 'incarnation'>): string => `${event.host} ${incarnation}`
 
-/** Something that a process did. */
+/** An event of one incarnation of a process, without its data. */
 export type EventOfProcess = Pick<TracedEvent<ObservationKind>, 'index' | 'event' | 'incarnation'>
 
-export const isSameProcess = (one: EventOfProcess, other: EventOfProcess): boolean =>
-  processOf(one) === processOf(other)
+export const isSameProcess = (a: EventOfProcess, b: EventOfProcess): boolean => processOf(a) === processOf(b)
 
+/** Returns the distinct ids of inputs that occur in a text. */
 export const idsIn = (text: string): readonly string[] => [...new Set(text.match(RECORD_IDS))]
 
 export interface RowWrite {
@@ -39,7 +42,7 @@ export interface RowWrite {
 
 export type RowRead = Omit<RowWrite, 'previous'>
 
-/** A statement of SQL that found or changed no row (`result` is null), or read rows without a known key. */
+/** An SQL statement that found or changed no row (`result` is null), or read rows without a known key. */
 export interface ExecutedStatement {
   readonly index: number
   readonly event: TimelineEvent
@@ -48,6 +51,7 @@ export interface ExecutedStatement {
   readonly source: string | null
 }
 
+/** The rows and statements are those of a workload's own database. A service's are in `service-queries.ts`. */
 export interface ClientActivity {
   readonly polls: readonly TracedEvent<'client-polled'>[]
   readonly resets: readonly TracedEvent<'client-position-reset'>[]
@@ -66,32 +70,38 @@ export function clientActivity(timeline: Timeline, trace: ColumnarTrace): Client
     resets: observedEvents('client-position-reset', 'polled', timeline, trace),
     writes,
     reads: reads.flatMap(({ index, event, data }) => data.rows.map(row => ({ index, event, ...row }))),
-    statements: reads.flatMap(({ index, event, data }) => data.statements.map(one => ({ index, event, ...one }))),
+    statements: reads.flatMap(({ index, event, data }) =>
+      data.statements.map(statement => ({ index, event, ...statement })),
+    ),
   }
 }
 
-/** Returns all traced observations of one kind. `described` is the kind of their events in the timeline. */
+/**
+ * Returns all traced observations of one kind. `eventKind` is the coarser kind of their events in the timeline, which
+ * spares reading the other rows of the trace.
+ */
 export function observedEvents<K extends ObservationKind>(
   kind: K,
-  described: TimelineEvent['kind'],
+  eventKind: TimelineEvent['kind'],
   { events }: Timeline,
   trace: ColumnarTrace,
 ): TracedEvent<K>[] {
-  const facts: TracedEvent<K>[] = []
+  const found: TracedEvent<K>[] = []
   events.forEach((event, index) => {
-    const traced = event.kind === described ? trace.at(event.row) : undefined
+    const traced = event.kind === eventKind ? trace.at(event.row) : undefined
     if (traced?.type === 'observation' && traced.event.kind === kind)
-      facts.push({ index, event, data: traced.event as ObservationOf<K>, incarnation: traced.incarnation })
+      found.push({ index, event, data: traced.event as ObservationOf<K>, incarnation: traced.incarnation })
   })
-  return facts
+  return found
 }
 
-/** When a host sent requests of these APIs to brokers. */
+/** Returns the times at which a host sent requests of these Kafka APIs. */
 export function requestTimes(host: string, apis: RegExp, { messages, hosts }: Timeline): number[] {
   const sender = hosts.findIndex(({ name }) => name === host)
   const times: number[] = []
-  for (let at = 0; at < messages.length; at++)
-    if (messages.from[at] === sender && apis.test(messages.apis[messages.api[at]! >> 1]!))
-      times.push(messages.sentAt[at]!)
+  for (let message = 0; message < messages.length; message++)
+    // `api` is twice the index in `apis`, plus 1 for a response.
+    if (messages.from[message] === sender && apis.test(messages.apis[messages.api[message]! >> 1]!))
+      times.push(messages.sentAt[message]!)
   return times
 }

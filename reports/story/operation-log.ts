@@ -1,6 +1,7 @@
 /**
- * Builds a log of every statement, send and HTTP call of a service, with its transaction, its effect and the deliveries
- * that it may belong to. Stories, causes and the comparison of two runs all read this log.
+ * Builds a log of a service's operations, which are its database statements, Kafka sends and HTTP calls. Each has its
+ * transaction, its effect and the deliveries of inputs that it may belong to. Stories, causes and the comparison of two
+ * runs all read this log.
  */
 import { groupBy } from '../../src/base/group-by.ts'
 import { type Attempt, attemptsIn, hasSucceeded, withTransactionEnd } from './attempts.ts'
@@ -21,10 +22,13 @@ interface Transaction {
   readonly queries: readonly Query[]
 }
 
+/** An attempt, together with what the rest of the run reveals about it. */
 export interface ServiceOperation extends Attempt {
-  /** A key that is the same whenever this operation is executed, for whichever record. */
+  /** The sink and the template. It is the same whenever this operation is executed, for whichever record. */
   readonly signature: string
-  /** A key that is the same for all writes with one verb to one sink, even if they have different numbers of rows. */
+  /**
+   * The sink and the verb. It is the same for two INSERTs into a table, even if they have different numbers of rows.
+   */
   readonly writeKind: string
   /** `unknown` means that the process never learned whether the write took effect. */
   readonly effect: 'done' | 'none' | 'unknown'
@@ -50,58 +54,66 @@ export interface ServiceLog {
 export const soleInputOf = ({ deliveries }: ServiceOperation): ServiceInput | undefined =>
   deliveries.length === 1 ? deliveries[0]!.input : undefined
 
-export const mayBelongTo = ({ deliveries }: ServiceOperation, writer: ServiceInput): boolean =>
-  deliveries.some(one => one.input === writer)
+export const mayBelongTo = ({ deliveries }: ServiceOperation, input: ServiceInput): boolean =>
+  deliveries.some(delivery => delivery.input === input)
 
 export const mayHaveWritten = ({ isWrite, effect }: ServiceOperation): boolean => isWrite && effect !== 'none'
 
-const logs = new WeakMap<ObservedRun['timeline'], ServiceLog>()
+const cache = new WeakMap<ObservedRun['timeline'], ServiceLog>()
 
-/** @param isSerial whether the run processes one record at a time, even if it commits their offsets later */
+/**
+ * Builds the log once for each timeline. Later calls return that log, whatever their `isSerial`.
+ * @param isSerial whether the run processes one record at a time, even if it commits their offsets later
+ */
 export function operationLog(run: ObservedRun, isSerial = false): ServiceLog {
   const { timeline, trace } = run
-  if (logs.has(timeline)) return logs.get(timeline)!
+  if (cache.has(timeline)) return cache.get(timeline)!
   const attempts = attemptsIn(timeline, trace)
   const queries = attempts.flatMap(({ query }) => query ?? [])
   const transactions = transactionsOf(queries)
   const deliveries = deliveriesIn(run)
   const byProcess = groupBy(deliveries, ({ start }) => processOf(start))
-  const effectOfAttempt = effectsIn(queries, run)
-  const withIds = new Set<number>()
+  const effectOfAttempt = effectFinder(queries, run)
+  const indicesWithIds = new Set<number>()
   const all = attempts.map((attempt): ServiceOperation => {
     const transaction = attempt.query && transactions.get(attempt.query)
-    const together = transaction?.queries ?? (attempt.query === undefined ? [] : [attempt.query])
-    const ids = transaction ? idsIn(together.map(({ data }) => data.uncut ?? data.sql).join(' ')) : attempt.ids
-    if (ids.length > 0) withIds.add(attempt.index)
+    const statements = transaction?.queries ?? (attempt.query === undefined ? [] : [attempt.query])
+    // An id in any statement of a transaction identifies the record of all its statements.
+    const ids = transaction ? idsIn(statements.map(({ data }) => data.uncut ?? data.sql).join(' ')) : attempt.ids
+    if (ids.length > 0) indicesWithIds.add(attempt.index)
     const earlier = (byProcess.get(processOf(attempt)) ?? []).filter(({ start }) => start.index < attempt.index)
     const open = earlier.filter(({ endIndex }) => attempt.index < endIndex).slice(isSerial ? -1 : 0)
     return {
       ...attempt,
       signature: `${attempt.sink} ${attempt.template}`,
       writeKind: `${attempt.sink} ${attempt.query ? verbOf(attempt.query.data) : ''}`,
-      ...effectOfAttempt(attempt, together),
-      isInterrupted: !hasSucceeded(withTransactionEnd(attempt, together)),
+      ...effectOfAttempt(attempt, statements),
+      isInterrupted: !hasSucceeded(withTransactionEnd(attempt, statements)),
       transaction,
       deliveries: ids.length === 0 ? open : deliveriesWith(ids, open, earlier),
     }
   })
-  const operations = attributeSerially(all, ({ index }) => withIds.has(index))
-  return logs.set(timeline, { deliveries, operations }).get(timeline)!
+  const operations = attributeSerially(all, ({ index }) => indicesWithIds.has(index))
+  return cache.set(timeline, { deliveries, operations }).get(timeline)!
 }
 
 /**
- * Finds the deliveries for an operation with these ids. A record may contain an earlier record's id, as a payment names
- * its order, and an operation may still run after its record's offset was committed.
+ * Finds the deliveries for an operation with these ids. `open` has the deliveries in progress, and `earlier` all that
+ * have begun, because an operation may still run after its record's offset was committed. A record may contain an
+ * earlier record's id. If payment 18 names order 17, an operation with the id 17 belongs to the payment while that is
+ * being handled.
  */
 function deliveriesWith(
   ids: readonly string[],
   open: readonly InputDelivery[],
   earlier: readonly InputDelivery[],
 ): readonly InputDelivery[] {
-  const carrying = open.filter(one => one.ids.some(id => ids.includes(id)))
+  const containing = open.filter(delivery => delivery.ids.some(id => ids.includes(id)))
   const named = ids.flatMap(id => earlier.findLast(({ input }) => input.id === id) ?? [])
-  const own = named.filter(one => !carrying.some(other => other !== one && other.ids.includes(one.input.id)))
-  return own.length > 0 ? own : carrying
+  const direct = named.filter(
+    delivery => !containing.some(other => other !== delivery && other.ids.includes(delivery.input.id)),
+  )
+  return direct.length > 0 ? direct : containing
 }
 
 function transactionsOf(queries: readonly Query[]): ReadonlyMap<Query, Transaction> {
@@ -121,27 +133,29 @@ function transactionsOf(queries: readonly Query[]): ReadonlyMap<Query, Transacti
   return transactions
 }
 
-function effectsIn(queries: readonly Query[], { timeline, trace }: ObservedRun) {
+/** Returns a function that works out whether an attempt took effect, given the statements of its transaction. */
+function effectFinder(queries: readonly Query[], { timeline, trace }: ObservedRun) {
   const losses = observedEvents('machine-crash-loss', 'stopped', timeline, trace)
   const transactions = (['transaction', 'failed'] as const)
     .flatMap(kind => observedEvents('client-transaction', kind, timeline, trace))
     .sort((a, b) => a.index - b.index)
   return (
     attempt: Attempt,
-    together: readonly Query[],
+    statements: readonly Query[],
   ): Pick<ServiceOperation, 'effect' | 'outcome' | 'settledIndex'> => {
     const { query, kind, isWrite, index, end, error } = attempt
     if (query !== undefined && isWrite) {
       // Statements outside the transaction are needed only to work out what a power failure lost.
-      const { outcome, loss, isUnknown, last } = effectOf(query, losses.length > 0 ? queries : together, losses)
+      const { outcome, loss, isUnknown, last } = effectOf(query, losses.length > 0 ? queries : statements, losses)
       const settledIndex = last.end?.index ?? last.index
       if (loss !== undefined) return { effect: 'none', outcome: 'loses it in a power failure', settledIndex }
       return { effect: outcome === undefined ? 'done' : isUnknown ? 'unknown' : 'none', outcome, settledIndex }
     }
     const settledIndex = end?.index ?? index
-    const own = kind === 'send' ? transactions.filter(one => isSameProcess(one, attempt)) : []
-    if (own.findLast(one => one.index < index)?.data.phase === 'begin') {
-      const phase = own.find(one => one.index > index)?.data.phase
+    // A send in a Kafka transaction takes effect only if that transaction commits.
+    const phases = kind === 'send' ? transactions.filter(change => isSameProcess(change, attempt)) : []
+    if (phases.findLast(change => change.index < index)?.data.phase === 'begin') {
+      const phase = phases.find(change => change.index > index)?.data.phase
       if (phase !== 'commit') return { effect: 'none', outcome: 'does not see its transaction committed', settledIndex }
     }
     if (hasSucceeded(attempt)) return { effect: 'done', outcome: undefined, settledIndex }
@@ -151,9 +165,11 @@ function effectsIn(queries: readonly Query[], { timeline, trace }: ObservedRun) 
   }
 }
 
+/** Returns whether no broker has ever stored a record with one of the send's ids in its topic. */
 const isNeverStored = ({ ids, sink }: Attempt, timeline: Timeline): boolean =>
   ids.length > 0 &&
   ids.every(id =>
+    // No record has the offset -1, so no copy is excluded.
     copiesOf(id, { partition: '', offset: -1 }, timeline).every(
       ({ partition }) => sinkName('topic', partition.slice(0, partition.lastIndexOf('-'))) !== sink,
     ),

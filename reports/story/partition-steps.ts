@@ -1,6 +1,7 @@
 /**
- * Builds story steps for what a partition's leaders and one of its replicas decided before a violation: appends,
- * commits, truncations and ISR changes, each with the values that it was decided on.
+ * Builds story steps for what a partition's leaders and one of its replicas decided before a monitor saw a violation:
+ * appends, advances of the high watermark, truncations and ISR changes. Each step has the values on which the decision
+ * was based.
  */
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import { ApiKey, type RequestOf, type ResponseOf } from '../../src/kafka/protocol/api-keys.ts'
@@ -27,6 +28,7 @@ export const eventsUpTo = <K extends ObservationKind>(
       : [],
   )
 
+/** Creates a step that repeats the text of an event, followed by `details`. */
 export const eventStep = (
   { index, event }: EventOfProcess,
   fact: StoryFact = { code: 'event' },
@@ -46,10 +48,12 @@ export function partitionSteps(violation: MonitorFinding, run: StoryRun): Partit
   const { offset = -1 } = finding
   const names = new KnownNames(run.plan.cluster.servers)
   const leaders = eventsUpTo('became-leader', violation, timeline).filter(({ data }) => data.leaderEpoch > 0)
-  const leaderStep = (fact: EventOfProcess): StoryStep => eventStep(fact, { code: 'elected', leader: fact.event.host })
+  const leaderStep = (election: EventOfProcess): StoryStep =>
+    eventStep(election, { code: 'elected', leader: election.event.host })
   const replica = replicaOf(violation, names)
-  const loaded = shareStateSteps(violation, timeline)
-  if (replica === undefined && loaded.length === 0) {
+  const shareSteps = shareStateSteps(violation, timeline)
+  // If no particular replica is wrong, it is enough to show when the node became the leader.
+  if (replica === undefined && shareSteps.length === 0) {
     const steps = leaders
       .filter(({ event }) => event.host === node)
       .slice(-1)
@@ -57,33 +61,31 @@ export function partitionSteps(violation: MonitorFinding, run: StoryRun): Partit
     return { steps, replaces: step => steps.length > 0 && step.code === 'elected' && step.leader === node }
   }
 
-  // Two appends show both records where logs differ.
+  // Where two logs differ at the offset, the last two appends show both records.
   const appends = eventsUpTo('log-append', violation, timeline)
     .filter(({ data: { asLeader, batch } }) => asLeader && batch.baseOffset <= offset && offset <= batch.lastOffset)
     .slice(-2)
   const since = (appends[0] ?? leaders.at(-1))?.index ?? 0
-  const steps = [
-    ...appends.map(fact => eventStep(fact, { code: 'appended' })),
-    ...leaders
-      .filter(({ index }) => index >= since)
-      .slice(-MAX_LEADERS)
-      .map(leaderStep),
-    ...loaded,
-    ...(replica === undefined
-      ? []
-      : [
-          ...commitSteps(violation, names, timeline),
-          ...followerSteps(replica, since, violation, run),
-          ...proposalSteps(replica, violation, names, run),
-        ]),
-  ]
+  const steps = appends.map(append => eventStep(append, { code: 'appended' }))
+  const laterLeaders = leaders.filter(({ index }) => index >= since).slice(-MAX_LEADERS)
+  steps.push(...laterLeaders.map(leaderStep), ...shareSteps)
+  if (replica !== undefined) {
+    steps.push(...highWatermarkSteps(violation, names, timeline))
+    steps.push(...followerSteps(replica, since, violation, run))
+    steps.push(...proposalSteps(replica, violation, names, run))
+  }
   const replaces = ({ code, event, host, isAdded }: StoryStep): boolean => {
-    const told = timeline.events[event ?? -1]
-    if (code === 'event') return told?.kind !== 'fault'
+    const timelineEvent = timeline.events[event ?? -1]
+    if (code === 'event') return timelineEvent?.kind !== 'fault'
     if (code === 'elected' || (code === 'record-lost' && host !== replica)) return true
     // A monitor remembers only the latest commit, which may be of later records.
-    if (!isAdded && told?.code === 'high-watermark') return steps.some(step => step.code === 'record-committed')
-    return told?.code === 'log-truncate' && steps.some(step => step.event === event) && (code !== 'checker' || !isAdded)
+    if (!isAdded && timelineEvent?.code === 'high-watermark')
+      return steps.some(step => step.code === 'record-committed')
+    return (
+      timelineEvent?.code === 'log-truncate' &&
+      steps.some(step => step.event === event) &&
+      (code !== 'checker' || !isAdded)
+    )
   }
   return { steps, replaces }
 }
@@ -91,13 +93,17 @@ export function partitionSteps(violation: MonitorFinding, run: StoryRun): Partit
 /** Returns the replica whose log or ISR membership is wrong, or undefined if the finding is about something else. */
 function replicaOf({ finding, node }: MonitorFinding, names: KnownNames): string | undefined {
   const { brokerId, controllerIsr, maximalIsr, committed, follower } = evidenceOf(finding)
+  // The evidence names the broker, or has one that is in the controller's ISR but not in the leader's.
   const id = brokerId ?? controllerIsr?.find(member => !maximalIsr?.includes(member))
   if (typeof id === 'number') return names.host(id)
   return finding.offset !== undefined && (committed ?? follower) !== undefined ? node : undefined
 }
 
-/** Shows the first commit of the finding's offset. Without an offset, it shows the highest commit. */
-function commitSteps(violation: MonitorFinding, names: KnownNames, timeline: Timeline): StoryStep[] {
+/**
+ * Shows when the high watermark first passed the finding's offset, which commits it. Without an offset, it shows the
+ * highest commit.
+ */
+function highWatermarkSteps(violation: MonitorFinding, names: KnownNames, timeline: Timeline): StoryStep[] {
   const commits = eventsUpTo('high-watermark', violation, timeline).filter(({ data }) => data.asLeader)
   const { offset = commits.reduce((highest, { data }) => Math.max(highest, data.offset - 1), 0) } = violation.finding
   const commit = commits.find(({ data }) => data.previous <= offset && offset < data.offset)
@@ -111,60 +117,76 @@ function commitSteps(violation: MonitorFinding, names: KnownNames, timeline: Tim
 function followerSteps(replica: string, since: number, violation: MonitorFinding, run: StoryRun): StoryStep[] {
   const { timeline, plan } = run
   const { offset = Infinity } = violation.finding
-  const own = <K extends ObservationKind>(kind: K): TracedEvent<K>[] =>
+  const eventsOfReplica = <K extends ObservationKind>(kind: K): TracedEvent<K>[] =>
     eventsUpTo(kind, violation, timeline).filter(({ event }) => event.host === replica)
   const { found, follower } = evidenceOf(violation.finding)
+  // The evidence has the replica's own record only if that differs from the leader's.
   const otherRecord = found ?? follower
-  const truncation = own('log-truncate').findLast(({ index, data }) => index > since && data.previousEnd > offset)
+  const truncation = eventsOfReplica('log-truncate').findLast(
+    ({ index, data }) => index > since && data.previousEnd > offset,
+  )
   const steps = truncation === undefined ? [] : [truncationStep(truncation, run)]
   if (typeof otherRecord !== 'string') {
     const id = plan.cluster.servers.find(({ host }) => host === replica)?.nodeId
     const registration = eventsUpTo('broker-registered', { ...violation, partition: undefined }, timeline)
+      // The first registration is the broker's first start, so only a later one shows a restart.
       .filter(({ data }) => data.brokerId === id)
       .findLast(({ index }, nth) => nth > 0 && index > since)
     return registration === undefined ? steps : [...steps, eventStep(registration)]
   }
-  const roles = [...own('became-follower'), ...own('became-leader')].sort((a, b) => a.index - b.index)
-  const follows = own('became-follower').at(-1)
-  if (follows === undefined || follows.data.logEndOffset <= offset || follows.index < (truncation?.index ?? 0))
+  // The replica kept a diverging record. Show that it became a follower with that record, and did not truncate.
+  const roles = [...eventsOfReplica('became-follower'), ...eventsOfReplica('became-leader')].sort(
+    (a, b) => a.index - b.index,
+  )
+  const becameFollower = eventsOfReplica('became-follower').at(-1)
+  if (
+    becameFollower === undefined ||
+    becameFollower.data.logEndOffset <= offset ||
+    becameFollower.index < (truncation?.index ?? 0)
+  )
     return steps
-  const previousEpoch = roles.findLast(({ data }) => data.leaderEpoch < follows.data.leaderEpoch)?.data.leaderEpoch
-  if (previousEpoch === undefined) return steps
+  const previousRole = roles.findLast(({ data }) => data.leaderEpoch < becameFollower.data.leaderEpoch)
+  if (previousRole === undefined) return steps
+  const previousEpoch = previousRole.data.leaderEpoch
   const details =
     `. The last epoch that it knew was ${previousEpoch}. ` +
     `Until the violation it does not truncate, and keeps ${otherRecord}`
-  return [...steps, eventStep(follows, { code: 'not-truncated', previousEpoch }, details)]
+  return [...steps, eventStep(becameFollower, { code: 'not-truncated', previousEpoch }, details)]
 }
 
 /** Returns the body of a message, if it is a Fetch request or response. */
-function fetchAt(message: number, isResponse: boolean, { timeline, trace }: StoryRun): unknown {
+function fetchBody(message: number, isResponse: boolean, { timeline, trace }: StoryRun): unknown {
   const row = timeline.messages.row[message]
   const sent = row === undefined ? undefined : trace.at(row)
   const isFetch = sent?.type === 'frame' && sent.frame.apiKey === ApiKey.Fetch && sent.frame.isResponse === isResponse
   return isFetch ? sent.frame.body : undefined
 }
 
+/** Shows a truncation, with the diverging epoch from the fetch response that caused it. */
 function truncationStep(truncation: TracedEvent<'log-truncate'>, run: StoryRun): StoryStep {
   const { topic, topicId, partition } = truncation.data
-  const response = fetchAt(truncation.event.message, true, run) as ResponseOf<typeof ApiKey.Fetch> | undefined
+  const response = fetchBody(truncation.event.message, true, run) as ResponseOf<typeof ApiKey.Fetch> | undefined
   const { epoch = -1, endOffset = -1 } =
     response?.responses
-      .find(one => one.topicId === topicId || one.topic === topic)
-      ?.partitions.find(one => one.partitionIndex === partition)?.divergingEpoch ?? {}
+      .find(entry => entry.topicId === topicId || entry.topic === topic)
+      ?.partitions.find(entry => entry.partitionIndex === partition)?.divergingEpoch ?? {}
   const end = endOffset < 0 ? `it knows no end offset for epoch ${epoch}` : `epoch ${epoch} ends at ${endOffset}`
   const details = epoch < 0 ? '' : `. The leader has responded that ${end}`
   return eventStep(truncation, { code: 'truncated', divergingEpoch: epoch, endOffset }, details)
 }
 
-/** An incremental fetch omits unchanged partitions, so the position may be in an earlier request of the follower. */
-function fetchBehind({ event: { message }, data }: TracedEvent<'isr-proposed'>, run: StoryRun) {
+/**
+ * Finds the follower's fetch position that led to the proposal. An incremental fetch omits unchanged partitions, so the
+ * position may be in an earlier request.
+ */
+function fetchThatTriggered({ event: { message }, data }: TracedEvent<'isr-proposed'>, run: StoryRun) {
   const { from, to } = run.timeline.messages
-  if (fetchAt(message, false, run) === undefined) return undefined
-  for (let at = message; at >= 0; at--) {
-    if (from[at] !== from[message] || to[at] !== to[message]) continue
-    const fetched = (fetchAt(at, false, run) as RequestOf<typeof ApiKey.Fetch> | undefined)?.topics
-      .find(one => one.topicId === data.topicId || one.topic === data.topic)
-      ?.partitions.find(one => one.partition === data.partition)
+  if (fetchBody(message, false, run) === undefined) return undefined
+  for (let earlier = message; earlier >= 0; earlier--) {
+    if (from[earlier] !== from[message] || to[earlier] !== to[message]) continue
+    const fetched = (fetchBody(earlier, false, run) as RequestOf<typeof ApiKey.Fetch> | undefined)?.topics
+      .find(topic => topic.topicId === data.topicId || topic.topic === data.topic)
+      ?.partitions.find(entry => entry.partition === data.partition)
     if (fetched !== undefined) return fetched
   }
   return undefined
@@ -173,25 +195,26 @@ function fetchBehind({ event: { message }, data }: TracedEvent<'isr-proposed'>, 
 /** Shows the last proposal to add the replica to the ISR, or to remove it. */
 function proposalSteps(replica: string, violation: MonitorFinding, names: KnownNames, run: StoryRun): StoryStep[] {
   const { timeline } = run
-  const has = (isr: readonly number[]): boolean => isr.some(id => names.host(id) === replica)
+  const hasReplica = (isr: readonly number[]): boolean => isr.some(id => names.host(id) === replica)
   const proposal = eventsUpTo('isr-proposed', violation, timeline).findLast(
-    ({ data }) => has(data.isr) !== has(data.committed),
+    ({ data }) => hasReplica(data.isr) !== hasReplica(data.committed),
   )
   if (proposal === undefined) return []
   const { index, event, data } = proposal
   if (data.change === 'shrink') {
     const isAccepted = timeline.partitions[violation.partition!]!.registration.some(
-      ([time, now]) => time >= event.time && time <= violation.time && now?.isr.includes(replica) === false,
+      ([time, state]) => time >= event.time && time <= violation.time && state?.isr.includes(replica) === false,
     )
     const details = isAccepted ? '' : '. The controller has not made that change by the time of the violation'
     return [eventStep(proposal, { code: 'isr-shrink-proposed', isAccepted }, details)]
   }
-  const fetched = fetchBehind(proposal, run)
+  const fetched = fetchThatTriggered(proposal, run)
   if (fetched === undefined) return [eventStep(proposal)]
   const { fetchOffset, lastFetchedEpoch } = fetched
   const sentAt = timeline.messages.sentAt[event.message]!
   const isStale = timeline.events.some(
-    ({ code, host, time }, at) => code === 'process-started' && host === replica && time > sentAt && at < index,
+    ({ code, host, time }, eventIndex) =>
+      code === 'process-started' && host === replica && time > sentAt && eventIndex < index,
   )
   const details =
     `, because of a fetch at offset ${fetchOffset}` +
@@ -205,8 +228,8 @@ function shareStateSteps(violation: MonitorFinding, timeline: Timeline): StorySt
   const changes = eventsUpTo('share-records', violation, timeline).filter(
     ({ event, data }) => event.host === violation.node && data.groupId === evidenceOf(violation.finding).groupId,
   )
-  const loaded = changes.findLastIndex(({ data }) => data.change === 'initialized')
+  const lastLoad = changes.findLastIndex(({ data }) => data.change === 'initialized')
   return changes
-    .filter(({ data }, at) => at === loaded || (at > loaded && data.change === 'start'))
-    .map(fact => eventStep(fact, { code: 'share-start', startOffset: fact.data.startOffset }))
+    .filter(({ data }, position) => position === lastLoad || (position > lastLoad && data.change === 'start'))
+    .map(change => eventStep(change, { code: 'share-start', startOffset: change.data.startOffset }))
 }

@@ -1,12 +1,15 @@
-/** Chooses the most relevant events of a run, to fill the gaps in the checker's explanation. */
+/**
+ * Chooses the most relevant events of a run as extra steps, to fill the gaps in the checker's explanation of a failure.
+ */
 import { partitionNameOf } from '../trace/words/phrases.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
+import { isHarness } from './host-names.ts'
 import { firstEventFrom, predatesRecord } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
 /** The priority of each kind of event, where higher comes first. Kinds that are not listed are never chosen. */
-const WORTH: Readonly<Partial<Record<TimelineEvent['kind'], number>>> = {
+const PRIORITY_BY_KIND: Readonly<Partial<Record<TimelineEvent['kind'], number>>> = {
   'committed-offset': 7,
   note: 6,
   appended: 6,
@@ -26,9 +29,12 @@ const WORTH: Readonly<Partial<Record<TimelineEvent['kind'], number>>> = {
   transaction: 2,
 }
 
+/** Says which events may be chosen. */
 export interface RelevanceCriteria {
+  /** The period to search, in microseconds. */
   readonly from: number
   readonly to: number
+  /** The maximum number of steps to return. */
   readonly count: number
   /** The partition that the finding concerns, or null if any partition may be relevant. */
   readonly partition: string | null
@@ -39,55 +45,53 @@ export interface RelevanceCriteria {
   readonly nameOf: (host: string) => string
   /** What clients did before this time does not concern the record. */
   readonly since: number
-  /** Steps that the story already has. */
-  readonly told: readonly StoryStep[]
-  /** Whether the event with this index is known to have no part in the failure. */
-  readonly isIdle: (event: number) => boolean
+  /** The steps that the story already has. */
+  readonly existingSteps: readonly StoryStep[]
+  /** Returns whether the event with this index is known to have no part in the failure. */
+  readonly isIrrelevant: (event: number) => boolean
   readonly trace: ColumnarTrace
 }
 
-/** Clients of the harness, which prepare the cluster and read everything at the end. */
-export const isHarness = (host: string): boolean => /^client-(?:setup|drain|retention)$/.test(host)
-
-export function relevantEventSteps(timeline: Timeline, wanted: RelevanceCriteria): StoryStep[] {
+export function relevantEventSteps(timeline: Timeline, criteria: RelevanceCriteria): StoryStep[] {
   const { events } = timeline
-  const priority = new Map<number, number>()
-  const toldTimes = new Set(wanted.told.map(({ time }) => time))
-  for (let index = firstEventFrom(events, wanted.from); index < events.length; index++) {
+  const priorities = new Map<number, number>()
+  const shownTimes = new Set(criteria.existingSteps.map(({ time }) => time))
+  for (let index = firstEventFrom(events, criteria.from); index < events.length; index++) {
     const event = events[index]!
-    if (event.time > wanted.to && !isLateFailure(index, events, wanted)) continue
-    const one =
-      toldTimes.has(event.time) ||
-      predatesRecord(event, wanted.since) ||
-      isCommitTold(event, wanted) ||
-      wanted.isIdle(index)
-        ? 0
-        : worthOf(event, wanted, timeline)
-    if (one > 0) priority.set(index, one)
+    if (event.time > criteria.to && !isLateFailure(index, events, criteria)) continue
+    if (shownTimes.has(event.time) || isCommitShown(event, criteria)) continue
+    if (predatesRecord(event, criteria.since) || criteria.isIrrelevant(index)) continue
+    const priority = priorityOf(event, criteria, timeline)
+    if (priority > 0) priorities.set(index, priority)
   }
-  const groups = groupEqual([...priority.keys()], events).sort((a, b) => priority.get(b[0]!)! - priority.get(a[0]!)!)
+  const groups = groupEqual([...priorities.keys()], events).sort(
+    (a, b) => priorities.get(b[0]!)! - priorities.get(a[0]!)!,
+  )
   const chosen: number[][] = []
   const times = new Set<number>()
   for (const group of groups) {
-    if (chosen.length >= wanted.count) break
+    if (chosen.length >= criteria.count) break
     // A fault and its effect have the same time, and one step is enough for both.
     const { time } = events[group[0]!]!
     if (times.has(time)) continue
     times.add(time)
     chosen.push(group)
-    const call = beginningOf(group[0]!, events, wanted.trace)
-    if (call >= 0 && chosen.length < wanted.count) chosen.push([call])
+    const call = startOfSlowCall(group[0]!, events, criteria.trace)
+    if (call >= 0 && chosen.length < criteria.count) chosen.push([call])
   }
-  return chosen.map(group => stepOf(group, events, wanted.nameOf))
+  return chosen.map(group => stepOf(group, events, criteria.nameOf))
 }
 
-const FAILS_LATER_US = 3_000_000
+const LATE_FAILURE_US = 3_000_000
 
-/** A call may fail only at its timeout, which in Kafka can be minutes after the steps of the story. */
-function isLateFailure(index: number, events: readonly TimelineEvent[], wanted: RelevanceCriteria): boolean {
-  if (!isFailedCall(events[index]!, wanted)) return false
-  if (events[index]!.time <= wanted.to + FAILS_LATER_US) return true
-  return (events[beginningOf(index, events, wanted.trace)]?.time ?? Infinity) <= wanted.to
+/**
+ * Returns whether the event is a failed call that still counts although it comes after the period. A call may fail only
+ * at its timeout, which in Kafka can be minutes after the steps of the story.
+ */
+function isLateFailure(index: number, events: readonly TimelineEvent[], criteria: RelevanceCriteria): boolean {
+  if (!isFailedCall(events[index]!, criteria)) return false
+  if (events[index]!.time <= criteria.to + LATE_FAILURE_US) return true
+  return (events[startOfSlowCall(index, events, criteria.trace)]?.time ?? Infinity) <= criteria.to
 }
 
 const isFailedCall = ({ kind, host }: TimelineEvent, { hosts }: RelevanceCriteria): boolean =>
@@ -97,49 +101,55 @@ const isFailedCall = ({ kind, host }: TimelineEvent, { hosts }: RelevanceCriteri
  * If the event is a call that failed long after it began, returns the index of its start, so that the story can show
  * both. Otherwise it returns -1.
  */
-function beginningOf(failed: number, events: readonly TimelineEvent[], trace: ColumnarTrace): number {
-  const { kind, row, host, time } = events[failed]!
+function startOfSlowCall(index: number, events: readonly TimelineEvent[], trace: ColumnarTrace): number {
+  const { kind, row, host, time } = events[index]!
   const ended = kind === 'failed' ? trace.at(row) : undefined
   if (ended?.type !== 'observation' || ended.event.kind !== 'call-ended') return -1
   const { id } = ended.event
   return events.findIndex(event => {
-    if (event.kind !== 'call' || event.host !== host || event.time > time - LATE_US) return false
+    if (event.kind !== 'call' || event.host !== host || event.time > time - SLOW_CALL_US) return false
     const begun = trace.at(event.row)
     return begun.type === 'observation' && begun.event.kind === 'call-begun' && begun.event.id === id
   })
 }
 
-const LATE_US = 300_000
+const SLOW_CALL_US = 300_000
 
 /** Returns whether the story already has this commit, for which the client and the coordinator each have an event. */
-const isCommitTold = ({ code, fields, host }: TimelineEvent, { told }: RelevanceCriteria): boolean =>
+const isCommitShown = ({ code, fields, host }: TimelineEvent, { existingSteps }: RelevanceCriteria): boolean =>
   code === 'client-committed' &&
-  told.some(
+  existingSteps.some(
     step =>
       (step.code === 'committed' || step.code === 'committed-back') &&
       step.client === host &&
-      fields.offsets.some(one => one.offset === step.offset && partitionNameOf(one) === step.partition),
+      fields.offsets.some(entry => entry.offset === step.offset && partitionNameOf(entry) === step.partition),
   )
 
-/** Returns the event's priority, or 0 if it is irrelevant. */
-function worthOf(event: TimelineEvent, wanted: RelevanceCriteria, { partitions }: Timeline): number {
+/**
+ * Returns the event's priority, or 0 if it is irrelevant. An event's `weight` is 0 if it is routine, and at least 2 if
+ * it is a key event.
+ */
+function priorityOf(event: TimelineEvent, criteria: RelevanceCriteria, { partitions }: Timeline): number {
   const { kind, weight, host, about, time, code, fields, involved } = event
-  const priority = WORTH[kind] ?? 0
+  const priority = PRIORITY_BY_KIND[kind] ?? 0
   if (priority === 0 || weight === 0 || isHarness(host)) return 0
   // The client has an event of its own for the commit.
-  if (code === 'offset-committed' && fields.producerId < 0 && involved.some(client => wanted.hosts.has(client)))
+  if (code === 'offset-committed' && fields.producerId < 0 && involved.some(client => criteria.hosts.has(client)))
     return 0
-  const concerned = about.filter(name => partitions[name] !== undefined)
-  if (wanted.partition !== null && concerned.length > 0 && !concerned.includes(wanted.partition)) return 0
-  // A group has many routine commits, which must not displace its key events.
-  if (about.some(name => partitions[name] === undefined && wanted.isNamed(name)))
+  const eventPartitions = about.filter(name => partitions[name] !== undefined)
+  if (criteria.partition !== null && eventPartitions.length > 0 && !eventPartitions.includes(criteria.partition))
+    return 0
+  // Events of a group or a transactional id that the finding names rank higher. A group has many routine commits, which
+  // must not displace its key events.
+  if (about.some(name => partitions[name] === undefined && criteria.isNamed(name)))
     return priority + (weight >= 2 ? 3 : 2)
-  if (isFailedCall(event, wanted) || (kind === 'stopped' && wanted.hosts.has(host))) return priority + 4
+  if (isFailedCall(event, criteria) || (kind === 'stopped' && criteria.hosts.has(host))) return priority + 4
   // Rebalances before the first step of the story are irrelevant.
-  const isRebalance = kind === 'group' && wanted.hosts.has(host) && wanted.told.some(step => isNotAfter(step, time))
+  const isRebalance =
+    kind === 'group' && criteria.hosts.has(host) && criteria.existingSteps.some(step => isNotAfter(step, time))
   if (weight >= 2 || kind === 'retry' || isRebalance) return priority
   // Compaction and transaction markers are routine, so they are shown only if nothing better is found.
-  return wanted.partition !== null && (kind === 'retention' || kind === 'transaction') ? 1 : 0
+  return criteria.partition !== null && (kind === 'retention' || kind === 'transaction') ? 1 : 0
 }
 
 const isNotAfter = (step: StoryStep, time: number): boolean => step.time !== null && step.time <= time
@@ -170,12 +180,9 @@ function stepOf(
   const { time, source } = event
   const until = events[group.at(-1)!]!.time
   const others = [...new Set(group.map(index => events[index]!.host))].filter(host => host !== event.host)
-  const repeated =
-    group.length === 1
-      ? ''
-      : others.length > 0
-        ? `; so ${others.length === 1 ? 'does' : 'do'} ${others.join(' and ')}`
-        : ` (${group.length} times until ${(until / 1e6).toFixed(3)} s)`
+  let repeated = ''
+  if (others.length > 0) repeated = `; so ${others.length === 1 ? 'does' : 'do'} ${others.join(' and ')}`
+  else if (group.length > 1) repeated = ` (${group.length} times until ${(until / 1e6).toFixed(3)} s)`
   return {
     code: 'event',
     text: `${eventSentence(event, nameOf)}${repeated}.`,

@@ -1,6 +1,6 @@
 /**
- * Finds how a record left the log of a replica: compaction, retention, DeleteRecords, truncation, a lost disk. It says
- * why, with the setting that decided.
+ * Finds how a record left the log of each replica: by compaction, retention, DeleteRecords, a truncation or a lost
+ * disk. Each removal has a text for the story, which names the setting or the request that caused it.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { duration } from '../../src/base/words.ts'
@@ -12,35 +12,37 @@ import type { PartitionOffset } from './find-subject.ts'
 export interface Removal {
   readonly host: string
   readonly time: number
-  /** Index in the timeline's events. */
+  /** The index of the removal's event in the timeline. */
   readonly event: number
   readonly how: 'compacted' | 'deleted' | 'truncated' | 'lost'
-  /** What happened, after the name of the host: `deletes offsets 0-3 of orders-0, older than ...`. */
+  /** The words that follow the host's name, such as `deletes offsets 0-3 of orders-0, older than ...`. */
   readonly text: string
 }
 
 /**
  * Returns the removals in chronological order. A replica appears twice if it refetched the record and lost it again.
  */
-export function removalsOf(place: PartitionOffset, timeline: Timeline, trace: ColumnarTrace): Removal[] {
-  const { partition, offset } = place
-  const inLog = timeline.events.flatMap((event, index): Removal[] => {
+export function removalsOf(record: PartitionOffset, timeline: Timeline, trace: ColumnarTrace): Removal[] {
+  const { partition, offset } = record
+  const deliberate = timeline.events.flatMap((event, index): Removal[] => {
     if ((event.kind !== 'retention' && event.kind !== 'truncated') || !event.about.includes(partition)) return []
     const traced = trace.at(event.row)
-    const found = traced.type === 'observation' ? removalBy(traced.event, place, event) : undefined
+    const found = traced.type === 'observation' ? removalBy(traced.event, record, event) : undefined
     return found === undefined ? [] : [{ ...found, host: event.host, time: event.time, event: index }]
   })
+  // A record that is lost in a crash has no event of its own, so the stop or the restart of the host stands for it.
   const lost = Object.entries(timeline.partitions[partition]?.replicas ?? {}).flatMap(([host, { batches }]) =>
     batches.flatMap(({ firstOffset, lastOffset, gone }): Removal[] => {
       if (gone?.how !== 'lost' || firstOffset > offset || lastOffset < offset) return []
-      const event = timeline.events.findLastIndex(
-        one => one.time === gone.time && one.host === host && (one.kind === 'stopped' || one.kind === 'started'),
+      const index = timeline.events.findLastIndex(
+        event =>
+          event.time === gone.time && event.host === host && (event.kind === 'stopped' || event.kind === 'started'),
       )
       const text = `loses offset ${offset} of ${partition}, which was not on its disk when it came back`
-      return [{ host, time: gone.time, event, how: 'lost', text }]
+      return [{ host, time: gone.time, event: index, how: 'lost', text }]
     }),
   )
-  return [...inLog, ...lost].sort((a, b) => a.time - b.time)
+  return [...deliberate, ...lost].sort((a, b) => a.time - b.time)
 }
 
 function removalBy(
@@ -52,7 +54,7 @@ function removalBy(
     return undefined
   switch (event.kind) {
     case 'log-cleaned': {
-      const record = event.removed.find(one => one.offset === offset)
+      const record = event.removed.find(removed => removed.offset === offset)
       return record === undefined ? undefined : { how: 'compacted', text: cleanedText(record, partition, event) }
     }
     case 'log-start':
@@ -71,19 +73,19 @@ function cleanedText(
   partition: string,
   { deleteRetentionMs }: ObservationOf<'log-cleaned'>,
 ): string {
-  const place = `offset ${offset} of ${partition}`
-  if (newer >= 0) return `compacts away ${place}: offset ${newer} is a newer record of its key`
+  const offsetText = `offset ${offset} of ${partition}`
+  if (newer >= 0) return `compacts away ${offsetText}: offset ${newer} is a newer record of its key`
   switch (what) {
     case 'tombstone':
       return (
-        `compacts away the tombstone at ${place}, because delete.retention.ms ` +
+        `compacts away the tombstone at ${offsetText}, because delete.retention.ms ` +
         `(${duration(deleteRetentionMs * 1000)}) are over`
       )
     case 'marker':
-      return `compacts away the marker at ${place}, because no record of its transaction is left there`
+      return `compacts away the marker at ${offsetText}, because no record of its transaction is left there`
     case 'aborted':
-      return `compacts away ${place}, because its transaction was aborted`
+      return `compacts away ${offsetText}, because its transaction was aborted`
     case 'value':
-      return `compacts away ${place}, although no newer record of its key is left`
+      return `compacts away ${offsetText}, although no newer record of its key is left`
   }
 }

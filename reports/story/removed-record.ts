@@ -1,7 +1,9 @@
 /**
- * Explains why a record is missing that compaction, retention or a DeleteRecords request removed: which brokers removed
- * it, and why. A replica that was away meanwhile may never copy the record, still have an older record of the same key,
- * and become leader: clients then read the older record again.
+ * Builds story steps for a record that compaction, retention or a DeleteRecords request removed: which brokers removed
+ * it, and why. They also cover a replica that was down meanwhile. For example:
+ * 1. Offset 5 has a value for a key, and offset 9 has its tombstone. broker-1 goes down before it copies offset 9.
+ * 2. The other replicas compact away both records.
+ * 3. broker-1 catches up without offset 9, and becomes the leader. Clients read the deleted value again.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
@@ -10,11 +12,12 @@ import type { PartitionOffset } from './find-subject.ts'
 import { type Removal, removalsOf } from './removals.ts'
 import type { StoryFact, StoryStep } from './story.ts'
 
+/** A replica that caught up only after the removal, and so never had the record. */
 export interface LateReplica {
   readonly host: string
   /** When the replica fetched past the offset of the removed record. */
   readonly copiedAt: number
-  /** Index of the event with which it became leader after that. */
+  /** The index of the event in which it became the leader after that. */
   readonly elected: number
   /** The offset of an older record with the same key that the replica still had then, or null. */
   readonly kept: number | null
@@ -46,21 +49,21 @@ export function findRemoved(
 }
 
 /** Finds the first replica to become leader among those that caught up after the removal and never had the record. */
-function lateReplica(place: PartitionOffset, removedAt: number, timeline: Timeline): LateReplica | null {
-  const partition = timeline.partitions[place.partition]!
+function lateReplica(record: PartitionOffset, removedAt: number, timeline: Timeline): LateReplica | null {
+  const partition = timeline.partitions[record.partition]!
   const late = Object.keys(partition.replicas).flatMap((host): LateReplica[] => {
     const { batches } = partition.replicas[host]!
-    const copiedAt = batches.find(({ lastOffset }) => lastOffset >= place.offset)?.from
+    const copiedAt = batches.find(({ lastOffset }) => lastOffset >= record.offset)?.from
     if (copiedAt === undefined || copiedAt < removedAt) return []
-    if (batches.some(batch => textAt(partition, batch, place.offset) !== null)) return []
+    if (batches.some(batch => textAt(partition, batch, record.offset) !== null)) return []
     const elected = timeline.events.findIndex(
       event =>
         event.kind === 'elected' &&
         event.host === host &&
         event.time >= copiedAt &&
-        event.about.includes(place.partition),
+        event.about.includes(record.partition),
     )
-    return elected < 0 ? [] : [{ host, copiedAt, elected, kept: olderRecord(partition, host, place.offset, copiedAt) }]
+    return elected < 0 ? [] : [{ host, copiedAt, elected, kept: olderRecord(partition, host, record.offset, copiedAt) }]
   })
   return late.sort((a, b) => a.elected - b.elected)[0] ?? null
 }
@@ -79,15 +82,15 @@ function olderRecord(partition: PartitionTimeline, host: string, offset: number,
   const removed = all.map(batch => textAt(partition, batch, offset)).find(text => text !== null && text !== '')
   const key = keyOf(removed)
   if (key === undefined) return null
-  const held = partition.replicas[host]!.batches.filter(({ from, gone }) => {
+  const heldBatches = partition.replicas[host]!.batches.filter(({ from, gone }) => {
     return from <= time && (gone === null || gone.time > time)
   })
-  for (let before = offset - 1; before >= 0; before--)
-    if (held.some(batch => keyOf(textAt(partition, batch, before)) === key)) return before
+  for (let earlier = offset - 1; earlier >= 0; earlier--)
+    if (heldBatches.some(batch => keyOf(textAt(partition, batch, earlier)) === key)) return earlier
   return null
 }
 
-/** The key in the text of a record, which is `key: value`. */
+/** Extracts the key from the text of a record, which is `key: value`. */
 function keyOf(text: string | null | undefined): string | undefined {
   const end = text?.indexOf(': ') ?? -1
   return end < 0 ? undefined : text!.slice(0, end)
@@ -96,24 +99,26 @@ function keyOf(text: string | null | undefined): string | undefined {
 export function removedRecordSteps({ record, removals, late }: RecordRemovals, { events }: Timeline): StoryStep[] {
   const [first, ...others] = removals
   const hosts = [...new Set(others.map(({ host }) => host))].filter(host => host !== first!.host)
-  const same = hosts.length === 0 ? '' : `; so ${hosts.length === 1 ? 'does' : 'do'} ${hosts.join(' and ')}`
-  const steps = [stepAt({ code: 'record-removed' }, `${first!.host} ${first!.text}${same}.`, first!.time, first!.event)]
+  const otherHosts = hosts.length === 0 ? '' : `; so ${hosts.length === 1 ? 'does' : 'do'} ${hosts.join(' and ')}`
+  const steps = [
+    addedStep({ code: 'record-removed' }, `${first!.host} ${first!.text}${otherHosts}.`, first!.time, first!.event),
+  ]
   if (late === null) return steps
   const { host, copiedAt, elected, kept } = late
-  const rest = kept === null ? '' : `, but keeps offset ${kept}, an older record of the same key`
+  const keptText = kept === null ? '' : `, but keeps offset ${kept}, an older record of the same key`
   const hasLed = events.some(
     (event, index) =>
       index < elected && event.kind === 'elected' && event.host === host && event.about.includes(record.partition),
   )
   return [
     ...steps,
-    stepAt(
+    addedStep(
       { code: 'record-missed' },
-      `${host} copies ${record.partition} only after that, so it never gets offset ${record.offset}${rest}.`,
+      `${host} copies ${record.partition} only after that, so it never gets offset ${record.offset}${keptText}.`,
       copiedAt,
       null,
     ),
-    stepAt(
+    addedStep(
       { code: 'elected', leader: host },
       `${host} becomes the leader of ${record.partition}${hasLed ? ' again' : ''}, and clients read its log.`,
       events[elected]!.time,
@@ -122,7 +127,7 @@ export function removedRecordSteps({ record, removals, late }: RecordRemovals, {
   ]
 }
 
-const stepAt = (fact: StoryFact, text: string, time: number, event: number | null): StoryStep => ({
+const addedStep = (fact: StoryFact, text: string, time: number, event: number | null): StoryStep => ({
   ...fact,
   text,
   time,

@@ -8,12 +8,12 @@ import { appendSteps } from './append-steps.ts'
 import { recordSentTo, withoutQuotes } from './send-outcomes.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import { topicOf } from './leader-appends.ts'
+import { Priority } from './priority.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
 /** More identical records than this suggest a value that all records share, rather than duplicates. */
 const MAX_COPIES = 3
-const WORTH = 8
-const AGAIN = ' again, in a new call: idempotence covers only the retries of the producer itself'
+const RESEND_TEXT = ' again, in a new call: idempotence covers only the retries of the producer itself'
 
 export function repeatedSteps(subject: StorySubject, record: PartitionOffset, run: UserRun): RankedStep[] {
   const { timeline, trace, nameOf } = run
@@ -21,16 +21,16 @@ export function repeatedSteps(subject: StorySubject, record: PartitionOffset, ru
   if (copies.length === 0 || copies.length >= MAX_COPIES) return []
   const again = { ...subject, name: `${subject.name} again`, isNamedByOffset: false }
   const appended = copies.flatMap(copy => appendSteps(again, copy, timeline))
-  const sent = sendsOf(record, timeline, trace).slice(0, MAX_COPIES)
-  const sends = sent.map((index, nth) => {
+  const sendIndices = sendsOf(record, timeline, trace).slice(0, MAX_COPIES)
+  const sends = sendIndices.map((index, nth) => {
     const event = timeline.events[index]!
-    const text = `${nameOf(event.host)} sends ${subject.name}${nth === 0 ? '' : AGAIN}.`
+    const text = `${nameOf(event.host)} sends ${subject.name}${nth === 0 ? '' : RESEND_TEXT}.`
     return stepAt({ code: 'sent', isRepeat: nth > 0 }, text, index, event)
   })
-  return [...appended, ...sends].map(step => ({ step, priority: WORTH }))
+  return [...appended, ...sends].map(step => ({ step, priority: Priority.DuplicateRecord }))
 }
 
-/** Other records of the topic with the same key and value. */
+/** Returns the other records of the topic that have the same key and value. */
 export function copiesOf({ partition, offset }: PartitionOffset, { partitions }: Timeline): PartitionOffset[] {
   const text = partitions[partition]?.records[offset]
   if (text === undefined) return []
@@ -38,12 +38,12 @@ export function copiesOf({ partition, offset }: PartitionOffset, { partitions }:
     topicOf({ partition: name }) !== topicOf({ partition })
       ? []
       : Object.entries(records)
-          .filter(([at, other]) => other === text && !(name === partition && Number(at) === offset))
-          .map(([at]) => ({ partition: name, offset: Number(at) })),
+          .filter(([otherOffset, other]) => other === text && !(name === partition && Number(otherOffset) === offset))
+          .map(([otherOffset]) => ({ partition: name, offset: Number(otherOffset) })),
   )
 }
 
-/** The events with which users' code called `send` for the record. */
+/** Returns the indices of the events in which the user's code called send() for the record. */
 function sendsOf(
   { partition, offset }: PartitionOffset,
   { events, partitions }: Timeline,

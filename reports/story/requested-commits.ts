@@ -1,9 +1,12 @@
-/** Lists the offset commits that the user's code has asked for, in one form for services and for scripts. */
+/**
+ * Lists the offset commits that the user's code has requested, in one form for services and for the scripts of a
+ * workload.
+ */
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from './observed-events.ts'
 
-interface AskedCommit extends TracedEvent<'service-commits'> {
+interface RequestedCommit extends TracedEvent<'service-commits'> {
   /** The error with which the call of a script has ended. */
   readonly thrown?: string | undefined
 }
@@ -17,13 +20,13 @@ interface CommitBody {
   }[]
 }
 
-const COMMITTING = /^(?:commit(?!Transaction)|sendOffsets)/
-const cache = new WeakMap<Timeline, readonly AskedCommit[]>()
+const COMMIT_CALL = /^(?:commit(?!Transaction)|sendOffsets)/
+const cache = new WeakMap<Timeline, readonly RequestedCommit[]>()
 
 /** Returns the commits in chronological order. */
-export function requestedCommits(timeline: Timeline, trace: ColumnarTrace): readonly AskedCommit[] {
+export function requestedCommits(timeline: Timeline, trace: ColumnarTrace): readonly RequestedCommit[] {
   if (!cache.has(timeline)) {
-    const all = [...observedEvents('service-commits', 'call', timeline, trace), ...commitsOfScripts(timeline, trace)]
+    const all = [...observedEvents('service-commits', 'call', timeline, trace), ...scriptCommits(timeline, trace)]
     cache.set(
       timeline,
       all.sort((a, b) => a.index - b.index),
@@ -32,32 +35,37 @@ export function requestedCommits(timeline: Timeline, trace: ColumnarTrace): read
   return cache.get(timeline)!
 }
 
-/** A call need not name its offsets, so they are read from its request. An automatic commit has no line. */
-function commitsOfScripts(timeline: Timeline, trace: ColumnarTrace): AskedCommit[] {
+/**
+ * Finds the commits of scripts by their OffsetCommit and TxnOffsetCommit requests, because a call of commit() need not
+ * name its offsets. A request that is sent outside such a call is an auto-commit, and has no source line.
+ */
+function scriptCommits(timeline: Timeline, trace: ColumnarTrace): RequestedCommit[] {
   const { messages } = timeline
   const calls = observedEvents('call-begun', 'call', timeline, trace)
   if (calls.length === 0) return []
   const ends = (['call', 'failed'] as const).flatMap(kind => observedEvents('call-ended', kind, timeline, trace))
-  const commits = new Map<string, AskedCommit>()
-  for (let at = 0; at < messages.length; at++) {
-    if (!/^(?:Txn)?OffsetCommit$/.test(messages.apis[messages.api[at]! >> 1]!)) continue
-    const row = messages.row[at]!
+  const commits = new Map<string, RequestedCommit>()
+  for (let message = 0; message < messages.length; message++) {
+    // `api` is twice the index in `apis`, plus 1 for a response.
+    if (!/^(?:Txn)?OffsetCommit$/.test(messages.apis[messages.api[message]! >> 1]!)) continue
+    const row = messages.row[message]!
     const request = trace.at(row)
     if (request.type !== 'frame' || request.frame.isResponse) continue
     const earlier = calls.filter(({ event }) => event.host === request.from && event.row < row)
-    const last = earlier.at(-1)
-    if (last === undefined) continue
-    const call = earlier.findLast(one => COMMITTING.test(one.data.call) && isSameProcess(one, last))
-    const end = call && ends.find(one => one.data.id === call.data.id && isSameProcess(one, call))
-    const isCalled = call !== undefined && (end?.event.row ?? Infinity) > row
-    const { index, event, incarnation } = isCalled ? call : last
-    const source = isCalled ? event.source : null
+    const latestCall = earlier.at(-1)
+    if (latestCall === undefined) continue
+    const call = earlier.findLast(begun => COMMIT_CALL.test(begun.data.call) && isSameProcess(begun, latestCall))
+    const end = call && ends.find(ended => ended.data.id === call.data.id && isSameProcess(ended, call))
+    const isExplicit = call !== undefined && (end?.event.row ?? Infinity) > row
+    const { index, event, incarnation } = isExplicit ? call : latestCall
+    const source = isExplicit ? event.source : null
     const { groupId, transactionalId = null, topics } = request.frame.body as unknown as CommitBody
     const offsets = topics.flatMap(({ name: topic, partitions }) =>
-      partitions.map(one => ({ topic, partition: one.partitionIndex, offset: one.committedOffset })),
+      partitions.map(entry => ({ topic, partition: entry.partitionIndex, offset: entry.committedOffset })),
     )
     const data = { kind: 'service-commits', groupId, offsets, transactionalId, source } as const
-    const thrown = isCalled && end?.data.definite === true ? (end.data.error ?? undefined) : undefined
+    const thrown = isExplicit && end?.data.definite === true ? (end.data.error ?? undefined) : undefined
+    // A retry of the request replaces the earlier entry of the same call.
     commits.set(`${index} ${groupId}`, { index, event: { ...event, source }, incarnation, data, thrown })
   }
   return [...commits.values()]

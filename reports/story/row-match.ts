@@ -1,4 +1,7 @@
-/** Finds the statements, sends and calls that concern one row of a sink, by the values that identify the row. */
+/**
+ * Finds the statements, sends and calls that concern one row of a sink (a table, topic, Redis key or HTTP endpoint), by
+ * the values that identify the row.
+ */
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
@@ -12,21 +15,30 @@ type Cell = readonly [column: string, value: string]
 /** Captures the column and the value in `account = 7` or `"account":"7"`. */
 const EQUALITY = /\b(\w+)["`]?\s*[=:]\s*['"]?(-?\d+)(?![\w.-])/g
 
-/** In the name of an HTTP endpoint, `*` matches any one segment of the path. */
-export function isInSink(place: string, sink: string): boolean {
-  if (parseSink(sink).kind !== 'call') return isSameSink(place, sink)
-  const [segments, wanted] = [place.split('/'), sink.split('/')]
-  return segments.length === wanted.length && wanted.every((one, at) => one === '*' || one === segments[at])
+/**
+ * Returns whether an attempt's sink is the one that a finding names. In an HTTP endpoint, `*` matches one path segment.
+ */
+export function isInSink(attemptSink: string, reportedSink: string): boolean {
+  if (parseSink(reportedSink).kind !== 'call') return isSameSink(attemptSink, reportedSink)
+  const [segments, pattern] = [attemptSink.split('/'), reportedSink.split('/')]
+  return (
+    segments.length === pattern.length &&
+    pattern.every((segment, index) => segment === '*' || segment === segments[index])
+  )
 }
 
 export const sinksWritten = ({ sink, query }: Attempt): readonly string[] => (query ? sinksOf(query.data) : [sink])
 
+/** Returns whether the attempt writes to the sink, or is a statement that reads from it. */
 export const touchesSink = (attempt: Attempt, sink: string): boolean =>
   attempt.isWrite
-    ? sinksWritten(attempt).some(place => isInSink(place, sink))
+    ? sinksWritten(attempt).some(written => isInSink(written, sink))
     : attempt.query !== undefined && readsFrom(attempt.query.data, sink)
 
-/** A database may print 12.5 as `12.50`, and the compared state joins the items of a list into one value. */
+/**
+ * Returns whether the text contains the value. A database may print 12.5 as `12.50`, and a finding joins the items of a
+ * list into one value.
+ */
 export const hasValue = (text: string, value: string): boolean =>
   value.split(', ').every(item => hasName(text, item) || (/^-?[\d.]+$/.test(item) && hasName(text, `${Number(item)}`)))
 
@@ -36,19 +48,27 @@ export const textsOf = ({ contents, uncut }: Attempt): readonly string[] => (unc
 export const setsActualValue = ({ contents }: Attempt, { values }: StateEvidence): boolean =>
   values.some(({ actual }) => actual !== null && contents.some(text => hasValue(text, actual)))
 
-/** A bare number could belong to any column, so if the text pairs this column with a value, only that value counts. */
+/**
+ * Returns whether the text has this value for this column. A bare number could belong to any column, so if the text
+ * pairs the column with a value, only that value counts.
+ */
 export function hasCell(text: string, [column, value]: Cell): boolean {
-  const compared = /^-?\d+$/.test(value) ? [...text.matchAll(EQUALITY)].filter(([, name]) => name === column) : []
-  return compared.length > 0 ? compared.some(([, , given]) => given === value) : hasValue(text, value)
+  const comparisons = /^-?\d+$/.test(value) ? [...text.matchAll(EQUALITY)].filter(([, name]) => name === column) : []
+  return comparisons.length > 0 ? comparisons.some(([, , compared]) => compared === value) : hasValue(text, value)
 }
 
 const withCells = <T extends Attempt>(attempts: readonly T[], cells: readonly Cell[]): T[] =>
-  attempts.filter(one => textsOf(one).some(text => cells.every(cell => hasCell(text, cell))))
+  attempts.filter(attempt => textsOf(attempt).some(text => cells.every(cell => hasCell(text, cell))))
 
 /**
  * Selects the attempts on one row from all attempts on its sink. An INSERT contains all of the row's values except
  * defaults, whereas an UPDATE may contain only the key. Each kind of statement is therefore matched by the values that
  * it contains, provided that they are as selective as those of the most complete kind.
+ *
+ * For the row `{ id: 7, state: 'paid' }`:
+ * 1. The INSERTs contain both values, so they are the most complete kind. One of them has both.
+ * 2. An UPDATE with `id = 7` counts, because that value alone also selects only one INSERT.
+ * 3. A SELECT with only `state = 'paid'` does not count if several INSERTs have that value.
  */
 export function attemptsOnRow<T extends Attempt>(
   attempts: readonly T[],
@@ -56,18 +76,21 @@ export function attemptsOnRow<T extends Attempt>(
 ): T[] {
   const cells = Object.entries(row).filter((cell): cell is [string, string] => cell[1] !== null && cell[1] !== '')
   if (cells.length === 0) return [...attempts]
+  // For each kind of statement, `known` has the row's values that occur in at least one of its executions.
   const kinds = [...groupBy(attempts, ({ template }) => template).values()]
-    .map(same => ({ same, known: cells.filter(cell => withCells(same, [cell]).length > 0) }))
+    .map(sameKind => ({ sameKind, known: cells.filter(cell => withCells(sameKind, [cell]).length > 0) }))
     .filter(({ known }) => known.length > 0)
     .sort((a, b) => b.known.length - a.known.length)
-  const [complete] = kinds
-  if (complete === undefined) return []
+  const [mostComplete] = kinds
+  if (mostComplete === undefined) return []
   const hasId = ([, value]: Cell): boolean => idsIn(value).length > 0
   // Other rows may share some values with a row that was never written.
   const needed = difference === 'missing' ? cells : cells.filter(hasId)
-  if (!needed.every(cell => complete.known.includes(cell)) && !complete.known.some(hasId)) return []
-  const own = withCells(complete.same, complete.known).length
+  if (!needed.every(cell => mostComplete.known.includes(cell)) && !mostComplete.known.some(hasId)) return []
+  const matchCount = withCells(mostComplete.sameKind, mostComplete.known).length
   return kinds
-    .flatMap(({ same, known }) => (withCells(complete.same, known).length > own ? [] : withCells(same, known)))
+    .flatMap(({ sameKind, known }) =>
+      withCells(mostComplete.sameKind, known).length > matchCount ? [] : withCells(sameKind, known),
+    )
     .sort((a, b) => a.index - b.index)
 }

@@ -1,6 +1,7 @@
 /**
- * Follows a finding's records through the brokers' logs to find when they were lost or duplicated. A checker knows only
- * what clients saw, which includes neither the offset of an acks=0 send nor the time of a duplicate append.
+ * Builds story steps that follow a finding's records through the brokers' logs, to show when they were lost or
+ * duplicated. A checker knows only what clients saw, which includes neither the offset of an acks=0 send nor the time
+ * of a duplicate append.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
@@ -10,9 +11,10 @@ import type { PartitionOffset } from './find-subject.ts'
 import { appendStep, isLost, lastCopyStep, type AppendedRecord, leaderAppends, topicOf } from './leader-appends.ts'
 import { lostRecordSteps } from './lost-record.ts'
 import { isRecordText, produceRequestsOf } from '../trace/timeline/produce-requests.ts'
-import type { StoryFact, StoryStep } from './story.ts'
+import type { StoryStep } from './story.ts'
 
 interface Append extends AppendedRecord {
+  /** The record's id, which is the value that the workload sent. */
   readonly id: number
 }
 
@@ -25,31 +27,37 @@ export function sentRecordSteps(finding: Finding, timeline: Timeline, trace: Col
   if (last === undefined) return [...lostRecordSteps(finding, timeline), ...unstoredSteps(finding, timeline, trace)]
   const isOneRecord = appends.every(({ id }) => id === last.id)
   if (isOneRecord && appends.every(append => isLost(append, timeline))) return lossSteps(finding, last, timeline)
-  const elections = lostRecordSteps(finding, timeline)
-  if (appends.length === 1) return elections
+  const electionSteps = lostRecordSteps(finding, timeline)
+  if (appends.length === 1) return electionSteps
   const decisive = finding.anomaly === 'duplicate' ? secondCopy(finding, appends) : last
   const from = Math.max(0, appends.indexOf(decisive) + 1 - MAX_APPENDS)
-  const told = appends.slice(from, from + MAX_APPENDS)
-  const appended = told.map((append): StoryStep => {
-    const isDecisive = append === decisive && elections.length === 0
-    return { ...numberedStep(append, appends, timeline), ...(isDecisive && { isDecisive }) }
+  const shown = appends.slice(from, from + MAX_APPENDS)
+  // No append is marked as decisive if a leader without the record was elected.
+  const appended = shown.map((append): StoryStep => {
+    const isDecisive = append === decisive && electionSteps.length === 0
+    return { ...appendStepOf(append, appends, timeline), ...(isDecisive && { isDecisive }) }
   })
   // Without its truncation, a copy that a retry has replaced would look like a duplicate.
-  const truncated = told
+  const truncated = shown
     .filter(append => isLost(append, timeline))
     .map(append => lastCopyStep(append, `That copy of record ${append.id} is gone.`, timeline))
-    .filter((end, at, all) => ![...elections, ...all.slice(0, at)].some(other => isSameEnd(other, end)))
-  return [...elections, ...appended, ...truncated]
+    .filter(
+      (loss, position, all) => ![...electionSteps, ...all.slice(0, position)].some(other => isSameLoss(other, loss)),
+    )
+  return [...electionSteps, ...appended, ...truncated]
 }
 
-const isSameEnd = ({ code, time }: StoryStep, end: StoryStep): boolean => code === end.code && time === end.time
+const isSameLoss = ({ code, time }: StoryStep, loss: StoryStep): boolean => code === loss.code && time === loss.time
 
-/** Only copies at the offsets of the finding count: another one may have been truncated before anyone saw it. */
+/**
+ * Returns the append that made the record a duplicate. Only copies at the offsets of the finding count, because another
+ * one may have been truncated before anyone saw it.
+ */
 function secondCopy({ evidence }: Finding, appends: readonly Append[]): Append {
   const { offsets } = evidenceOf({ evidence })
   const seen = appends.filter(
     append =>
-      [offsets].flat().includes(append.offset) && appends.findLast(one => one.offset === append.offset) === append,
+      [offsets].flat().includes(append.offset) && appends.findLast(other => other.offset === append.offset) === append,
   )
   return seen[1] ?? appends.at(-1)!
 }
@@ -70,26 +78,29 @@ function appendsOf({ key, evidence, isUsers }: Finding, timeline: Timeline): App
     .flatMap(append => ids.filter(id => isRecordText(append.text, id)).map(id => ({ ...append, id })))
 }
 
-/** The loss is final once no replica has the record and a leader without it has been elected. */
+/**
+ * Explains the loss of a record. It is final once no replica has the record and a leader without it has been elected.
+ */
 function lossSteps(finding: Finding, append: Append, timeline: Timeline): StoryStep[] {
   const { partition: key, offset, batch } = append
-  const end = lastCopyStep(append, `That was the last copy of record ${append.id}.`, timeline)
-  const elections = lostRecordSteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
-  const isEndTold = elections.some(other => isSameEnd(other, end))
+  const loss = lastCopyStep(append, `That was the last copy of record ${append.id}.`, timeline)
+  // `lostRecordSteps` needs only a time at which the batch existed, so a stub step gives it that of the append.
+  const electionSteps = lostRecordSteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
+  const isLossShown = electionSteps.some(other => isSameLoss(other, loss))
   // A truncation after the final read is left out, because the election had already made the loss final.
   const seenAt = finding.steps.find(({ fact }) => fact?.code === 'final-read')?.time ?? Infinity
-  const isLate = elections.length > 0 && end.time > seenAt
+  const isLate = electionSteps.length > 0 && loss.time > seenAt
   const isAcknowledged = finding.steps.some(({ fact }) => fact?.code === 'acknowledged')
-  return [
-    ...(isAcknowledged ? [] : [numberedStep(append, [append], timeline)]),
-    ...withLastDecisive([...elections, ...(isEndTold || isLate ? [] : [end])].sort((a, b) => a.time! - b.time!)),
-  ]
+  const losses = isLossShown || isLate ? electionSteps : [...electionSteps, loss]
+  const steps = withLastDecisive(losses.toSorted((a, b) => a.time! - b.time!))
+  // The checker already has a step for a record that was acknowledged.
+  return isAcknowledged ? steps : [appendStepOf(append, [append], timeline), ...steps]
 }
 
 const withLastDecisive = (steps: readonly StoryStep[]): StoryStep[] =>
   steps.map(step => (step === steps.at(-1) ? { ...step, isDecisive: true } : step))
 
-function numberedStep(append: Append, all: readonly Append[], timeline: Timeline): StoryStep {
+function appendStepOf(append: Append, all: readonly Append[], timeline: Timeline): StoryStep {
   const again = all.find(({ id }) => id === append.id) === append ? '' : ' again'
   return appendStep(append, `record ${append.id}${again}`, timeline)
 }
@@ -102,21 +113,23 @@ function unstoredSteps({ anomaly, evidence }: Finding, timeline: Timeline, trace
   if (request === undefined) return []
   const { to, sentAt, arrivedAt } = timeline.messages
   const broker = timeline.hosts[to[request]!]!.name
+  // A message that never arrives has a negative time of arrival.
   const [host, time, what] =
     arrivedAt[request]! < 0
       ? [producer, sentAt[request]!, `The request with record ${id} never reaches ${broker}`]
       : [broker, arrivedAt[request]!, `${broker} gets the request with record ${id}, and does not store it`]
   const text = `${what}. ${producer} expects no response, so it does not send the record again.`
-  return withLastDecisive([step({ code: 'record-lost' }, text, host, time, null)])
+  return [
+    {
+      code: 'record-lost',
+      text,
+      host,
+      time,
+      event: null,
+      operation: null,
+      source: null,
+      isAdded: true,
+      isDecisive: true,
+    },
+  ]
 }
-
-const step = (fact: StoryFact, text: string, host: string, time: number, event: number | null): StoryStep => ({
-  ...fact,
-  text,
-  host,
-  time,
-  event,
-  operation: null,
-  source: null,
-  isAdded: true,
-})

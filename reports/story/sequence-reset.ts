@@ -1,6 +1,6 @@
 /**
- * Explains why a broker stored a record twice: the producer gave its batches new sequence numbers under a new epoch,
- * and a broker recognises a repeated batch only by its old ones.
+ * Builds the story step that explains why a broker stored a record twice: the producer gave its batches new sequence
+ * numbers under a new epoch, and a broker recognizes a retried batch only by its old ones.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
@@ -19,12 +19,13 @@ export function sequenceResetSteps(
 ): StoryStep[] {
   const offsets = evidenceOf({ evidence }).offsets
   if (key === undefined || !Array.isArray(offsets) || offsets.length < 2) return []
-  const sent = steps[0]?.time ?? 0
-  const fact = observedEvents('client-renumbered', 'retry', timeline, trace).find(
-    ({ event, data }) => event.time >= sent && partitionName(data.topic, data.partition) === key && isNamed(event.host),
+  const sentAt = steps[0]?.time ?? 0
+  const reset = observedEvents('client-renumbered', 'retry', timeline, trace).find(
+    ({ event, data }) =>
+      event.time >= sentAt && partitionName(data.topic, data.partition) === key && isNamed(event.host),
   )
-  if (fact === undefined) return []
-  const { index, event, data } = fact
+  if (reset === undefined) return []
+  const { index, event, data } = reset
   const text =
     `${event.host} bumps its epoch from ${data.fromEpoch} to ${data.toEpoch} and resets its sequences for ${key}: ` +
     'the broker cannot recognise the batches that it already has.'

@@ -1,4 +1,6 @@
-/** Finds a service's offset commit past a record, and the outcome of that commit. */
+/**
+ * Finds the offset commit with which a service's process moved past a record, and describes its outcome for a story.
+ */
 import { COMMIT_REQUEST } from '../../src/simulator/api/observations/service.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
@@ -12,8 +14,9 @@ import { type EventOfProcess, type TracedEvent, observedEvents, processOf } from
 export interface ServiceCommit extends TracedEvent<'service-commits'> {
   /** The offset to commit for the record's partition. */
   readonly offset: number
+  /** Whether the process learned that the commit had succeeded. */
   readonly isConfirmed: boolean
-  /** The coordinator has stored the offset, whether or not the process learned of it. */
+  /** Whether the coordinator stored the offset, even if the process never learned of it. */
   readonly isStored: boolean
   /** The error in the response, if any. */
   readonly error: string | undefined
@@ -39,43 +42,50 @@ export function commitAfter(
   trace: ColumnarTrace,
   until = Infinity,
 ): ServiceCommit | undefined {
-  const isInTime = (one: EventOfProcess): boolean =>
-    one.index > read.index && one.index < until && processOf(one) === processOf(read)
-  const ofHost = requestedCommits(timeline, trace).filter(one => one.event.host === read.event.host)
-  const asked = ofHost.filter(isInTime)
-  const answers = observedEvents('client-committed', 'committed-offset', timeline, trace).filter(isInTime)
-  const refusals = observedEvents('service-refused', 'retry', timeline, trace).filter(isInTime)
-  const ends = [
+  const isAfterRead = (other: EventOfProcess): boolean =>
+    other.index > read.index && other.index < until && processOf(other) === processOf(read)
+  const hostCommits = requestedCommits(timeline, trace).filter(commit => commit.event.host === read.event.host)
+  const requested = hostCommits.filter(isAfterRead)
+  const confirmations = observedEvents('client-committed', 'committed-offset', timeline, trace).filter(isAfterRead)
+  const refusals = observedEvents('service-refused', 'retry', timeline, trace).filter(isAfterRead)
+  const transactionEnds = [
     ...observedEvents('client-transaction', 'transaction', timeline, trace),
     ...observedEvents('client-transaction', 'failed', timeline, trace),
   ]
-    .filter(one => isInTime(one) && one.data.phase !== 'begin')
+    .filter(change => isAfterRead(change) && change.data.phase !== 'begin')
     .sort((a, b) => a.index - b.index)
-  const commits = asked
+  const commits = requested
     .filter(({ data }) => offsetOf(data, record) > record.offset)
     .map((commit): ServiceCommit => {
       const { groupId, transactionalId } = commit.data
       const offset = offsetOf(commit.data, record)
-      const next = asked.find(({ index, data }) => index > commit.index && data.groupId === groupId)?.index ?? Infinity
+      const nextCommitIndex =
+        requested.find(({ index, data }) => index > commit.index && data.groupId === groupId)?.index ?? Infinity
       const error =
         commit.thrown ??
         refusals.find(
-          ({ index, data }) => index > commit.index && index < next && data.request === `${COMMIT_REQUEST} ${groupId}`,
+          ({ index, data }) =>
+            index > commit.index && index < nextCommitIndex && data.request === `${COMMIT_REQUEST} ${groupId}`,
         )?.data.error
       // A retry or a restarted process sends the same offsets, and what follows then belongs to that request.
-      const again = ofHost.find(({ index, data }) => index > commit.index && offsetOf(data, record) === offset)
-      const isOwn = ({ index }: { readonly index: number }): boolean =>
-        index > commit.index && index < (again?.index ?? Infinity)
-      const end = ends.find(({ index, data }) => index > commit.index && data.transactionalId === transactionalId)
+      const repeat = hostCommits.find(({ index, data }) => index > commit.index && offsetOf(data, record) === offset)
+      const isBeforeRepeat = ({ index }: { readonly index: number }): boolean =>
+        index > commit.index && index < (repeat?.index ?? Infinity)
+      const transactionEnd = transactionEnds.find(
+        ({ index, data }) => index > commit.index && data.transactionalId === transactionalId,
+      )
       const isConfirmed =
         transactionalId === null
-          ? error === undefined && answers.some(one => isOwn(one) && offsetOf(one.data, record) === offset)
-          : error === undefined && end?.data.phase === 'commit'
-      const isAborted = end !== undefined && end.data.phase !== 'commit'
+          ? error === undefined &&
+            confirmations.some(
+              confirmation => isBeforeRepeat(confirmation) && offsetOf(confirmation.data, record) === offset,
+            )
+          : error === undefined && transactionEnd?.data.phase === 'commit'
+      const isAborted = transactionEnd !== undefined && transactionEnd.data.phase !== 'commit'
       const isStored = (timeline.groups[groupId]?.committed[record.partition] ?? []).some(
         ([time, stored]) =>
           time >= commit.event.time &&
-          time <= (again?.event.time ?? Infinity) &&
+          time <= (repeat?.event.time ?? Infinity) &&
           stored?.offset === offset &&
           stored.by === commit.event.host,
       )
@@ -89,38 +99,43 @@ export function commitAfter(
         mayHaveSucceeded: error === undefined && !isAborted,
       }
     })
-  const counted = commits.find(one => one.isConfirmed || (one.isStored && one.mayHaveSucceeded))
-  const refused = commits.filter(({ error, index }) => error !== undefined && index < (counted?.index ?? Infinity))
-  const first = refused[0] && { ...refused[0], refusals: refused.length }
-  if (counted !== undefined) return first === undefined ? counted : { ...counted, refusedBefore: first }
-  return first ?? commits.find(one => one.mayHaveSucceeded) ?? commits[0]
+  return chooseCommit(commits)
 }
 
-/** @param isUndone whether the record's side effect is missing */
+function chooseCommit(commits: readonly ServiceCommit[]): ServiceCommit | undefined {
+  const successful = commits.find(commit => commit.isConfirmed || (commit.isStored && commit.mayHaveSucceeded))
+  const refused = commits.filter(({ error, index }) => error !== undefined && index < (successful?.index ?? Infinity))
+  const firstRefused = refused[0] && { ...refused[0], refusals: refused.length }
+  if (successful !== undefined)
+    return firstRefused === undefined ? successful : { ...successful, refusedBefore: firstRefused }
+  return firstRefused ?? commits.find(commit => commit.mayHaveSucceeded) ?? commits[0]
+}
+
+/** Returns the structured meaning of the commit's step. `isUndone` says that the record's side effect is missing. */
 export function commitFact(commit: ServiceCommit, { partition }: PartitionOffset, isUndone = false): StoryFact {
   const { data, event, offset, isConfirmed, isStored, error } = commit
-  const counts = isConfirmed || (error === undefined && data.transactionalId === null && isStored)
-  if (!counts) return { code: 'commit-requested' }
+  const hasSucceeded = isConfirmed || (error === undefined && data.transactionalId === null && isStored)
+  if (!hasSucceeded) return { code: 'commit-requested' }
   return { code: 'committed', client: event.host, partition, offset, ...(isUndone && { leavesUndone: true }) }
 }
 
-/** @param place a phrase such as `offset 5 of orders-0` */
+/** Returns the words that follow the host's name. `offsetText` is a phrase such as `offset 5 of orders-0`. */
 export function commitText(
   { data, isConfirmed, isStored, error, isAborted, refusals = 1 }: ServiceCommit,
-  place: string,
+  offsetText: string,
   record: string,
 ): string {
-  if (isConfirmed) return `commits ${place}: ${record} counts as done`
+  if (isConfirmed) return `commits ${offsetText}: ${record} counts as done`
   if (error !== undefined)
-    return `asks to commit ${place}, but gets the error ${error}${refusals > 1 ? ` (${refusals} refusals)` : ''}`
+    return `asks to commit ${offsetText}, but gets the error ${error}${refusals > 1 ? ` (${refusals} refusals)` : ''}`
   if (data.transactionalId === null && isStored)
-    return `commits ${place}, and gets no response: ${record} counts as done`
-  if (data.transactionalId === null) return `asks to commit ${place}, and gets no response`
-  return `asks to commit ${place} in a transaction, ${isAborted ? 'but it is aborted' : 'and never learns how it ends'}`
+    return `commits ${offsetText}, and gets no response: ${record} counts as done`
+  if (data.transactionalId === null) return `asks to commit ${offsetText}, and gets no response`
+  return `asks to commit ${offsetText} in a transaction, ${isAborted ? 'but it is aborted' : 'and never learns how it ends'}`
 }
 
 /** Returns -1 if the commit does not include this partition. */
 const offsetOf = (
   { offsets }: Pick<ObservationOf<'service-commits'>, 'offsets'>,
   { partition }: PartitionOffset,
-): number => offsets.find(one => partitionName(one.topic, one.partition) === partition)?.offset ?? -1
+): number => offsets.find(entry => partitionName(entry.topic, entry.partition) === partition)?.offset ?? -1

@@ -1,4 +1,7 @@
-/** Finds the errors that a service's process got while it handled a record whose write is missing. */
+/**
+ * Finds the errors that a service's process got while it handled a record whose write is missing, and builds story
+ * steps for them.
+ */
 import type { Finding } from '../../checkers/contract.ts'
 import { provesError } from '../../src/base/log-message.ts'
 import { loggedMessage } from '../trace/words/services.ts'
@@ -19,28 +22,29 @@ import {
 } from './observed-events.ts'
 import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
+/** The period in which one process handled the record with this id. */
 export interface RecordHandling {
   readonly id: string
   readonly read: TracedEvent<'client-polled'>
-  /** Index of the event with which the process was done with the record. */
+  /** The index of the event with which the process finished the record. */
   readonly until: number
   readonly queries: readonly Query[]
 }
 
-/** Kafka's clients log the errors that they retry by themselves. */
+/** Matches the log lines of KafkaJS, which logs even the errors that it retries by itself. */
 export const KAFKA_CLIENT_LOG = /"logger":\s*"kafkajs"/
 
-/** The lines that services have logged as errors, in the order of time. */
+/** Returns the lines that services have logged as errors, in chronological order. */
 export const loggedErrors = ({ timeline, trace }: { readonly timeline: Timeline; readonly trace: ColumnarTrace }) =>
   observedEvents('service-wrote', 'note', timeline, trace)
     .filter(({ data }) => provesError(data.line.split('\n', 1)[0]!))
-    .map(one => ({
-      ...one,
-      error: loggedMessage(one.data.line),
-      isFromKafkaClient: KAFKA_CLIENT_LOG.test(one.data.line),
+    .map(logged => ({
+      ...logged,
+      error: loggedMessage(logged.data.line),
+      isFromKafkaClient: KAFKA_CLIENT_LOG.test(logged.data.line),
     }))
 
-/** The faults that reset a connection of a process between two of its actions. */
+/** Returns the faults that reset a connection of a process between two of its events. */
 export const resetsBetween = (
   first: Pick<EventOfProcess, 'event'>,
   last: Pick<EventOfProcess, 'event'>,
@@ -68,14 +72,16 @@ export function failureStep(
     trace,
   }: { readonly finding: Finding; readonly timeline: Timeline; readonly trace: ColumnarTrace },
 ): StoryStep | undefined {
-  const isDuring = (one: Pick<Query, 'index' | 'event' | 'incarnation'>, text: string): boolean =>
-    one.index > read.index &&
-    one.index < until &&
-    processOf(one) === processOf(read) &&
+  const isDuring = (other: Pick<Query, 'index' | 'event' | 'incarnation'>, text: string): boolean =>
+    other.index > read.index &&
+    other.index < until &&
+    processOf(other) === processOf(read) &&
     (text.match(RECORD_IDS)?.includes(id) ?? true)
-  const isUsual = ({ data, end }: Query): boolean =>
+  const isBaseline = ({ data, end }: Query): boolean =>
     isBaselineError(finding, { sink: sinkOf(data), error: end?.data.error ?? undefined })
-  const failed = queries.find(one => one.end?.data.error !== null && isDuring(one, one.data.sql) && !isUsual(one))
+  const failed = queries.find(
+    query => query.end?.data.error !== null && isDuring(query, query.data.sql) && !isBaseline(query),
+  )
   if (failed !== undefined) {
     const outcome = failed.end === undefined ? 'no response' : `the error ${failed.end.data.error}`
     return stepAt(
@@ -85,9 +91,11 @@ export function failureStep(
       failed.event,
     )
   }
-  // The log may be about an error that the service also gets without faults.
-  if (queries.some(one => isDuring(one, '') && isUsual(one))) return undefined
-  const logged = loggedErrors({ timeline, trace }).find(one => !one.isFromKafkaClient && isDuring(one, one.data.line))
+  // If the service got an error that it also gets without faults, the logged line may be about that one.
+  if (queries.some(query => isDuring(query, '') && isBaseline(query))) return undefined
+  const logged = loggedErrors({ timeline, trace }).find(
+    line => !line.isFromKafkaClient && isDuring(line, line.data.line),
+  )
   return (
     logged && stepAt({ code: 'logged' }, `${name} ${logged.event.text.replace(/\.$/, '')}.`, logged.index, logged.event)
   )
@@ -100,19 +108,24 @@ export function failureStep(
 export function injectedErrorSteps({ input, start, endIndex }: InputDelivery, run: ServiceRun): StoryStep[] {
   const { timeline, trace, nameOf } = run
   const { host } = start.event
-  const stop = observedEvents('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, start))
+  const stop = observedEvents('process-stopped', 'stopped', timeline, trace).find(stopped =>
+    isSameProcess(stopped, start),
+  )
   const end = Math.min(endIndex, stop?.index ?? Infinity)
   const isDuring = (index: number, ids: readonly string[]): boolean =>
     index > start.index && index < end && (ids.length === 0 || ids.includes(input.id))
-  const hit = observedEvents('dependency-failed', 'failed', timeline, trace).findLast(
+  const injectedError = observedEvents('dependency-failed', 'failed', timeline, trace).findLast(
     ({ index, data }) => data.client === host && isDuring(index, data.ids.map(String)),
   )
-  if (hit === undefined) return []
+  if (injectedError === undefined) return []
   const logged = observedEvents('service-wrote', 'note', timeline, trace).find(
     ({ index, event, data: { line } }) =>
-      index > hit.index && event.host === host && isDuring(index, idsIn(line)) && !KAFKA_CLIENT_LOG.test(line),
+      index > injectedError.index &&
+      event.host === host &&
+      isDuring(index, idsIn(line)) &&
+      !KAFKA_CLIENT_LOG.test(line),
   )
   const step = (code: 'event' | 'logged', { index, event }: Pick<Query, 'index' | 'event'>): StoryStep =>
     stepAt({ code }, `${nameOf(host)} ${event.text.replace(/\.$/, '')}.`, index, event)
-  return [step('event', hit), ...(logged ? [step('logged', logged)] : [])]
+  return [step('event', injectedError), ...(logged ? [step('logged', logged)] : [])]
 }

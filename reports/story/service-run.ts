@@ -1,6 +1,7 @@
 /**
- * Collects what a service did with a record: which processes read it, what each wrote for it, and how they ended. A
- * write is attributed to the record if it contains the record's id.
+ * Defines the run of a service from which stories and causes are built. It also collects what the service did with one
+ * record (which processes read it, and what they wrote for it), and says how a process ended. A write is attributed to
+ * the record if it contains the record's id.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
@@ -20,8 +21,9 @@ export interface ServiceRun {
   readonly finding: Finding
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
+  /** Returns a name such as `client-4 (billing)` for a host. */
   readonly nameOf: (host: string) => string
-  /** The name of the program, by host. */
+  /** Maps each host to the name of the program that it runs. */
   readonly programs?: ReadonlyMap<string, string>
   readonly inputs?: readonly SentInput[]
   /**
@@ -45,11 +47,11 @@ export interface RecordActivity {
   /** The record's writes to other sinks, such as a deduplication row that makes the service skip it later. */
   readonly otherWrites: readonly ServiceWrite[]
   /** Returns whether the finding is about this sink. */
-  readonly isReportedSink: (place: string) => boolean
+  readonly isReportedSink: (sink: string) => boolean
   readonly queries: readonly Query[]
 }
 
-/** @param reads the fetches that returned the record to a process of the service */
+/** Collects the writes for a record, given the fetches (`reads`) that returned it to a process of the service. */
 export function recordActivity(
   { id, name }: StorySubject,
   record: PartitionOffset,
@@ -59,13 +61,15 @@ export function recordActivity(
   const { timeline, trace } = run
   const queries = queriesFor(id, timeline, trace)
   // If upstream programs forwarded the record correctly, their writes are not part of the failure.
-  const isOwn = ({ event }: ServiceWrite | Query): boolean =>
+  const isRelevant = ({ event }: ServiceWrite | Query): boolean =>
     !isForwardedRecord(run.finding) || reads.some(read => read.event.host === event.host)
   const all = [...writesFor(id, record, timeline, trace), ...queries.writes]
-    .filter(isOwn)
+    .filter(isRelevant)
     .sort((a, b) => a.index - b.index)
-  const { isReportedSink, missedSinksText } = placesInQuestion(all, run.finding)
+  const { isReportedSink, missedSinksText } = reportedSinks(all, run.finding)
   const writes = all.filter(({ sink }) => isReportedSink(sink))
+  // If the finding does not name the sinks that lack the record, only Redis keys count, as they may be locks or
+  // markers.
   const otherWrites = all.filter(
     write => !writes.includes(write) && (missedSinksText !== '' || parseSink(write.sink).kind === 'key'),
   )
@@ -78,58 +82,60 @@ export function recordActivity(
     missedSinksText,
     otherWrites,
     isReportedSink,
-    queries: queries.all.filter(isOwn),
+    queries: queries.all.filter(isRelevant),
   }
 }
 
 /**
- * The checker also finds ids that the story cannot see, as in binary data. If it reports `copies`, nothing is missing.
+ * Returns whether no write for the record took effect. If the checker reports `copies`, nothing is missing, because it
+ * also finds ids that the story cannot see, as in binary data.
  */
 export const isWriteMissing = ({ writes }: RecordActivity, { finding }: ServiceRun): boolean =>
   writes.every(({ isDone }) => !isDone) && !('copies' in serviceEvidence(finding))
 
-/** The default check names the sink that has a record twice (`place`), or the sinks that lack it (`missed`). */
-function placesInQuestion(
-  all: readonly ServiceWrite[],
+/** The default check's evidence names either the sink that has the record twice, or the sinks that lack it. */
+function reportedSinks(
+  writes: readonly ServiceWrite[],
   finding: Finding,
 ): Pick<RecordActivity, 'isReportedSink' | 'missedSinksText'> {
-  const { place, missed } = serviceEvidence(finding)
-  const isAmong = (places: readonly unknown[]) => (other: string) => places.some(one => isSameSink(String(one), other))
+  const { place: duplicateSink, missed } = serviceEvidence(finding)
+  const isAmong = (reported: readonly unknown[]) => (sink: string) =>
+    reported.some(name => isSameSink(String(name), sink))
   if (Array.isArray(missed)) return { isReportedSink: isAmong(missed), missedSinksText: ` to ${missed.join(' or ')}` }
-  // A Redis key that was set must be a lock or a marker. If it were a side effect, the record would not count as lost.
-  const isClaim = (other: string): boolean =>
-    place === undefined &&
-    parseSink(other).kind === 'key' &&
-    all.some(write => write.sink === other && (write.isDone || write.isUnchanged))
-  // A trigger or a function may write to a table that no statement names.
-  const isThere = isAmong([place])
-  return {
-    isReportedSink: all.some(write => isThere(write.sink)) ? isThere : other => !isClaim(other),
-    missedSinksText: '',
-  }
+  const isDuplicateSink = isAmong([duplicateSink])
+  if (writes.some(({ sink }) => isDuplicateSink(sink))) return { isReportedSink: isDuplicateSink, missedSinksText: '' }
+  // The finding names no sink, or a trigger or a function writes a table that no statement names. Any sink may then be
+  // meant, except a Redis key that was set: if that were a side effect, the record would not count as lost.
+  const isLockOrMarker = (sink: string): boolean =>
+    duplicateSink === undefined &&
+    parseSink(sink).kind === 'key' &&
+    writes.some(write => write.sink === sink && (write.isDone || write.isUnchanged))
+  return { isReportedSink: sink => !isLockOrMarker(sink), missedSinksText: '' }
 }
 
 /**
- * Two writes are the same work only if they also come from the same source line. One record may need several writes.
+ * Returns whether one write repeats another. They must come from the same source line, as a record may need several.
  */
-export const isSameWrite = (one: ServiceWrite, other: ServiceWrite): boolean =>
-  one.template === other.template && one.event.source === other.event.source
+export const isSameWrite = (a: ServiceWrite, b: ServiceWrite): boolean =>
+  a.template === b.template && a.event.source === b.event.source
 
 /** Returns the event's `process-stopped` observation, or undefined for other events. */
-function endOf({ row }: TimelineEvent, trace: ColumnarTrace): ObservationOf<'process-stopped'> | undefined {
+function stopOf({ row }: TimelineEvent, trace: ColumnarTrace): ObservationOf<'process-stopped'> | undefined {
   const traced = trace.at(row)
   return traced.type === 'observation' && traced.event.kind === 'process-stopped' ? traced.event : undefined
 }
 
 /**
- * When its trial is over, every process gets SIGTERM, and is not started again. The host of a real process does start
- * again, since the simulation goes on to its checks, but nothing runs there.
+ * Returns whether the stop with this event index is the shutdown at the end of the trial. Every process then gets
+ * SIGTERM, and is not started again. The host of a real process does start again, since the simulation goes on to its
+ * checks, but nothing runs there.
  */
 export function isEndOfTrial(index: number, { timeline: { events }, trace, isReal }: ServiceRun): boolean {
   const { host } = events[index]!
-  const { reason } = endOf(events[index]!, trace)!
+  const { reason } = stopOf(events[index]!, trace)!
   const isStartedAgain =
-    isReal !== true && events.some((event, at) => at > index && event.host === host && event.kind === 'started')
+    isReal !== true &&
+    events.some((event, eventIndex) => eventIndex > index && event.host === host && event.kind === 'started')
   return !isStartedAgain && reason === 'shutdown' && endInDeploy(events[index]!, trace) === undefined
 }
 
@@ -138,8 +144,9 @@ const ENDINGS = {
   past: { crash: 'was killed', 'machine-crash': 'lost power', halt: 'ended', shutdown: 'shut down' },
 } as const
 
+/** Returns a phrase such as `is killed` for the event in which a process stops. */
 export function howEnded(event: TimelineEvent, trace: ColumnarTrace, tense: keyof typeof ENDINGS = 'present'): string {
-  const { how, reason } = endOf(event, trace)!
+  const { how, reason } = stopOf(event, trace)!
   const verbs = ENDINGS[tense]
   if (how === 'halt') return reason === 'shutdown' ? verbs.shutdown : `${verbs.halt} (${reason})`
   return how === 'shutdown' ? (endInDeploy(event, trace, verbs.halt) ?? verbs.shutdown) : verbs[how]

@@ -1,4 +1,7 @@
-/** Finds the output records and HTTP calls of a service that contain the id of an input record. */
+/**
+ * Finds the output records and HTTP calls of a service that contain the id of an input record, and describes each for a
+ * story. `service-queries.ts` does the same for database statements.
+ */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
@@ -11,9 +14,10 @@ import { type StoredCopy, copiesOf } from './stored-copies.ts'
 import { type TracedEvent, observedEvents, processOf } from './observed-events.ts'
 
 export interface ServiceWrite {
+  /** The index of the write's event in the timeline. */
   readonly index: number
   readonly event: TimelineEvent
-  /** Identifies the operation without its values. A write with the same `work` and source line is a repeat. */
+  /** The operation without its values. A write with the same template and source line is a repeat. */
   readonly template: string
   /** The sink as findings name it, such as `topic bills`, `table bills` or `POST https://example.com/bills/{id}`. */
   readonly sink: string
@@ -55,12 +59,13 @@ export function writesFor(
       text: (name, again) => `calls ${method} ${url} for ${name}${again}${refusalOf(status, isRefused)}`,
       isDone: refusalOf(status, isRefused) === '',
     }))
-  const told = copies.filter(copy => copy.outcome !== 'lost' || sends.some(send => hasConfirmed(send, copy)))
+  // A copy that was lost before its acknowledgement is left out, because a retry may have replaced it.
+  const shownCopies = copies.filter(copy => copy.outcome !== 'lost' || sends.some(send => hasConfirmed(send, copy)))
   const unstored = sends.filter(({ partitions }) =>
-    partitions.every(place => told.every(copy => copy.partition !== place)),
+    partitions.every(partition => shownCopies.every(copy => copy.partition !== partition)),
   )
   return [
-    ...told.flatMap(copy => storedBy(copy, told, sends)),
+    ...shownCopies.flatMap(copy => writeOfCopy(copy, shownCopies, sends)),
     ...unstored.slice(-1).map(unstoredWrite),
     ...calls,
   ].sort((a, b) => a.index - b.index)
@@ -73,16 +78,19 @@ function sendsWith(id: string, timeline: Timeline, trace: ColumnarTrace): Send[]
       .filter(({ records }) => records.some(text => hasName(text, id)))
       .map(({ topic, partition }) => partitionName(topic, partition))
     if (partitions.length === 0) return []
-    const confirmed = stored.filter(one => one.data.id === send.data.id && processOf(one) === processOf(send))
+    const confirmed = stored.filter(
+      acknowledgement => acknowledgement.data.id === send.data.id && processOf(acknowledgement) === processOf(send),
+    )
     return [{ ...send, partitions, confirmed }]
   })
 }
 
+/** Returns whether a broker acknowledged the send with the offset of this copy. */
 const hasConfirmed = ({ event, confirmed }: Send, { partition, offset, time }: StoredCopy): boolean =>
   event.time <= time &&
   confirmed.some(
-    ({ event: answer, data }) =>
-      answer.time >= time &&
+    ({ event: acknowledgement, data }) =>
+      acknowledgement.time >= time &&
       partitionName(data.topic, data.partition) === partition &&
       data.firstOffset <= offset &&
       data.lastOffset >= offset,
@@ -90,26 +98,27 @@ const hasConfirmed = ({ event, confirmed }: Send, { partition, offset, time }: S
 
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
-const FATES: Readonly<Record<StoredCopy['outcome'], (place: string) => string>> = {
-  stored: place => `it is stored in ${place}`,
-  lost: place => `it was stored in ${place}, and then lost`,
-  aborted: place => `it is stored in ${place}, but its transaction is aborted`,
-  open: place => `it is stored in ${place}, but its transaction is never committed`,
+const OUTCOME_TEXTS: Readonly<Record<StoredCopy['outcome'], (offsetText: string) => string>> = {
+  stored: offsetText => `it is stored in ${offsetText}`,
+  lost: offsetText => `it was stored in ${offsetText}, and then lost`,
+  aborted: offsetText => `it is stored in ${offsetText}, but its transaction is aborted`,
+  open: offsetText => `it is stored in ${offsetText}, but its transaction is never committed`,
 }
 
-function storedBy(copy: StoredCopy, all: readonly StoredCopy[], sends: readonly Send[]): ServiceWrite[] {
+function writeOfCopy(copy: StoredCopy, all: readonly StoredCopy[], sends: readonly Send[]): ServiceWrite[] {
   const { partition, offset, time, outcome } = copy
   // Prefer a match by acknowledgement, because the requests of several processes may arrive out of order.
   const send =
-    sends.find(one => hasConfirmed(one, copy)) ??
-    sends.findLast(one => one.event.time <= time && one.partitions.includes(partition))
+    sends.find(request => hasConfirmed(request, copy)) ??
+    sends.findLast(request => request.event.time <= time && request.partitions.includes(partition))
   if (send === undefined) return []
   const { index, event } = send
-  const template = topicOf(partition)
-  const producer = all.some(other => other !== copy && topicOf(other.partition) === template) ? producerText(copy) : ''
+  const topic = topicOf(partition)
+  // The producer's id and sequence matter only for a duplicate, where they show why the broker did not detect it.
+  const producer = all.some(other => other !== copy && topicOf(other.partition) === topic) ? producerText(copy) : ''
   const text = (name: string, again: string): string =>
-    `writes ${name}${again}: ${FATES[outcome](`${partition} at offset ${offset}${producer}`)}`
-  return [{ index, event, template, sink: sinkName('topic', template), text, isDone: outcome === 'stored' }]
+    `writes ${name}${again}: ${OUTCOME_TEXTS[outcome](`${partition} at offset ${offset}${producer}`)}`
+  return [{ index, event, template: topic, sink: sinkName('topic', topic), text, isDone: outcome === 'stored' }]
 }
 
 const unstoredWrite = ({ index, event, partitions }: Send): ServiceWrite => ({

@@ -1,6 +1,6 @@
 /**
- * Builds story steps that show how a row reached its state: the deliveries of the inputs that wrote it, and their
- * writes.
+ * Builds story steps that show how a row in a service's sink reached its state: the deliveries of the inputs that wrote
+ * it, their reads and writes, and their commits.
  */
 import { shownWithin } from '../trace/words/phrases.ts'
 import { type Attempt, attemptText } from './attempts.ts'
@@ -15,35 +15,44 @@ import { type TracedEvent, observedEvents, isSameProcess } from './observed-even
 import { sinksWritten } from './row-match.ts'
 
 const MAX_ACCESSES = 4
-const LONGEST = 200
+const MAX_TEXT_LENGTH = 200
 
-/** Returns steps for the first and last delivery of an input, and for their accesses to the row. */
-export function inputAccessSteps(writer: ServiceInput, row: RowActivity, run: ServiceRun): StoryStep[] {
-  const all = row.deliveries.filter(one => one.input === writer)
-  const accesses = row.accesses.filter(one => mayBelongTo(one, writer))
-  const first = accesses[0]?.deliveries.find(one => one.input === writer) ?? all[0]
-  const shown = all.filter(one => one === first || one === all.at(-1))
-  const own = accesses.filter(({ deliveries }) => deliveries.some(one => shown.includes(one)))
-  const kept = own.length <= MAX_ACCESSES ? own : own.filter(({ isWrite }) => isWrite).slice(-MAX_ACCESSES)
-  return [...shown.flatMap(one => deliverySteps(one, run)), ...kept.map(one => accessStep(one, run))]
+/**
+ * Returns steps for two deliveries of an input, and for their accesses to the row. They are the first delivery that
+ * accessed the row, and the last delivery.
+ */
+export function inputAccessSteps(input: ServiceInput, row: RowActivity, run: ServiceRun): StoryStep[] {
+  const all = row.deliveries.filter(delivery => delivery.input === input)
+  const accesses = row.accesses.filter(access => mayBelongTo(access, input))
+  const first = accesses[0]?.deliveries.find(delivery => delivery.input === input) ?? all[0]
+  const shown = all.filter(delivery => delivery === first || delivery === all.at(-1))
+  const shownAccesses = accesses.filter(({ deliveries }) => deliveries.some(delivery => shown.includes(delivery)))
+  const kept =
+    shownAccesses.length <= MAX_ACCESSES
+      ? shownAccesses
+      : shownAccesses.filter(({ isWrite }) => isWrite).slice(-MAX_ACCESSES)
+  return [...shown.flatMap(delivery => deliverySteps(delivery, run)), ...kept.map(access => accessStep(access, run))]
 }
 
+/** Creates a step such as `client-3 writes to table bills for record 17 in transaction 2: INSERT ...`. */
 export function accessStep(access: ServiceOperation, { nameOf }: ServiceRun): StoryStep {
   const { index, event, isWrite, kind, outcome, contents, transaction, deliveries } = access
   // A process may have read one record from two topics, such as its input and a repartition topic.
-  const names = [...new Map(deliveries.map(one => [one.input, one])).values()].map(
+  const names = [...new Map(deliveries.map(delivery => [delivery.input, delivery])).values()].map(
     ({ input, previous }) => `${input.name}${previous ? ' (redelivered)' : ''}`,
   )
+  // Without their ids in the operation, it is known only that it was made for one of these inputs.
   const isForAll = deliveries.every(({ input }) => access.ids.includes(input.id))
   const named =
     names.length > 2 ? `${isForAll ? '' : 'one of '}${names.length} records` : names.join(isForAll ? ' and ' : ' or ')
-  const whose = named && ` for ${named}`
-  const result = access.result === undefined || kind === 'send' ? '' : ` → ${shownWithin(access.result, LONGEST)}`
+  const forInputs = named && ` for ${named}`
+  const result =
+    access.result === undefined || kind === 'send' ? '' : ` → ${shownWithin(access.result, MAX_TEXT_LENGTH)}`
   const text =
-    `${nameOf(event.host)} ${isWrite ? `writes to ${sinksWritten(access).join(' and ')}` : 'reads'}${whose}` +
+    `${nameOf(event.host)} ${isWrite ? `writes to ${sinksWritten(access).join(' and ')}` : 'reads'}${forInputs}` +
     (transaction ? ` in transaction ${transaction.number}` : '') +
     `${outcome === undefined ? '' : `, but ${outcome}`}: ` +
-    `${shownWithin(contents.join(', '), LONGEST)}${result}.`
+    `${shownWithin(contents.join(', '), MAX_TEXT_LENGTH)}${result}.`
   return stepAt({ code: isWrite ? 'written' : 'row-read' }, text, index, event)
 }
 
@@ -61,19 +70,26 @@ export function failedStep(attempt: Attempt, { nameOf }: ServiceRun): StoryStep 
   return stepAt({ code: 'query-failed' }, text, index, event)
 }
 
-/** Returns undefined for an HTTP request, and if the process sent no commit before it received the record again. */
+/**
+ * Returns the offset commit that ends a delivery. It is undefined for an HTTP request, and if the process sent no
+ * commit before it received the record again.
+ */
 export function commitOf(delivery: InputDelivery, run: ServiceRun): ServiceCommit | undefined {
   const { input, route, record, start } = delivery
-  const again = operationLog(run).deliveries.find(
-    one =>
-      one.input === input && one.route === route && one.start.index > start.index && isSameProcess(one.start, start),
+  const redelivery = operationLog(run).deliveries.find(
+    other =>
+      other.input === input &&
+      other.route === route &&
+      other.start.index > start.index &&
+      isSameProcess(other.start, start),
   )
   return (
-    record && commitAfter(start as TracedEvent<'client-polled'>, record, run.timeline, run.trace, again?.start.index)
+    record &&
+    commitAfter(start as TracedEvent<'client-polled'>, record, run.timeline, run.trace, redelivery?.start.index)
   )
 }
 
-/** How a delivery began, and how it ended: with a commit, or with the end of its process. */
+/** Returns steps for the start of a delivery, and for its end: an offset commit, or the end of its process. */
 export function deliverySteps(delivery: InputDelivery, run: ServiceRun): StoryStep[] {
   const { record, start, previous } = delivery
   const { name } = delivery.input
@@ -87,7 +103,8 @@ export function deliverySteps(delivery: InputDelivery, run: ServiceRun): StorySt
     const text = `${who} ${commitText(commit, `offset ${commit.offset} of ${record.partition}`, name)}.`
     steps.push(stepAt(commitFact(commit, record), text, commit.index, commit.event))
   }
-  const next = operationLog(run).deliveries.find(one => one.previous === delivery)?.start.index ?? 0
+  // The end of the process matters only if it comes before a redelivery, which it then explains.
+  const next = operationLog(run).deliveries.find(later => later.previous === delivery)?.start.index ?? 0
   const end = observedEvents('process-stopped', 'stopped', run.timeline, run.trace).find(
     ({ index, event }) => index > start.index && index < next && event.host === start.event.host,
   )

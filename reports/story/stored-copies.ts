@@ -6,7 +6,7 @@ import { type AppendedRecord, replicasWith } from './leader-appends.ts'
 
 export interface StoredCopy extends PartitionOffset {
   readonly batch: BatchCell
-  /** When a broker first stored it. */
+  /** The time at which a broker first stored the record. */
   readonly time: number
   /**
    * `lost` means that every replica truncated or lost the record. `aborted` and `open` mean that read_committed
@@ -17,18 +17,18 @@ export interface StoredCopy extends PartitionOffset {
 
 /** Returns the records with this id, except the input itself. Successive records at one offset count separately. */
 export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline): StoredCopy[] {
-  const transactional = transactionalProducers(timeline)
+  const transactionalProducerIds = transactionalProducers(timeline)
   return Object.entries(timeline.partitions).flatMap(([partition, log]) =>
     partition.startsWith('__')
       ? []
-      : cellsWith(id, log)
+      : recordsWithId(id, log)
           .filter(({ offset }) => partition !== record.partition || offset !== record.offset)
-          .map(({ offset, cells }) => ({
+          .map(({ offset, batchCopies }) => ({
             partition,
             offset,
-            batch: cells[0]!,
-            time: Math.min(...cells.map(({ from }) => from)),
-            outcome: fateOf(offset, cells, log, transactional),
+            batch: batchCopies[0]!,
+            time: Math.min(...batchCopies.map(({ from }) => from)),
+            outcome: outcomeOf(offset, batchCopies, log, transactionalProducerIds),
           })),
   )
 }
@@ -37,34 +37,35 @@ const transactionalProducers = ({ transactions }: Timeline) =>
   new Set(Object.values(transactions).flatMap(track => track.map(([, state]) => state?.producerId)))
 
 export function outcomeOfAppend(append: AppendedRecord, timeline: Timeline): StoredCopy['outcome'] {
-  const cells = replicasWith(append, timeline).map(({ cell }) => cell)
-  return fateOf(append.offset, cells, timeline.partitions[append.partition]!, transactionalProducers(timeline))
+  const batchCopies = replicasWith(append, timeline).map(({ cell }) => cell)
+  return outcomeOf(append.offset, batchCopies, timeline.partitions[append.partition]!, transactionalProducers(timeline))
 }
 
-interface Found {
+interface RecordInReplicas {
   readonly offset: number
-  /** The batch with the record, in all replicas. */
-  readonly cells: readonly BatchCell[]
+  /** Each replica's copy of the batch that has the record. */
+  readonly batchCopies: readonly BatchCell[]
 }
 
-function cellsWith(id: string, { replicas, contents }: PartitionTimeline): Found[] {
-  /** Maps a batch's checksum to the positions of its records that contain the id. */
+function recordsWithId(id: string, { replicas, contents }: PartitionTimeline): RecordInReplicas[] {
+  // This caches, by a batch's checksum, the positions of its records that contain the id.
   const positions = new Map<number, readonly number[]>()
-  const found = new Map<string, { readonly offset: number; readonly cells: BatchCell[] }>()
+  const found = new Map<string, { readonly offset: number; readonly batchCopies: BatchCell[] }>()
   for (const cell of Object.values(replicas).flatMap(({ batches }) => batches)) {
     const { crc, writtenCrc, firstOffset } = cell
-    let within = positions.get(crc)
-    if (within === undefined) {
+    let matching = positions.get(crc)
+    if (matching === undefined) {
       const texts = contents[crc] ?? []
-      within = texts.flatMap((text, position) => (text !== null && hasName(text, id) ? [position] : []))
-      positions.set(crc, within)
+      matching = texts.flatMap((text, position) => (text !== null && hasName(text, id) ? [position] : []))
+      positions.set(crc, matching)
     }
-    for (const position of within) {
+    for (const position of matching) {
       const offset = firstOffset + position
+      // Compaction changes a batch's checksum, so the original one identifies the record across replicas.
       const key = `${offset} ${writtenCrc ?? crc}`
       const known = found.get(key)
-      if (known === undefined) found.set(key, { offset, cells: [cell] })
-      else known.cells.push(cell)
+      if (known === undefined) found.set(key, { offset, batchCopies: [cell] })
+      else known.batchCopies.push(cell)
     }
   }
   return [...found.values()]
@@ -72,15 +73,15 @@ function cellsWith(id: string, { replicas, contents }: PartitionTimeline): Found
 
 const isLost = ({ gone }: BatchCell): boolean => gone !== null && (gone.how === 'truncated' || gone.how === 'lost')
 
-function fateOf(
+function outcomeOf(
   offset: number,
-  cells: readonly BatchCell[],
+  batchCopies: readonly BatchCell[],
   { replicas }: PartitionTimeline,
-  transactional: ReadonlySet<number | undefined>,
+  transactionalProducerIds: ReadonlySet<number | undefined>,
 ): StoredCopy['outcome'] {
-  if (cells.every(isLost)) return 'lost'
-  const { producerId } = cells[0]!
-  if (!transactional.has(producerId)) return 'stored'
+  if (batchCopies.every(isLost)) return 'lost'
+  const { producerId } = batchCopies[0]!
+  if (!transactionalProducerIds.has(producerId)) return 'stored'
   const markers = Object.values(replicas)
     .flatMap(({ batches }) => batches)
     .filter(cell => cell.marker !== null && cell.producerId === producerId && cell.firstOffset > offset)

@@ -1,6 +1,19 @@
 /**
- * The story of a failure: the few events that explain it, in order. The steps of the checker come first; where it gives
- * none, or leaves gaps, the timeline of the run fills them (`build-story.ts`).
+ * Defines the steps of a story, and sorts and deduplicates them. A story is the short list of events that explain a
+ * failure, which a report shows under "What happened". `build-story.ts` assembles it.
+ *
+ * The files of this folder share these terms:
+ * - A finding is an anomaly that a checker or a monitor reports. Its `key` is usually a partition, such as `orders-0`.
+ *   A cause is the mistake that a report blames for it.
+ * - The trace has a row for everything that happened in a run. The timeline has an event for each row worth showing,
+ *   and code refers to an event by its index. All times are virtual microseconds.
+ * - A workload's script uses our clients, and the harness traces its calls. A service is an unmodified program, which
+ *   the harness observes from outside.
+ * - An input is a record or an HTTP request that the trial sends to the user's code. Each has a unique id.
+ * - A sink is where a service writes: a table, a topic, a Redis key or an HTTP endpoint.
+ * - A `BatchCell` is one replica's copy of a batch. It is in that log from the time `from`, until `gone` says when and
+ *   how it left.
+ * - The reference run has the same input as the failing run, and no faults.
  */
 import type { StepFact } from '../../checkers/contract.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
@@ -28,7 +41,7 @@ export type StoryFact =
   | { readonly code: 'isr-shrink-proposed'; readonly isAccepted: boolean }
   /** `isStale` means that the follower has restarted since it sent the fetch. */
   | { readonly code: 'isr-expansion-proposed'; readonly fetchOffset: number; readonly isStale: boolean }
-  /** The values of the leader's response, or -1 where it gave none. */
+  /** These values come from the leader's fetch response. They are -1 if it gave none. */
   | { readonly code: 'truncated'; readonly divergingEpoch: number; readonly endOffset: number }
   | { readonly code: 'not-truncated'; readonly previousEpoch: number }
   | { readonly code: 'share-start'; readonly startOffset: number }
@@ -95,20 +108,22 @@ export type StoryStep = StoryFact & {
   readonly staysWithNext?: true
   /** Marks the step that makes the failure inevitable. Every story has one, unless none of its steps has a time. */
   readonly isDecisive?: true
-  /** Marks a step of the chain that leads to the finding. No such step is left out to save room. */
+  /** Marks a step of the causal chain (`reports/chain`). Such a step is never dropped to shorten the story. */
   readonly isOnChain?: true
   /** Marks a step that shows how Kafka lost or duplicated the record on which the user's code failed. */
   readonly isOfKafka?: true
 }
 
-/** Sets `isOfKafka` on all the steps, and `isDecisive` on the given one. */
+/** Marks all the steps as showing what Kafka did to the record, and the given step as decisive. */
 export const markAsKafkaSteps = (steps: readonly StoryStep[], decisive: StoryStep): StoryStep[] =>
   steps.map(step => ({ ...step, isOfKafka: true, ...(step === decisive && { isDecisive: true }) }))
 
 /**
- * Two differently worded steps of a checker are distinct even if they share an event, because its argument needs both.
+ * Returns whether `b` repeats `a`. This is not symmetric: a step with the code `event` repeats a more specific step
+ * about the same event, but not the reverse. Two differently worded steps of a checker are distinct even if they share
+ * an event, because its argument needs both.
  */
-function isSame(a: StoryStep, b: StoryStep): boolean {
+function isRepeatedBy(a: StoryStep, b: StoryStep): boolean {
   if (a.time !== b.time) return false
   if (a.text === b.text) return true
   // A transactional offset commit has no timeline event, so commits are compared by their fields.
@@ -119,21 +134,27 @@ function isSame(a: StoryStep, b: StoryStep): boolean {
 
 /** Keeps the first of each set of equivalent steps, and marks it as decisive if any of them is. */
 export function withoutRepeats(steps: readonly StoryStep[]): StoryStep[] {
+  const isRedundant = (step: StoryStep, position: number): boolean =>
+    steps.some(
+      (other, otherPosition) => isRepeatedBy(other, step) && (otherPosition < position || !isRepeatedBy(step, other)),
+    )
   return steps
-    .filter((step, at) => !steps.some((other, place) => isSame(other, step) && (place < at || !isSame(step, other))))
-    .map(step => (steps.some(one => one.isDecisive && isSame(step, one)) ? { ...step, isDecisive: true } : step))
+    .filter((step, position) => !isRedundant(step, position))
+    .map(step =>
+      steps.some(other => other.isDecisive && isRepeatedBy(step, other)) ? { ...step, isDecisive: true } : step,
+    )
 }
 
 /** Returns the zero-based positions of these steps in the story. */
 export const positionsIn = (story: readonly StoryStep[], steps: readonly StoryStep[]): number[] =>
-  story.flatMap((told, at) => (steps.some(step => isSame(told, step)) ? [at] : []))
+  story.flatMap((shown, position) => (steps.some(step => isRepeatedBy(shown, step)) ? [position] : []))
 
-/** A step about the event with this index in the timeline. */
+/** Creates a step for the timeline event with this index. */
 export function stepAt(fact: StoryFact, text: string, index: number, { time, source }: TimelineEvent): StoryStep {
   return { ...fact, text, time, event: index, operation: null, source, isAdded: true }
 }
 
-/** A step about the whole run. */
+/** Creates a step that is about the whole run, and so has no time. */
 export const untimedStep = (fact: StoryFact, text: string): StoryStep => ({
   ...fact,
   text,
@@ -144,25 +165,27 @@ export const untimedStep = (fact: StoryFact, text: string): StoryStep => ({
   isAdded: true,
 })
 
-/** Returns a test for steps whose event is not yet described by any of the given steps. */
+/** Returns a predicate that accepts a step unless one of the `existing` steps describes the same event. */
 export const isNotCoveredBy =
-  (given: readonly StoryStep[]) =>
+  (existing: readonly StoryStep[]) =>
   ({ event }: StoryStep): boolean =>
-    event === null || given.every(step => step.event !== event)
+    event === null || existing.every(step => step.event !== event)
 
 /** Sorts steps by time, but keeps the order of the checker's steps. Added steps without a time come last. */
 export function sortSteps(steps: readonly StoryStep[]): StoryStep[] {
-  let last = Number.NEGATIVE_INFINITY
-  const placed = steps.map((step, place) => {
-    if (step.isAdded) return { step, place, at: step.time ?? Number.POSITIVE_INFINITY }
-    const next = step.staysWithNext && steps.slice(place).find(({ isAdded, time }) => !isAdded && time !== null)
-    last = Math.max(last, step.time ?? next?.time ?? last)
-    return { step, place, at: last }
+  let latest = Number.NEGATIVE_INFINITY
+  const keyed = steps.map((step, position) => {
+    if (step.isAdded) return { step, position, sortTime: step.time ?? Number.POSITIVE_INFINITY }
+    // A checker's step never sorts before its predecessor: the times 5, none, 3 and 8 sort as 5, 5, 5 and 8.
+    const next = step.staysWithNext && steps.slice(position).find(({ isAdded, time }) => !isAdded && time !== null)
+    latest = Math.max(latest, step.time ?? next?.time ?? latest)
+    return { step, position, sortTime: latest }
   })
-  return placed.sort((a, b) => a.at - b.at || eventOrder(a.step, b.step) || a.place - b.place).map(({ step }) => step)
+  keyed.sort((a, b) => a.sortTime - b.sortTime || eventOrder(a.step, b.step) || a.position - b.position)
+  return keyed.map(({ step }) => step)
 }
 
-/** Added steps with the same time follow the order of their events. A chain has the server's order. */
+/** Orders added steps with the same time by their events. Steps of a causal chain are already in the right order. */
 function eventOrder(a: StoryStep, b: StoryStep): number {
   if (a.isOnChain && b.isOnChain) return 0
   return a.isAdded && b.isAdded && a.event !== null && b.event !== null ? a.event - b.event : 0

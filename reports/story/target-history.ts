@@ -1,6 +1,6 @@
 /**
- * Finds the write that gave a row, key or URL its expected state, and the later write that replaced it. Writes are
- * looked up by their target, because the harmful one need not contain the id of any record.
+ * Finds the write that gave a target (a row, a key or a URL) its expected state, and the later write that replaced it.
+ * Writes are looked up by their target, because the harmful one need not contain the id of any record.
  */
 import { builtInEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
@@ -16,81 +16,99 @@ import { mayHaveWritten, type ServiceOperation, operationLog } from './operation
 export interface Replacement {
   /** A phrase such as `sku 7 in table products`, or a URL. */
   readonly target: string
+  /** The write that left the expected state. */
   readonly correct: ServiceOperation
   readonly replacing: ServiceOperation
 }
 
+/** Returns whether the operation deletes a row or a key, or is an HTTP DELETE. */
 export const isRemoval = ({ query, template }: ServiceOperation): boolean =>
   query ? isDelete(query.data) : template === 'DELETE'
 
 const contains = (write: ServiceOperation, value: string | null, column = ''): boolean =>
   value === null || value === '' || textsOf(write).some(text => hasCell(text, [column, value]))
 
-/** Returns the URL whose content the call replaces. Other methods add to what is there. */
+/** Returns the URL whose content a PUT or a DELETE replaces. Other methods only add to what is there. */
 const urlOf = ({ kind, template, contents }: ServiceOperation): string | undefined =>
   kind === 'call' && (template === 'PUT' || template === 'DELETE') ? contents[0]!.split(' ', 1)[0] : undefined
 
 /** A write takes effect when its transaction commits, which need not be in the order in which writes were sent. */
-const inOrderOfEffect = (works: readonly ServiceOperation[]): ServiceOperation[] =>
-  works.filter(mayHaveWritten).sort((a, b) => a.settledIndex - b.settledIndex || a.index - b.index)
+const inOrderOfEffect = (operations: readonly ServiceOperation[]): ServiceOperation[] =>
+  operations.filter(mayHaveWritten).sort((a, b) => a.settledIndex - b.settledIndex || a.index - b.index)
 
 export function findReplacement(run: ServiceRun): Replacement | undefined {
   const state = stateEvidenceOf(run.finding)
-  if (state === undefined) return reportsMissingResult(run.finding) ? ofRecord(run) : undefined
+  if (state === undefined) return reportsMissingResult(run.finding) ? replacementById(run) : undefined
   if (state.difference === 'repeated') return undefined
-  return parseSink(state.place).kind === 'call' ? ofUrl(state, run) : ofRow(state, run)
+  return parseSink(state.place).kind === 'call' ? replacementOfUrl(state, run) : replacementOfRow(state, run)
 }
 
-/** A target may pass through its final state early, as when it gets A, B and A. If the last A is lost, B is correct. */
-const isInTurn = ({ deliveries }: ServiceOperation, replacing: ServiceOperation, lastId: number): boolean =>
+/**
+ * Returns whether the two writes follow the order of their inputs, so that the replacement is not the mistake. A target
+ * may pass through its final state early:
+ * 1. Input 1 writes A, which is also the expected final state.
+ * 2. Input 2 correctly replaces it with B.
+ * 3. Input 3 should write A again, but is lost. That loss is the mistake.
+ */
+const isInInputOrder = ({ deliveries }: ServiceOperation, replacing: ServiceOperation, lastId: number): boolean =>
   deliveries.length > 0 &&
   deliveries.every(({ input }) => Number(input.id) < lastId) &&
   replacing.deliveries.every(({ input }) => Number(input.id) > Number(deliveries[0]!.input.id))
 
-function ofUrl({ place, row, values, difference, writers }: StateEvidence, run: ServiceRun): Replacement | undefined {
+function replacementOfUrl(
+  { place: sink, row, values, difference, writers }: StateEvidence,
+  run: ServiceRun,
+): Replacement | undefined {
   const calls = inOrderOfEffect(operationLog(run).operations).filter(urlOf)
   const wanted = [...Object.values(row), ...values.map(({ expected }) => expected)]
-  const named = calls.findLast(one => touchesSink(one, place) && wanted.every(value => contains(one, value)))
-  if (named === undefined || wanted.length === 0) return undefined
-  const target = urlOf(named)!
-  const history = calls.filter(one => urlOf(one) === target)
+  const matching = calls.findLast(call => touchesSink(call, sink) && wanted.every(value => contains(call, value)))
+  if (matching === undefined || wanted.length === 0) return undefined
+  const target = urlOf(matching)!
+  const history = calls.filter(call => urlOf(call) === target)
   const replacing = history.at(-1)!
   // An unexpected call is the harmful one itself, and has replaced a call with the other method.
-  const correct = difference === 'unexpected' ? history.findLast(({ template }) => template !== named.template) : named
+  const correct =
+    difference === 'unexpected' ? history.findLast(({ template }) => template !== matching.template) : matching
   if (correct?.effect !== 'done' || correct === replacing) return undefined
-  return isInTurn(correct, replacing, Math.max(...writers.map(({ id }) => id)))
+  return isInInputOrder(correct, replacing, Math.max(...writers.map(({ id }) => id)))
     ? undefined
     : { target, correct, replacing }
 }
 
-function ofRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
+function replacementOfRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
   const { accesses, inputs, deliveries } = rowActivity(state, operationLog(run))
   const history = inOrderOfEffect(accesses)
-  const replacing = history.findLast(one => leavesActual(one, state))
+  const replacing = history.findLast(write => leavesActual(write, state))
   if (replacing === undefined) return undefined
-  const right = history.findLast(one => one !== replacing && one.effect === 'done' && leavesExpected(one, state))
-  if (right === undefined || history.indexOf(right) > history.indexOf(replacing)) return undefined
-  if (textsOf(right).join() === textsOf(replacing).join()) return undefined
-  // A row's writers do not include the records before its last deletion, and a row that should be gone has none.
-  const [first, second] = [right, replacing].map(write =>
+  const correct = history.findLast(
+    write => write !== replacing && write.effect === 'done' && leavesExpected(write, state),
+  )
+  if (correct === undefined || history.indexOf(correct) > history.indexOf(replacing)) return undefined
+  if (textsOf(correct).join() === textsOf(replacing).join()) return undefined
+  // A row's `writers` omit the records before its last deletion, and a row that should be gone has none. Such a write
+  // has lost its deliveries in `rowActivity`, so look it up again in the full log.
+  const [first, second] = [correct, replacing].map(write =>
     write.deliveries.length > 0 && !isRemoval(write)
       ? write
-      : operationLog(run).operations.find(one => one.contents === write.contents)!,
+      : operationLog(run).operations.find(operation => operation.contents === write.contents)!,
   ) as [ServiceOperation, ServiceOperation]
   const lastId = Math.max(...inputs.map(({ id }) => Number(id)))
+  // The replacement is not to blame if a later correct write failed, or if the last input itself has the actual value.
   const hasLostWrite = accesses.some(
-    one => one.isWrite && one.index > replacing.index && one.effect !== 'done' && leavesExpected(one, state),
+    access =>
+      access.isWrite && access.index > replacing.index && access.effect !== 'done' && leavesExpected(access, state),
   )
-  const { record } = deliveries.find(({ input: writer }) => Number(writer.id) === lastId) ?? {}
-  const input = (record && run.timeline.partitions[record.partition]?.records[record.offset]) ?? ''
+  const { record } = deliveries.find(({ input }) => Number(input.id) === lastId) ?? {}
+  const lastValue = (record && run.timeline.partitions[record.partition]?.records[record.offset]) ?? ''
   const isFromLastInput = state.values.some(
-    ({ actual, expected }) => actual && expected && hasValue(input, actual) && !hasValue(input, expected),
+    ({ actual, expected }) => actual && expected && hasValue(lastValue, actual) && !hasValue(lastValue, expected),
   )
-  return isInTurn(first, second, lastId) || hasLostWrite || isFromLastInput
+  return isInInputOrder(first, second, lastId) || hasLostWrite || isFromLastInput
     ? undefined
     : { target: rowName(state), correct: first, replacing: second }
 }
 
+/** Returns whether the write would leave the row as the reference run has it. */
 function leavesExpected(write: ServiceOperation, { difference, values, diff }: StateEvidence): boolean {
   if (difference === 'unexpected' || isRemoval(write)) return difference === 'unexpected' && isRemoval(write)
   if (difference === 'missing') return idsIn(diff.join(' ')).every(id => contains(write, id))
@@ -99,24 +117,25 @@ function leavesExpected(write: ServiceOperation, { difference, values, diff }: S
   )
 }
 
+/** Returns whether the write would leave the row as the failing run has it. */
 function leavesActual(write: ServiceOperation, { difference, values }: StateEvidence): boolean {
   if (difference === 'missing' || isRemoval(write)) return difference === 'missing' && isRemoval(write)
   return values.every(({ column, actual }) => contains(write, actual, column))
 }
 
-function rowName({ place, row }: StateEvidence): string {
+function rowName({ place: sink, row }: StateEvidence): string {
   const cells = Object.entries(row).map(([column, value]) => `${column} ${value}`)
-  return cells.length === 0 ? place : `${cells.join(', ')} in ${place}`
+  return cells.length === 0 ? sink : `${cells.join(', ')} in ${sink}`
 }
 
-/** The check of ids names no row, so the record's id stands for it. */
-function ofRecord(run: ServiceRun): Replacement | undefined {
+/** A finding about a missing record names no row, so the record's id identifies the target. */
+function replacementById(run: ServiceRun): Replacement | undefined {
   const { id, missed = [] } = builtInEvidence(run.finding)
   const writes = inOrderOfEffect(operationLog(run).operations)
-  // A service deletes locks and rows of an outbox on purpose, so the sink must be one that is known to lack the record.
+  // A service deletes locks and outbox rows on purpose, so the sink must be one that is known to lack the record.
   for (const sink of missed) {
-    const history = writes.filter(one => one.query && one.ids.includes(String(id)) && touchesSink(one, sink))
-    const [correct, replacing] = [history.findLast(one => !isRemoval(one)), history.at(-1)]
+    const history = writes.filter(write => write.query && write.ids.includes(String(id)) && touchesSink(write, sink))
+    const [correct, replacing] = [history.findLast(write => !isRemoval(write)), history.at(-1)]
     if (correct?.effect === 'done' && replacing !== correct)
       return { target: `the id ${id} in ${sink}`, correct, replacing: replacing! }
   }

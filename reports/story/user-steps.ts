@@ -1,7 +1,7 @@
 /**
- * Explains a finding of a user's own check by what happened to the record, or the row of the database, that it is
- * about: which client got the record, which client wrote the row and how long after its poll, and which group committed
- * an offset after the record.
+ * Builds the story steps for a finding of a user's own check. They show what happened to the record or the database row
+ * that it is about: which client got the record, which client wrote the row and how long after its poll, and which
+ * group committed an offset after the record.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
@@ -9,19 +9,22 @@ import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { commitSteps, rankCommits } from './commit-steps.ts'
-import { findSubject, type PartitionOffset, type StorySubject } from './find-subject.ts'
+import { containsRecord, findSubject, type PartitionOffset, type StorySubject } from './find-subject.ts'
 import { MAX_INPUTS, type SentInput, sentStep } from './input-steps.ts'
 import { crashSteps, interruptedSteps } from './crash-steps.ts'
 import { missedSteps } from './missed-record.ts'
 import { addedPartitionSteps } from './added-partition.ts'
 import { appendSteps } from './append-steps.ts'
 import { copiesOf, repeatedSteps } from './repeated-record.ts'
+import { Priority } from './priority.ts'
 import { rowSteps } from './row-steps.ts'
 import { stepAt, type StoryStep, untimedStep } from './story.ts'
-import { isHarness } from './relevant-events.ts'
+import { isHarness } from './host-names.ts'
 import { processOf, type ClientActivity, clientActivity } from './observed-events.ts'
 
-/** A step with its priority (`priority`). If a story is too long, the steps with the highest priority are kept. */
+/**
+ * A step with its priority from `priority.ts`. If a story is too long, the steps with the highest priority are kept.
+ */
 export interface RankedStep {
   readonly step: StoryStep
   readonly priority: number
@@ -40,7 +43,7 @@ export interface UserStory {
   readonly steps: readonly RankedStep[]
   /** The record's partition, or null if the finding names none. */
   readonly partition: string | null
-  /** Clients that got the record or wrote the row. */
+  /** The clients that got the record or wrote the row. */
   readonly hosts: ReadonlySet<string>
   /**
    * The time of the first step, before which client events are irrelevant. It is 0 if no client received the record.
@@ -53,122 +56,129 @@ export interface UserStory {
 }
 
 const MAX_POLLS = 3
+/** A story that follows several inputs has room for this many steps, and `STEPS_PER_INPUT` more for each input. */
+const BASE_STEPS = 4
 const STEPS_PER_INPUT = 3
+
+const withPriority = (steps: readonly StoryStep[], priority: number): RankedStep[] =>
+  steps.map(step => ({ step, priority }))
 
 export function userSteps(run: UserRun): UserStory {
   const { finding, timeline, trace } = run
-  const all = clientActivity(timeline, trace)
-  const subject = findSubject(finding, all.writes, timeline)
-  if (subject === undefined) return storyOfInputs(all, run)
+  const wholeRun = clientActivity(timeline, trace)
+  const subject = findSubject(finding, wholeRun.writes, timeline)
+  if (subject === undefined) return storyOfInputs(wholeRun, run)
   const { record } = subject
   const appended = record === null ? [] : appendSteps(subject, record, timeline)
   const writtenAt = appended[0]?.time ?? 0
   // Earlier polls returned another record, which had the same offset before the topic was recreated.
-  const facts = { ...all, polls: all.polls.filter(({ event }) => event.time >= writtenAt) }
-  const ofRecord = record === null ? facts.polls : pollsOf(record, facts)
-  const steps = rowSteps(subject, { ...facts, polls: ofRecord }, run)
+  const activity = { ...wholeRun, polls: wholeRun.polls.filter(({ event }) => event.time >= writtenAt) }
+  const polls = record === null ? activity.polls : pollsOf(record, activity)
+  const steps = rowSteps(subject, { ...activity, polls }, run)
   let isAboutReading = false
   if (record !== null) {
     const isWritten = steps.length > 0
-    const polls = pollSteps(subject, record, facts, run)
-    const got = pollsOf(record, facts)
-    steps.push(...polls.map((step, nth) => ({ step, priority: isWritten && nth > 0 ? 6 : 8 })))
-    steps.push(...appended.map(step => ({ step, priority: 4 })))
-    const interrupted = interruptedSteps(subject.name, got, run)
-    steps.push(...interrupted.map(step => ({ step, priority: isWritten ? 5 : 8 })))
+    for (const [nth, step] of pollSteps(subject, record, activity, run).entries())
+      steps.push({ step, priority: isWritten && nth > 0 ? Priority.PollAfterWrite : Priority.Poll })
+    steps.push(...withPriority(appended, Priority.Append))
+    const crashes = interruptedSteps(subject.name, polls, run)
+    steps.push(...withPriority(crashes, isWritten ? Priority.Crash : Priority.CrashBeforeWrite))
     steps.push(...rankCommits(commitSteps(subject, record, writtenAt, run), isWritten))
-    if (!isWritten && polls.length > 0 && !hasRow(subject, record, facts)) {
-      const passed = interrupted.length > 0 ? [] : passedOverSteps(subject, record, facts, run)
-      steps.push(...passed.map(step => ({ step, priority: 5 })))
-      steps.push({
-        step: untimedStep({ code: 'not-written' }, `No client stores a result for ${subject.name}.`),
-        priority: 7,
-      })
+
+    if (!isWritten && polls.length > 0 && !mayHaveRow(subject, record, activity)) {
+      if (crashes.length === 0)
+        steps.push(...withPriority(skipSteps(subject, record, activity, run), Priority.RecordSkipped))
+      const step = untimedStep({ code: 'not-written' }, `No client stores a result for ${subject.name}.`)
+      steps.push({ step, priority: Priority.MissingWrite })
     }
-    const repeated = repeatedSteps(subject, record, run)
-    const isCopyRead = repeated.length > 0 && copiesOf(record, timeline).some(copy => pollsOf(copy, facts).length > 0)
-    const missed = polls.length === 0 && !isCopyRead ? missedSteps(subject, { ...record, writtenAt }, all, run) : []
-    steps.push(...repeated, ...addedPartitionSteps(record, timeline), ...missed)
-    isAboutReading = repeated.length === 0 && polls.length + missed.length > 0
+
+    // A record does not count as missed if a client has read one of its duplicates.
+    const duplicates = repeatedSteps(subject, record, run)
+    const isCopyRead =
+      duplicates.length > 0 && copiesOf(record, timeline).some(copy => pollsOf(copy, activity).length > 0)
+    const missed =
+      polls.length === 0 && !isCopyRead ? missedSteps(subject, { ...record, writtenAt }, wholeRun, run) : []
+    steps.push(...duplicates, ...addedPartitionSteps(record, timeline), ...missed)
+    isAboutReading = duplicates.length === 0 && polls.length + missed.length > 0
   }
-  const isPolled = record !== null && pollsOf(record, facts).length > 0
-  const hosts = steps.flatMap(({ step: { event } }) => (event === null ? [] : [timeline.events[event]!.host]))
+  const isPolled = record !== null && polls.length > 0
   return {
     steps,
     partition: record?.partition ?? null,
-    hosts: new Set(hosts.filter(host => host.startsWith('client'))),
+    hosts: new Set(hostsOf(steps, timeline).filter(host => host.startsWith('client'))),
     since: isPolled ? Math.min(...steps.map(({ step }) => step.time ?? Infinity)) : 0,
     isAboutReading,
   }
 }
 
+const hostsOf = (steps: readonly RankedStep[], { events }: Timeline): string[] =>
+  steps.flatMap(({ step: { event } }) => (event === null ? [] : [events[event]!.host]))
+
 /**
  * Builds the story of a finding whose title names no record. It follows the finding's `records`, or else the inputs
  * that remain after shrinking. If many remain, it follows only those that were read more than once.
  */
-function storyOfInputs(facts: ClientActivity, run: UserRun): UserStory {
+function storyOfInputs(activity: ClientActivity, run: UserRun): UserStory {
   const { finding, timeline, inputs = [] } = run
-  const isRepeated = ({ record }: SentInput): boolean => record !== null && pollsOf(record, facts).length > 1
+  const isRepeated = ({ record }: SentInput): boolean => record !== null && pollsOf(record, activity).length > 1
   const listed = inputs.filter(({ record }) =>
     finding.records?.some(({ key, offset }) => key === record?.partition && offset === record.offset),
   )
-  const telling = listed.length > 0 ? listed : inputs.length <= MAX_INPUTS ? inputs : inputs.filter(isRepeated)
-  const told = telling.slice(0, MAX_INPUTS)
-  const all = told.flatMap(input => stepsOfInput(input, facts, run))
-  const ends = crashSteps(facts, run).map(step => ({ step, priority: 5 }))
-  const hosts = all.flatMap(({ step: { event } }) => (event === null ? [] : [timeline.events[event]!.host]))
-  return {
-    steps: [...all, ...ends],
+  let relevantInputs: readonly SentInput[] = listed
+  if (listed.length === 0) relevantInputs = inputs.length <= MAX_INPUTS ? inputs : inputs.filter(isRepeated)
+  const followed = relevantInputs.slice(0, MAX_INPUTS)
+  const inputSteps = followed.flatMap(input => stepsOfInput(input, activity, run))
+  const story: UserStory = {
+    steps: [...inputSteps, ...withPriority(crashSteps(activity, run), Priority.Crash)],
     partition: finding.key ?? (finding.records?.length === 1 ? finding.records[0]!.key : null),
-    hosts: new Set(hosts),
+    hosts: new Set(hostsOf(inputSteps, timeline)),
     since: 0,
     isAboutReading: false,
-    ...(told.length > 0 && { maxSteps: 4 + STEPS_PER_INPUT * told.length }),
   }
+  return followed.length === 0 ? story : { ...story, maxSteps: BASE_STEPS + STEPS_PER_INPUT * followed.length }
 }
 
-function stepsOfInput(input: SentInput, facts: ClientActivity, run: UserRun): RankedStep[] {
+function stepsOfInput(input: SentInput, activity: ClientActivity, run: UserRun): RankedStep[] {
   const { id, record } = input
-  const sent = { step: sentStep(input), priority: 11 }
+  const sent = { step: sentStep(input), priority: Priority.InputSent }
   if (record === null) return [sent]
   const subject = { id: String(id), name: `record ${id}`, row: null, record }
-  const got = pollsOf(record, facts)
-  const polls = pollSteps(subject, record, facts, run).map((step, nth) => ({ step, priority: nth === 0 ? 6 : 9 }))
-  return [sent, ...polls, ...rankCommits(commitSteps(subject, record, input.time, run), !isInterrupted(got, run))]
+  const polls = pollSteps(subject, record, activity, run).map((step, nth) => ({
+    step,
+    priority: nth === 0 ? Priority.InputDelivered : Priority.InputRedelivered,
+  }))
+  // A commit explains most if its client died before it had finished the record.
+  const isFinished = interruptedSteps('', pollsOf(record, activity), run).length === 0
+  return [sent, ...polls, ...rankCommits(commitSteps(subject, record, input.time, run), isFinished)]
 }
 
-/** A commit explains most if its client died before it was done with the record. */
-const isInterrupted = (polls: ClientActivity['polls'], run: UserRun): boolean =>
-  interruptedSteps('', polls, run).length > 0
-
-/** Whether any row may be about the record, or clients write no rows at all. */
-function hasRow({ id }: StorySubject, { partition, offset }: PartitionOffset, { writes }: ClientActivity): boolean {
-  const place = new RegExp(`\\b${partition.slice(partition.lastIndexOf('-') + 1)}\\W${offset}$`)
-  const isOfRecord = ({ key, value }: ClientActivity['writes'][number]): boolean =>
-    hasName(key, id) || hasName(value ?? '', id) || place.test(key)
-  return writes.length === 0 || writes.some(isOfRecord)
+/**
+ * Returns whether any row may be about the record. It is true if clients write no rows at all, since none is missing
+ * then.
+ */
+function mayHaveRow({ id }: StorySubject, { partition, offset }: PartitionOffset, { writes }: ClientActivity): boolean {
+  // A row may be keyed by the record's partition number and offset, as in `handled/0/4`.
+  const partitionAndOffset = new RegExp(`\\b${partition.slice(partition.lastIndexOf('-') + 1)}\\W${offset}$`)
+  const isAboutRecord = ({ key, value }: ClientActivity['writes'][number]): boolean =>
+    hasName(key, id) || hasName(value ?? '', id) || partitionAndOffset.test(key)
+  return writes.length === 0 || writes.some(isAboutRecord)
 }
 
-const pollsOf = ({ partition, offset }: PartitionOffset, { polls }: ClientActivity): ClientActivity['polls'] =>
-  polls.filter(({ event, data }) => {
-    const holds = data.partitions.some(
-      one =>
-        partitionName(one.topic, one.partition) === partition && one.firstOffset <= offset && one.lastOffset >= offset,
-    )
-    return holds && !isHarness(event.host)
-  })
+/** Returns the polls in which the user's clients received the record. */
+const pollsOf = (record: PartitionOffset, { polls }: ClientActivity): ClientActivity['polls'] =>
+  polls.filter(poll => containsRecord(poll, record) && !isHarness(poll.event.host))
 
 function pollSteps(
   { name }: StorySubject,
   record: PartitionOffset,
-  facts: ClientActivity,
+  activity: ClientActivity,
   { nameOf }: UserRun,
 ): StoryStep[] {
-  return pollsOf(record, facts)
+  return pollsOf(record, activity)
     .slice(0, MAX_POLLS)
     .map(({ index, event, data }, nth) => {
       const { firstOffset, lastOffset } = data.partitions.find(
-        one => partitionName(one.topic, one.partition) === record.partition,
+        entry => partitionName(entry.topic, entry.partition) === record.partition,
       )!
       const batch = firstOffset === lastOffset ? '' : `, among offsets ${firstOffset} to ${lastOffset}`
       const again = nth === 0 ? '' : ' again'
@@ -180,16 +190,16 @@ function pollSteps(
 }
 
 /** Returns the step in which the last client that received the record moves on to later offsets. */
-function passedOverSteps(
+function skipSteps(
   { name }: StorySubject,
   record: PartitionOffset,
-  facts: ClientActivity,
+  activity: ClientActivity,
   { nameOf }: UserRun,
 ): StoryStep[] {
-  const got = pollsOf(record, facts).at(-1)!
-  for (const poll of facts.polls) {
-    if (poll.index <= got.index || processOf(poll) !== processOf(got)) continue
-    const next = poll.data.partitions.find(one => partitionName(one.topic, one.partition) === record.partition)
+  const lastPoll = pollsOf(record, activity).at(-1)!
+  for (const poll of activity.polls) {
+    if (poll.index <= lastPoll.index || processOf(poll) !== processOf(lastPoll)) continue
+    const next = poll.data.partitions.find(entry => partitionName(entry.topic, entry.partition) === record.partition)
     if (next === undefined || next.firstOffset <= record.offset) continue
     const text =
       `${nameOf(poll.event.host)} has written no row for ${name}, and goes on at offset ${next.firstOffset}: ` +

@@ -1,10 +1,14 @@
-/** Reads where and when a monitor saw a violation, and finds the earlier violation that it follows from. */
+/**
+ * Reads where and when a monitor saw a violation of a Kafka invariant, and finds the earlier violations that may have
+ * led to it.
+ */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 
 export interface MonitorFinding {
   readonly finding: Finding
+  /** The host whose state was wrong. */
   readonly node: string
   readonly time: number
   readonly partition: string | undefined
@@ -18,6 +22,7 @@ export function violationOf(finding: Finding): MonitorFinding | undefined {
   return { finding, node, time, partition: finding.key ?? named }
 }
 
+/** Returns whether the violation concerns the KRaft metadata quorum, rather than a partition of a user's topic. */
 export const isQuorumViolation = ({ finding: { anomaly } }: MonitorFinding): boolean =>
   anomaly === 'voter-breaks-rule' || anomaly === 'metadata-regression'
 
@@ -29,12 +34,12 @@ export function violationsBefore(
   { finding, time, partition }: MonitorFinding,
   findings: readonly Finding[],
 ): MonitorFinding[] {
-  const isOfRecord = (other: MonitorFinding): boolean =>
+  const isAboutSameRecord = (other: MonitorFinding): boolean =>
     partition !== undefined &&
     other.partition === partition &&
     (other.finding.offset ?? finding.offset) === finding.offset
   return findings
     .flatMap(other => (other.status === finding.status ? (violationOf(other) ?? []) : []))
-    .filter(other => other.time < time && (isOfRecord(other) || isQuorumViolation(other)))
+    .filter(other => other.time < time && (isAboutSameRecord(other) || isQuorumViolation(other)))
     .sort((a, b) => a.time - b.time)
 }

@@ -11,62 +11,62 @@ import { firstEventFrom } from './events-at.ts'
 import type { Removal } from './removals.ts'
 import { findRemoved, type LateReplica } from './removed-record.ts'
 import type { StoryStep } from './story.ts'
-import { isHarness } from './relevant-events.ts'
+import { isHarness } from './host-names.ts'
 
 export interface RunWithStory extends FindingRun {
   /** The story of the same finding. */
   readonly story: readonly StoryStep[]
 }
 
-/** @returns indices of events, in order of time; empty if no event shows what broke */
+/** Returns the events' indices in chronological order, or an empty list if no event shows what broke. */
 export function whatBroke(finding: Finding, run: RunWithStory): number[] {
   const { timeline, story, trace } = run
-  const inKafka = story.filter(({ isOfKafka, isDecisive, code }) => isOfKafka && (isDecisive || code === 'elected'))
-  if (inKafka.some(({ event }) => event !== null)) return inKafka.flatMap(({ event }) => event ?? [])
+  const kafkaSteps = story.filter(({ isOfKafka, isDecisive, code }) => isOfKafka && (isDecisive || code === 'elected'))
+  if (kafkaSteps.some(({ event }) => event !== null)) return kafkaSteps.flatMap(({ event }) => event ?? [])
   const removed = findRemoved(finding, timeline, trace)
   if (removed !== undefined && removed.late !== null)
-    return removedAndLate(removed.removals[0]!, removed.late, timeline)
-  const lost = lostRecord(finding, timeline)
+    return lateReplicaEvents(removed.removals[0]!, removed.late, timeline)
+  const lost = lostRecordEvents(finding, timeline)
   if (lost.length > 0) return lost
-  // A user's own check gives only a sentence. The story tells what became of the record or database row that it names.
-  if (finding.key === undefined && (finding.evidence === null || isOfUserWork(story, timeline)))
-    return endOfWork(story, timeline)
-  const found = [secondAppend(finding, timeline), lastStep(finding, run)].find(index => index >= 0)
+  // A user's own check gives only a sentence. The story shows what became of the record or database row that it names.
+  if (finding.key === undefined && (finding.evidence === null || showsPoll(story, timeline)))
+    return lastClientEvents(story, timeline)
+  const found = [duplicateAppend(finding, timeline), lastCheckerEvent(finding, run)].find(index => index >= 0)
   const all = [removed?.removals[0]?.event ?? -1, found ?? -1].filter(index => index >= 0)
   return [...new Set(all)].sort((a, b) => a - b)
 }
 
 /** Returns whether the story shows a client receiving records. */
-const isOfUserWork = (story: readonly StoryStep[], { events }: Timeline): boolean =>
+const showsPoll = (story: readonly StoryStep[], { events }: Timeline): boolean =>
   story.some(({ event }) => event !== null && events[event]!.code === 'client-polled')
 
 /** Brokers removed the record while a replica was away. That replica never copied it, and later became leader. */
-function removedAndLate({ event }: Removal, late: LateReplica, timeline: Timeline): number[] {
+function lateReplicaEvents({ event }: Removal, late: LateReplica, timeline: Timeline): number[] {
   const copied = firstEventFrom(timeline.events, late.copiedAt)
   return [event, lastTroubleOf(timeline, copied, late.host), late.elected].filter(index => index >= 0)
 }
 
 /** A replica lost the record, and then became leader: both are needed to lose it permanently. */
-function lostRecord({ key, offset }: Finding, { partitions, events }: Timeline): number[] {
+function lostRecordEvents({ key, offset }: Finding, { partitions, events }: Timeline): number[] {
   if (key === undefined || offset === undefined) return []
   const removals = Object.entries(partitions[key]?.replicas ?? {}).flatMap(([host, { batches, role }]) =>
     batches.flatMap(batch => {
       const { gone } = batch
       if (!covers(batch, offset) || gone === null || (gone.how !== 'truncated' && gone.how !== 'lost')) return []
-      // In `role`, `leader` null means that the replica itself leads.
-      return [{ host, gone, led: role.find(([time, { leader }]) => time >= gone.time && leader === null)?.[0] }]
+      // A replica's `role` has the `leader` null while the replica itself leads.
+      return [{ host, gone, electedAt: role.find(([time, { leader }]) => time >= gone.time && leader === null)?.[0] }]
     }),
   )
   removals.sort((a, b) => a.gone.time - b.gone.time)
-  const removal = removals.find(({ led }) => led !== undefined) ?? removals[0]
+  const removal = removals.find(({ electedAt }) => electedAt !== undefined) ?? removals[0]
   if (removal === undefined) return []
-  const { host, gone, led } = removal
-  const eventAt = (at: number | undefined, isOne: (event: TimelineEvent) => boolean): number =>
-    events.findLastIndex(event => event.time === at && event.host === host && isOne(event))
+  const { host, gone, electedAt } = removal
+  const eventAt = (eventTime: number | undefined, matches: (event: TimelineEvent) => boolean): number =>
+    events.findLastIndex(event => event.time === eventTime && event.host === host && matches(event))
   // A crash or a new disk concerns all partitions of the host.
   const isRemoval = ({ kind, about }: TimelineEvent): boolean =>
     gone.how === 'lost' ? kind === 'stopped' || kind === 'started' : kind === 'truncated' && about.includes(key)
-  const elected = eventAt(led, ({ kind, about }) => kind === 'elected' && about.includes(key))
+  const elected = eventAt(electedAt, ({ kind, about }) => kind === 'elected' && about.includes(key))
   return [eventAt(gone.time, isRemoval), elected].filter(index => index >= 0)
 }
 
@@ -74,16 +74,18 @@ function lostRecord({ key, offset }: Finding, { partitions, events }: Timeline):
  * Returns a client's last action on the record, and the end of its process if that followed soon. If the story contains
  * reads of the user's database, it returns all of the story's database events instead.
  */
-function endOfWork(story: readonly StoryStep[], { events }: Timeline): number[] {
-  const ofRow = story.flatMap(({ event }) => (event !== null && events[event]!.kind === 'database' ? [event] : []))
-  // Of the events of the database, only reads have weight 0.
-  if (ofRow.some(event => events[event]!.weight === 0)) return ofRow
+function lastClientEvents(story: readonly StoryStep[], { events }: Timeline): number[] {
+  const databaseEvents = story.flatMap(({ event }) =>
+    event !== null && events[event]!.kind === 'database' ? [event] : [],
+  )
+  // Among database events, only reads have the `weight` 0, which marks an event as routine.
+  if (databaseEvents.some(event => events[event]!.weight === 0)) return databaseEvents
   const steps = story.filter(
     ({ event }) => event !== null && !isHarness(events[event]!.host) && events[event]!.kind !== 'fault',
   )
   // Steps after a client's death only reveal the loss. They did not cause it.
   const death = steps.findLastIndex(({ event }) => isClientEnd(events[event!]!))
-  const step = death < 0 ? steps.at(-1) : (lastOf(steps.slice(0, death), steps[death]!, events) ?? steps[death])
+  const step = death < 0 ? steps.at(-1) : (lastOnSameHost(steps.slice(0, death), steps[death]!, events) ?? steps[death])
   if (step?.event == null) return []
   const last = step.event
   const { host, time } = events[last]!
@@ -93,7 +95,7 @@ function endOfWork(story: readonly StoryStep[], { events }: Timeline): number[] 
       event.kind === 'stopped' &&
       (event.host === host || involves(step, events[last]!, event.host)) &&
       event.time >= time &&
-      event.time < time + SOON_US,
+      event.time < time + STOP_WITHIN_US,
   )
   return stopped < 0 || stopped === last ? [last] : [last, stopped]
 }
@@ -106,17 +108,17 @@ function involves(step: StoryStep, { involved }: TimelineEvent, host: string): b
 
 const isClientEnd = ({ kind, host }: TimelineEvent): boolean => kind === 'stopped' && host.startsWith('client')
 
-/** The last of these steps on the same host as another. */
-const lastOf = (
+/** Returns the last of these steps that is on the same host as `other`. */
+const lastOnSameHost = (
   steps: readonly StoryStep[],
   other: StoryStep,
   events: readonly TimelineEvent[],
 ): StoryStep | undefined => steps.findLast(({ event }) => events[event!]!.host === events[other.event!]!.host)
 
-const SOON_US = 1_000_000
+const STOP_WITHIN_US = 1_000_000
 
 /** Returns the index of the event that appended the last copy of a duplicated record, or -1. */
-function secondAppend({ key, evidence }: Finding, { partitions, events }: Timeline): number {
+function duplicateAppend({ key, evidence }: Finding, { partitions, events }: Timeline): number {
   const offsets = evidenceOf({ evidence }).offsets
   if (key === undefined || !Array.isArray(offsets) || offsets.length < 2) return -1
   const last = Math.max(...offsets)
@@ -128,10 +130,10 @@ function secondAppend({ key, evidence }: Finding, { partitions, events }: Timeli
 }
 
 /**
- * The event of the checker's last step, or else the last key event before that step. Steps about the final reads by the
- * harness do not count: these reads only notice what broke long before.
+ * Returns the event of the checker's last step, or else the last key event before that step. Steps about the harness's
+ * final reads do not count, because these reads only notice what broke long before.
  */
-function lastStep(finding: Finding, run: FindingRun): number {
+function lastCheckerEvent(finding: Finding, run: FindingRun): number {
   const { timeline, history } = run
   const { events } = timeline
   const steps = checkerSteps(finding, run)

@@ -1,26 +1,27 @@
 /**
- * Explains why a replica that lacks a record was elected in ZooKeeper mode. The ISR had shrunk to that replica, and the
- * last member stays in the ISR when its session expires.
+ * Builds story steps that explain why a replica that lacks a record was elected in ZooKeeper mode. The ISR had shrunk
+ * to that replica, and the last member stays in the ISR when its session expires.
  */
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
-/** `time` is the time of the election. Returns no steps in KRaft mode, or if the ISR had other members. */
+/** Explains the election of `host` at `time`. Returns no steps in KRaft mode, or if the ISR had other members. */
 export function lastIsrMemberSteps(timeline: Timeline, partition: string, host: string, time: number): StoryStep[] {
   const { events, hosts, partitions } = timeline
   if (hosts.every(({ role }) => role !== 'zookeeper')) return []
-  const before = partitions[partition]!.registration.filter(([at]) => at < time)
-  const shared = before.findLastIndex(([, now]) => now?.isr.length !== 1 || now.isr[0] !== host)
-  const [shrunkAt] = before[shared + 1] ?? []
-  if (shared < 0 || shrunkAt === undefined) return []
+  // The registration is the controller's history of the partition: its leader, epoch and ISR over time.
+  const earlierStates = partitions[partition]!.registration.filter(([eventTime]) => eventTime < time)
+  const lastOtherIsr = earlierStates.findLastIndex(([, state]) => state?.isr.length !== 1 || state.isr[0] !== host)
+  const [shrunkAt] = earlierStates[lastOtherIsr + 1] ?? []
+  if (lastOtherIsr < 0 || shrunkAt === undefined) return []
   const step = (
     code: 'isr-shrunk' | 'session-expired',
     text: string,
-    at: number,
+    eventTime: number,
     event: number | undefined,
   ): StoryStep => {
-    return { code, text, time: at, event: event ?? null, operation: null, source: null, isAdded: true }
+    return { code, text, time: eventTime, event: event ?? null, operation: null, source: null, isAdded: true }
   }
   const change = eventsAt(events, shrunkAt).find(index => events[index]!.about.includes(partition))
   const shrunk = step('isr-shrunk', `The ISR of ${partition} shrinks to ${host} alone.`, shrunkAt, change)

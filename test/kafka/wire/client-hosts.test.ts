@@ -1,6 +1,6 @@
 /** Names of the simulated machines of real clients. */
 import { expect, it } from 'vitest'
-import { isHarness } from '../../../reports/story/relevant-events.ts'
+import { isHarness } from '../../../reports/story/host-names.ts'
 import { RESERVED_HOSTS } from '../../../src/backend/reserved-hosts.ts'
 import { createTopic, produce } from './clients.ts'
 import { runSession } from './served-session.ts'

@@ -1,4 +1,11 @@
-/** Asserts the four rules of stories. The module hooks put this `buildStory` in the place of the product's. */
+/**
+ * Wraps `buildStory` with assertions. The test hooks substitute this file for `build-story.ts`, so that every story
+ * that any test builds must follow four rules:
+ * 1. It names the inputs that the finding is about.
+ * 2. It shows every fault of a shrunk or small plan.
+ * 3. It shows nothing twice.
+ * 4. It has all the steps of the causes, and one decisive step: the one that the first cause marks.
+ */
 import assert from 'node:assert/strict'
 import { buildStory as build, type StoryInput } from '../../../reports/story/build-story.ts'
 import { followedIds } from '../../../reports/story/input-steps.ts'
@@ -20,11 +27,11 @@ export function buildStory(input: StoryInput): StoryStep[] {
 }
 
 export function assertRules(story: readonly StoryStep[], input: RuleInput): void {
-  const breaches = breachesOf(story, input)
-  assert.deepEqual(breaches, [], [...breaches, input.finding?.title, ...story.map(({ text }) => text)].join('\n'))
+  const violations = brokenRules(story, input)
+  assert.deepEqual(violations, [], [...violations, input.finding?.title, ...story.map(({ text }) => text)].join('\n'))
 }
 
-export function breachesOf(story: readonly StoryStep[], input: RuleInput): string[] {
+export function brokenRules(story: readonly StoryStep[], input: RuleInput): string[] {
   const { finding, timeline, inputs = [], causeSteps = [], isMinimal = false } = input
   if (finding === undefined) return []
   const { events } = timeline
@@ -33,43 +40,45 @@ export function breachesOf(story: readonly StoryStep[], input: RuleInput): strin
 
   const until = violationOf(finding)?.time ?? Infinity
   const faults = events.filter(({ code, kind, time }) => code === 'fault' && kind === 'fault' && time <= until)
-  const isTold = (fault: TimelineEvent): boolean =>
+  const isShown = (fault: TimelineEvent): boolean =>
     story.some(step => {
-      const told = events[step.event ?? -1]
+      const shown = events[step.event ?? -1]
       if (step.code === 'fault') return fault.code === 'fault' && step.id === fault.fields.id
-      const endsProcess = told?.kind === 'stopped' || told?.code === 'service-signalled'
-      return told === fault || (endsProcess && told.host === fault.host && told.time === fault.time)
+      const endsProcess = shown?.kind === 'stopped' || shown?.code === 'service-signalled'
+      return shown === fault || (endsProcess && shown.host === fault.host && shown.time === fault.time)
     })
-  const untold = isMinimal || faults.length <= 3 ? faults.filter(fault => !isTold(fault)) : []
+  const missingFaults = isMinimal || faults.length <= 3 ? faults.filter(fault => !isShown(fault)) : []
 
-  const repeated = story.filter((step, at) =>
-    story.slice(0, at).some(({ time, text }) => time === step.time && text === step.text),
+  const repeated = story.filter((step, position) =>
+    story.slice(0, position).some(({ time, text }) => time === step.time && text === step.text),
   )
 
-  const ends = causeSteps.flatMap(({ event }) => events[event ?? -1] ?? []).filter(({ kind }) => kind === 'stopped')
-  const retold = story.filter(step => {
-    const fault = faults.find(one => one === events[step.event ?? -1])
-    const isOfDraft = step.isAdded && !causeSteps.some(({ event }) => event === step.event)
-    return isOfDraft && ends.some(({ host, time }) => host === fault?.host && time === fault.time)
+  const stops = causeSteps.flatMap(({ event }) => events[event ?? -1] ?? []).filter(({ kind }) => kind === 'stopped')
+  const repeatedCrashes = story.filter(step => {
+    const fault = faults.find(candidate => candidate === events[step.event ?? -1])
+    const isFromDraft = step.isAdded && !causeSteps.some(({ event }) => event === step.event)
+    return isFromDraft && stops.some(({ host, time }) => host === fault?.host && time === fault.time)
   })
 
-  const isSame = (told: StoryStep, step: StoryStep): boolean =>
-    told.time === step.time &&
-    (told.text === step.text ||
-      (step.event !== null && told.event === step.event) ||
-      ('offset' in told && 'offset' in step && told.offset === step.offset))
-  const cut = causeSteps.filter(step => !story.some(told => isSame(told, step)))
+  const isSame = (shown: StoryStep, step: StoryStep): boolean =>
+    shown.time === step.time &&
+    (shown.text === step.text ||
+      (step.event !== null && shown.event === step.event) ||
+      ('offset' in shown && 'offset' in step && shown.offset === step.offset))
+  const missingCauseSteps = causeSteps.filter(step => !story.some(shown => isSame(shown, step)))
   const decisive = story.filter(({ isDecisive }) => isDecisive)
-  const named = causeSteps.find(({ isDecisive }) => isDecisive)
-  const wanted = named !== undefined || story.some(({ time }) => time !== null) ? 1 : 0
+  const markedByCause = causeSteps.find(({ isDecisive }) => isDecisive)
+  const expectedCount = markedByCause !== undefined || story.some(({ time }) => time !== null) ? 1 : 0
 
-  return [
+  const broken = [
     ...unnamed.map(id => `No step names ${id}.`),
-    ...untold.map(({ text }) => `A fault is missing: ${text}`),
+    ...missingFaults.map(({ text }) => `A fault is missing: ${text}`),
     ...repeated.map(({ text }) => `A step occurs twice: ${text}`),
-    ...retold.map(({ text }) => `The cause already tells this crash: ${text}`),
-    ...cut.map(({ text }) => `A step of the cause is missing: ${text}`),
-    ...(decisive.length === wanted ? [] : [`${decisive.length} steps are decisive.`]),
-    ...(named && !decisive.some(one => isSame(one, named)) ? [`This step is not decisive: ${named.text}`] : []),
+    ...repeatedCrashes.map(({ text }) => `The cause already tells this crash: ${text}`),
+    ...missingCauseSteps.map(({ text }) => `A step of the cause is missing: ${text}`),
   ]
+  if (decisive.length !== expectedCount) broken.push(`${decisive.length} steps are decisive.`)
+  if (markedByCause && !decisive.some(step => isSame(step, markedByCause)))
+    broken.push(`This step is not decisive: ${markedByCause.text}`)
+  return broken
 }

@@ -1,4 +1,4 @@
-/** Tests stories whose last event is not the one that has done the harm, or whose finding proves no harm. */
+/** Tests which step of a story is marked as decisive, in runs whose last event is not the one that did the harm. */
 import { expect, it } from 'vitest'
 import { type Cause, causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import { withDecisiveStep } from '../../../reports/story/decisive-step.ts'
@@ -12,7 +12,7 @@ import { SMALL } from '../../plan/fixture.ts'
 import { ServiceTrace } from './service-trace.ts'
 import { FINDING } from './story-parts.ts'
 
-it('marks the step that the cause names by its line or its offset', () => {
+it('the decisive step is the one that the cause names by its source line or its offset', () => {
   const step = { text: '', event: null, operation: null, isAdded: true }
   const steps: StoryStep[] = [
     { ...step, code: 'committed', client: 'client-1', partition: 'orders-0', offset: 1, time: 1, source: 'a.ts:1' },
@@ -20,11 +20,12 @@ it('marks the step that the cause names by its line or its offset', () => {
   ]
   const timeline = buildTimeline(new ServiceTrace().trace, { servers: [], faults: [] })
   const decisiveFor = (cause?: Cause) =>
-    withDecisiveStep(steps, { timeline, history: [], isUserFinding: true, cause }).find(one => one.isDecisive)!.code
+    withDecisiveStep(steps, { timeline, history: [], isUserFinding: true, cause }).find(step => step.isDecisive)!.code
   expect(decisiveFor()).toBe('query-failed')
   expect(decisiveFor(causeOf('commit-before-work', '', {}, 'a.ts:1'))).toBe('committed')
-  const ofCommitIn = (partition: string) => decisiveFor(causeOf('commit-before-work', '', { partition, committed: 1 }))
-  expect(['orders-0', 'orders-1'].map(ofCommitIn)).toEqual(['committed', 'query-failed'])
+  const decisiveForCommitIn = (partition: string) =>
+    decisiveFor(causeOf('commit-before-work', '', { partition, committed: 1 }))
+  expect(['orders-0', 'orders-1'].map(decisiveForCommitIn)).toEqual(['committed', 'query-failed'])
 })
 
 it.each([
@@ -32,15 +33,22 @@ it.each([
   [['ok', 'ok', 'ok'], 3],
   [['info', 'ok'], 3],
   [['ok', 'info'], 2],
-] as const)('decides a duplicate output after attempts that end with %j at operation %i', (ends, operation) => {
+] as const)('the decisive step of a duplicate output whose attempts end with %j is operation %i', (ends, operation) => {
   const history = ends
     .flatMap((end, process) => (['invoke', end] as const).map(type => ({ type, process })))
-    .map((one, index): Operation => ({ ...one, index, time: index, f: 'output', node: 'client-1', value: ['in-0', 5] }))
+    .map((entry, index): Operation => ({
+      ...entry,
+      index,
+      time: index,
+      f: 'output',
+      node: 'client-1',
+      value: ['in-0', 5],
+    }))
   const steps = ends.map((_, nth) => ({ ...untimedStep({ code: 'checker' }, ''), operation: nth * 2 }))
   expect(withOutputs(steps, history, true).filter(({ isDecisive }) => isDecisive)).toMatchObject([{ operation }])
 })
 
-it('decides a duplicate record at its second copy, however many follow', () => {
+it('the decisive step of a duplicate record is its second append, however many follow', () => {
   const run = new ServiceTrace()
   for (let offset = 0; offset < 6; offset++) run.write(offset * 10_000, 'client-1', 'orders', offset, 'v7||')
   const timeline = buildTimeline(run.trace, { servers: [], faults: [] })
@@ -52,17 +60,17 @@ it('decides a duplicate record at its second copy, however many follow', () => {
   expect(stepsOf(3, 4).filter(({ isDecisive }) => isDecisive)).toMatchObject([{ time: 41_000 }])
 })
 
-it("calls no request lost because a user's anomaly has the name of ours", () => {
+it("a story claims no missing write when a user's own anomaly has the name of a built-in one", () => {
   const id = 1_000_017
   const { trace } = new ServiceTrace()
     .observe(1_000, 'client-3', { kind: 'service-requested', id, method: 'POST', path: '/', body: '' })
     .observe(2_000, 'client-3', { kind: 'service-responded', id, status: 202, phase: 'accepted', source: null })
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
-  const own = { ...FINDING, anomaly: 'never-handled', title: `${id}`, evidence: { id }, isUsers: true } as const
+  const userFinding = { ...FINDING, anomaly: 'never-handled', title: `${id}`, evidence: { id }, isUsers: true } as const
   const codes = (finding: typeof FINDING) =>
     buildStory({ plan: SMALL, finding: { ...finding, checker: SMALL.workload }, timeline, trace, history: [] }).map(
       ({ code }) => code,
     )
-  expect(codes({ ...own, isBuiltIn: true })).toContain('not-written')
-  expect(codes(own)).not.toContain('not-written')
+  expect(codes({ ...userFinding, isBuiltIn: true })).toContain('not-written')
+  expect(codes(userFinding)).not.toContain('not-written')
 })

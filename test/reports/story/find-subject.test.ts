@@ -1,4 +1,4 @@
-/** Tests which record a title is about when several fit equally well. */
+/** Tests how `findSubject` finds the record that a finding is about, even if several records match its title. */
 import { expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { findSubject } from '../../../reports/story/find-subject.ts'
@@ -11,7 +11,7 @@ const timelineOf = ({ trace }: ServiceTrace): Timeline => buildTimeline(trace, {
 const recordOf = (title: string, timeline: Timeline) =>
   findSubject({ title } as Finding, [], timeline)?.record ?? undefined
 
-it('takes the record that was stored first, in whichever partition', () => {
+it('findSubject chooses the record that was stored first when records in several partitions match', () => {
   const run = new ServiceTrace()
     .write(3_000, 'client-1', 'copies', 0, '{"id":17}')
     .write(4_000, 'client-1', 'copies', 1, '{"id":17}')
@@ -20,25 +20,25 @@ it('takes the record that was stored first, in whichever partition', () => {
   expect(recordOf('Invoice 17 is missing.', timelineOf(run))).toEqual({ partition: 'tasks-0', offset: 5 })
 })
 
-it('looks into the logs a few times only, however many records fit', () => {
+it("findSubject reads the replicas' logs only a few times when 100 records match", () => {
   const run = new ServiceTrace()
   for (let offset = 0; offset < 100; offset++) run.write(offset, 'client-1', 'tasks', offset, '{"id":17}')
   const timeline = timelineOf(run)
   const { 'tasks-0': tasks } = timeline.partitions
   expect(tasks!.records).toBe(tasks!.records)
-  let looks = 0
+  let logReads = 0
   const watched: PartitionTimeline = {
     ...tasks!,
     get replicas() {
-      looks++
+      logReads++
       return tasks!.replicas
     },
   }
   expect(recordOf('Invoice 17 is missing.', { ...timeline, partitions: { 'tasks-0': watched } })).toBeDefined()
-  expect(looks).toBeLessThan(5)
+  expect(logReads).toBeLessThan(5)
 })
 
-it('finds the record of a built-in check, although its title makes the id look like an offset', () => {
+it('findSubject finds the record of a built-in check although its title makes the id look like an offset', () => {
   const timeline = timelineOf(new ServiceTrace().write(1_000, 'client-1', 'orders', 0, '{"id":1000007}'))
   const finding: Finding = {
     ...FINDING,
@@ -55,7 +55,7 @@ it('finds the record of a built-in check, although its title makes the id look l
 it.each([
   ['a field in the title', { title: 'The bank moved 100000 cents.' }],
   ['its `records`', { title: 'The sum is wrong.', records: [{ key: 'orders-0', offset: 0 }] }],
-])("names a record by its id when a user's finding leads to it by %s", (_, fields) => {
+])("findSubject names a record by its id when a user's finding leads to it by %s", (_, fields) => {
   const timeline = timelineOf(new ServiceTrace().write(1_000, 'client-1', 'orders', 0, '{"id":1000004,"cents":50000}'))
   expect(findSubject({ ...FINDING, ...fields }, [], timeline)?.id).toBe('1000004')
 })

@@ -1,4 +1,4 @@
-/** Two workloads with a mistake that shows only when work passes from one client to another. */
+/** Defines two workloads whose bug shows only when work passes from one client to another. */
 import assert from 'node:assert'
 import fc from 'fast-check'
 import {
@@ -12,7 +12,7 @@ import {
 
 const windowOf = (offset: number): number => Math.floor(offset / 5)
 
-/** Sums amounts in windows of five offsets. Its mistake: it keeps the open window of a revoked partition. */
+/** Sums amounts in windows of five offsets. Its bug is that it keeps the open window of a revoked partition. */
 async function aggregator(context: ScriptContext): Promise<void> {
   while (!context.isStopping) {
     const open = new Map<number, { window: number; sum: number }>()
@@ -89,7 +89,7 @@ async function restore(context: ScriptContext): Promise<number> {
   }
 }
 
-/** Hands out tickets while it has the seat. Its mistake: it restores its state before it fences the former leader. */
+/** Issues tickets while it owns the topic `seat`. Its bug is that it restores state before fencing the old leader. */
 async function candidate(context: ScriptContext): Promise<void> {
   const member = context.consumer({ groupId: 'election' })
   member.subscribe(['seat'])

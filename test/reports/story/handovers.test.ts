@@ -1,4 +1,7 @@
-/** Tests that the story of a workload shows the rebalance and the fencing before its finding, and no step twice. */
+/**
+ * Tests that the story of a workload shows the rebalance and the fencing before its finding, and that no step is
+ * repeated.
+ */
 import { describe, expect, it } from 'vitest'
 import { MAX_STORY_STEPS } from '../../../reports/story/complete-story.ts'
 import { type StoryStep, untimedStep, withoutRepeats } from '../../../reports/story/story.ts'
@@ -10,7 +13,7 @@ const withCodes = (story: readonly StoryStep[], ...codes: StoryStep['code'][]): 
   story.filter(({ code, isDecisive }) => isDecisive === true || codes.includes(code))
 
 describe('the story of a workload', LONG, () => {
-  it('names the revocation before a record comes again, and its commit once', async () => {
+  it("shows the revocation before a redelivery, and the record's commit only once", async () => {
     const { story } = await tracedRun(storedPlan('revoked-window'), windows)
     expect(withCodes(story, 'revoked', 'assigned', 'fenced', 'committed')).toMatchObject([
       { code: 'revoked', source: expect.stringMatching(/handover-workloads\.ts:\d+$/) },
@@ -37,13 +40,13 @@ describe('the story of a workload', LONG, () => {
     ])
   })
 
-  it('shows the same before the operation that a history checker cannot explain', NIGHTLY, async () => {
+  it('shows the same handover before an operation that a history checker rejects', NIGHTLY, async () => {
     const { story } = await tracedRun(storedPlan('lease-pause'), leaseWithChecker)
     expect(withCodes(story, ...HANDOVER)).toMatchObject([...BEFORE_TICKET, { code: 'returned', isDecisive: true }])
   })
 })
 
-describe('steps that tell the same', () => {
+describe('withoutRepeats', () => {
   const step = (text: string, more: object = {}): StoryStep => ({
     ...untimedStep({ code: 'polled' }, text),
     time: 5,
@@ -52,23 +55,27 @@ describe('steps that tell the same', () => {
   const commit = { code: 'committed', client: 'client-1', partition: 'orders-0', offset: 3 }
 
   it.each([
-    ['one sentence at one time', step('a'), step('a')],
-    ['one event', step('a', { event: 1 }), step('b', { event: 1 })],
-    ['one commit without an event', step('a', commit), step('b', commit)],
-  ])('are one step, which stays decisive: %s', (_, first, second) => {
+    ['the same text and time', step('a'), step('a')],
+    ['the same event', step('a', { event: 1 }), step('b', { event: 1 })],
+    ['the same commit and no event', step('a', commit), step('b', commit)],
+  ])('merges two steps with %s into one that stays decisive', (_, first, second) => {
     expect(withoutRepeats([first, { ...second, isDecisive: true }])).toEqual([{ ...first, isDecisive: true }])
   })
 
-  it('lose the step that only repeats its event, even if it comes first', () => {
+  it('prefers a specific step to a generic one about the same event, even if the generic one comes first', () => {
     const explained = step('b', { event: 1 })
     expect(withoutRepeats([step('a', { code: 'event', event: 1 }), explained])).toEqual([explained])
   })
 
   it.each([
-    ['one sentence at two times', step('a'), step('a', { time: 6 })],
-    ['two commits at one time', step('a', commit), step('b', { ...commit, partition: 'orders-1' })],
-    ['two sentences of a checker', step('a', { event: 1, isAdded: false }), step('b', { event: 1, isAdded: false })],
-  ])('do not include %s', (_, first, second) => {
+    ['the same text at different times', step('a'), step('a', { time: 6 })],
+    ['commits of different partitions at one time', step('a', commit), step('b', { ...commit, partition: 'orders-1' })],
+    [
+      'different texts of a checker about one event',
+      step('a', { event: 1, isAdded: false }),
+      step('b', { event: 1, isAdded: false }),
+    ],
+  ])('keeps both steps if they have %s', (_, first, second) => {
     expect(withoutRepeats([first, second])).toEqual([first, second])
   })
 })

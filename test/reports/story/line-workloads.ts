@@ -1,4 +1,7 @@
-/** Faulty workloads. A comment marks each line that a story must name. */
+/**
+ * Defines faulty workloads for `user-lines.test.ts`. A comment with the workload's name marks the line that its story
+ * must blame.
+ */
 import fc from 'fast-check'
 import { defineWorkload } from '../../../workloads/user/define-workload.ts'
 
@@ -18,7 +21,7 @@ export const staleRead = defineWorkload({
   },
 })
 
-/** Its reads return a value that nobody wrote, while a loop in the background makes other calls. */
+/** Its reads return a value that nobody wrote, while a background task makes other calls. */
 export const generated = (name: 'no-call' | 'last-call') =>
   defineWorkload({
     name,

@@ -13,7 +13,7 @@ async function storyOf(name: string, anomaly = 'candidate-completeness') {
   const { plan } = readPlanFile(fileURLToPath(new URL(`../../corpus/${name}.trial.json`, import.meta.url)))
   const { result, timeline, trace } = await traceRun({ plan, token: undefined }, findWorkload(plan.workload)!)
   const { findings, history } = result
-  const finding = findings.find(one => one.anomaly === anomaly)!
+  const finding = findings.find(candidate => candidate.anomaly === anomaly)!
   const story = buildStory({ plan, finding, findings, timeline, trace, history, isShipped: true, isMinimal: true })
   const steps = story.map(step => {
     const { host, fields } = timeline.events[step.event ?? -1] ?? {}
@@ -56,13 +56,16 @@ it.each<[string, object[], string?]>([
       { kind: 'raft-role', host: 'controller-102', epoch: 5 },
     ],
   ],
-])('shows the wrong decision of %s, and ends with the violation', async (name, wanted, anomaly = undefined) => {
-  const { steps, evidence } = await storyOf(name, anomaly)
-  for (const step of wanted) expect(steps).toContainEqual(expect.objectContaining(step))
-  expect(steps.at(-1)!.time).toBe(evidence.time)
-})
+])(
+  'the story of %s shows the wrong decision, and ends with the violation',
+  async (name, expectedSteps, anomaly = undefined) => {
+    const { steps, evidence } = await storyOf(name, anomaly)
+    for (const step of expectedSteps) expect(steps).toContainEqual(expect.objectContaining(step))
+    expect(steps.at(-1)!.time).toBe(evidence.time)
+  },
+)
 
-it('shows the start offsets of a share-partition, and names its members by their hosts', async () => {
+it('the story of a share group shows its start offsets, and names members by their hosts', async () => {
   const { story, evidence } = await storyOf('kafka-19954-batch-from-its-beginning', 'decided-record-acquired')
   expect(story.filter(({ code }) => code === 'share-start')).toMatchObject([{ startOffset: 2 }, { startOffset: 0 }])
   expect(textOf(story)).not.toContain(evidence.memberId)

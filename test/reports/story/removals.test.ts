@@ -1,4 +1,4 @@
-/** Tests that a story says how a record went: by which setting, request or fault, and from which broker. */
+/** Tests that a story says which broker removed a record and why, and which state of the cluster has expired. */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { namesInFinding } from '../../../reports/story/finding-fields.ts'
@@ -29,7 +29,7 @@ function run(events: readonly Observation[]) {
   return { trace, timeline: buildTimeline(trace, { servers: [], faults: [] }) }
 }
 
-/** What took offset 3 away. */
+/** Returns the text with which a story says that this event removed offset 3, or undefined if it did not. */
 function removal(event: Observation): string | undefined {
   const { trace, timeline } = run([event])
   const [first] = removalsOf({ partition: 'orders-0', offset: 3 }, timeline, trace)
@@ -58,7 +58,7 @@ function cleaned(record: Partial<ObservationOf<'log-cleaned'>['removed'][number]
   }
 }
 
-describe('a record is gone because of', () => {
+describe('removalsOf', () => {
   it.each<[string, Observation, string]>([
     ['its age', START, 'deletes offsets 0-4 of orders-0, older than retention.ms (2 s)'],
     [
@@ -86,17 +86,17 @@ describe('a record is gone because of', () => {
       cleaned({ what: 'tombstone' }),
       'compacts away the tombstone at offset 3 of orders-0, because delete.retention.ms (0.3 s) are over',
     ],
-  ])('%s', (_, event, text) => {
+  ])('explains that a record was removed because of %s', (_, event, text) => {
     expect(removal(event)).toBe(`broker-2 ${text}`)
   })
 
-  it('nothing that concerns other offsets', () => {
+  it('ignores removals of other offsets', () => {
     expect(removal({ ...START, offset: 3 })).toBeUndefined()
     expect(removal(cleaned({ offset: 4 }))).toBeUndefined()
   })
 })
 
-describe('a story tells of expired', () => {
+describe('expiredStateSteps', () => {
   const finding = (title: string, more: Partial<Finding> = {}): Finding => ({
     anomaly: 'a',
     checker: 'c',
@@ -108,22 +108,22 @@ describe('a story tells of expired', () => {
     contradiction: '',
     ...more,
   })
-  const told = (event: Observation, about: Finding): string[] => {
+  const textsOf = (event: Observation, reported: Finding): string[] => {
     const { trace, timeline } = run([event])
-    return expiredStateSteps(about, name => namesInFinding(about).includes(name), timeline, trace).map(
+    return expiredStateSteps(reported, name => namesInFinding(reported).includes(name), timeline, trace).map(
       ({ text }) => text,
     )
   }
 
-  it('offsets of the group that the finding names', () => {
+  it('shows expired offsets only for the group that the finding names', () => {
     const event: Observation = { kind: 'offsets-removed', groupId: 'billing', reason: 'expired', partitions: [REPLICA] }
-    expect(told(event, finding('', { evidence: { group: 'billing' } }))).toEqual([
+    expect(textsOf(event, finding('', { evidence: { group: 'billing' } }))).toEqual([
       'broker-2 removes what group billing had committed for orders-0, because offsets.retention.minutes have passed.',
     ])
-    expect(told(event, finding('', { evidence: { group: 'mails' } }))).toEqual([])
+    expect(textsOf(event, finding('', { evidence: { group: 'mails' } }))).toEqual([])
   })
 
-  it('producer ids before a repeated record', () => {
+  it('shows an expired producer id only for the partition of a duplicate', () => {
     const event: Observation = {
       kind: 'producer-expired',
       ...REPLICA,
@@ -133,11 +133,11 @@ describe('a story tells of expired', () => {
       isReload: false,
     }
     const repeated = finding('Record 1 lies at offsets 1 and 2.', { key: 'orders-0', evidence: { offsets: [1, 2] } })
-    expect(told(event, repeated)).toEqual([expect.stringContaining('after producer.id.expiration.ms')])
-    expect(told(event, { ...repeated, key: 'orders-1' })).toEqual([])
+    expect(textsOf(event, repeated)).toEqual([expect.stringContaining('after producer.id.expiration.ms')])
+    expect(textsOf(event, { ...repeated, key: 'orders-1' })).toEqual([])
   })
 
-  it('transactional ids', () => {
+  it('shows an expired transactional id, but no other change of its state', () => {
     const event: Observation = {
       kind: 'transaction-state',
       transactionalId: 'teller',
@@ -152,7 +152,7 @@ describe('a story tells of expired', () => {
       partitions: [],
     }
     const fenced = finding('', { evidence: { transactionalId: 'teller' } })
-    expect(told(event, fenced)).toEqual([expect.stringContaining('and forgets teller')])
-    expect(told({ ...event, state: 'Empty' }, fenced)).toEqual([])
+    expect(textsOf(event, fenced)).toEqual([expect.stringContaining('and forgets teller')])
+    expect(textsOf({ ...event, state: 'Empty' }, fenced)).toEqual([])
   })
 })

@@ -1,4 +1,7 @@
-/** Tests that a story goes on until the harm is final, and that its page has what is needed to draw each step. */
+/**
+ * Tests that a story follows a record until its loss or duplication is final, and that the HTML report has the messages
+ * to draw each step.
+ */
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import type { PageContents } from '../../../reports/page/page-data.ts'
@@ -15,7 +18,7 @@ function runOf(path: string, anomaly: string): Promise<TracedRun> {
   const { plan } = readPlanFile(fileURLToPath(new URL(`../../${path}.trial.json`, import.meta.url)))
   const sizes = { before: SIZE, after: SIZE, executions: 0, cutShort: false, remaining: [] }
   return traceRun(
-    { plan, token: undefined, ...sizes, choose: findings => findings.find(one => one.anomaly === anomaly) },
+    { plan, token: undefined, ...sizes, choose: findings => findings.find(candidate => candidate.anomaly === anomaly) },
     findWorkload(plan.workload)!,
   )
 }
@@ -23,7 +26,7 @@ function runOf(path: string, anomaly: string): Promise<TracedRun> {
 const decisiveOf = ({ story, timeline }: TracedRun) =>
   story.filter(({ isDecisive }) => isDecisive).map(({ code, event }) => [code, timeline.events[event!]!.code])
 
-it('follows a record that was sent with acks=0 until its last copy is gone', async () => {
+it('a story follows a record that was sent with acks=0 until its last copy is lost', async () => {
   const run = await runOf('reports/plans/acks-0', 'unconfirmed-loss')
   const codes = run.story.map(({ code }) => code).filter(code => code !== 'event')
   expect(codes).toEqual(['elected', 'checker', 'appended', 'record-lost'])
@@ -31,35 +34,40 @@ it('follows a record that was sent with acks=0 until its last copy is gone', asy
   expect(run.model.verdict.whatHappened.at(-1)).toMatchObject({ isDecisive: true })
 })
 
-it('gives the page the request and the acknowledgement of a record that was sent with acks=1', async () => {
+it('the HTML report highlights the request and the acknowledgement of a lost acks=1 record', async () => {
   const run = await runOf('reports/plans/acks-1', 'unseen')
   expect(decisiveOf(run)).toEqual([['record-lost', 'log-truncate']])
   expect(run.story.slice(-2).map(({ code }) => code)).toEqual(['record-lost', 'final-read'])
   const { timeline, messageWeights } = await unpackText<PageContents>(/id="data">([^<]*)</.exec(failurePage(run))![1]!)
   const { api, apis } = timeline!.messages
+  // The story's own messages have the weight 3. `api` is twice the index in `apis`, plus 1 for a response.
   const drawn = Array.from(api).filter((_, message) => messageWeights[message] === 3)
   const produce = apis.indexOf('Produce') * 2
-  expect(drawn.filter(one => one >> 1 === produce >> 1)).toEqual([produce, produce + 1])
+  expect(drawn.filter(code => code >> 1 === produce >> 1)).toEqual([produce, produce + 1])
 })
 
-it('decides a duplicate at its second append', LONG, async () => {
+it('the decisive step of a duplicate is the second append', LONG, async () => {
   const run = await runOf('corpus/known-expired-producer-repeats', 'duplicate')
   const appends = run.story.filter(({ code }) => code === 'appended')
   expect(appends.map(({ isDecisive }) => isDecisive)).toEqual([undefined, true])
 })
 
-it("decides a zombie's duplicate when its attempt, which began first, ends", LONG, async () => {
-  const { story } = await runOf('reports/plans/zombie', 'duplicate-output')
-  const attempts = story.filter(({ code }) => code.startsWith('output-'))
-  expect(attempts.map(({ code, host, isDecisive }) => [code, host, isDecisive])).toEqual([
-    ['output-begun', 'client-1', undefined],
-    ['output-begun', 'client-2', undefined],
-    ['output-written', 'client-2', undefined],
-    ['output-written', 'client-1', true],
-  ])
-})
+it(
+  "the decisive step of a zombie's duplicate output is the end of its attempt, although that began first",
+  LONG,
+  async () => {
+    const { story } = await runOf('reports/plans/zombie', 'duplicate-output')
+    const attempts = story.filter(({ code }) => code.startsWith('output-'))
+    expect(attempts.map(({ code, host, isDecisive }) => [code, host, isDecisive])).toEqual([
+      ['output-begun', 'client-1', undefined],
+      ['output-begun', 'client-2', undefined],
+      ['output-written', 'client-2', undefined],
+      ['output-written', 'client-1', true],
+    ])
+  },
+)
 
-it('tells that the first copy of a reordered record was truncated', async () => {
+it('the story of a reordered record shows that its first copy was truncated', async () => {
   const run = await runOf('reports/plans/retries-reorder', 'reorder')
   const lost = run.story.filter(({ code }) => code === 'record-lost')
   expect(lost.map(({ event }) => run.timeline.events[event!]!.code)).toEqual(['log-truncate'])

@@ -1,4 +1,4 @@
-/** Which commit a story tells for a read. */
+/** Tests which offset commit a story attributes to a read of a record. */
 import { expect, it } from 'vitest'
 import type { PartitionOffset } from '../../../reports/story/find-subject.ts'
 import { commitAfter } from '../../../reports/story/service-commits.ts'
@@ -6,7 +6,7 @@ import { observedEvents } from '../../../reports/story/observed-events.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from './service-trace.ts'
 
-it('takes no later confirmation for that of a refused commit', () => {
+it('commitAfter does not attribute the confirmation of a later commit to a rejected one', () => {
   const request = 'commit offsets for group billing'
   const offsets = [{ topic: 'orders', partition: 0, offset: 9 }]
   const { trace } = new ServiceTrace()

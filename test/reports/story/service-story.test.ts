@@ -1,4 +1,4 @@
-/** Tests the stories of services that run unmodified: they name what the service did, with the lines of its code. */
+/** Tests that the story of an unmodified service shows what it did with a record, with the lines of its code. */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
@@ -12,14 +12,14 @@ const ORDER = '{"id":1000017,"key":"k9"}'
 const BILL = '{"order":1000017,"amount":12}'
 const HOSTS = ['client-3', 'client-4']
 
-/** Steps without those of brokers, with the line of the user's code where there is one. */
-function told(run: ServiceTrace, title: string, evidence: Finding['evidence'] = { id: 1_000_017 }): string[] {
+/** Returns the texts of all steps but those of brokers, each followed by the user's source line if it has one. */
+function textsOf(run: ServiceTrace, title: string, evidence: Finding['evidence'] = { id: 1_000_017 }): string[] {
   return runOf(run, title, SMALL.workload, evidence)
     .story.filter(({ text }) => !text.startsWith('broker'))
     .map(({ text, source }) => (source === null ? text : `${text} ${source}`))
 }
 
-/** The host and the code of each step. */
+/** Returns the host and the code of each step. */
 function outlineOf(run: ServiceTrace, title: string): string[] {
   const { story, timeline } = runOf(run, title)
   return story.map(({ code, event }) => `${timeline.events[event ?? -1]?.host ?? 'run'} ${code}`)
@@ -52,7 +52,7 @@ function runOf(
 }
 
 describe('the story of a service', () => {
-  it('says that a process committed an offset after the record, died, and never wrote it', () => {
+  it('shows that a process committed an offset after the record and died without writing it', () => {
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
       .read(1_000_000, 'client-3', 2, 5)
@@ -64,8 +64,8 @@ describe('the story of a service', () => {
       'client-3 process-ended',
       'run not-written',
     ])
-    const facts = [/1000017.*offset 4 of orders-0/, /offset 5 of orders-0.*billing\.js:20/, /killed/, /1000017/]
-    expect(told(run, NEVER)).toEqual(facts.map(fact => expect.stringMatching(fact)))
+    const patterns = [/1000017.*offset 4 of orders-0/, /offset 5 of orders-0.*billing\.js:20/, /killed/, /1000017/]
+    expect(textsOf(run, NEVER)).toEqual(patterns.map(fact => expect.stringMatching(fact)))
   })
 
   it('does not credit a killed process with the commit of its successor', () => {
@@ -82,7 +82,7 @@ describe('the story of a service', () => {
     expect(story.filter(({ code }) => code === 'committed').map(({ time }) => time)).toEqual([2_100_000])
   })
 
-  it('tells a commit and its confirmation in one step', () => {
+  it('shows a commit and its confirmation as one step', () => {
     const offsets = [{ topic: 'orders', partition: 0, offset: 5 }]
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
@@ -102,15 +102,21 @@ describe('the story of a service', () => {
     ])
   })
 
-  it('tells refused commits as refused, and the one that counts at its own time', () => {
+  it('shows a rejected commit with its error, and the successful retry at its own time', () => {
     const offsets = [{ topic: 'orders', partition: 0, offset: 5 }]
-    const asks = { kind: 'service-commits', groupId: 'billing', offsets, transactionalId: null, source: null } as const
+    const commitRequest = {
+      kind: 'service-commits',
+      groupId: 'billing',
+      offsets,
+      transactionalId: null,
+      source: null,
+    } as const
     const request = 'commit offsets for group billing'
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
       .read(1_000_000, 'client-3', 4)
-      .observe(1_100_000, 'client-3', asks)
-      .observe(1_200_000, 'client-3', asks)
+      .observe(1_100_000, 'client-3', commitRequest)
+      .observe(1_200_000, 'client-3', commitRequest)
       .observe(1_201_000, 'client-3', { kind: 'service-refused', request, error: 'NOT_COORDINATOR', source: null })
       .commit(2_000_000, 'client-3', 5, null)
       .observe(2_002_000, 'client-3', {
@@ -133,30 +139,30 @@ describe('the story of a service', () => {
       .read(1_000_000, 'client-3', 4)
       .commit(1_100_000, 'client-3', 5, 'billing.js:20')
       .observe(9_000_000, 'client-3', { kind: 'process-stopped', how: 'shutdown', reason: 'shutdown' })
-    expect(told(run, 'Record 1000017 of topic orders was never handled.').join()).not.toContain('shuts down before')
+    expect(textsOf(run, 'Record 1000017 of topic orders was never handled.').join()).not.toContain('shuts down before')
   })
 
-  it('is told although the service has the name of a checker that ships', () => {
+  it('is built even if the service has the name of a built-in checker', () => {
     const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
     const { story } = runOf(run, 'Record 1000017 of topic orders was never handled.', 'exactly-once')
     expect(story.map(({ code }) => code)).toEqual(['polled', 'not-written'])
   })
 
-  it('takes the commit and the end of the process for what broke', () => {
+  it('leads whatBroke to the commit and the crash when a record was never handled', () => {
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
       .read(1_000_000, 'client-3', 4)
       .commit(1_100_000, 'client-3', 5, 'billing.js:20')
       .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
       .read(1_500_000, 'client-4', 5)
-    const { finding, ...told } = runOf(run, 'Record 1000017 was never handled.')
-    expect(whatBroke(finding, told).map(index => told.timeline.events[index]!.text)).toEqual([
+    const { finding, ...withStory } = runOf(run, 'Record 1000017 was never handled.')
+    expect(whatBroke(finding, withStory).map(index => withStory.timeline.events[index]!.text)).toEqual([
       'asks to commit offset 5 of orders-0 for group billing',
       'crashes: its process is killed',
     ])
   })
 
-  it('says which processes both wrote a record, and why it was read again', () => {
+  it('shows both processes that wrote a duplicate, and why the record was redelivered', () => {
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
       .read(1_000_000, 'client-3', 4)
@@ -173,7 +179,7 @@ describe('the story of a service', () => {
       'client-4 written',
       'client-4 committed',
     ])
-    const facts = [
+    const patterns = [
       /1000017, at offset 4/,
       /bills-0.*offset 0.*billing\.js:12/,
       /loses power/,
@@ -181,23 +187,23 @@ describe('the story of a service', () => {
       /bills-0.*offset 7.*billing\.js:12/,
       /offset 5 of orders-0 automatically/,
     ]
-    expect(told(run, TWICE)).toEqual(facts.map(fact => expect.stringMatching(fact)))
+    expect(textsOf(run, TWICE)).toEqual(patterns.map(fact => expect.stringMatching(fact)))
   })
 
-  it('has the lines that the service logged about the record, and says that no broker stored what it sent', () => {
+  it('shows the lines that the service logged about the record, and a send that no broker stored', () => {
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
       .read(1_000_000, 'client-3', 4)
       .observe(1_100_000, 'client-3', { kind: 'service-wrote', line: 'got 1000017', source: 'billing.js:9' })
       .observe(1_100_000, 'client-3', { kind: 'service-wrote', line: 'got 10000171', source: 'billing.js:9' })
       .bill(1_200_000, 'client-3', null, BILL)
-    const story = told(run, `Order ${ORDER} has no bill.`)
+    const story = textsOf(run, `Order ${ORDER} has no bill.`)
     expect(story).toContain('client-3 (billing) logs: got 1000017. billing.js:9')
     expect(story.join('\n')).toMatch(/1000017.*bills-0.*no broker stores it\. billing\.js:12/)
     expect(story.join('\n')).not.toContain('10000171')
   })
 
-  it('tells which processes both changed the row of a record, and what they had found', () => {
+  it('shows both processes that updated the row of a record, with their results', () => {
     const claim = "update jobs set state = 'taken' where id = (select min(id) from jobs) returning id"
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
@@ -206,17 +212,17 @@ describe('the story of a service', () => {
       .query(1_200_000, 'client-4', claim, 'UPDATE 1 {"id":1000017}')
       .query(1_300_000, 'client-4', 'select state from jobs where id = 1000018', 'SELECT 0')
     expect(outlineOf(run, TWICE)).toEqual(['client-3 polled', 'client-3 written', 'client-4 written'])
-    expect(told(run, TWICE).filter(text => text.includes(claim) && text.includes('{"id":1000017}'))).toHaveLength(2)
+    expect(textsOf(run, TWICE).filter(text => text.includes(claim) && text.includes('{"id":1000017}'))).toHaveLength(2)
   })
 
-  it('says that a transaction with the row was never committed', () => {
+  it('says so when the transaction that wrote the row was never committed', () => {
     const insert = 'insert into bills values (1000017)'
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
       .read(1_000_000, 'client-3', 4)
       .query(1_100_000, 'client-3', 'begin', 'BEGIN', true)
       .query(1_200_000, 'client-3', insert, 'INSERT 0 1', true)
-    expect(told(run, NEVER).join()).toContain('never commits it')
+    expect(textsOf(run, NEVER).join()).toContain('never commits it')
   })
 
   it.each([
@@ -224,11 +230,11 @@ describe('the story of a service', () => {
     ['savepoint a; INSERT; savepoint a; release a; ROLLBACK TO SAVEPOINT a', true],
     ['savepoint a; INSERT; savepoint a; rollback to a; release a', false],
     ['savepoint a; INSERT; release a; savepoint a; rollback to a', false],
-  ])('knows whether a savepoint undoes the row: %s', (statements, isUndone) => {
+  ])('says whether a rollback to a savepoint undid the row: %s', (statements, isUndone) => {
     const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
     for (const [nth, sql] of statements.replace('INSERT', 'insert into bills values (1000017)').split('; ').entries())
       run.query(1_100_000 + 10_000 * nth, 'client-3', sql, 'done', true)
-    const story = told(run.query(1_200_000, 'client-3', 'commit', 'COMMIT'), 'Record 1000017 was never handled.')
+    const story = textsOf(run.query(1_200_000, 'client-3', 'commit', 'COMMIT'), 'Record 1000017 was never handled.')
     expect(story.join().includes('rolls it back to a savepoint')).toBe(isUndone)
   })
 
@@ -236,20 +242,23 @@ describe('the story of a service', () => {
     ['data/a.db-wal', 5, true],
     ['data/a.db-wal', 4, false],
     ['data/app.log', 5, false],
-  ])('knows whether a power failure took a commit of SQLite: %s loses %d writes', (path, operationsDropped, isLost) => {
-    const run = new ServiceTrace()
-      .write(900_000, 'client-1', 'orders', 4, ORDER)
-      .read(1_000_000, 'client-3', 4)
-      .committed(1_100_000, 'client-3', 'insert into bills values (1000017)', 2)
-      .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
-      .committed(1_300_000, 'client-3', 'insert into bills values (1000018)', 4)
-      .observe(1_400_000, 'client-3', { kind: 'process-stopped', how: 'machine-crash', reason: 'power cut' })
-      .observe(1_400_000, 'client-3', { kind: 'machine-crash-loss', path, bytesDropped: 9, operationsDropped })
-    const step =
-      'client-3 (billing) loses power, and with it what it wrote for record 1000017: SQLite had committed it to ' +
-      'a.db-wal without a sync. With `PRAGMA synchronous = FULL` it syncs every commit.'
-    expect(told(run, 'Record 1000017 was never handled.').includes(step)).toBe(isLost)
-  })
+  ])(
+    'says whether a power failure lost a commit of SQLite when %s loses %d writes',
+    (path, operationsDropped, isLost) => {
+      const run = new ServiceTrace()
+        .write(900_000, 'client-1', 'orders', 4, ORDER)
+        .read(1_000_000, 'client-3', 4)
+        .committed(1_100_000, 'client-3', 'insert into bills values (1000017)', 2)
+        .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
+        .committed(1_300_000, 'client-3', 'insert into bills values (1000018)', 4)
+        .observe(1_400_000, 'client-3', { kind: 'process-stopped', how: 'machine-crash', reason: 'power cut' })
+        .observe(1_400_000, 'client-3', { kind: 'machine-crash-loss', path, bytesDropped: 9, operationsDropped })
+      const step =
+        'client-3 (billing) loses power, and with it what it wrote for record 1000017: SQLite had committed it to ' +
+        'a.db-wal without a sync. With `PRAGMA synchronous = FULL` it syncs every commit.'
+      expect(textsOf(run, 'Record 1000017 was never handled.').includes(step)).toBe(isLost)
+    },
+  )
 
   it('does not give a killed process the responses of its successor', () => {
     const insert = 'insert into bills values (1000017)'
@@ -259,10 +268,10 @@ describe('the story of a service', () => {
       .query(1_100_000, 'client-3', insert, null)
       .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
       .query(1_300_000, 'client-3', 'select 1', 'SELECT 1')
-    expect(told(run, NEVER).find(text => text.includes(insert))).toContain('gets no response')
+    expect(textsOf(run, NEVER).find(text => text.includes(insert))).toContain('gets no response')
   })
 
-  it('shows the loss of a record that a broker had stored', () => {
+  it('shows the truncation when a broker loses an output that it had stored', () => {
     const lost = {
       kind: 'log-truncate',
       topic: 'bills',
@@ -289,7 +298,7 @@ describe('the story of a service', () => {
       .bill(1_100_000, 'client-3', 7, BILL)
       .confirm(1_200_000, 'client-3', 7)
       .observe(1_300_000, 'broker-1', lost)
-    expect([sent, confirmed].map(run => told(run, NEVER).join().includes('no response'))).toEqual([true, false])
+    expect([sent, confirmed].map(run => textsOf(run, NEVER).join().includes('no response'))).toEqual([true, false])
   })
 
   it.each([
@@ -304,7 +313,7 @@ describe('the story of a service', () => {
       'at offset 7, in a transaction that is never committed, but',
       'asks to commit offset 5 of orders-0 in a transaction, and never learns how it ends',
     ],
-  ] as const)('tells how the transaction ended that has the write and the offset: %s', (phase, write, commit) => {
+  ] as const)('says how the Kafka transaction with the output and the offset ended: %s', (phase, write, commit) => {
     const transaction = { transactionalId: 'billing-1', producerId: 9, producerEpoch: 0 }
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
@@ -326,24 +335,24 @@ describe('the story of a service', () => {
       run
         .mark(1_250_000, 8, 9, phase === 'commit')
         .observe(1_300_000, 'client-3', { kind: 'client-transaction', ...transaction, phase })
-    const story = told(run, 'Record 1000017 was never handled.')
+    const story = textsOf(run, 'Record 1000017 was never handled.')
     expect(story.join()).toContain(write)
     expect(story).toContain(`client-3 (billing) ${commit}. billing.js:20`)
   })
 
-  it('names the error of a commit that was refused', () => {
+  it('names the error of a rejected commit', () => {
     const request = 'commit offsets for group billing'
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
       .read(1_000_000, 'client-3', 4)
       .commit(1_100_000, 'client-3', 5, 'billing.js:20')
       .observe(1_200_000, 'client-3', { kind: 'service-refused', request, error: 'ILLEGAL_GENERATION', source: null })
-    expect(told(run, 'Record 1000017 was never handled.')).toContain(
+    expect(textsOf(run, 'Record 1000017 was never handled.')).toContain(
       'client-3 (billing) asks to commit offset 5 of orders-0, but gets the error ILLEGAL_GENERATION. billing.js:20',
     )
   })
 
-  it('says "again" only of the same work, and "read again" only if the record was', () => {
+  it('does not say "again" of a different write, or of a record that was read once', () => {
     const url = 'https://example.com/mails/1000017'
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
@@ -358,18 +367,18 @@ describe('the story of a service', () => {
       })
       .observe(1_300_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
     expect(outlineOf(run, TWICE)).toEqual(['client-3 polled', 'client-3 written', 'client-3 written'])
-    expect(told(run, TWICE).join()).not.toContain('again')
+    expect(textsOf(run, TWICE).join()).not.toContain('again')
   })
 
-  it('claims no loss of a record whose copies the check has found', () => {
+  it('claims no missing write for a record that the check found twice', () => {
     const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
     const title = 'Record 1000017 was handled twice.'
     expect(outlineOf(run, title)).toEqual(['client-3 polled'])
   })
 
-  it('speaks of no poll() when services read', () => {
+  it('says "reads" and does not mention poll() when the service missed a record', () => {
     const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 5)
-    expect(told(run, 'Record 1000017 was never handled.')).toContain(
+    expect(textsOf(run, 'Record 1000017 was never handled.')).toContain(
       'No client of the workload ever reads record 1000017.',
     )
   })
@@ -381,7 +390,7 @@ describe('the cause in the story of a service', () => {
     new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
   const insert = (table: string): string => `INSERT INTO ${table} VALUES (1000017)`
   const crash = { kind: 'process-stopped', how: 'crash', reason: 'killed' } as const
-  const having = (story: readonly string[], part: string): string[] => story.filter(text => text.includes(part))
+  const containing = (story: readonly string[], part: string): string[] => story.filter(text => text.includes(part))
 
   it('is the repeated statement on the table that has the record twice', () => {
     const run = read()
@@ -389,21 +398,21 @@ describe('the cause in the story of a service', () => {
       ['audit', 'public."Events"', 'alerts'].forEach((table, nth) =>
         run.query(time + nth * 10_000, 'client-3', insert(table), 'INSERT 0 1'),
       )
-    const writes = having(
-      told(run, 'Record 1000017 was handled twice.', { id: 1_000_017, place: 'table Events' }),
+    const writes = containing(
+      textsOf(run, 'Record 1000017 was handled twice.', { id: 1_000_017, place: 'table Events' }),
       'INSERT',
     )
     expect(writes.map(text => text.includes('Events'))).toEqual([true, true])
   })
 
-  it('is the crash between a marker and the write that it hides', () => {
+  it('is the crash between a deduplication row and the missing write', () => {
     const run = read().query(1_100_000, 'client-3', insert('seen'), 'INSERT 0 1').observe(1_200_000, 'client-3', crash)
-    const story = told(run, 'Record 1000017 was handled only in part.', { id: 1_000_017, missed: ['table bills'] })
-    expect(having(story, 'INTO seen')).toHaveLength(1)
-    expect(having(having(story, 'killed'), 'table bills')).toHaveLength(1)
+    const story = textsOf(run, 'Record 1000017 was handled only in part.', { id: 1_000_017, missed: ['table bills'] })
+    expect(containing(story, 'INTO seen')).toHaveLength(1)
+    expect(containing(containing(story, 'killed'), 'table bills')).toHaveLength(1)
   })
 
-  it('is a failed statement without the id, not that of another record, and no crash long after it', () => {
+  it("is a failed statement without an id, rather than another record's statement or a much later crash", () => {
     const failed = {
       kind: 'service-query-ended',
       id: 1,
@@ -418,25 +427,25 @@ describe('the cause in the story of a service', () => {
       .observe(1_101_000, 'client-3', failed)
       .commit(1_200_000, 'client-3', 5, null)
       .observe(8_000_000, 'client-3', crash)
-    const story = told(run, LOST)
-    expect(having(having(story, 'FROM prices'), '57P01')).toHaveLength(1)
-    expect([...having(story, '1000016'), ...having(story, 'killed')]).toEqual([])
+    const story = textsOf(run, LOST)
+    expect(containing(containing(story, 'FROM prices'), '57P01')).toHaveLength(1)
+    expect([...containing(story, '1000016'), ...containing(story, 'killed')]).toEqual([])
   })
 
   it('is the logged error if the database could not be reached', () => {
     const run = read()
       .observe(1_100_000, 'client-3', { kind: 'service-wrote', line: 'Error: connect ECONNREFUSED postgres:5432' })
       .commit(1_200_000, 'client-3', 5, null)
-    expect(having(told(run, LOST), 'ECONNREFUSED')).toHaveLength(1)
+    expect(containing(textsOf(run, LOST), 'ECONNREFUSED')).toHaveLength(1)
   })
 
-  it('is the restart or the end of the trial for work that waits in a timer', () => {
+  it('is the shutdown when the service had committed the offset and deferred its work', () => {
     const stopped = (): ServiceTrace =>
       read()
         .commit(1_100_000, 'client-3', 5, null)
         .observe(9_000_000, 'client-3', { kind: 'process-stopped', how: 'shutdown', reason: 'shutdown' })
-    expect(having(having(told(stopped(), LOST), 'end of the trial'), '8 s')).toHaveLength(1)
+    expect(containing(containing(textsOf(stopped(), LOST), 'end of the trial'), '8 s')).toHaveLength(1)
     const restarted = stopped().observe(9_500_000, 'client-3', { kind: 'process-started', wiped: false })
-    expect(having(having(told(restarted, LOST), 'shuts down'), '8 s')).toHaveLength(1)
+    expect(containing(containing(textsOf(restarted, LOST), 'shuts down'), '8 s')).toHaveLength(1)
   })
 })

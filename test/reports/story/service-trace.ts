@@ -1,4 +1,7 @@
-/** A trace of an unmodified service that reads `orders` and writes `bills`, for tests of its stories. */
+/**
+ * Builds by hand the trace of a service that reads the topic `orders` and writes `bills`, for tests of its stories.
+ * Times are in microseconds.
+ */
 import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { buildBatch, crcOf, lastOffsetOf, stampOffsets } from '../../../src/kafka/protocol/records/record-batch.ts'
@@ -8,12 +11,12 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 export class ServiceTrace {
   readonly trace = new ColumnarTrace()
-  /** Null: the process is real, so no line of its code is known. */
+  /** The source line of each send. It is null for a real process, whose lines are unknown. */
   lineOfSends: string | null = 'billing.js:12'
-  /** The broker takes a batch for an offset below this one for a duplicate. */
+  /** The broker treats a batch with an offset below this one as a duplicate. */
   duplicatesBelow = 0
   private frames = 0
-  /** How often the process of a host was started again, and the number of its next request: each begins with 0. */
+  /** For each host, this has how often its process has restarted, and the number of its next request. */
   private readonly processes = new Map<string, { incarnation: number; next: number }>()
 
   observe(time: number, host: string, event: Observation): this {
@@ -44,14 +47,14 @@ export class ServiceTrace {
     const batch = { baseOffset: offset, lastOffset: lastOffsetOf(records, 0), crc: crcOf(records, 0), producerId }
     if (offset < this.duplicatesBelow) {
       const producer = { producerId, producerEpoch: 0, firstSequence: 0 }
-      const place = { topic, topicId: topic, partition: 0, baseOffset: offset }
-      this.observe(time + 1_000, 'broker-1', { kind: 'duplicate-batch', ...place, ...producer })
+      const replica = { topic, topicId: topic, partition: 0, baseOffset: offset }
+      this.observe(time + 1_000, 'broker-1', { kind: 'duplicate-batch', ...replica, ...producer })
     } else this.append(time + 1_000, topic, { ...batch, isControl: false })
     this.trace.cause = -1
     return this
   }
 
-  /** The leader of bills-0 writes the end of a transaction into the log. */
+  /** The leader of bills-0 writes a commit or abort marker. */
   mark(time: number, offset: number, producerId: number, commit: boolean): this {
     const batch = { baseOffset: offset, lastOffset: offset, crc: commit ? 1 : 2, producerId, isControl: true }
     return this.append(time, 'bills', batch).observe(time, 'broker-1', {
@@ -93,7 +96,10 @@ export class ServiceTrace {
     })
   }
 
-  /** The service sends a bill. `offset`: where it is stored; null: it is not. `producerId`: in a transaction. */
+  /**
+   * The service sends a bill, which is stored at `offset` unless that is null. A `producerId` makes the send
+   * transactional.
+   */
   bill(time: number, host: string, offset: number | null, value: string, producerId?: number): this {
     const batches = [{ topic: 'bills', partition: 0, records: [value] }]
     this.observe(time, host, { kind: 'service-sent', id: this.process(host).next++, batches, source: this.lineOfSends })
@@ -103,8 +109,8 @@ export class ServiceTrace {
   /** The service learns that its last bill is stored. */
   confirm(time: number, host: string, offset: number): this {
     const id = this.process(host).next - 1
-    const place = { topic: 'bills', partition: 0, firstOffset: offset, lastOffset: offset }
-    return this.observe(time, host, { kind: 'service-stored', id, ...place, source: null })
+    const offsets = { topic: 'bills', partition: 0, firstOffset: offset, lastOffset: offset }
+    return this.observe(time, host, { kind: 'service-stored', id, ...offsets, source: null })
   }
 
   read(time: number, host: string, firstOffset: number, lastOffset = firstOffset, topic = 'orders'): this {
@@ -112,7 +118,10 @@ export class ServiceTrace {
     return this.observe(time, host, { kind: 'client-polled', partitions, source: null, isFetched: true })
   }
 
-  /** A statement and its result (null: none), all on one connection. `isOpen`: in a transaction. */
+  /**
+   * The service runs a statement on its one connection. A null `result` means that it gets no response, and `isOpen`
+   * that a transaction is open afterwards.
+   */
   query(time: number, host: string, sql: string, result: string | null, isOpen = false): this {
     const id = this.process(host).next++
     const source = 'billing.js:14'
@@ -122,13 +131,13 @@ export class ServiceTrace {
     return this.observe(time + 1_000, host, end)
   }
 
-  /** The latest statement, which has had no result, gets an error. */
+  /** The latest statement, which has had no response yet, gets an error. */
   fail(time: number, host: string, error: string): this {
     const id = this.process(host).next - 1
     return this.observe(time, host, { kind: 'service-query-ended', id, result: '', error, isOpen: false, source: null })
   }
 
-  /** A statement that SQLite commits with so many writes to its log. */
+  /** SQLite commits a statement with `count` writes to its write-ahead log. */
   committed(time: number, host: string, sql: string, count: number): this {
     this.query(time, host, sql, null)
     const writes = { path: 'data/a.db-wal', count }
@@ -136,7 +145,7 @@ export class ServiceTrace {
     return this.observe(time, host, { kind: 'service-query-ended', ...end, source: null })
   }
 
-  /** `source` null: the client commits automatically. */
+  /** The service commits an offset, and the coordinator stores it. A null `source` means an auto-commit. */
   commit(
     time: number,
     host: string,
@@ -147,7 +156,7 @@ export class ServiceTrace {
     const offsets = [{ topic: 'orders', partition: 0, offset }]
     const groupId = 'billing'
     this.observe(time, host, { kind: 'service-commits', groupId, offsets, transactionalId, source })
-    // A consumer of Java begins its member id with its client id.
+    // The Java consumer begins its member id with its client id.
     const memberId = `${host}-J2cgvHAWSnqJb2oFEYhmLw`
     return this.observe(time + 1_000, 'broker-1', {
       kind: 'offset-committed',

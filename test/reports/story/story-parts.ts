@@ -1,4 +1,4 @@
-/** A finding to build stories for, and their text. */
+/** Provides a sample finding and a helper for the tests of stories. */
 import type { Finding } from '../../../checkers/contract.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
 import { SMALL } from '../../plan/fixture.ts'

@@ -1,4 +1,4 @@
-/** Tests that the decisive step in the story of a workload has the user's line. */
+/** Tests that the decisive step in the story of a workload points to the faulty line of the user's code. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
@@ -11,9 +11,13 @@ const lines = readFileSync(new URL('line-workloads.ts', import.meta.url), 'utf8'
 
 const WORKLOADS = [staleRead, earlyCommit, generated('no-call'), generated('last-call')]
 
-it.for(WORKLOADS)('marks the line of $name', LONG, async workload => {
-  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, families: [] }
-  const { story } = await tracedRun(generatePlan('a', options, workload), workload)
-  const line = lines.findIndex(text => text.endsWith(`// ${workload.name}`)) + 1
-  expect(story.filter(({ isDecisive }) => isDecisive)).toMatchObject([{ source: `line-workloads.ts:${line}` }])
-})
+it.for(WORKLOADS)(
+  'the decisive step of the workload $name has the line that its comment marks',
+  LONG,
+  async workload => {
+    const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, families: [] }
+    const { story } = await tracedRun(generatePlan('a', options, workload), workload)
+    const line = lines.findIndex(text => text.endsWith(`// ${workload.name}`)) + 1
+    expect(story.filter(({ isDecisive }) => isDecisive)).toMatchObject([{ source: `line-workloads.ts:${line}` }])
+  },
+)

@@ -1,4 +1,4 @@
-/** Tests from which events `trial why` explains a lost update: what both clients read and wrote. */
+/** Tests that `trial why` traces a lost update back from what both clients read and wrote. */
 import { expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
@@ -8,7 +8,7 @@ import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../../plan/fixture.ts'
 
-it('explains a lost update by the reads and the writes of both clients', () => {
+it('whatBroke returns the reads and the writes of both clients for a lost update', () => {
   const finding: Finding = {
     anomaly: 'lost-update',
     checker: SMALL.workload,

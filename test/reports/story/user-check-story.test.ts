@@ -1,4 +1,4 @@
-/** Tests that the story of a finding of a user's own check names what the clients did with the record or row. */
+/** Tests that the story for a user's own check shows what the clients did with the record or the row. */
 import { expect, describe, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
@@ -9,14 +9,17 @@ import { SMALL } from '../../plan/fixture.ts'
 import { FINDING, textOf } from './story-parts.ts'
 
 describe('the story of a user’s own check', () => {
-  function told(events: readonly (readonly [time: number, host: string, Observation])[], given: Partial<Finding> = {}) {
+  function storyOf(
+    events: readonly (readonly [time: number, host: string, Observation])[],
+    overrides: Partial<Finding> = {},
+  ) {
     const trace = new ColumnarTrace()
     for (const [time, host, event] of events) trace.observation(time, host, 0, event)
     const faults = events.flatMap(([, host, event]) =>
       event.kind === 'fault' ? [{ id: event.id, hosts: [host] }] : [],
     )
     const timeline = buildTimeline(trace, { servers: [], faults })
-    return buildStory({ plan: SMALL, finding: { ...FINDING, ...given }, timeline, trace, history: [] })
+    return buildStory({ plan: SMALL, finding: { ...FINDING, ...overrides }, timeline, trace, history: [] })
   }
 
   const polled = (offset: number): Observation => ({
@@ -30,8 +33,8 @@ describe('the story of a user’s own check', () => {
     source: 'billing.ts:12',
   })
 
-  it('tells who wrote the row that the title names, from which line, and how late', () => {
-    const story = told([
+  it('shows who wrote the row that the title names, from which line, and how long after the poll', () => {
+    const story = storyOf([
       [1_000_000, 'client-1', polled(4)],
       [4_100_000, 'client-1', wrote('handled/17', null, '1')],
       [4_200_000, 'client-1', wrote('handled/18', null, '1')],
@@ -50,15 +53,15 @@ describe('the story of a user’s own check', () => {
     statements: [],
     source: 'billing.ts:11',
   })
-  const ran = (sql: string, result: string | null = null): Observation => ({
+  const executed = (sql: string, result: string | null = null): Observation => ({
     kind: 'database-read',
     rows: [],
     statements: [{ sql, result, source: 'billing.ts:11' }],
     source: 'billing.ts:11',
   })
 
-  it('tells what clients had read before one overwrote what the other wrote', () => {
-    const story = told(
+  it('shows what both clients had read before a lost update', () => {
+    const story = storyOf(
       [
         [900_000, 'client-1', read('total', null)],
         [910_000, 'client-1', wrote('total', null, '1')],
@@ -80,8 +83,8 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('tells it of one client that handles two records at a time', () => {
-    const story = told(
+  it('shows a lost update within one client that handles two records at a time', () => {
+    const story = storyOf(
       [
         [1_000_000, 'client-1', read('total', null)],
         [1_010_000, 'client-1', read('total', null)],
@@ -93,9 +96,9 @@ describe('the story of a user’s own check', () => {
     expect(story.map(({ text }) => text.split(' ')[1])).toEqual(['reads', 'reads', 'writes', 'writes'])
   })
 
-  it('leaves out reads that explain nothing', () => {
+  it('omits the reads of a row if there is no lost update', () => {
     const stopped: Observation = { kind: 'process-stopped', how: 'crash', reason: 'killed' }
-    const story = told(
+    const story = storyOf(
       [
         [1_000_000, 'client-1', read('total', null)],
         [1_100_000, 'client-1', wrote('total', null, '1')],
@@ -110,15 +113,15 @@ describe('the story of a user’s own check', () => {
     expect(textOf(story)).not.toContain('reads')
   })
 
-  it('tells of SQL that found no row before another client inserted it, and of SQL that changed none', () => {
+  it('shows the SELECTs that missed a row before it was inserted, and the UPDATE that changed no row', () => {
     const query = "SELECT 1 FROM bills WHERE id = 'order-7'"
     const update = "UPDATE bills SET paid = 1 WHERE id = 'order-7'"
-    const story = told(
+    const story = storyOf(
       [
-        [1_000_000, 'client-1', ran(query)],
-        [1_010_000, 'client-2', ran(query)],
-        [1_020_000, 'client-3', ran(update)],
-        [1_030_000, 'client-3', ran(update.replace('7', '8'))],
+        [1_000_000, 'client-1', executed(query)],
+        [1_010_000, 'client-2', executed(query)],
+        [1_020_000, 'client-3', executed(update)],
+        [1_030_000, 'client-3', executed(update.replace('7', '8'))],
         [1_100_000, 'client-1', wrote('bills/order-7', null, '1')],
         [1_200_000, 'client-2', wrote('bills/order-7', '1', '1')],
       ],
@@ -133,9 +136,9 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('tells that a client found what it had written for the record before it died', () => {
+  it('shows that a restarted client read the row that it had written before it died', () => {
     const stopped: Observation = { kind: 'process-stopped', how: 'crash', reason: 'killed' }
-    const story = told(
+    const story = storyOf(
       [
         [1_000_000, 'client-1', polled(4)],
         [1_010_000, 'client-1', read('seen/17', null)],
@@ -155,11 +158,11 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('tells that the update for a record changed no row, where there is none', () => {
-    const story = told(
+  it('shows that the UPDATE for a record changed no row when the row does not exist', () => {
+    const story = storyOf(
       [
         [1_000_000, 'client-1', polled(4)],
-        [1_020_000, 'client-1', ran('UPDATE bills SET paid = 1 WHERE id = 17')],
+        [1_020_000, 'client-1', executed('UPDATE bills SET paid = 1 WHERE id = 17')],
       ],
       { title: 'Order 17 was never paid.', key: 'orders-0', offset: 4 },
     )
@@ -169,8 +172,8 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('takes neither a count nor a part of a longer name for the row', () => {
-    const story = told(
+  it('does not mistake a count in the title, or a part of a longer name, for the row', () => {
+    const story = storyOf(
       [
         [1_000_000, 'client-1', wrote('times/0/2', null, '1')],
         [2_000_000, 'client-1', wrote('times/0/12', null, '1')],
@@ -184,7 +187,7 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('tells who got a record that was never handled, and which commit went past it', () => {
+  it('shows who received a record that was never handled, and the commit that skipped it', () => {
     const committed: Observation = {
       kind: 'offset-committed',
       groupId: 'billing',
@@ -192,7 +195,7 @@ describe('the story of a user’s own check', () => {
       producerId: -1,
       offsets: [{ topic: 'orders', partition: 0, offset: 5 }],
     }
-    const story = told(
+    const story = storyOf(
       [
         [1_000_000, 'client-1', polled(4)],
         [1_200_000, 'broker-1', committed],
@@ -205,9 +208,9 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('has each fault of a small plan', () => {
+  it('shows every fault of a small plan', () => {
     const fault: Observation = { kind: 'fault', phase: 'start', id: 0, fault: 'crash', text: 'client-1 crashes' }
-    const story = told([
+    const story = storyOf([
       [1_000_000, 'client-1', polled(4)],
       [1_100_000, 'client-1', fault],
       [5_001_000, 'client-2', wrote('handled/17', null, '1')],
@@ -215,7 +218,7 @@ describe('the story of a user’s own check', () => {
     expect(story.map(({ text }) => text)).toContain('Fault: client-1 crashes.')
   })
 
-  it('tells of each crash once, also of one before the record was there', () => {
+  it('shows each crash once, even one that came before the first poll', () => {
     const crash = (id: number): Observation => ({
       kind: 'fault',
       phase: 'start',
@@ -224,7 +227,7 @@ describe('the story of a user’s own check', () => {
       text: `crash ${id}`,
     })
     const stopped: Observation = { kind: 'process-stopped', how: 'crash', reason: 'killed' }
-    const story = told(
+    const story = storyOf(
       [
         [900_000, 'client-1', crash(0)],
         [1_000_000, 'client-1', polled(4)],
@@ -240,8 +243,8 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('counts a send as a write of a client that dies', () => {
-    const story = told(
+  it('counts a send() as a write when it says what a crashed client had done', () => {
+    const story = storyOf(
       [
         [1_000_000, 'client-1', polled(4)],
         [1_010_000, 'client-1', { kind: 'call-begun', id: 1, call: 'send', given: 'payouts', source: 'billing.ts:11' }],
@@ -252,10 +255,10 @@ describe('the story of a user’s own check', () => {
     expect(story.find(({ code }) => code === 'process-ended')?.text).toMatch(/after .* 1 send/)
   })
 
-  it('has the call that failed much later, and no line of code at a fault', () => {
+  it('shows the start and the failure of a slow call, and gives a fault no source line', () => {
     const call = { id: 1, call: 'send', source: 'billing.ts:11' }
     const fault: Observation = { kind: 'fault', phase: 'start', id: 0, fault: 'partition', text: 'network partition' }
-    const story = told(
+    const story = storyOf(
       [
         [1_000_000, 'client-1', polled(4)],
         [1_000_000, 'client-1', { kind: 'call-begun', ...call, given: 'mails' }],
@@ -272,7 +275,7 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('says that a client which never had the partition set its offset back', () => {
+  it('shows the commit with which another client rewound the group', () => {
     const commits = (host: string, offset: number): Observation => ({
       kind: 'offset-committed',
       groupId: 'billing',
@@ -280,7 +283,7 @@ describe('the story of a user’s own check', () => {
       producerId: -1,
       offsets: [{ topic: 'orders', partition: 0, offset }],
     })
-    const story = told(
+    const story = storyOf(
       [
         [1_000_000, 'client-1', polled(4)],
         [1_010_000, 'client-1', wrote('handled/0/4', null, '1')],
@@ -296,13 +299,17 @@ describe('the story of a user’s own check', () => {
     )
   })
 
-  it('tells why a group has no committed offset any more', () => {
+  it('shows that the offsets expired when a group has no committed offset', () => {
     const text =
       'client-1 (job) began orders-0 at offset 0 (auto.offset.reset), since its group has no committed offset there.'
-    const place = { topic: 'orders', topicId: 'x', partition: 0 }
-    const story = told(
+    const partition = { topic: 'orders', topicId: 'x', partition: 0 }
+    const story = storyOf(
       [
-        [1_000_000, 'broker-2', { kind: 'offsets-removed', groupId: 'job', reason: 'expired', partitions: [place] }],
+        [
+          1_000_000,
+          'broker-2',
+          { kind: 'offsets-removed', groupId: 'job', reason: 'expired', partitions: [partition] },
+        ],
         [
           2_000_000,
           'client-1',
@@ -327,7 +334,7 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('tells of the rebalance that refused a commit, and takes a count for no record', () => {
+  it('shows the rebalance behind a rejected commit, and does not mistake a count for a record id', () => {
     const member: Observation = {
       kind: 'member-assigned',
       groupId: 'billing',
@@ -343,7 +350,7 @@ describe('the story of a user’s own check', () => {
     const error = 'REBALANCE_IN_PROGRESS'
     const call = { id: 0, call: 'commit', source: null, definite: true, error, result: '' }
     const failed: Observation = { kind: 'call-ended', ...call }
-    const story = told(
+    const story = storyOf(
       [
         [1_000_000, 'broker-1', begins(0, 1)],
         [1_100_000, 'client-1', member],
@@ -369,7 +376,7 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
-  it('says when no client ever got the record', () => {
+  it('says that no client received the record when the consumer started after it', () => {
     const reset: Observation = {
       kind: 'client-position-reset',
       topic: 'orders',
@@ -378,7 +385,7 @@ describe('the story of a user’s own check', () => {
       to: 5,
       reason: 'initial',
     }
-    const story = told([[1_000_000, 'client-1', reset]], { title: '17 is missing.', key: 'orders-0', offset: 4 })
+    const story = storyOf([[1_000_000, 'client-1', reset]], { title: '17 is missing.', key: 'orders-0', offset: 4 })
     expect(story.map(({ text }) => text)).toEqual([
       'client-1 begins to read orders-0 at offset 5, after record 17.',
       'No client of the workload ever gets record 17 from poll().',

@@ -1,4 +1,7 @@
-/** Tests the last stage of stories with runs whose draft lacks a fault, a cause's steps or the reads of a relay. */
+/**
+ * Tests that a finished story has the faults, the steps of its cause, its inputs and the relevant reads. A relay is a
+ * program that polls an outbox table and forwards its rows.
+ */
 import { expect, it } from 'vitest'
 import { causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../../checkers/contract.ts'
@@ -11,7 +14,7 @@ import { MAX_STORY_STEPS } from '../../../reports/story/complete-story.ts'
 import { stepAt, type StoryStep } from '../../../reports/story/story.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../../plan/fixture.ts'
-import { breachesOf, buildStory } from './checked-story.ts'
+import { brokenRules, buildStory } from './checked-story.ts'
 import { ServiceTrace } from './service-trace.ts'
 import { FINDING } from './story-parts.ts'
 
@@ -41,46 +44,54 @@ function afterPauses(count: number) {
 it.each([
   [1, false],
   [5, true],
-])('tells all of %i faults from before the record (shrunk: %s)', (count, isMinimal) => {
+])('a story shows all %i faults that came before the record (shrunk: %s)', (count, isMinimal) => {
   const input = { ...afterPauses(count), isMinimal }
   const story = buildStory(input)
   const others = story.filter(({ event }) => input.timeline.events[event ?? -1]?.kind !== 'fault')
   expect(story.length - others.length).toBe(count)
-  expect(breachesOf(others, input)).toHaveLength(count)
+  expect(brokenRules(others, input)).toHaveLength(count)
 })
 
 it.each([
   [SERVICE, 20_000, ['stopped']],
   [SERVICE, 30_000, ['stopped', 'fault']],
   [RELAY, 20_000, ['stopped', 'fault']],
-])('tells a crash of %s at %i µs unless it is the end that the cause tells', (host, time, kinds) => {
-  const run = new ServiceTrace()
-    .observe(20_000, SERVICE, { kind: 'process-stopped', how: 'crash', reason: 'killed' })
-    .observe(time, host, { kind: 'fault', phase: 'start', id: 0, fault: 'crash', text: 'a crash' })
-  const input = inputOf(run, 1, host)
-  const { events } = input.timeline
-  const end = events.findIndex(({ kind }) => kind === 'stopped')
-  const story = buildStory({ ...input, causeSteps: [stepAt({ code: 'process-ended' }, 'It ends.', end, events[end]!)] })
-  expect(story.flatMap(({ event }) => events[event ?? -1]?.kind ?? [])).toEqual(kinds)
-})
+])(
+  'a story shows a crash of %s at %i µs unless the cause already shows that process ending then',
+  (host, time, kinds) => {
+    const run = new ServiceTrace()
+      .observe(20_000, SERVICE, { kind: 'process-stopped', how: 'crash', reason: 'killed' })
+      .observe(time, host, { kind: 'fault', phase: 'start', id: 0, fault: 'crash', text: 'a crash' })
+    const input = inputOf(run, 1, host)
+    const { events } = input.timeline
+    const end = events.findIndex(({ kind }) => kind === 'stopped')
+    const story = buildStory({
+      ...input,
+      causeSteps: [stepAt({ code: 'process-ended' }, 'It ends.', end, events[end]!)],
+    })
+    expect(story.flatMap(({ event }) => events[event ?? -1]?.kind ?? [])).toEqual(kinds)
+  },
+)
 
-it('keeps all steps of a cause, and is decided by the first that is marked', () => {
+it('a story keeps all steps of a cause, and only the first that is marked stays decisive', () => {
   const run = new ServiceTrace().write(0, 'client-1', 'orders', 0, `{"id":${ID}}`).read(5_000, SERVICE, 0)
   for (let nth = 0; nth <= MAX_STORY_STEPS; nth++) run.query(10_000 * (nth + 1), SERVICE, `SELECT ${nth}`, 'SELECT 1')
   const input = inputOf(run)
   const causeSteps = input.timeline.events
-    .flatMap((event, at) => (event.code === 'service-queried' ? stepAt({ code: 'cause' }, event.text, at, event) : []))
+    .flatMap((event, index) =>
+      event.code === 'service-queried' ? stepAt({ code: 'cause' }, event.text, index, event) : [],
+    )
     .map((step, nth): StoryStep => (nth % 5 === 2 ? { ...step, isDecisive: true } : step))
   const story = buildStory({ ...input, causeSteps })
   expect(story.filter(({ code }) => code === 'cause')).toHaveLength(MAX_STORY_STEPS + 1)
   expect(story.filter(({ isDecisive }) => isDecisive)).toEqual([causeSteps[2]])
   expect(
-    breachesOf(story.toSpliced(story.indexOf(story.find(one => one.isDecisive)!), 1), { ...input, causeSteps }),
+    brokenRules(story.toSpliced(story.indexOf(story.find(step => step.isDecisive)!), 1), { ...input, causeSteps }),
   ).toHaveLength(3)
-  expect(breachesOf([...story, causeSteps[0]!], { ...input, causeSteps })).toHaveLength(1)
+  expect(brokenRules([...story, causeSteps[0]!], { ...input, causeSteps })).toHaveLength(1)
 })
 
-it('shows the reads with which a relay has passed an uncommitted row', () => {
+it('a story shows the reads with which a relay skipped an uncommitted row', () => {
   const poll = (after: number): string => `SELECT * FROM events WHERE id > ${after}`
   const run = new ServiceTrace()
     .query(5_000, RELAY, poll(0), 'SELECT 0')
@@ -102,7 +113,7 @@ it('shows the reads with which a relay has passed an uncommitted row', () => {
   ])
 })
 
-it('shows the reads with which a relay has taken two rows in the wrong order', () => {
+it('a story shows the reads with which a relay took two rows in the wrong order', () => {
   const run = new ServiceTrace()
     .query(10_000, SERVICE, `INSERT INTO events (order_id) VALUES (${ID})`, 'INSERT 0 1')
     .query(20_000, SERVICE, `INSERT INTO events (order_id) VALUES (${OTHER})`, 'INSERT 0 1')
@@ -113,7 +124,10 @@ it('shows the reads with which a relay has taken two rows in the wrong order', (
   expect(story.filter(({ code }) => code === 'row-read').map(({ time }) => time)).toEqual([30_000, 40_000])
 })
 
-/** A database has four faults, one after another. The second refuses a connection while the service has the record. */
+/**
+ * Builds a run with four successive database faults. The second refuses a connection of `client` while the service
+ * handles the record.
+ */
 function withRefusalOf(client: string) {
   const run = new ServiceTrace().write(0, 'client-1', 'orders', 0, `{"id":${ID}}`)
   const refusal = {
@@ -140,15 +154,18 @@ function withRefusalOf(client: string) {
 it.each([
   [SERVICE, [2e6], [null, 'billing.js:20']],
   [RELAY, [], []],
-])('tells a refused connection of %s and its fault only if that process has the record', (client, times, sources) => {
-  const input = withRefusalOf(client)
-  const delivery = deliveriesIn(input)[0]!
-  const faults = faultSteps(MISSING, { ...input, story: deliverySteps(delivery, input) })
-  expect(faults.map(({ time }) => time)).toEqual(times)
-  expect(injectedErrorSteps(delivery, input).map(({ source }) => source)).toEqual(sources)
-})
+])(
+  'a story shows a refused connection of %s and its fault only if that process handles the record',
+  (client, times, sources) => {
+    const input = withRefusalOf(client)
+    const delivery = deliveriesIn(input)[0]!
+    const faults = faultSteps(MISSING, { ...input, story: deliverySteps(delivery, input) })
+    expect(faults.map(({ time }) => time)).toEqual(times)
+    expect(injectedErrorSteps(delivery, input).map(({ source }) => source)).toEqual(sources)
+  },
+)
 
-it('follows the writers of a row that the cause names, and otherwise the first', () => {
+it('a story follows those writers of a row that the cause names, or else the first one', () => {
   const sent = { isRequest: false, text: 'orders', host: 'client-1', record: null }
   const inputs = [0, 1, 2, 3].map(nth => ({ ...sent, id: ID + nth, time: nth, operation: nth }))
   const writers = inputs.map(({ id }) => ({ id, deliveries: 1 }))
@@ -159,7 +176,7 @@ it('follows the writers of a row that the cause names, and otherwise the first',
   expect(buildStory(input).map(({ operation }) => operation)).toEqual([0])
 })
 
-it('does not tell the request of an API call, which has a step of its own', () => {
+it('namedInputSteps omits the request of an API call, which has a step of its own', () => {
   const request = { kind: 'service-requested', id: ID, method: 'GET', path: '/a', body: '' } as const
   const run = { ...inputOf(new ServiceTrace().observe(10_000, SERVICE, request)), nameOf: String }
   const finding = { ...MISSING, anomaly: 'nonlinearizable', evidence: { id: ID, impossible: { id: ID } } }
@@ -167,7 +184,7 @@ it('does not tell the request of an API call, which has a step of its own', () =
   expect(namedInputSteps({ ...run, finding }, undefined)).toEqual([])
 })
 
-it('shows what the last writer of a row had read of it', () => {
+it('a story shows what the last writer of a wrong row had read of it', () => {
   const run = new ServiceTrace()
     .query(10_000, SERVICE, "SELECT sum FROM totals WHERE name = 'ab'", 'SELECT 1 {"sum":1}')
     .query(20_000, RELAY, "SELECT sum FROM totals WHERE name = 'ab'", 'SELECT 1 {"sum":1}')

@@ -1,4 +1,7 @@
-/** Tests that stories tell causes before their effects, for plans whose pages had misled readers. */
+/**
+ * Tests that a story shows causes before their effects. It also tests the steps that explain lost partitions and a
+ * send() with an unknown outcome.
+ */
 import { describe, expect, it } from 'vitest'
 import { withSendOutcomes } from '../../../reports/story/send-outcomes.ts'
 import { lostMembershipSteps } from '../../../reports/story/lost-membership.ts'
@@ -10,7 +13,7 @@ import type { BatchCell, Timeline } from '../../../reports/trace/timeline/timeli
 import { tracedPlan } from '../trace/traced-plan.ts'
 import { variants } from '../../long.ts'
 
-describe('the story of a plan', () => {
+describe('the story of a stored plan', () => {
   variants.each([
     [
       'a metadata quorum that loses an ISR change',
@@ -40,11 +43,11 @@ describe('the story of a plan', () => {
       'known-given-up-yet-accepted',
       ['broker-3 gives up offset 0', 'The broker confirms this.', 'broker-1 becomes the leader', 'It gets offset 0'],
     ],
-  ])('%s', async (_, plan, parts) => {
+  ])('shows the cause before its effect for %s', async (_, plan, parts) => {
     const texts = (await tracedPlan(plan)).story.map(({ text }) => text)
-    const places = parts.map(part => texts.findIndex(text => text.includes(part)))
-    expect(places).not.toContain(-1)
-    expect(places).toEqual([...places].sort((a, b) => a - b))
+    const positions = parts.map(part => texts.findIndex(text => text.includes(part)))
+    expect(positions).not.toContain(-1)
+    expect(positions).toEqual([...positions].sort((a, b) => a - b))
     // The last step is the failure itself.
     expect(texts.at(-1)).toMatch(/^The final read|^Process|^It gets/)
   })
@@ -52,7 +55,7 @@ describe('the story of a plan', () => {
 
 const STEP = { code: 'event', text: '', time: 0, event: null, operation: null, source: null, isAdded: true } as const
 
-it('tells that the coordinator removed a client, unless that had left by itself', () => {
+it('a story shows the coordinator removing a client that lost its partitions, unless the client left by itself', () => {
   const trace = new ColumnarTrace()
   const left = {
     kind: 'member-left',
@@ -66,21 +69,24 @@ it('tells that the coordinator removed a client, unless that had left by itself'
   trace.observation(9, 'client-1', 0, lost as Observation)
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const loss = { ...STEP, time: 9, event: timeline.events.findIndex(({ host }) => host === 'client-1') }
-  const given: StoryStep[] = [{ ...loss, code: 'partitions-lost', client: 'client-1', group: 'billing' }]
-  const told = (end: number) => [{ step: { ...STEP, time: end }, priority: 1 }]
-  expect(lostMembershipSteps(given, told(9), timeline).map(({ step }) => step.text)).toEqual([
+  const clientSteps: StoryStep[] = [{ ...loss, code: 'partitions-lost', client: 'client-1', group: 'billing' }]
+  const recordStepsUntil = (end: number) => [{ step: { ...STEP, time: end }, priority: 1 }]
+  expect(lostMembershipSteps(clientSteps, recordStepsUntil(9), timeline).map(({ step }) => step.text)).toEqual([
     'broker-1 removes client-1 from group billing, because it has not heard from client-1 in time.',
   ])
-  expect(lostMembershipSteps(given, told(8), timeline)).toEqual([])
+  expect(lostMembershipSteps(clientSteps, recordStepsUntil(8), timeline)).toEqual([])
   const leaves: StoryStep = { ...STEP, code: 'left-group', client: 'client-1' }
-  expect(lostMembershipSteps([leaves, ...given], told(9), timeline)).toEqual([])
+  expect(lostMembershipSteps([leaves, ...clientSteps], recordStepsUntil(9), timeline)).toEqual([])
 })
 
-/** The story of a send() that failed with a timeout, while a log got a record. `gone`: what became of that record. */
-function fateOf(given: string, record: string, gone: BatchCell['gone'] = null): string[] {
+/**
+ * Returns the steps for a send() that timed out while a broker appended `record`. `gone` says when and how the record
+ * left the log.
+ */
+function sendOutcome(sendArguments: string, record: string, gone: BatchCell['gone'] = null): string[] {
   const trace = new ColumnarTrace()
   const call = { id: 1, call: 'send', source: null }
-  trace.observation(10, 'client-1', 0, { kind: 'call-begun', ...call, given } as Observation)
+  trace.observation(10, 'client-1', 0, { kind: 'call-begun', ...call, given: sendArguments } as Observation)
   const ended = { kind: 'call-ended', ...call, error: 'TIMEOUT', definite: false, result: '' }
   trace.observation(90, 'client-1', 0, ended as Observation)
   const built = buildTimeline(trace, { servers: [], faults: [] })
@@ -95,9 +101,9 @@ function fateOf(given: string, record: string, gone: BatchCell['gone'] = null): 
 
 const STORED = ['client-1 send() fails with TIMEOUT, although its record is stored at offset 4 of mails-0.']
 
-it('tells what became of a record whose send() failed without a response', () => {
-  expect(fateOf("mails, '3'", '3')).toEqual(STORED)
-  expect(fateOf("mails, '3'", '3', { time: 95, how: 'truncated' })).toEqual([
+it('a story says whether the record of a send() that timed out was kept or lost', () => {
+  expect(sendOutcome("mails, '3'", '3')).toEqual(STORED)
+  expect(sendOutcome("mails, '3'", '3', { time: 95, how: 'truncated' })).toEqual([
     'client-1 send() fails with TIMEOUT.',
     'broker-2 loses offset 4 of mails-0: the record of this send() was at offset 4, and is lost.',
   ])
@@ -107,8 +113,8 @@ it.each([
   ["mails-0, 'k1': 'v7'", 'k1: v7'],
   [`mails, '{"amount": 5}'`, '{"amount": 5}'],
   ["mails, 'k1': null", 'k1: null'],
-])('finds the record of send(%s)', (given, record) => {
-  expect(fateOf(given, record)).toEqual(STORED)
+])('a story finds the stored record of send(%s)', (sendArguments, record) => {
+  expect(sendOutcome(sendArguments, record)).toEqual(STORED)
 })
 
 it.each([
@@ -117,6 +123,8 @@ it.each([
   ["mails, 'k2': 'v7'", 'k1: v7'],
   ["mails-old, '3'", '3'],
   ["mails-1, '3'", '3'],
-])('does not take the record of another send() for that of send(%s)', (given, record) => {
-  expect(fateOf(given, record)).toEqual(['client-1 send() fails with TIMEOUT, and may still have taken effect.'])
+])('a story does not attribute another stored record to send(%s)', (sendArguments, record) => {
+  expect(sendOutcome(sendArguments, record)).toEqual([
+    'client-1 send() fails with TIMEOUT, and may still have taken effect.',
+  ])
 })

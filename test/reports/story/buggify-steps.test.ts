@@ -1,4 +1,4 @@
-/** Tests which actions of buggify sites a story shows. */
+/** Tests which buggify actions (forced rare behaviours, such as an early segment roll) a story shows. */
 import { expect, it } from 'vitest'
 import { buildStory } from '../../../reports/story/build-story.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
@@ -6,7 +6,7 @@ import { traceRun } from '../../../src/replay/failure-report.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 
-it('shows all actions of a shrunk plan, and otherwise leaves out many actions on other hosts', async () => {
+it('a story shows all buggify actions of a shrunk plan, and otherwise only those on its own hosts', async () => {
   const { plan: shrunk } = readPlanFile('test/corpus/kafka-9279-commit-without-refused-record.trial.json')
   const needed = 'force:client-3:full-buffer:orders:1'
   const others = [2, 3, 4, 5].map(nth => `force:broker-5:early-roll:__cluster_metadata:${nth}`)
