@@ -1,4 +1,4 @@
-/** Which runs of a sweep may change the user's command for a faster start. No process is started. */
+/** Tests which runs of a sweep may change the user's command for a faster start. No process is started. */
 import { expect, it, vi } from 'vitest'
 import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects.ts'
 import { ProcessSubject } from '../../../../src/campaign/subjects/process/process-subject.ts'
@@ -41,7 +41,7 @@ it.each<[string, string, object]>([
   ['invalid valid', 'unchanged unchanged unchanged', {}],
   ['valid invalid', 'unchanged faster unchanged', {}],
   ['valid valid', 'unchanged unchanged unchanged', TOKEN],
-])('gives the runs %s and the next one the commands: %s (%#)', async (verdicts, expected, options) => {
+])('a sweep whose runs are %s uses these commands: %s (%#)', async (verdicts, expected, options) => {
   const subject = new ProcessSubject(workload, { seed: 'a', faults: ['kill'], jobs: 1, switches: {}, ...options })
   const { runner } = subject
   const [waiting, commands] = [verdicts.split(' '), [] as string[]]
