@@ -10,9 +10,9 @@ const LOSS = { anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['to
 const BASELINE = {
   points: [{ name: KILL[0].point, protocol: 'kafka', kind: 'write' }],
   startMs: 1,
-  lateMs: 0,
+  writeDelayMs: 0,
   commitMs: 0,
-  usualWrites: new Map(),
+  baselineWrites: new Map(),
   groupTimeoutsMs: [],
 }
 const TOKEN = { only: { instances: 2, experiments: [KILL, KILL, KILL] } }
