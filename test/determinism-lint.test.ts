@@ -1,4 +1,5 @@
 /** The lint must reject the real clock in every folder of simulated code, also in one that is added later. */
+// @module-tag long
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,5 @@
 /** The stray client of the fault `bad-requests`, and the monitor that checks what it is told. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { copied, hasError, made, withFlaw } from '../../src/backend/simulated/stray/bad-request.ts'
 import { BAD_REQUESTS, badRequest } from '../../src/backend/simulated/stray/stray-client.ts'

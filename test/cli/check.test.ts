@@ -2,6 +2,7 @@
  * Tests `trial check` from the command line: exit codes, models and checkers by name, Jepsen's histories, and hostile
  * input. Hostile input must give an error or a verdict, never a crash or a wrong verdict.
  */
+// @module-tag long
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

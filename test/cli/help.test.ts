@@ -1,4 +1,5 @@
 /** Tests what the help lists, in which order, and that it fits a screen. In a pipe it is wrapped at 80 columns. */
+// @module-tag long
 import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

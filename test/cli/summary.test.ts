@@ -1,4 +1,5 @@
 /** Tests that the summary of a campaign is short, and still has everything that limits its verdict. */
+// @module-tag long
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'

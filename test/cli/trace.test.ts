@@ -1,4 +1,5 @@
 /** Tests `trial trace`: what it prints with each filter, as JSON, and into a pipe that its reader closes early. */
+// @module-tag long
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import { LONG } from '../long.ts'

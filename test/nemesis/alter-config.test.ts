@@ -1,4 +1,5 @@
 /** Configurations that the nemesis changes and restores, and the guarantees that hold in such a plan. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'

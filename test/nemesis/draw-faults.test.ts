@@ -1,4 +1,5 @@
 /** Drawn schedules: within their bounds, of every kind, by time and by event, and with runs around one partition. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { NO_COORDINATORS } from '../../src/nemesis/draw-action.ts'
 import { type FaultBounds, faultSchedule } from '../../src/nemesis/draw-faults.ts'

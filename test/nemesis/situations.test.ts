@@ -2,6 +2,7 @@
  * Situations and moments: all of them can be drawn, each with what it needs, and quorums are divided only where there
  * is one.
  */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { type Coordinators, type FaultBounds, NO_COORDINATORS } from '../../src/nemesis/draw-action.ts'
 import { COORDINATOR_SITUATIONS } from '../../src/nemesis/coordinator-situations.ts'

@@ -1,4 +1,5 @@
 /** The plan for each condition, each way to state it, and each runtime. No service runs here. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import type { ConditionName } from '../../src/config/conditions.ts'
 import { CATALOGUE, conditionNamed } from '../../src/plan/conditions/catalogue.ts'

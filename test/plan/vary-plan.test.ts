@@ -1,4 +1,5 @@
 /** Tests that a varied plan keeps to the options of its campaign, and that a branch keeps the run until its moment. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import type { Observation } from '../../src/simulator/api/observation.ts'
 import { FAULT_FAMILIES, isFault } from '../../src/nemesis/fault.ts'

@@ -2,6 +2,7 @@
  * Tests that tokens of the released commit 8fd9719 still show their anomalies. `scripts/released-tokens.mjs` has let
  * that build find them, over all workloads, profiles and families of faults.
  */
+// @module-tag long
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'

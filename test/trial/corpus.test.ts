@@ -1,4 +1,5 @@
 /** Runs the regression plans in `test/corpus`. Each must give its recorded verdict, and the same digests elsewhere. */
+// @module-tag long
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { corpusFiles, expectationOf } from '../../src/cli/commands/corpus.ts'

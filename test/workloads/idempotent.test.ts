@@ -1,4 +1,5 @@
 /** Tests the idempotent workload: its plans, that brokers forget producers in it, and that it is still valid. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'

@@ -1,4 +1,5 @@
 /** What `trial init` makes of the files of a system, without a try. */
+// @module-tag long
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { configText } from '../../../src/cli/init/config-text.ts'

@@ -2,6 +2,7 @@
  * Tests groups in a whole cluster with raw requests: members join and crash, coordinators crash, and outdated members
  * are fenced.
  */
+// @module-tag long
 import { describe, expect, test } from 'vitest'
 import { partitionForId } from '../../../src/base/java-hash.ts'
 import type { Task } from '../../../src/base/task.ts'

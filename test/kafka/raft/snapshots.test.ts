@@ -3,6 +3,7 @@
  * their start, and a follower behind the log start fetches it in pieces. The fetch starts again after a crash, or when
  * the leader has deleted the snapshot. The log only loses records that a snapshot covers.
  */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'

@@ -1,4 +1,5 @@
 /** Tests the APIs that describe a cluster and its topics, and configuration changes while the cluster runs. */
+// @module-tag long
 import { describe, expect, test } from 'vitest'
 import { BROKER_PORT } from '../../../src/config/cluster.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'

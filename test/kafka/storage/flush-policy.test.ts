@@ -1,4 +1,5 @@
 /** Tests `flush.messages` and `flush.ms` by what a power failure leaves of a topic on one broker. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import { answersOf } from '../../../src/campaign/subjects/cluster-config/topic-answers.ts'
 import type { Plan } from '../../../src/plan/plan.ts'

@@ -1,4 +1,5 @@
 /** What the history says about clients that use nothing but Kafka's protocol. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import { groupsChecker } from '../../../checkers/groups/groups-checker.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'

@@ -1,4 +1,5 @@
 /** Tests the causes that property suites get for races, caches, job queues and a user's own check. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { SuiteTrace } from './suite-trace.ts'
 

@@ -1,4 +1,5 @@
 /** Labels of the diagram cover no other label, no mark and not the frame, and avoid lines where they can. */
+// @module-tag long
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {

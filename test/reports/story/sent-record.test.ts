@@ -2,6 +2,7 @@
  * Tests that a story follows a record until its loss or duplication is final, and that the HTML report has the messages
  * to draw each step.
  */
+// @module-tag long
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import type { PageContents } from '../../../reports/page/page-data.ts'

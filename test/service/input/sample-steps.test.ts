@@ -1,4 +1,5 @@
 /** Samples as the steps of entities. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import type { Conditions } from '../../../src/config/conditions.ts'
 import { inputGroups, isEntityStep, isSingleSend } from '../../../src/config/input.ts'

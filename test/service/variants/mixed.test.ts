@@ -1,4 +1,5 @@
 /** The mixed input has entities beside single records, and shows the mistakes that need one or the other. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { groupBy } from '../../../src/base/group-by.ts'
 import { variantOffLine } from '../../../src/config/variants.ts'

@@ -1,4 +1,5 @@
 /** Real processes under input variants: their batches, their place in a sweep, and a mistake that needs one. */
+// @module-tag long
 import { describe, expect, it, vi } from 'vitest'
 import { groupBy } from '../../../src/base/group-by.ts'
 import { isExperimentToken } from '../../../src/base/token-form.ts'

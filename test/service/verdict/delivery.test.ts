@@ -1,4 +1,5 @@
 /** Tests what `delivery: 'at-least-once'` accepts, what it still reports, and when a finding suggests it. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import type { SinkDefinition } from '../../../src/service/definition/definition.ts'
 import { LONG } from '../../long.ts'

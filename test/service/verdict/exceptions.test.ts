@@ -1,4 +1,5 @@
 /** Tests each exception of the verdict with two model services: one needs it and passes, and one exceeds its limit. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import type { GENERAL_EXCEPTIONS, StepException } from '../../../checkers/exceptions.ts'
 import type { UncomparedReason } from '../../../checkers/sinks.ts'

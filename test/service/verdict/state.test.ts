@@ -1,4 +1,5 @@
 /** Tests the state comparison: what it reports, what it accepts, and when it cannot tell. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import type { SinkDefinition } from '../../../src/service/definition/definition.ts'
 import {

@@ -1,4 +1,5 @@
 /** Tests that a violation that only monitors see is followed to a plan that fails for clients. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { FAULT_FAMILIES } from '../../../src/nemesis/fault.ts'
 import { type Consequence, CONSEQUENCES } from '../../../src/plan/follow-up/consequences.ts'

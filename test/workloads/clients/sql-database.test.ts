@@ -2,6 +2,7 @@
  * Tests the external SQL database: transactions apply completely or not at all, SQL functions for time and random
  * numbers are rejected, and a crashing client does not learn the outcome.
  */
+// @module-tag long
 import { describe, expect, it, test } from 'vitest'
 import { SqlDatabase, type SqlTransaction } from '../../../workloads/clients/sql-database.ts'
 import { FakeEnv } from '../../kafka/client/fake-env.ts'

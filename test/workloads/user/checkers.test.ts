@@ -1,4 +1,5 @@
 /** `checkers` of a user's workload: names, names with options and objects, over the operations of `context.record`. */
+// @module-tag long
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

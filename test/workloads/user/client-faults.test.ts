@@ -1,4 +1,5 @@
 /** Tests the random faults of the clients of users' workloads: how they are drawn, and what a client notices. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { defineWorkload, type ScriptContext, type Workload } from '../../../src/index.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'

@@ -1,4 +1,5 @@
 /** After the faults, the clients of a generator must get a definite outcome again. */
+// @module-tag long
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { defineWorkload, type GeneratorDefinition, OperationFailed, type ScriptContext } from '../../../src/index.ts'

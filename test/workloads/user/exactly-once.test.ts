@@ -1,4 +1,5 @@
 /** Transactional copiers: they are not stopped before their retry, and a checker compares their input and output. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import {
   defineWorkload,

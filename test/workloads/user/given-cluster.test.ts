@@ -1,4 +1,5 @@
 /** Tests that every plan of a definition with `cluster` has that cluster, and that trials run on it. */
+// @module-tag long
 import { join, relative } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { fingerprintOf } from '../../../src/cli/fleet/project-fingerprint.ts'

@@ -1,4 +1,5 @@
 /** What users get wrong in their own code is named as theirs: the field or the line, a hint, and exit code 64. */
+// @module-tag long
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
 /** Tests what a trial adds to a model: the ends of processes, and the run without faults for a result's type. */
+// @module-tag long
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { defineWorkload, type GeneratorDefinition, OperationFailed } from '../../../src/index.ts'

@@ -1,4 +1,5 @@
 /** A workload passes only if its operations have worked, and a pass says how well they did. */
+// @module-tag long
 import fc from 'fast-check'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { defineWorkload, type GeneratorDefinition, OperationFailed } from '../../../src/index.ts'

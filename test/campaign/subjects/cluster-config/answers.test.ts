@@ -1,4 +1,5 @@
 /** Runs the failures on clusters whose answers follow from Kafka's design. */
+// @module-tag long
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { FAILURE_KINDS, type FailureKind } from '../../../../src/campaign/subjects/cluster-config/failures.ts'
 import type { WorkerPool } from '../../../../src/campaign/subjects/simulation/executors/worker-pool.ts'

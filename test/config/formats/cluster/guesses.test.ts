@@ -1,4 +1,5 @@
 /** Input that is not read, and placements that are not given, leave answers open until something settles them. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { settingLines } from '../../../../src/config/formats/cluster/setting-syntax.ts'
 import { trialError } from '../../../trial-error.ts'

@@ -1,4 +1,5 @@
 /** Tests each API of share groups against the brokers that serve it. */
+// @module-tag long
 import { expect, it } from 'vitest'
 import type { Task } from '../../../../src/base/task.ts'
 import { msToUs } from '../../../../src/base/time.ts'

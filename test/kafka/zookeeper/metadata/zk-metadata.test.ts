@@ -1,4 +1,5 @@
 /** What brokers do with ZooKeeper, against a simulated ensemble: each known issue with and without its switch. */
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { Future, type Task } from '../../../../src/base/task.ts'
 import type { DefectId } from '../../../../src/config/defects.ts'
