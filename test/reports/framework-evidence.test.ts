@@ -26,7 +26,7 @@ it.each([
   ['librdkafka', 'send', true],
 ])('advises a user of %s who does not await a %s to change the commits: %s', (name, kind, isAdvised) => {
   const trace = { at: () => ({ type: 'observation', event: { kind: 'service-names-client', name } }) }
-  const scene = { timeline: { events: [{ kind: 'note' }] }, trace, attempts: [{ kind, place: 'a' }], isReal: true }
+  const scene = { timeline: { events: [{ kind: 'note' }] }, trace, attempts: [{ kind, sink: 'a' }], isReal: true }
   const { fix } = withClientAdvice(causeOf('write-not-awaited', '', { place: 'a' }), scene as unknown as Scene)
   expect(fix?.includes('enable.auto.')).toBe(isAdvised)
 })
