@@ -122,6 +122,8 @@ async function compareWith(
   const references = hasOtherSteps
     ? referencesFor(compared, await runs.baseline(), { lateDeadLetters, ignored })
     : givenReferences
+  // The id check has left these topics to the state comparison, which must know them with any selection of steps.
+  references.cachedTopics = givenReferences.cachedTopics
   // Shrinking needs no risks, so it saves this reference run unless a limit makes dead letters a failure.
   const needsDeadLetters = stateCheck === 'full' || definition.limits?.deadLetters !== undefined
   // A dead letter is a correct way to handle a response that the definition does not expect.

@@ -108,6 +108,8 @@ export class TrialReferences {
   readonly shared: RunObservation | undefined
   /** The topics that the id check has left to the state comparison, because a cache combines their records. */
   cachedTopics: readonly CachedTopic[] = []
+  /** Whether the runs leave a gap at the offset of each record that they leave out. */
+  leavesGaps = false
   private readonly serialRuns = new Map<string, Promise<RunObservation>>()
   private longerRun: Promise<RunObservation> | undefined = undefined
 
@@ -121,7 +123,7 @@ export class TrialReferences {
 
   /** Sends the steps one at a time, at the given pace. Each run is made once, and then reused. */
   serial(pace: ReferencePace, order = this.order): Promise<RunObservation> {
-    const key = `${pace} ${order.map(({ id }) => id)}`
+    const key = `${pace} ${order.map(({ id, gap = 0 }) => `${id}+${gap}`)}`
     if (!this.serialRuns.has(key)) this.serialRuns.set(key, this.runs.serial(order, pace))
     return this.serialRuns.get(key)!
   }
@@ -162,7 +164,10 @@ export class TrialReferences {
     const serial: ReferenceRuns['serial'] = (steps, ...rest) => runs.serial(withGaps(steps, trial.steps), ...rest)
     const longer = async () => (await this.longer())!
     const gapped = { ...runs, serial, ...(runs.longer && { longer }) }
-    return Object.assign(new TrialReferences(trial, gapped, selection, baseline), { cachedTopics: this.cachedTopics })
+    const references = new TrialReferences(trial, gapped, selection, baseline)
+    references.cachedTopics = this.cachedTopics
+    references.leavesGaps = true
+    return references
   }
 
   /** Repeats the trial with a longer wait. Returns undefined if it has waited long already, or cannot be repeated. */

@@ -95,3 +95,23 @@ it.each<[string, (cents: number, distance: number) => number]>([
   }
   expect(await outcomeOf(storing(store), withFaults({ 4: 'error' }))).toBe('wrong-state')
 })
+
+describe('offsets after dead letters that have made a call first', () => {
+  const model: Model = {
+    ...SINKS,
+    handle(record, world) {
+      world.call('https://payments.test/charges', { id: record.id })
+      storing(checkpoint).handle(record, world)
+    },
+  }
+
+  it('pass if they are correct', async () => {
+    expect(await outcomeOf(model, withFaults(Object.fromEntries([0, 2, 4, 6, 7, 11].map(n => [n, 'error']))))).toBe(
+      'valid',
+    )
+  })
+
+  it('do not pass if one is stale by the number of dead letters before it', async () => {
+    expect(await outcomeOf(model, withFaults({ 2: 'error', 10: 'stale', 11: 'error' }))).not.toBe('valid')
+  })
+})

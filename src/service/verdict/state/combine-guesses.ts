@@ -5,8 +5,8 @@
  * reference run gets all three, and has two rows more than the trial. Leaving out record 2 removes one difference, so
  * it stays out. Leaving out record 5 adds one, so it stays in. Leaving out record 8 too gives the state of the trial.
  */
-import { commitOrder } from '../../baseline/commit-order.ts'
 import type { RunObservation } from '../../observation/observation.ts'
+import type { CheckedStep } from '../ids/check-ids.ts'
 import { isFailedRun, type TrialReferences, uncertainSteps, withOppositeGuess } from '../trial-references.ts'
 
 /**
@@ -14,15 +14,15 @@ import { isFailedRun, type TrialReferences, uncertainSteps, withOppositeGuess } 
  * @returns a reference run in which the sink has no difference from the trial, if the search finds one
  */
 export async function combineGuesses(
-  references: TrialReferences,
+  { selection, trial }: TrialReferences,
   first: RunObservation,
+  runWith: (steps: readonly CheckedStep[]) => Promise<RunObservation>,
   countDifferences: (run: RunObservation) => number,
 ): Promise<RunObservation | undefined> {
-  const { selection, trial } = references
   let best = { steps: selection.effective, differences: countDifferences(first) }
   for (const step of uncertainSteps(selection, trial)) {
     const steps = withOppositeGuess(selection, best.steps, step)
-    const run = await references.quick(commitOrder(steps, trial.writes))
+    const run = await runWith(steps)
     if (isFailedRun(run)) continue
     const differences = countDifferences(run)
     if (differences === 0) return run

@@ -10,7 +10,7 @@
  */
 import { invariant } from '../../../base/assert.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
-import { areWritesAttributed, commitOrder, oppositeOrders, ordersFor } from '../../baseline/commit-order.ts'
+import { areWritesAttributed, oppositeOrders, ordersFor } from '../../baseline/commit-order.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
@@ -22,7 +22,8 @@ import { SinkComparer } from './sink-comparer.ts'
 import { writersOf } from './state-evidence.ts'
 import { isFailedRun, otherSelections, type TrialReferences } from '../trial-references.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { learnPositions, withTrialOffsets } from './stored-positions.ts'
+import { learnPositions, quickWithTrialOffsets, withTrialOffsets } from './stored-positions.ts'
+import type { CheckedStep } from '../ids/check-ids.ts'
 import { combineGuesses } from './combine-guesses.ts'
 import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
 import { isPerProcessCall } from './process-calls.ts'
@@ -102,8 +103,10 @@ class StateComparison implements ComparedState {
     if (cachedTopics.length > 0 || this.differ(this.expected, this.actual))
       this.learn(this.baseline, await this.references.runs.repeatedBaseline())
     // A cached topic is compared by the latest value of each key, like any sink that gets batches.
-    for (const { topic } of cachedTopics)
-      this.comparer.learnBatches(topic, await this.references.quick(), (await this.references.atOnce())!)
+    for (const { topic } of cachedTopics) {
+      const atOnce = this.noteIfFailed(await this.references.serial('at-once'))
+      this.comparer.learnBatches(topic, await this.references.quick(), atOnce)
+    }
     // A run with an equal state is proof, whereas leaving out a column or a sink weakens the check. So the stages that
     // seek such a run come early, and among them the short runs come before the long ones.
     const stages = [
@@ -155,11 +158,12 @@ class StateComparison implements ComparedState {
   /** The writes need not show whether a step that was dead-lettered, or got no response, has taken effect. */
   private async tryOtherSteps(suspects: Suspects): Promise<void> {
     const { selection, trial } = this.references
+    const runWith = (steps: readonly CheckedStep[]) => quickWithTrialOffsets(this.references, steps, this.sinks)
     for (const steps of otherSelections(selection, trial, [...suspects.keys()]))
-      if (this.suspects().size > 0)
-        this.withOtherSteps.add(await this.references.quick(commitOrder(steps, trial.writes)))
+      if (this.suspects().size > 0) this.withOtherSteps.add(await runWith(steps))
     for (const sink of this.suspects().keys()) {
-      const run = await combineGuesses(this.references, this.expected, one => this.differencesFrom(one, sink).length)
+      const countDifferences = (run: RunObservation): number => this.differencesFrom(run, sink).length
+      const run = await combineGuesses(this.references, this.expected, runWith, countDifferences)
       if (run !== undefined) this.withOtherSteps.add(run)
     }
   }

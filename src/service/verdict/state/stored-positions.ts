@@ -11,12 +11,13 @@ import { groupBy } from '../../../base/group-by.ts'
 import { partitionName } from '../../../base/partition-name.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import type { InputMove } from '../../../config/workload.ts'
-import { repeatedOrder, withGaps } from '../../baseline/commit-order.ts'
-import { hasGaps, type ReferenceRuns } from '../../baseline/reference-runs.ts'
+import { commitOrder, repeatedOrder, withGaps } from '../../baseline/commit-order.ts'
+import { hasGaps, type ReferenceRuns, type ReferenceStep } from '../../baseline/reference-runs.ts'
 import { columnsOf } from '../../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import type { StateRow } from '../../observation/rows.ts'
+import type { CheckedStep } from '../ids/check-ids.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { isFailedRun, type TrialReferences } from '../trial-references.ts'
 
@@ -29,26 +30,64 @@ export async function withTrialOffsets(references: TrialReferences, sinks: Sinks
   if (!hasGaps(withGaps(references.order, trial.steps))) return references
   const baseline = await runs.baseline()
   const comparer = new SinkComparer(sinks, trial, baseline)
-  const differing = async (one: RunObservation, other: RunObservation) => {
-    const found = () => comparer.sinksIn([one, other]).filter(sink => comparer.differences(sink, one, other)[0])
-    if (found().length > 0) comparer.learn(baseline, await runs.repeatedBaseline())
-    return found()
-  }
-  if (shared !== undefined && (await differing(shared, trial)).length === 0) return references
+  if (shared !== undefined && (await differingSinks(shared, trial, comparer, runs)).length === 0) return references
   const plain = await (shared ? references.quick() : references.cheapest())
   if (isFailedRun(plain)) return references
   const withGapsKept = references.withGaps(baseline)
   const gapped = await (shared ? withGapsKept.quick() : withGapsKept.cheapest())
-  const changed = isFailedRun(gapped) ? [] : await differing(plain, gapped)
-  if (changed.length === 0) return references
+  const areGapsSafe = await gapsChangeOnlyOffsets({ plain, gapped, order: references.order }, references, sinks)
+  return areGapsSafe ? withGapsKept : references
+}
+
+/**
+ * Makes a quick reference run for another selection of steps, which may leave out records that the first one has. As
+ * in `withTrialOffsets`, the run has gaps if these change only stored offsets.
+ */
+export async function quickWithTrialOffsets(
+  references: TrialReferences,
+  steps: readonly CheckedStep[],
+  sinks: Sinks,
+): Promise<RunObservation> {
+  const { trial } = references
+  const order = commitOrder(steps, trial.writes)
+  const orderWithGaps = withGaps(order, trial.steps)
+  const plain = await references.quick(order)
+  if (references.leavesGaps || !hasGaps(orderWithGaps) || isFailedRun(plain)) return plain
+  const gapped = await references.quick(orderWithGaps)
+  return (await gapsChangeOnlyOffsets({ plain, gapped, order }, references, sinks)) ? gapped : plain
+}
+
+/** Two runs that got the same steps. */
+interface RunsOfOrder {
+  readonly order: readonly ReferenceStep[]
+  readonly plain: RunObservation
+  readonly gapped: RunObservation
+}
+
+/** Whether the gaps change the state, and all that they change is stored offsets. */
+async function gapsChangeOnlyOffsets(
+  { order, plain, gapped }: RunsOfOrder,
+  { trial, runs }: TrialReferences,
+  sinks: Sinks,
+): Promise<boolean> {
+  const comparer = new SinkComparer(sinks, trial, await runs.baseline())
+  const changed = isFailedRun(gapped) ? [] : await differingSinks(plain, gapped, comparer, runs)
+  if (changed.length === 0) return false
   const moved = await runs.serial(repeatedOrder(plain, 0, 0), 'quick', 'offsets')
-  const omitted = trial.steps.length - references.order.length
+  const omitted = trial.steps.length - order.length
   for (const sink of changed) {
     const rowsIn = (run: RunObservation) => comparer.comparedRowsOf(run, sink)
-    if (!changesOnlyOffsets(rowsIn(plain), rowsIn(gapped), rowsIn(moved), omitted)) return references
-    if (await skipsWork(sink, [plain, gapped, moved], runs, sinks)) return references
+    if (!changesOnlyOffsets(rowsIn(plain), rowsIn(gapped), rowsIn(moved), omitted)) return false
+    if (await skipsWork(sink, [plain, gapped, moved], runs, sinks)) return false
   }
-  return isFailedRun(moved) ? references : withGapsKept
+  return !isFailedRun(moved)
+}
+
+/** Returns the sinks in which two runs differ, apart from values that also differ between two baseline runs. */
+async function differingSinks(one: RunObservation, other: RunObservation, comparer: SinkComparer, runs: ReferenceRuns) {
+  const found = () => comparer.sinksIn([one, other]).filter(sink => comparer.differences(sink, one, other)[0])
+  if (found().length > 0) comparer.learn(await runs.baseline(), await runs.repeatedBaseline())
+  return found()
 }
 
 type Rows = readonly StateRow[]
