@@ -68,7 +68,7 @@ export interface ConfirmOptions {
   /** An earlier deadline, for all runs that cannot change the verdict. */
   readonly confirmsUntil?: number
   /** After this wall-clock time, the values of conditions are not lowered. */
-  readonly lowersUntil?: number
+  readonly loweringDeadline?: number
   /** Whether the violation is only a risk, which does not change the verdict and needs to recur just once. */
   readonly isRisk?: boolean
   /** @throws INTERRUPTED at the deadline */
@@ -194,7 +194,7 @@ class Confirmation {
 
   /** Removes the conditions that the failure does not need, and lowers the values of the others. */
   private async reduceConditions(): Promise<void> {
-    const { lowersUntil } = this.options
+    const { loweringDeadline } = this.options
     const failsUntil =
       (end: number) =>
       async ({ conditions }: Pick<Candidate, 'conditions'>) =>
@@ -206,7 +206,7 @@ class Confirmation {
     const needed = await neededParts({ conditions: this.smallest.conditions }, fails)
     // Smaller batches or less jitter would only make the failure rarer.
     const isLowered = (name: keyof Conditions): boolean => !this.isStall && conditionNamed(name).kind === 'bounded'
-    const end = lowersUntil ?? Date.now() + MAX_LOWERING_MS
+    const end = loweringDeadline ?? Date.now() + MAX_LOWERING_MS
     await smallestValues(needed, failsUntil(end), name => (isLowered(name) ? 0 : Infinity))
     this.smallest = { ...this.smallest, needsConditions: this.smallest.run.plan.variant === undefined }
   }

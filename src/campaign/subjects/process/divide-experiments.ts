@@ -53,13 +53,13 @@ function assignExperiments<T extends WaitingExperiment>(
 ) {
   const kept = keptInMainThread(waiting, durationOf(waiting) / (threads + 1))
   const shares = Array.from({ length: threads }, (): T[] => [])
-  for (const one of waiting.filter(other => !kept.includes(other)).sort((a, b) => b.ms - a.ms)) {
-    const sharesOfSameKind = one.isOfStart ? shares.slice(0, startupThreads) : shares.slice(startupThreads)
+  for (const batch of waiting.filter(other => !kept.includes(other)).sort((a, b) => b.ms - a.ms)) {
+    const sharesOfSameKind = batch.isOfStart ? shares.slice(0, startupThreads) : shares.slice(startupThreads)
     // The main thread takes only experiments of the kind that it runs next, since the other kind needs another run.
-    const mainThread = sharesOfSameKind.length === 0 || one.isOfStart === waiting[0]!.isOfStart ? [kept] : []
+    const mainThread = sharesOfSameKind.length === 0 || batch.isOfStart === waiting[0]!.isOfStart ? [kept] : []
     const eligible = [...mainThread, ...sharesOfSameKind.filter(({ length }) => length < MAX_SHARE)]
     const [shortest = kept] = eligible.sort((a, b) => durationOf(a) - durationOf(b))
-    shortest.push(one)
+    shortest.push(batch)
   }
   return { shares, ms: Math.max(...[kept, ...shares].map(durationOf)) }
 }
@@ -72,7 +72,7 @@ function assignExperiments<T extends WaitingExperiment>(
 function keptInMainThread<T extends WaitingExperiment>(waiting: readonly T[], ms: Millis): T[] {
   const firstLasting = waiting.find(({ isLasting }) => isLasting)
   const kept: T[] = []
-  for (const one of waiting)
-    if (one.isFirstTier && (!one.isLasting || one === firstLasting) && durationOf(kept) < ms) kept.push(one)
+  for (const batch of waiting)
+    if (batch.isFirstTier && (!batch.isLasting || batch === firstLasting) && durationOf(kept) < ms) kept.push(batch)
   return kept
 }

@@ -98,8 +98,8 @@ export class ExpectedWrites {
   programOfMissingWrite(id: number): string | undefined {
     const [next] = this.compare(id).missing
     const program = this.comparableBaselineMessages(id)[0]?.find(({ point }) => point === next)?.program
-    const isFetch = (one: TrackedMessage): boolean =>
-      one.program === program && one.kind === 'fetch' && one.protocol === 'kafka'
+    const isFetch = (message: TrackedMessage): boolean =>
+      message.program === program && message.kind === 'fetch' && message.protocol === 'kafka'
     return this.tracker.messagesOf(id).some(isFetch) ? program : undefined
   }
 

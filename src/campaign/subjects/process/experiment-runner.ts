@@ -137,7 +137,7 @@ export class ExperimentRunner {
     known: ProcessBaseline | undefined,
   ): Promise<ProcessBaseline | undefined> {
     const { cluster, expected } = this
-    const { tracker, attribution, elapsedMs: startMs } = cluster
+    const { tracker, attribution, elapsedMs: startupMs } = cluster
     let batch = batches[0]!
     this.waits.knownWriteDelayMs = known?.writeDelayMs ?? 0
     expected.combinesWrites = known?.combinesWrites === true
@@ -161,7 +161,7 @@ export class ExperimentRunner {
     // With rare commits, a second batch would only wait for the next one.
     if (commitMsOf(tracker, batch.targets) < RARE_COMMITS_MS) await this.feedBaseline((batch = batches[1]!), undefined)
     await this.detectPeriodicWork()
-    return this.deriveBaseline(batch.targets, startMs, sharedDatabaseWarning)
+    return this.deriveBaseline(batch.targets, startupMs, sharedDatabaseWarning)
   }
 
   /** Leaves the service idle for long enough to see which messages without an id recur by themselves. */
@@ -179,7 +179,7 @@ export class ExperimentRunner {
     return this.cluster.attribution.observeIdle(() => this.cluster.sleep(ms))
   }
 
-  private deriveBaseline(targets: readonly number[], startMs: Millis, sharedDatabaseWarning: string | undefined) {
+  private deriveBaseline(targets: readonly number[], startupMs: Millis, sharedDatabaseWarning: string | undefined) {
     const { cluster, expected } = this
     const { tracker, readingPrograms, writingPrograms } = cluster
     const rules = cluster.attribution.endBaseline()
@@ -195,7 +195,7 @@ export class ExperimentRunner {
     const baseline: ProcessBaseline = {
       ...ofRecords,
       points: [...recordPoints, ...cluster.startPoints.values()],
-      startMs,
+      startupMs,
       groupTimeoutsMs: [...CLIENT_SETTINGS.in(cluster.trial.outside).groupTimeoutsMs],
       isStartReadOnly: cluster.isStartReadOnly,
     }

@@ -112,7 +112,7 @@ export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (context: FaultCo
     inject(...hosts.map(one => refusalOf(message, { host: one }, UNTIL_HEALED, response)))
     release()
     await cluster.until(hasGivenUp, outageMs)
-    for (const one of hosts) cluster.applyInput(['heal', one])
+    for (const healedHost of hosts) cluster.applyInput(['heal', healedHost])
     // Some kinds of statement cannot be made to fail, and then the fault has had no effect.
     if (errorCount() === errorsBefore) missed()
   },

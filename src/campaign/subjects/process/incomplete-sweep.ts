@@ -47,7 +47,8 @@ export function whyIncomplete(
   reasons.push(...replayReasons)
 
   // A shard may have only experiments that are allowed to miss. `trial merge` checks that other shards tried the rest.
-  const mayMiss = (one: Experiment): boolean => one.length > 1 || aimsAt(one, optionalPoints(points))
+  const mayMiss = (experiment: Experiment): boolean =>
+    experiment.length > 1 || aimsAt(experiment, optionalPoints(points))
   const isLeftToOtherShards =
     shardExperiments.length < (plan?.experiments.length ?? 0) && shardExperiments.every(mayMiss)
   const wantsFaults =

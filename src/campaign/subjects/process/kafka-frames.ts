@@ -10,6 +10,8 @@ import type { ServiceMessage, ServiceMessageReader } from '../../../service/inje
 
 /** In a response, the correlation id follows the four bytes of the length. */
 const CORRELATION_ID_OFFSET = 4
+/** A broker in ZooKeeper mode also serves versions that Kafka 4 has removed. */
+const READS_OLD_VERSIONS = true
 
 export class KafkaFrames implements ServiceMessageReader {
   private readonly reader: ServiceMessageReader<Frame>
@@ -21,7 +23,7 @@ export class KafkaFrames implements ServiceMessageReader {
   }
 
   request(bytes: Uint8Array): readonly ServiceMessage[] {
-    const frame = unlessMalformed(() => decodeRequest(bytes.slice(), true))
+    const frame = unlessMalformed(() => decodeRequest(bytes.slice(), READS_OLD_VERSIONS))
     // ApiVersions is skipped, because its response may have another version than its request.
     if (frame === undefined || frame.apiKey === ApiKey.ApiVersions) return []
     this.pendingRequests.set(frame.correlationId, frame)

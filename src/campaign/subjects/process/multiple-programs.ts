@@ -30,13 +30,16 @@ export async function awaitPrograms(
   const isSilent = ({ lastActivityAt }: Instance): boolean =>
     cluster.now - lastActivityAt >= msToUs(scaledTimeout(STARTUP_SILENCE_MS))
   // An instance that starts late may still be starting when all readers are at work.
-  const startsLate = (one: Instance): boolean =>
-    cluster.hostsOf(one.program).some(host => cluster.instances.get(host) === one && cluster.startsLate(host))
-  const hasStarted = (one: Instance): boolean =>
-    one.isReading ||
-    (one.isRunning && !cluster.mustRead(one) && ((readingPrograms !== undefined && !startsLate(one)) || isSilent(one)))
+  const startsLate = (instance: Instance): boolean =>
+    cluster.hostsOf(instance.program).some(host => cluster.instances.get(host) === instance && cluster.startsLate(host))
+  const hasStarted = (instance: Instance): boolean =>
+    instance.isReading ||
+    (instance.isRunning &&
+      !cluster.mustRead(instance) &&
+      ((readingPrograms !== undefined && !startsLate(instance)) || isSilent(instance)))
   // A program may exit a few times because it needs another program that is still starting.
-  const hasFailed = (one: Instance): boolean => !hasStarted(one) && one.exitCount >= 3 * MAX_FAILED_STARTS
+  const hasFailed = (instance: Instance): boolean =>
+    !hasStarted(instance) && instance.exitCount >= 3 * MAX_FAILED_STARTS
   const isSettled = (): boolean => [...cluster.instances.values()].every(one => hasStarted(one) || hasFailed(one))
   await cluster.until(isSettled, scaledTimeout(START_MS))
   const [failed] = [...instancesByProgram(cluster)].find(([, all]) => all.every(hasFailed)) ?? []

@@ -70,7 +70,7 @@ async function probeSource(
   for (let attempt = 0; attempt < attempts; attempt++) {
     if (attempt > 0) await cluster.sleep(pauseBefore(attempt, attempts, waitedMs))
     const sent = await send(probes.slice(attempt * probesPerAttempt, (attempt + 1) * probesPerAttempt))
-    for (const one of sent) if (isAccepted(one)) recovered.add(receiverOf(waits, one))
+    for (const step of sent) if (isAccepted(step)) recovered.add(receiverOf(waits, step))
     id = sent.find(one => !recovered.has(receiverOf(waits, one)))
     if (id === undefined) return undefined
   }

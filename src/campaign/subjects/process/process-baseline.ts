@@ -40,7 +40,7 @@ export interface ProcessBaseline {
   /** How messages without an id are attributed to records. */
   readonly rules: AttributionRules | undefined
   /** The time from the start of the processes until they were ready. */
-  readonly startMs?: Millis
+  readonly startupMs?: Millis
   /** Whether the programs were seen to start without creating tables or rows. */
   readonly isStartReadOnly?: boolean
   /** The session timeouts and rebalance timeouts of the consumers. */
@@ -199,9 +199,9 @@ function deliveriesOf(tracker: RecordTracker): readonly (readonly TrackedMessage
     [...groupBy(tracker.messagesOf(id), ({ program }) => program)].flatMap(([program, messages]) => {
       if (program === undefined) return [messages]
       const deliveries: TrackedMessage[][] = [[]]
-      for (const one of messages)
-        if (one.kind === 'fetch') deliveries.push([one])
-        else deliveries.at(-1)!.push(one)
+      for (const message of messages)
+        if (message.kind === 'fetch') deliveries.push([message])
+        else deliveries.at(-1)!.push(message)
       return deliveries
     }),
   )

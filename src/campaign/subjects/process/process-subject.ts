@@ -143,7 +143,7 @@ export class ProcessSubject implements Subject<Experiment> {
 
   /** The time to keep free for the next experiment and its check. It is 0 while a basic fault is still untried. */
   reservedMs(): number {
-    return this.hasTriedBasicFaults ? this.reserve.ms : 0
+    return this.hasTriedBasicFaults ? this.reserve.reservedMs : 0
   }
 
   private get hasTriedBasicFaults(): boolean {
@@ -239,7 +239,7 @@ export class ProcessSubject implements Subject<Experiment> {
       onPhase: phase => {
         this.options.note?.(phase)
         this.reserve.enter(phase)
-        if (phase === 'baseline') this.planned?.costs.addStart(this.reserve.startMs)
+        if (phase === 'baseline') this.planned?.costs.addStart(this.reserve.startupMs)
         if (phase === 'checking' && isUnsuspicious && isFirst && hasDeclaredFeeds) this.delegateExperiments()
       },
     }
@@ -261,7 +261,7 @@ export class ProcessSubject implements Subject<Experiment> {
         await this.check(run, true)
         this.delegateExperiments(MIN_LATER_SHARE_MS)
       },
-      confirm: ({ run, finding }) => this.confirm({ run, finding, firstTriedIndex: this.planned!.tried.length }),
+      confirmFailure: ({ run, finding }) => this.confirm({ run, finding, firstTriedIndex: this.planned!.tried.length }),
       delegate: (one, isRiskSearch) =>
         this.shareSettings &&
         this.parallelRuns.runExtraShare(

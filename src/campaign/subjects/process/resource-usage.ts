@@ -13,9 +13,9 @@ import type { Millis } from '../../../base/time.ts'
 const MEMORY_HEADROOM = 2
 
 export interface ResourceUsage {
-  /** The processors that one run has kept busy, on average. */
+  /** The CPU cores that one run has kept busy, on average. */
   readonly processorsPerRun: number
-  /** The number of processors that are available to the sweep, because other programs do not use them. */
+  /** The number of CPU cores that are available to the sweep, because other programs do not use them. */
   readonly processors: number
   /** The peak memory of one run. */
   readonly bytesPerRun: number
@@ -30,6 +30,7 @@ export function runsThatFit({ processorsPerRun, processors, bytesPerRun, freeByt
 
 const takeSample = () => ({
   at: performance.now(),
+  /** What this process and its children have used. */
   own: ownUse(),
   idleMs: cpus().reduce((sum, { times }) => sum + times.idle, 0),
 })

@@ -19,17 +19,17 @@ export class RunCosts {
   measured = 0
   private totalMs: Millis = 0
   private totalRecords = 0
-  private startMs: Millis
+  private startupMs: Millis
   private readonly recordTimes: Millis[]
 
-  constructor({ startMs = 0, recordMs = 0 }: Pick<ProcessBaseline, 'startMs' | 'recordMs'> = {}) {
-    this.startMs = startMs
+  constructor({ startupMs = 0, recordMs = 0 }: Pick<ProcessBaseline, 'startupMs' | 'recordMs'> = {}) {
+    this.startupMs = startupMs
     this.recordTimes = [recordMs]
   }
 
   /** Keeps the shortest startup time. The first start is often the slowest by far, because caches are cold. */
   addStart(ms: Millis): void {
-    this.startMs = Math.min(this.startMs, ms)
+    this.startupMs = Math.min(this.startupMs, ms)
   }
 
   /** Measures an experiment. `lastingMs` is the time of its lasting faults, such as an outage, which is left out. */
@@ -52,7 +52,7 @@ export class RunCosts {
 
   /** Estimates a reference run. It gets the records of these experiments, and about one such batch for the baseline. */
   referenceMs(experiments: number): Millis {
-    return this.startMs + LATE_WORK_MS + (1 + experiments) * this.batchSize * this.referenceRecordMs
+    return this.startupMs + LATE_WORK_MS + (1 + experiments) * this.batchSize * this.referenceRecordMs
   }
 
   /** Estimates a whole run whose experiments have no lasting faults, including its check. */
@@ -60,10 +60,10 @@ export class RunCosts {
     const { backlog = 0, fullBatches = 0, keyBursts = 0, latency = 0 } = conditions
     const { kafkaOutage = 0, startWithoutKafka = 0, startWithoutDatabase = 0 } = conditions
     const addedRecords = backlog + experiments * (fullBatches + keyBursts)
-    const startMs = this.startMs + LATE_WORK_MS + startWithoutDatabase + this.batchSize * this.recordMs
+    const startupMs = this.startupMs + LATE_WORK_MS + startWithoutDatabase + this.batchSize * this.recordMs
     const experimentMs = this.baseExperimentMs + this.batchSize * latency + kafkaOutage + startWithoutKafka
     const addedMs = addedRecords * (this.recordMs + latency + this.referenceRecordMs)
-    return startMs + experiments * experimentMs + addedMs + this.referenceMs(experiments)
+    return startupMs + experiments * experimentMs + addedMs + this.referenceMs(experiments)
   }
 
   private get batchSize(): number {

@@ -162,7 +162,7 @@ export class RunningExperiment {
     const isStuck = (): boolean => waits.isInLoop || this.isInCrashLoop || cluster.isQuietFor(limitMs)
     return waits.until(
       'the records of the experiment to be written and committed',
-      () => !injector.isBusy && this.outage?.isBusy !== true && (canStopEarly() || this.isDone || isStuck()),
+      () => !injector.isBusy && this.outage?.isInProgress !== true && (canStopEarly() || this.isDone || isStuck()),
     )
   }
 
@@ -212,9 +212,9 @@ export class RunningExperiment {
       recoveryMs: recoveryMs && Math.max(recoveryMs, commitMs),
     }
     let stall = await watchStall(waits, watch)
-    const startMs = scaledTimeout(Math.max(STALL_MS, recoveryMs ?? 0))
+    const startupMs = scaledTimeout(Math.max(STALL_MS, recoveryMs ?? 0))
     if (stall === undefined)
-      await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canContinue, startMs)
+      await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canContinue, startupMs)
     if (stall === undefined && waits.isReady) await this.settle(() => this.unprocessed.length === 0)
     const after = `after '${experimentText(experiment)}'`
     const timedOut = stall === undefined ? this.timedOutTrailer : undefined
@@ -229,7 +229,7 @@ export class RunningExperiment {
     if (stall === undefined && waits.canContinue) stall = await this.sendRecoveryProbes()
     if (stall !== undefined) waits.giveUp('not-recovered', `${after} ${stallText(stall)}`)
     else if (!this.isDone && !waits.isReady && !waits.isInLoop)
-      waits.giveUp('not-recovered', `${after} an instance did not read again within ${timeSpan(startMs)}`)
+      waits.giveUp('not-recovered', `${after} an instance did not read again within ${timeSpan(startupMs)}`)
     return stall
   }
 

@@ -1,6 +1,7 @@
 /**
  * Guesses from the names of topics and columns whether a service has rejected the records that `trial init` generated.
- * `init` then proposes other records. No verdict depends on this guess.
+ * The guess is a part of the survey, the run in which `init` observes a service, and makes `init` propose other
+ * records. No verdict depends on it.
  */
 import { isNamedDeadLetterTopic } from '../../../service/definition/released-roles.ts'
 import { idsIn, type SideEffect } from '../../../service/side-effects.ts'
@@ -35,12 +36,15 @@ function rejectionIn(sideEffects: readonly SideEffect[]): string | undefined {
 type FedRecords = readonly { readonly id: number; readonly topic: string }[]
 
 /** Whether the feed is itself a dead-letter or retry topic, whose records say nothing about a rejection. */
-const isForFailures = (feed: string): boolean => isNamedDeadLetterTopic(feed) || RETRY_TOPIC.test(`topic ${feed}`)
+const isDeadLetterOrRetryFeed = (feed: string): boolean =>
+  isNamedDeadLetterTopic(feed) || RETRY_TOPIC.test(`topic ${feed}`)
 
 /** Returns the ids of the records that the service seems to have rejected. */
 export const rejectedRecords = (records: FedRecords, sideEffects: readonly SideEffect[]): readonly number[] =>
   records.flatMap(({ id, topic }) =>
-    isForFailures(topic) || rejectionIn(sideEffects.filter(({ text }) => idsIn(text).has(id))) === undefined ? [] : id,
+    isDeadLetterOrRetryFeed(topic) || rejectionIn(sideEffects.filter(({ text }) => idsIn(text).has(id))) === undefined
+      ? []
+      : id,
   )
 
 /**
@@ -51,7 +55,7 @@ export const rejectedRecords = (records: FedRecords, sideEffects: readonly SideE
 export function rejectedFeeds(records: FedRecords, sideEffects: readonly SideEffect[]): ReadonlyMap<string, string> {
   const rejected = new Map<string, string>()
   for (const feed of new Set(records.map(({ topic }) => topic))) {
-    if (isForFailures(feed)) continue
+    if (isDeadLetterOrRetryFeed(feed)) continue
     const effectsByRecord = records
       .filter(({ topic }) => topic === feed)
       .map(({ id }) => sideEffects.filter(({ text }) => idsIn(text).has(id)))

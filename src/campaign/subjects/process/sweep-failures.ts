@@ -109,8 +109,8 @@ export class SweepFailures {
     let phase = `confirming ${finding.anomaly}`
     let cause: Promise<string | undefined> | undefined
     // The cause is costly to find, and only serves to tell several failures apart.
-    const causeIn = (one: ReportableViolation) =>
-      (cause ??= scheduler.maxFailures > 1 ? causeOf?.(one.run, one.finding) : undefined)
+    const causeIn = (violation: ReportableViolation) =>
+      (cause ??= scheduler.maxFailures > 1 ? causeOf?.(violation.run, violation.finding) : undefined)
     const confirmed = await confirm(run, finding, {
       isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
       shrinks,
@@ -207,7 +207,7 @@ const failureKeyOf = ({ finding }: Failure, cause = 'an unknown cause'): string 
  * because they are confirmed after the sweep.
  */
 function otherCertainFailures(run: ProcessRun, finding: Finding): readonly Finding[] {
-  const isCertain = (one: Finding): boolean => !needsAnotherRun(unconfirmedViolation(run, one))
+  const isCertain = (candidate: Finding): boolean => !needsAnotherRun(unconfirmedViolation(run, candidate))
   if (isCertain(finding)) return []
   // Other anomalies may only follow from a write that was still to come.
   const mayLackWrites = hasStalled(run) || (run.relayNotAwaited ?? []).length > 0

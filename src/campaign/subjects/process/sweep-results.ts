@@ -55,7 +55,7 @@ export function whyBasicFaultsUntried(
   waiting: readonly Experiment[],
 ): readonly UnknownReason[] {
   const missing = BASIC_FAULTS.filter(fault => {
-    const isSingleFault = (one: Experiment): boolean => one.length === 1 && one[0]!.fault === fault
+    const isSingleFault = (experiment: Experiment): boolean => experiment.length === 1 && experiment[0]!.fault === fault
     return (
       waiting.some(isSingleFault) &&
       !tried.some(({ experiment, isInjected }) => isInjected && isSingleFault(experiment))

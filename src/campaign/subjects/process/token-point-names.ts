@@ -1,6 +1,6 @@
 /**
  * Translates the names of injection points in a replay token into the names in the current baseline. Tokens of earlier
- * releases have names without programs, or with secrets that are now masked.
+ * releases do not say which of a service's programs a message belongs to, or have secrets that are now masked.
  */
 import { isSecretName } from '../../../base/secrets/env-file.ts'
 import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../../config/injection-point.ts'
@@ -17,16 +17,18 @@ const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)
  */
 function namesWithoutPrograms(points: readonly InjectionPoint[]): ReadonlyMap<string, string> {
   const counts = new Map<string, number>()
-  const current = new Map<string, string>()
+  const currentByOldName = new Map<string, string>()
   for (const point of points) {
     const { name, program } = point
-    const message = messageOf(name).slice(0, -inProgram('', program).length || undefined)
+    const [withProgram, programSuffix] = [messageOf(name), inProgram('', program)]
+    const message = withProgram.slice(0, withProgram.length - programSuffix.length)
+    // A message at the start of a process belongs to no feed.
     const feed = isOfStart(point) ? undefined : / for (\S+)$/.exec(name)?.[1]
     const occurrence = (counts.get(`${message} ${feed}`) ?? 0) + 1
     counts.set(`${message} ${feed}`, occurrence)
-    if (program !== undefined) current.set(pointName(message, occurrence, feed), name)
+    if (program !== undefined) currentByOldName.set(pointName(message, occurrence, feed), name)
   }
-  return current
+  return currentByOldName
 }
 
 /** Returns the experiments of a token, with the names that their injection points have in this baseline. */
@@ -36,10 +38,10 @@ export function withBaselineNames(
   secrets: Pick<ProjectSecrets, 'masks' | 'settings'>,
   endpoints?: readonly string[],
 ): readonly Experiment[] {
-  const current = namesWithoutPrograms(points)
-  const known = [...points.map(({ name }) => name), ...current.keys()]
-  return withCurrentNames(stored, known, secrets, endpoints).map(experiment =>
-    experiment.map(one => ({ ...one, point: current.get(one.point) ?? one.point })),
+  const currentByOldName = namesWithoutPrograms(points)
+  const known = [...points.map(({ name }) => name), ...currentByOldName.keys()]
+  return withMaskedNames(stored, known, secrets, endpoints).map(experiment =>
+    experiment.map(fault => ({ ...fault, point: currentByOldName.get(fault.point) ?? fault.point })),
   )
 }
 
@@ -48,7 +50,7 @@ export function withBaselineNames(
  * one that the baseline has.
  * @param known the names of the baseline's injection points
  */
-export function withCurrentNames(
+export function withMaskedNames(
   experiments: readonly Experiment[],
   known: readonly string[],
   { masks, settings }: Pick<ProjectSecrets, 'masks' | 'settings'>,
@@ -59,7 +61,7 @@ export function withCurrentNames(
   const secrets = settings
     .filter(({ name, isPrivate }) => isPrivate && isSecretName(name))
     .sort((a, b) => b.name.length - a.name.length)
-  const current = (stored: string): string => {
+  const maskedName = (stored: string): string => {
     const message = messageOf(stored)
     const expanded = [String, encodeURIComponent].map(encode =>
       secrets.reduce((rest, { name, value }) => rest.replaceAll(name, () => encode(value)), message),
@@ -71,5 +73,5 @@ export function withCurrentNames(
     // An unknown path is hidden: it may be a secret that was replaced since, or that only the token's author has.
     return (found ?? masks.hideInName(message).replace(/ \/.+/, ' /…')) + stored.slice(message.length)
   }
-  return experiments.map(experiment => experiment.map(aimed => ({ ...aimed, point: current(aimed.point) })))
+  return experiments.map(experiment => experiment.map(fault => ({ ...fault, point: maskedName(fault.point) })))
 }

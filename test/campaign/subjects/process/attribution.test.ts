@@ -9,7 +9,7 @@ import type { Wire } from '../../../../src/service/runtime/process/contract.ts'
 import type { ServiceMessage } from '../../../../src/service/injection/service-message.ts'
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
 import { noRequestedTopics } from '../../../../src/service/traffic/requested-topics.ts'
-import { withCurrentNames } from '../../../../src/campaign/subjects/process/token-point-names.ts'
+import { withMaskedNames } from '../../../../src/campaign/subjects/process/token-point-names.ts'
 import { Masks } from '../../../../src/service/runtime/process/secrets/masks.ts'
 
 type Write = (name: string, more?: Partial<ServiceMessage>) => ServiceMessage | undefined
@@ -75,7 +75,7 @@ it('calls with a varying path share one injection point, which an old token with
   fetch([7])
   expect([...names, call(write, 7)?.name]).toEqual(['before POST /charges/*', 'POST /charges/*'])
   const stored = [[{ fault: 'cut', point: 'before POST /charges/y' } as const]]
-  const [experiment] = withCurrentNames(stored, names, { masks: new Masks([]), settings: [] }, rules.endpoints)
+  const [experiment] = withMaskedNames(stored, names, { masks: new Masks([]), settings: [] }, rules.endpoints)
   expect(experiment![0]!.point).toBe(names[0])
 })
 

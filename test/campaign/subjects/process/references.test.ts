@@ -68,12 +68,12 @@ it('the time reserve covers the next experiment, and the check of all experiment
   reserve.enter('checking')
   now += 8_000
   reserve.endRun()
-  expect(reserve.ms).toBe(2 * 5_000 + 2_000 + 3_000)
+  expect(reserve.reservedMs).toBe(2 * 5_000 + 2_000 + 3_000)
   start()
-  expect(reserve.ms).toBe(0)
+  expect(reserve.reservedMs).toBe(0)
   reserve.addExperiment(experiment)
   reserve.addExperiment(experiment)
-  expect(reserve.ms).toBe(5_000 + 2_000 + 3 * 3_000)
+  expect(reserve.reservedMs).toBe(5_000 + 2_000 + 3 * 3_000)
 })
 
 describe.skipIf(process.platform === 'win32')('a reference run of a service that commits rarely', LONG, () => {

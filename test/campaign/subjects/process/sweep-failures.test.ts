@@ -117,7 +117,14 @@ it.each<[string, boolean, object, object]>([
 async function verdictAfter(first: ProcessRun, options: object, timeMs = 0) {
   const subject = new ProcessSubject(workload, { seed: 'a', faults: [], jobs: 1, switches: {}, ...options })
   const points = [{ name: KILL[0].point, protocol: 'kafka', kind: 'write' }]
-  const baseline = { points, startMs: 1, writeDelayMs: 0, commitMs: 0, baselineWrites: new Map(), groupTimeoutsMs: [] }
+  const baseline = {
+    points,
+    startupMs: 1,
+    writeDelayMs: 0,
+    commitMs: 0,
+    baselineWrites: new Map(),
+    groupTimeoutsMs: [],
+  }
   const start = vi.spyOn(subject.runner, 'start').mockRejectedValue(REBUILDING)
   start.mockImplementationOnce(async () => {
     await new Promise(done => setTimeout(done, (subject.runner.firstRunMs = 5)))

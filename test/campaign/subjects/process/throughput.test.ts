@@ -42,7 +42,7 @@ function sweepOf({ recordMs = 0, timeMs = 0, skipsRisks = false, conditions = {}
       return { result: { verdict: 'valid', findings: [], results: [] }, finished: [{}] } as never
     },
     async check() {},
-    async confirm() {},
+    async confirmFailure() {},
     delegate: () => undefined,
   })
   return { sweep, runs, warn }

@@ -9,7 +9,7 @@ const KILL = [{ fault: 'kill', point: 'before Produce copies' }] as const
 const LOSS = { anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['topic copies'] } }
 const BASELINE = {
   points: [{ name: KILL[0].point, protocol: 'kafka', kind: 'write' }],
-  startMs: 1,
+  startupMs: 1,
   writeDelayMs: 0,
   commitMs: 0,
   baselineWrites: new Map(),

@@ -22,6 +22,15 @@ import { failuresOf } from '../sweep-results.ts'
 /** One run: its conditions, its experiments, and the number of instances. */
 export type PlannedRun = ConditionCase & { readonly instances: number }
 
+/** The experiments of a run that gets its input once, and no fault. */
+export const WITHOUT_FAULTS: PlannedRun['experiments'] = [[]]
+
+/** A run counts for the verdict, or only looks for a risk. */
+export type RunPurpose = 'verdict' | 'risk'
+
+/** A run is repeated in the main thread if it has not passed in a worker thread. */
+export type RunAttempt = 'first' | 'repeat'
+
 export interface SweptService {
   /** The definition, including the feeds that the sweep has learned. */
   readonly definition: ServiceDefinition
@@ -32,7 +41,7 @@ export interface SweptService {
 }
 
 /** The parts of the sweep that runs under conditions use. */
-export interface ConditionHost {
+export interface SweepContext {
   readonly scheduler: Scheduler<unknown>
   readonly costs: RunCosts
   /** Collects the result of each run for the campaign's summary. */
@@ -41,9 +50,9 @@ export interface ConditionHost {
   /** Counts a run for the verdict, and confirms its failure. */
   check(run: ProcessRun): Promise<void>
   /** Confirms a violation as a failure, after shrinking has shown that it needs no condition beyond the bounds. */
-  confirm(found: ReportableViolation): Promise<void>
+  confirmFailure(found: ReportableViolation): Promise<void>
   /** Gives the run to another thread. @returns whether it passes there, or undefined if no thread is free */
-  delegate(one: PlannedRun, isRiskSearch: boolean): Promise<boolean> | undefined
+  delegate(planned: PlannedRun, isRiskSearch: boolean): Promise<boolean> | undefined
 }
 
 export function whyInapplicable(name: ConditionName, { definition, baseline }: SweptService): string | undefined {

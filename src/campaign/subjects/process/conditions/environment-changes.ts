@@ -29,15 +29,15 @@ export class EnvironmentChanges {
    * Lets the service start without its databases or without its feeds (input topics), and then provides them. The
    * startup time of the baseline says how long they must be missing.
    */
-  async startWithout(hasLateFeeds: boolean, { startMs = 0, readingPrograms = [] }: ProcessBaseline): Promise<void> {
+  async startWithout(hasLateFeeds: boolean, { startupMs = 0, readingPrograms = [] }: ProcessBaseline): Promise<void> {
     const { cluster } = this.waits
     const { startWithoutDatabase } = cluster.conditions
     for (const program of readingPrograms) cluster.readingPrograms.add(program)
     cluster.activity.beginExperiment()
     // The outage includes the startup time, since a slow program would otherwise start too late to notice it.
-    if (startWithoutDatabase !== undefined) await this.stopDatabases(startMs + startWithoutDatabase)
+    if (startWithoutDatabase !== undefined) await this.stopDatabases(startupMs + startWithoutDatabase)
     if (hasLateFeeds) {
-      await cluster.sleep(scaledTimeout(startMs + LATE_WORK_MS))
+      await cluster.sleep(scaledTimeout(startupMs + LATE_WORK_MS))
       await this.createLateTopics()
     } else await this.waits.forInstances()
   }

@@ -11,12 +11,12 @@ import type { ProcessBaseline } from '../process-baseline.ts'
 import { LATE_WORK_MS, STALL_MS } from '../wait-limits.ts'
 import { outageOf } from '../../../../plan/conditions/gaps.ts'
 
-const isProduce = (one: { readonly kind: string; readonly protocol: string }): boolean =>
-  one.kind === 'write' && one.protocol === 'kafka'
+const isProduce = (message: { readonly kind: string; readonly protocol: string }): boolean =>
+  message.kind === 'write' && message.protocol === 'kafka'
 
 /**
- * Stops all brokers for `ms`, and resolves when the cluster works again. The time that a service has to recover counts
- * from then.
+ * Stops all brokers for `ms`, and resolves when the cluster has recovered and is idle. The time that a service has to
+ * recover counts from then.
  * @param onDown is called as soon as the brokers are down
  */
 export async function stopBrokers(cluster: LiveCluster, ms: Millis, onDown: () => void): Promise<void> {
@@ -29,11 +29,10 @@ export async function stopBrokers(cluster: LiveCluster, ms: Millis, onDown: () =
 
 /**
  * Applies the condition `kafkaOutage`. The outage begins when the service produces a record, or at any write if the
- * service produces none.
+ * service produces none. If no such write comes, the experiment calls `begin` itself.
  */
 export class KafkaOutage {
-  /** Whether the outage is in progress. */
-  isBusy = false
+  isInProgress = false
   private hasBegun = false
   private readonly cluster: LiveCluster
   private readonly ms: Millis
@@ -57,14 +56,14 @@ export class KafkaOutage {
   /** @returns a promise that resolves when the brokers are down, or undefined if the outage has already begun */
   begin(): Hold {
     if (this.hasBegun) return undefined
-    this.hasBegun = this.isBusy = true
+    this.hasBegun = this.isInProgress = true
     return new Promise(release => {
       // Stopping the brokers is an input to the simulation, which must not be applied from within one of its events.
       setImmediate(() => {
         this.run(release)
           .catch((error: unknown) => this.cluster.fail(error))
           .finally(() => {
-            this.isBusy = false
+            this.isInProgress = false
             release()
           })
       })

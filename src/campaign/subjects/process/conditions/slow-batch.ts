@@ -1,6 +1,7 @@
 /**
  * Detects a consumer whose batch outlasts a timeout of its group. The consumer loses its partitions before it can
- * commit, and gets the same batch again. The writes of every record still happen, so no other wait detects this stall.
+ * commit, and gets the same batch again. The writes of every record still happen, so the wait for writes does not
+ * notice.
  */
 import type { Stall } from '../../../../../checkers/stall.ts'
 import { type Millis, msToUs, US_PER_MS } from '../../../../base/time.ts'
@@ -41,7 +42,8 @@ export async function watchSlowBatch(
 ): Promise<Stall | undefined> {
   const { cluster, expected, definition } = waits
   const { tracker } = cluster
-  if (commitWaitMs(baseline) === 0 || definition.allowed.includes('no-progress')) return undefined
+  const awaitsCommits = commitWaitMs(baseline) > 0
+  if (!awaitsCommits || definition.allowed.includes('no-progress')) return undefined
   const timeoutMs = Math.min(...(baseline.groupTimeoutsMs ?? []))
   // A service may reduce its batches after some failures, so it gets time to recover. A run that only looks for risks
   // (violations that do not change the verdict) does not wait for that.
@@ -51,17 +53,12 @@ export async function watchSlowBatch(
     const uncommitted = ids.filter(id => !tracker.isCommitted(id))
     const id = uncommitted.find(one => expected.hasWrites(one))
     const slowFetches = id === undefined ? 0 : countSlowFetches(tracker, id, timeoutMs)
-    if (
-      id === undefined ||
-      slowFetches < MAX_SLOW_FETCHES ||
-      expected.hasMissingWrite(id) ||
-      !cluster.isQuietFor(recoveryMs)
-    )
-      return (
-        uncommitted.length === 0 ||
-        !waits.canContinue ||
-        cluster.isQuietFor(slowFetches > 1 ? MAX_WAIT_MS : FIRST_WRITE_MS)
-      )
+    const repeatsBatch = id !== undefined && slowFetches >= MAX_SLOW_FETCHES && !expected.hasMissingWrite(id)
+    if (!repeatsBatch || !cluster.isQuietFor(recoveryMs)) {
+      // After a second fetch the third is worth waiting for. Until then, a service gets as long as for its first write.
+      const patienceMs = slowFetches > 1 ? MAX_WAIT_MS : FIRST_WRITE_MS
+      return uncommitted.length === 0 || !waits.canContinue || cluster.isQuietFor(patienceMs)
+    }
     const waitedMs = Math.round((cluster.now - tracker.messagesOf(id)[0]!.time) / US_PER_MS)
     stall = { id, ...EXPERIMENT_STATE.in(cluster.trial.outside).stored.get(id), waitedMs, evidence: 'repeats-batch' }
     return true

@@ -214,8 +214,8 @@ export class SweepVariants {
 
   /** Variants run after the first tier (the likeliest experiments), or last if the service commits rarely. */
   private isDue(plan: SweepPlan, scheduler: Scheduler<Experiment>): boolean {
-    const comesFirst = (one: Experiment): boolean =>
-      commitsRarely(this.baseRunner.baseline) || plan.firstTier.includes(one)
+    const comesFirst = (experiment: Experiment): boolean =>
+      commitsRarely(this.baseRunner.baseline) || plan.firstTier.includes(experiment)
     return this.applies(plan, scheduler) && (scheduler.isTimeUp || !scheduler.waiting.some(comesFirst))
   }
 

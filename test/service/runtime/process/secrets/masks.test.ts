@@ -7,7 +7,7 @@ import { type Call, maskedCall, originalCall } from '../../../../../src/service/
 import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'
 import { secretsInData } from '../../../../../src/campaign/subjects/process/recording-warnings.ts'
 import { messageOfCall } from '../../../../../src/service/injection/statement-messages.ts'
-import { withCurrentNames } from '../../../../../src/campaign/subjects/process/token-point-names.ts'
+import { withMaskedNames } from '../../../../../src/campaign/subjects/process/token-point-names.ts'
 import { idsIn, sideEffectOfCall } from '../../../../../src/service/side-effects.ts'
 import { resolveService } from '../../../../../src/service/definition/resolve-service.ts'
 
@@ -66,7 +66,7 @@ it.each(URLS)("the user's check gets the call to %s as it was sent, also from a 
 })
 
 const resolved = (point: string, known: string): string =>
-  withCurrentNames([[{ fault: 'kill', point }]], [known], { masks, settings })[0]![0]!.point
+  withMaskedNames([[{ fault: 'kill', point }]], [known], { masks, settings })[0]![0]!.point
 
 it.each([
   ['/hooks/DUMMY2', '/hooks/DUMMY2'],
