@@ -32,7 +32,7 @@ interface TraceListener {
   process(kind: ProcessEventKind, time: Micros, node: string, incarnation: number, detail: string): void
   /** A completed fsync of a file, or of a directory if `path` ends with a slash. */
   fsync(time: Micros, node: string, path: string, durationUs: Micros): void
-  /** A random event of the simulation, such as a delayed message. `key` names what it affected (sim/choices.ts). */
+  /** A random event of the simulation, such as a delayed message. `key` names what it affected (kernel/choices.ts). */
   choice(time: Micros, key: string, value: number): void
   observation(time: Micros, node: string, incarnation: number, event: Observation): void
 }
