@@ -4,7 +4,7 @@ import { keyInParallel } from '../../reports/causes/key-order.ts'
 import type { Scene } from '../../reports/causes/scene.ts'
 
 const act = (index: number, time: number, incarnation: number) => ({ index, incarnation, event: { host: 'a', time } })
-const send = (id: string, ...at: Parameters<typeof act>) => ({ ...act(...at), ids: [id], isWrite: true, place: 'out' })
+const send = (id: string, ...at: Parameters<typeof act>) => ({ ...act(...at), ids: [id], isWrite: true, sink: 'out' })
 const read = (...at: Parameters<typeof act>) => ({
   ...act(...at),
   data: { partitions: [{ topic: 'in', partition: 0, firstOffset: 0, lastOffset: 1 }] },
