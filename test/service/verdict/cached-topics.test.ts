@@ -1,6 +1,7 @@
 /** Tests the verdict on a table of Kafka Streams whose values contain the ids of their inputs. */
 import { expect, it } from 'vitest'
-import { type Delivery, type Model, outcomeOf, upTo } from './model-service.ts'
+import { memberService, needsMember, OVERTAKEN } from './member-service.ts'
+import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
 
 const realTime = { faultFree: new Set<number>(), uncommitted: new Set<number>(), unknownReason: undefined }
 
@@ -91,3 +92,19 @@ it.each<[string, Model, Delivery[], string]>([
     expect(await outcomeOf(model, deliveries)).toBe(outcome)
   },
 )
+
+it('a cached topic is still compared by its latest values if a step has overtaken another', async () => {
+  const model: Model = {
+    ...table(),
+    ...memberService((record, world) => {
+      table().handle(record, world)
+      needsMember(record, world)
+    }, false),
+  }
+  const deliveries = OVERTAKEN.map((n): Delivery => (n === 1 ? [n, 'batch'] : n))
+  const { exceptions, state } = await verdictOf(model, deliveries)
+  expect(exceptions.overtaken).toEqual({ [idOf(3)]: idOf(2) })
+  expect(state).toMatchObject({ differences: [] })
+  expect(state!.unknown).toBeUndefined()
+  expect(state!.coverage).toContainEqual(expect.objectContaining({ sink: 'topic latest', method: 'latest' }))
+})
