@@ -27,3 +27,26 @@ it('a wrong row of another record does not pass among such dead letters', async 
   const faults = { ...DEAD_LETTERS, 10: 'wrong amount' }
   expect(await outcomeOf(LEDGER, withFaults(faults))).not.toBe('valid')
 })
+
+/** Enters the same amount for each record, so only the transactions show which records have written the rows. */
+const inTransactions = (transactionOf: (id: number) => readonly number[]): Model => ({
+  ...LEDGER,
+  handle({ id, fault }, world) {
+    world.transaction = transactionOf(id)
+    world.put('charges', { key: id })
+    if (fault !== BEFORE && fault !== 'loss') world.put('ledger', { amount: 10 })
+    if (fault?.startsWith('fails')) world.send('failed', { id })
+  },
+})
+
+it('a lost row is not put down to dead letters whose transactions have written theirs', async () => {
+  const model = inTransactions(id => [id])
+  expect(await outcomeOf(model, withFaults({ 3: BEFORE, 7: AFTER, 8: AFTER, 11: 'loss' }))).not.toBe('valid')
+})
+
+it.each<[string, (id: number) => readonly number[]]>([
+  ['one record', id => [id]],
+  ['two records', id => [id - (id % 2), id - (id % 2) + 1]],
+])('dead letters may lack their row if each transaction has %s', async (_, transactionOf) => {
+  expect(await outcomeOf(inTransactions(transactionOf), withFaults(DEAD_LETTERS))).toBe('valid')
+})

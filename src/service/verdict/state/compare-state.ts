@@ -24,7 +24,7 @@ import { isFailedRun, otherSelections, type TrialReferences } from '../trial-ref
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { learnPositions, quickWithTrialOffsets, withTrialOffsets } from './stored-positions.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
-import { combineGuesses } from './combine-guesses.ts'
+import { areWritersKnown, combineGuesses } from './combine-guesses.ts'
 import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
 import { isPerProcessCall } from './process-calls.ts'
 
@@ -162,6 +162,7 @@ class StateComparison implements ComparedState {
     for (const steps of otherSelections(selection, trial, [...suspects.keys()]))
       if (this.suspects().size > 0) this.withOtherSteps.add(await runWith(steps))
     for (const sink of this.suspects().keys()) {
+      if (areWritersKnown(sink, trial, this.sinks)) continue
       const countDifferences = (run: RunObservation): number => this.differencesFrom(run, sink).length
       const run = await combineGuesses(this.references, this.expected, runWith, countDifferences)
       if (run !== undefined) this.withOtherSteps.add(run)
