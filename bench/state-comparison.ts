@@ -24,7 +24,7 @@ function measure(length: number, repeats: number): number {
   const start = process.cpuUsage()
   for (let done = 0; done < repeats; done++) {
     const [first = [], second = [], trial = []] = tables.map(state => stateOf({ state, steps: [] }, sinks).get(SINK))
-    const model = learnModel(sinks.of(SINK), [[first, second]], first, false)
+    const model = learnModel(sinks.of(SINK), [[first, second]], first, { isBatched: false })
     if (rowDifferences(comparedRows(model, first), comparedRows(model, trial)).length === 0)
       throw new Error('the wrong amounts were not found')
   }

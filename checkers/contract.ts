@@ -11,7 +11,7 @@ import type { VersionOrder } from './isolation/register-versions.ts'
 import type { AbsenceReason, SinkCoverage, SinkRole, SentWrite } from './sinks.ts'
 import type { Conditions } from '../src/config/conditions.ts'
 import type { CodeCounts } from '../src/base/code-counts.ts'
-import type { AllowedDamage, StepException } from './exceptions.ts'
+import type { AllowedDamage, StepExemption } from './exemptions.ts'
 import type { ReasonCode } from './catalogue/reason-codes.ts'
 import type { OperationStats } from '../src/history/operation-stats.ts'
 import type { LinearizabilityOptions } from './linearizability/check-linearizability.ts'
@@ -242,7 +242,7 @@ export interface SinkCounts {
   /** Topics that a service has subscribed to, and that got no record; absent: none. */
   readonly unfed?: readonly string[]
   /** All steps that were sent, by the exception that they needed. The calls of an API are not among them. */
-  readonly steps?: { readonly [Account in StepException | 'checked' | 'unexcused']?: number }
+  readonly steps?: { readonly [Account in StepExemption | 'checked' | 'unexcused']?: number }
   /** The steps with the exception `filtered`, by their sample or else their topic; absent: none. */
   readonly filtered?: Readonly<Record<string, number>>
   /** The equal copies that topics with at-least-once delivery have accepted; absent: none. */

@@ -1,5 +1,5 @@
 /** What the verdict on a service says about its sinks: the evidence of a wrong state, and what was checked. */
-import type { VALUE_EXCEPTIONS } from './exceptions.ts'
+import type { VALUE_EXEMPTIONS } from './exemptions.ts'
 
 /** The anomaly of a changed value, and of a row that no serial run writes. */
 export const WRONG_STATE = 'wrong-state'
@@ -75,7 +75,7 @@ export type AbsenceReason =
   | 'unexplained'
 
 /** Why values were not compared. */
-export type UncomparedReason = keyof typeof VALUE_EXCEPTIONS
+export type UncomparedReason = keyof typeof VALUE_EXEMPTIONS
 
 /** What the state comparison did with one sink. */
 export interface SinkCoverage {

@@ -7,7 +7,7 @@ import type { RunColumns, SideBySide } from './report-model.ts'
 import { attemptText } from './story/attempts.ts'
 import { resultOf } from './story/compare-runs.ts'
 import type { FirstDifference } from './story/first-difference.ts'
-import type { ServiceOperation } from './story/operation-log.ts'
+import type { ServiceAttempt } from './story/attempt-log.ts'
 
 const MAX_COLUMNS = 4
 const MAX_ROWS = 40
@@ -19,27 +19,27 @@ export function sideBySide(difference: FirstDifference, nameOf: (host: string) =
     one => one?.deliveries[0]?.input.id ?? [],
   )
   const marked = new Set([
-    reason?.operation,
+    reason?.attempt,
     reason?.reference,
     write,
     difference.kind === 'changed' ? counterpart : undefined,
   ])
   const [failing, reference] = [false, true].map(isReference => {
-    const works = new Set([input.id, ...others].flatMap(id => comparison.operationsFor(id, isReference)))
+    const works = new Set([input.id, ...others].flatMap(id => comparison.attemptsFor(id, { isReference })))
     return columnsOf([...works], marked, host => (isReference ? '' : `${nameOf(host)}, `))
   })
   return { failing: failing!, reference: reference! }
 }
 
 function columnsOf(
-  all: readonly ServiceOperation[],
-  marked: ReadonlySet<ServiceOperation | undefined>,
+  all: readonly ServiceAttempt[],
+  marked: ReadonlySet<ServiceAttempt | undefined>,
   prefix: (host: string) => string,
 ): RunColumns {
-  const titleOf = ({ deliveries: [first, ...more], ids, event }: ServiceOperation): string => {
+  const titleOf = ({ deliveries: [first, ...more], ids, event }: ServiceAttempt): string => {
     const name = first?.input.name ?? `record ${ids[0]}`
     const batch = more.length > 0 ? ' and its batch' : ''
-    return `${prefix(event.host)}${name}${batch}${first?.previous ? ', delivered again' : ''}`
+    return `${prefix(event.host)}${name}${batch}${first?.previousDelivery ? ', delivered again' : ''}`
   }
   const titles = [...new Set([...all.filter(one => marked.has(one)), ...all].map(titleOf))].slice(0, MAX_COLUMNS)
   const works = all.filter(one => titles.includes(titleOf(one))).sort((a, b) => a.index - b.index)

@@ -1,6 +1,6 @@
 /** The evidence of the anomalies that the built-in checks find in a user's service. `place` is a sink. */
 import type { BaselineEvidence, StateEvidence } from '../sinks.ts'
-import type { AccountCause } from '../exceptions.ts'
+import type { AccountCause } from '../exemptions.ts'
 import type { Stall } from '../stall.ts'
 import type { Json } from '../../src/history/operation.ts'
 

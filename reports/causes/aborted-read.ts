@@ -1,9 +1,9 @@
 /** Detects a service that fetched with read_uncommitted and received a record of an aborted transaction. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { reportedIds } from '../story/finding-fields.ts'
-import { appendStep, isAborted, leaderAppends } from '../story/leader-appends.ts'
+import { appendStoryStep, isAborted, leaderAppends } from '../story/leader-appends.ts'
 import { stepAt } from '../story/story.ts'
-import { operationLog } from '../story/operation-log.ts'
+import { attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
 import { type Detector, recordFields, type Scene } from './scene.ts'
 
@@ -14,7 +14,7 @@ export const abortedRead: Detector = scene => {
   if (finding.anomaly !== 'handled-uncommitted') return []
   const [id] = reportedIds(finding)
   const appends = leaderAppends(timeline)
-  return operationLog(scene).deliveries.flatMap(({ input, record, start: { index, event } }) => {
+  return attemptLog(scene).deliveries.flatMap(({ input, record, start: { index, event } }) => {
     if (input.id !== id || record === undefined) return []
     const append = appends.findLast(
       one => one.partition === record.partition && one.offset === record.offset && one.batch.from <= event.time,
@@ -24,7 +24,7 @@ export const abortedRead: Detector = scene => {
       `${nameOf(event.host)} fetches with isolation.level=read_uncommitted, and gets ${input.name}, whose ` +
       'transaction is aborted.'
     const cause = causeOf('read-uncommitted', text, recordFields({ id: input.id, record }))
-    return [claim(cause, stepAt({ code: 'polled' }, text, index, event), appendStep(append, input.name, timeline))]
+    return [claim(cause, stepAt({ code: 'polled' }, text, index, event), appendStoryStep(append, input.name, timeline))]
   })
 }
 

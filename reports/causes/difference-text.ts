@@ -7,7 +7,7 @@ import { type ResultDifference, resultOf, tokensOf } from '../story/compare-runs
 import type { FirstDifference } from '../story/first-difference.ts'
 import { verbOf } from '../story/service-queries.ts'
 import { isSameProcess } from '../story/observed-events.ts'
-import { mayHaveWritten, type ServiceOperation, type ServiceLog, soleInputOf } from '../story/operation-log.ts'
+import { mayHaveWritten, type ServiceAttempt, type ServiceLog, soleInputOf } from '../story/attempt-log.ts'
 import { sinksWritten } from '../story/row-match.ts'
 
 const LONGEST = 140
@@ -17,7 +17,7 @@ const REFERENCE = 'a serial run without faults'
 export const quoted = (text: string): string => `\`${shownWithin(text.replace(/\s+/g, ' '), LONGEST)}\``
 
 /** Returns a phrase such as `the UPDATE of table stock (main.js:11)`. */
-export function nameOfWrite(write: ServiceOperation): string {
+export function nameOfWrite(write: ServiceAttempt): string {
   const { kind, detail, query, event } = write
   const places = sinksWritten(write)
   const ofStatement =
@@ -26,7 +26,7 @@ export function nameOfWrite(write: ServiceOperation): string {
 }
 
 /** Formats a result for a sentence, and removes PostgreSQL's command tag `SELECT 1` before a single row. */
-export function shownResult(work: ServiceOperation): string {
+export function shownResult(work: ServiceAttempt): string {
   const result = resultOf(work).replace(/^SELECT 1 /, '')
   return result === 'SELECT 0' ? 'no row' : work.result === undefined || work.error ? result : quoted(result)
 }
@@ -38,20 +38,21 @@ export function differenceText(difference: FirstDifference, log: ServiceLog): st
 }
 
 function deliveryText({ input, delivery }: FirstDifference, { deliveries }: ServiceLog): string {
-  if (delivery?.previous !== undefined) return `When ${input.name} came again, `
-  const repeated = deliveries.find(({ start, previous }) => start === delivery?.start && previous)?.input
+  if (delivery?.previousDelivery !== undefined) return `When ${input.name} came again, `
+  const repeated = deliveries.find(
+    ({ start, previousDelivery }) => start === delivery?.start && previousDelivery,
+  )?.input
   return `For ${input.name}${repeated ? `, which came in one batch with the redelivered ${repeated.name}` : ''}, `
 }
 
-function reasonText({ operation, reference, racingWrite }: ResultDifference): string {
-  const what = operation.query ? quoted(operation.contents[0]!) : `the ${operation.kind} ${operation.detail}`
-  const got = `${what} ${operation.result === undefined || operation.error ? 'got' : 'returned'} ${shownResult(operation)}.`
+function reasonText({ attempt, reference, racingWrite }: ResultDifference): string {
+  const what = attempt.query ? quoted(attempt.contents[0]!) : `the ${attempt.kind} ${attempt.detail}`
+  const got = `${what} ${attempt.result === undefined || attempt.error ? 'got' : 'returned'} ${shownResult(attempt)}.`
   if (reference === undefined) return `${got} Then `
   const write = racingWrite?.own ?? racingWrite?.reference
   const whose = write && soleInputOf(write)
   const of =
-    whose &&
-    (operation.deliveries.some(({ input }) => input.id === whose.id) ? ' for this record' : ` for ${whose.name}`)
+    whose && (attempt.deliveries.some(({ input }) => input.id === whose.id) ? ' for this record' : ` for ${whose.name}`)
   const because =
     write &&
     `, because ${nameOfWrite(write)}${of ?? ''} ${racingWrite!.isVisible ? 'has not run' : 'is committed'} by then`
@@ -59,8 +60,8 @@ function reasonText({ operation, reference, racingWrite }: ResultDifference): st
 }
 
 /** The writes of a run that are of the same kind as the one that differs, and for the same record. */
-export const writesLike = ({ write, input: { id } }: FirstDifference, { operations }: ServiceLog): ServiceOperation[] =>
-  operations.filter(
+export const writesLike = ({ write, input: { id } }: FirstDifference, { attempts }: ServiceLog): ServiceAttempt[] =>
+  attempts.filter(
     one =>
       one.isWrite &&
       one.writeKind === write.writeKind &&
@@ -68,21 +69,21 @@ export const writesLike = ({ write, input: { id } }: FirstDifference, { operatio
   )
 
 /** Finds an attempt at the missing write that had no effect, if the run has one. */
-export const vainWrite = (difference: FirstDifference, log: ServiceLog): ServiceOperation | undefined =>
+export const vainWrite = (difference: FirstDifference, log: ServiceLog): ServiceAttempt | undefined =>
   difference.kind === 'missing' ? writesLike(difference, log).findLast(one => !mayHaveWritten(one)) : undefined
 
 /** Whether the attempt precedes the redelivery that lacks the write. Its failure then does not explain the loss. */
-export const isBeforeRedelivery = (attempt: ServiceOperation, { delivery }: FirstDifference): boolean =>
-  delivery?.previous !== undefined && attempt.index < delivery.start.index
+export const isBeforeRedelivery = (attempt: ServiceAttempt, { delivery }: FirstDifference): boolean =>
+  delivery?.previousDelivery !== undefined && attempt.index < delivery.start.index
 
 /** Describes a write that failed in an earlier delivery, and that the last delivery lacks for no visible reason. */
 function notRepeatedText(
-  failed: ServiceOperation,
+  failed: ServiceAttempt,
   { write, delivery }: FirstDifference,
-  { operations }: ServiceLog,
+  { attempts }: ServiceLog,
 ): string {
   const isSilent =
-    isSameProcess(failed, delivery!.start) && !operations.some(({ deliveries }) => deliveries.includes(delivery!))
+    isSameProcess(failed, delivery!.start) && !attempts.some(({ deliveries }) => deliveries.includes(delivery!))
   const hint = isSilent
     ? ' The same process got the record both times, and made no request for it the second time.'
     : ''
@@ -113,7 +114,7 @@ function effectText(difference: FirstDifference, log: ServiceLog): string {
 }
 
 /** Returns the values in which two executions of a statement differ, or both statements if they differ too much. */
-function changedValues(write: ServiceOperation, other: ServiceOperation): readonly [string, string] {
+function changedValues(write: ServiceAttempt, other: ServiceAttempt): readonly [string, string] {
   const texts = [write, other].map(({ contents }) => contents.join(', '))
   const [own = [], usual = []] = texts.map(tokensOf)
   const places = [...own.keys()].filter(at => own[at] !== usual[at])
@@ -125,12 +126,10 @@ function changedValues(write: ServiceOperation, other: ServiceOperation): readon
  * Mentions a write that only an earlier delivery made. If two deliveries take different branches, both leave writes.
  */
 function earlierText({ input, delivery, comparison, write, reason }: FirstDifference): string {
-  const writes = comparison
-    .operationsFor(input.id)
-    .filter(one => one.isWrite && one.index < (delivery?.start.index ?? 0))
-  const isRepeated = ({ signature }: ServiceOperation): boolean =>
+  const writes = comparison.attemptsFor(input.id).filter(one => one.isWrite && one.index < (delivery?.start.index ?? 0))
+  const isRepeated = ({ signature }: ServiceAttempt): boolean =>
     signature === write.signature ||
-    comparison.operationsFor(input.id).some(one => one.signature === signature && one.deliveries.includes(delivery!))
+    comparison.attemptsFor(input.id).some(one => one.signature === signature && one.deliveries.includes(delivery!))
   const earlier = writes.findLast(one => mayHaveWritten(one) && !isRepeated(one) && one !== reason?.racingWrite?.own)
-  return earlier && delivery?.previous ? ` An earlier delivery of it had made ${nameOfWrite(earlier)}.` : ''
+  return earlier && delivery?.previousDelivery ? ` An earlier delivery of it had made ${nameOfWrite(earlier)}.` : ''
 }

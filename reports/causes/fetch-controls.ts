@@ -4,11 +4,11 @@ import { builtInEvidence } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { duration } from '../../src/base/words.ts'
 import { hasSucceeded } from '../story/attempts.ts'
-import { appliesTo, clientStep, confirmedCommits, fetchControlCalls } from '../story/client-calls.ts'
+import { appliesTo, clientStoryStep, confirmedCommits, fetchControlCalls } from '../story/client-calls.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
-import { accessStep } from '../story/state-steps.ts'
+import { accessStoryStep } from '../story/state-steps.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
-import { mayHaveWritten, operationLog } from '../story/operation-log.ts'
+import { mayHaveWritten, attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
 import { type Detector, type FoundCause, recordFields, type Scene } from './scene.ts'
 import { endOf, fieldsOf, NEVER_US, type Stand, standsText } from './stands.ts'
@@ -37,12 +37,12 @@ export function neverResumed(stand: Stand, scene: Scene): FoundCause[] {
   // A process is right to stay paused while it still works on its records, or waits for a response.
   const last = attempts.findLast(one => isSameProcess(one, pause) && (one.ids.length > 0 || !hasSucceeded(one)))
   if (end - Math.max(pause.event.time, last?.event.time ?? 0) < NEVER_US || (last && last.end === undefined)) return []
-  const rebalance = owner.index > pause.index ? clientStep(owner, scene) : undefined
+  const rebalance = owner.index > pause.index ? clientStoryStep(owner, scene) : undefined
   const text =
     `${standsText(stand)}: ${nameOf(pause.event.host)} called \`pause\`, and no \`resume\` followed in ` +
     `${duration(end - pause.event.time)}.${rebalance ? ' The pause outlasted a rebalance.' : ''}`
   const cause = causeOf('never-resumed', text, fieldsOf(stand), pause.data)
-  return [claim(cause, clientStep(pause, scene, ', and never resumes it'), rebalance)]
+  return [claim(cause, clientStoryStep(pause, scene, ', and never resumes it'), rebalance)]
 }
 
 export const seeksBack: Detector = scene => {
@@ -52,7 +52,7 @@ export const seeksBack: Detector = scene => {
   const { partition, offset } = told.record
   const least = offset + (limit === 'rewoundOffsets' ? amount : 1)
   const commits = confirmedCommits(scene).filter(one => one.partition === partition)
-  const writes = operationLog(scene).operations.filter(
+  const writes = attemptLog(scene).attempts.filter(
     one => mayHaveWritten(one) && one.ids.includes(told.id) && told.isReportedSink(one.sink),
   )
   for (const seek of fetchControlCalls(scene)) {
@@ -68,9 +68,9 @@ export const seeksBack: Detector = scene => {
       `The group had committed offset ${commit.offset} of ${partition}. Then ${nameOf(seek.event.host)} called ` +
       `\`seek\` with offset ${data.offset}, which lies before that.`
     const evidence = { ...recordFields(told), committed: commit.offset, seekOffset: data.offset }
-    const repeated = again === undefined ? [] : [writes[0]!, again].map(one => accessStep(one, scene))
+    const repeated = again === undefined ? [] : [writes[0]!, again].map(one => accessStoryStep(one, scene))
     const cause = causeOf('seeks-back', text, evidence, data)
-    return [claim(cause, clientStep(seek, scene), clientStep(commit, scene), ...repeated)]
+    return [claim(cause, clientStoryStep(seek, scene), clientStoryStep(commit, scene), ...repeated)]
   }
   return []
 }

@@ -10,7 +10,7 @@ import { findSubject, containsRecord } from '../story/find-subject.ts'
 import { recordActivity, type ServiceRun } from '../story/service-run.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
-import { operationLog } from '../story/operation-log.ts'
+import { attemptLog } from '../story/attempt-log.ts'
 import { firstDifferenceCause, overtakenWrite, repeatedWrite } from './first-difference.ts'
 import { abortedRead } from './aborted-read.ts'
 import { chooseClaims } from './choose-claims.ts'
@@ -110,7 +110,7 @@ export function findCauses(
   const record = subject?.record ?? undefined
   const own = record === undefined ? [] : reads.filter(read => containsRecord(read, record))
   const told = own.length === 0 ? undefined : recordActivity(subject!, record!, own, run)
-  const scene: Scene = { ...run, told, reads, attempts: operationLog(run).operations, textOf }
+  const scene: Scene = { ...run, told, reads, attempts: attemptLog(run).attempts, textOf }
   // The protocol traffic shows that the client library is at fault. The detectors would blame the application.
   if (given.some(({ cause }) => isOfClientRule(cause))) {
     // A consumer that is configured to begin at the end, or is told to seek, shows no bug of its library.

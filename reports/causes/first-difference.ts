@@ -5,12 +5,12 @@
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { evidenceFor, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { resultOf } from '../story/compare-runs.ts'
-import { differenceSteps, removalSteps } from '../story/difference-steps.ts'
+import { differenceStorySteps, removalStorySteps } from '../story/difference-steps.ts'
 import { reportsMissingResult } from '../story/finding-fields.ts'
 import { type FirstDifference, subjectIds, isIdenticalRepeat, removalOf } from '../story/first-difference.ts'
 import { setsActualValue, touchesSink } from '../story/row-match.ts'
-import { accessStep } from '../story/state-steps.ts'
-import { mayBelongTo, mayHaveWritten, type ServiceOperation, operationLog } from '../story/operation-log.ts'
+import { accessStoryStep } from '../story/state-steps.ts'
+import { mayBelongTo, mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import {
   differenceText,
   isBeforeRedelivery,
@@ -29,7 +29,7 @@ export const repeatedWrite: Detector = scene => {
   const state = stateEvidenceOf(finding)
   if (difference?.kind !== 'surplus' || state?.difference !== 'changed') return []
   const { input, write, counterpart: first, delivery } = difference
-  if (first === undefined || delivery?.previous === undefined || first.deliveries.includes(delivery)) return []
+  if (first === undefined || delivery?.previousDelivery === undefined || first.deliveries.includes(delivery)) return []
   // Repeating an assignment restores an old value. It does not apply a change twice.
   if (isIdenticalRepeat(difference) && touchesSink(write, state.place) && setsActualValue(write, state)) return []
   // The service computed a new write after reading the effect of another of its writes, so this is not a repeat.
@@ -37,7 +37,7 @@ export const repeatedWrite: Detector = scene => {
   if (
     !isIdenticalRepeat(difference) &&
     seen !== undefined &&
-    !difference.reason!.operation.isWrite &&
+    !difference.reason!.attempt.isWrite &&
     seen.writeKind !== write.writeKind
   )
     return []
@@ -45,7 +45,7 @@ export const repeatedWrite: Detector = scene => {
     `${nameOf(first.event.host)} wrote to ${write.sink} for ${input.name}. It was delivered again, and ` +
     `${nameOf(write.event.host)} wrote there a second time.`
   const cause = causeOf('applied-twice', text, { ...fieldsOf(difference), place: state.place }, write.event)
-  return [{ cause, steps: differenceSteps(difference, write, scene) }]
+  return [{ cause, steps: differenceStorySteps(difference, write, scene) }]
 }
 
 /** Detects a process that wrote two records of one fetched batch in the wrong order. */
@@ -60,7 +60,7 @@ export const overtakenWrite: Detector = scene => {
     `${own.record.partition}, but wrote it to ${difference.write.sink} last.`
   const evidence = { id: Number(own.input.id), laterId: Number(other.input.id), partition: own.record.partition }
   const cause = causeOf('key-in-parallel', text, evidence, difference.write.event)
-  return [{ cause, steps: differenceSteps(difference, difference.write, scene) }]
+  return [{ cause, steps: differenceStorySteps(difference, difference.write, scene) }]
 }
 
 export const firstDifferenceCause: Detector = scene => {
@@ -70,47 +70,47 @@ export const firstDifferenceCause: Detector = scene => {
   // The comparison counts writes, and would mistake a late retry for a duplicate. The chain shows the order.
   if (difference === undefined || evidenceFor('out-of-order', scene.finding) !== undefined) return []
   const { kind, write, reason } = difference
-  const [made, usual] = [operationLog(scene), difference.comparison.reference].map(
+  const [made, usual] = [attemptLog(scene), difference.comparison.reference].map(
     log => writesLike(difference, log).filter(mayHaveWritten).length,
   )
   // The comparison attributes a write only to records that its process has read. A write that seems to be missing may
   // therefore have been made together with the work for another record.
   if (kind === 'missing' && made! >= usual!) return []
   // A cache may combine several inputs into one output record without an id. Then no send is missing.
-  const isCombined = (one: ServiceOperation): boolean =>
+  const isCombined = (one: ServiceAttempt): boolean =>
     one.kind === 'send' &&
     one.sink === write.sink &&
     one.ids.length === 0 &&
     one.effect === 'done' &&
     one.deliveries.length > 1 &&
     mayBelongTo(one, difference.input)
-  if (kind === 'missing' && reason === undefined && operationLog(scene).operations.some(isCombined)) return []
+  if (kind === 'missing' && reason === undefined && attemptLog(scene).attempts.some(isCombined)) return []
   // The cache of a state store suppresses different sends in each run, so a missing send does not explain a wrong
   // value.
   const mayBeCached =
     write.kind === 'send' && stateEvidenceOf(scene.finding)?.difference === 'changed' && changelogsIn(scene).length > 0
   if (kind === 'missing' && reason === undefined && mayBeCached) return []
-  const vain = vainWrite(difference, operationLog(scene))
+  const vain = vainWrite(difference, attemptLog(scene))
   const lastAttempt = vain && !isBeforeRedelivery(vain, difference) ? vain : undefined
-  const decisive = reason?.operation ?? (kind === 'missing' ? lastAttempt : write)
+  const decisive = reason?.attempt ?? (kind === 'missing' ? lastAttempt : write)
   const evidence = {
     ...fieldsOf(difference),
     difference: kind,
     place: write.sink,
     ...(reason && {
-      result: resultOf(reason.operation),
+      result: resultOf(reason.attempt),
       expected: reason.reference ? resultOf(reason.reference) : null,
     }),
   }
-  const cause = causeOf('first-difference', differenceText(difference, operationLog(scene)), evidence, decisive?.event)
+  const cause = causeOf('first-difference', differenceText(difference, attemptLog(scene)), evidence, decisive?.event)
   // The story would otherwise mark the failed attempt, although the record could be retried until its commit.
   const isLostAtCommit = vain !== undefined && decisive === undefined
-  const steps = differenceSteps(difference, decisive, scene).map(step =>
+  const steps = differenceStorySteps(difference, decisive, scene).map(step =>
     isLostAtCommit && step.code === 'committed' && step.event! > difference.index
       ? { ...step, isDecisive: true as const }
       : step,
   )
-  return [{ cause, steps: vain && vain !== decisive ? [accessStep(vain, scene), ...steps] : steps }]
+  return [{ cause, steps: vain && vain !== decisive ? [accessStoryStep(vain, scene), ...steps] : steps }]
 }
 
 const fieldsOf = ({ input, delivery }: FirstDifference): Cause['evidence'] => ({
@@ -125,18 +125,18 @@ function removedRecord(scene: Scene): FoundCause | undefined {
   const isUnexplained =
     difference === undefined ||
     (difference.kind === 'missing' &&
-      (difference.reason?.operation ?? difference.write).writeKind === difference.write.writeKind)
+      (difference.reason?.attempt ?? difference.write).writeKind === difference.write.writeKind)
   const found =
     id !== undefined && isUnexplained && reportsMissingResult(finding)
       ? removalOf(id, scene, difference?.comparison.reference)
       : undefined
   if (found === undefined) return undefined
   const { removal } = found
-  const vain = difference && vainWrite(difference, operationLog(scene))
+  const vain = difference && vainWrite(difference, attemptLog(scene))
   const text =
     `Record ${id} was stored in ${removal.sink}. Then ${nameOf(removal.event.host)} removed rows there: ` +
     `${quoted(removal.contents[0]!)} returned ${shownResult(removal)}.` +
     (vain === undefined ? '' : ` For this record, ${nameOfWrite(vain)} had no effect.`)
   const evidence = { id: Number(id), difference: 'removed', place: removal.sink }
-  return { cause: causeOf('first-difference', text, evidence, removal.event), steps: removalSteps(found, scene) }
+  return { cause: causeOf('first-difference', text, evidence, removal.event), steps: removalStorySteps(found, scene) }
 }

@@ -5,17 +5,17 @@ import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsOfBatch } from '../trace/timeline/batch-sends.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { eventsAt } from '../story/events-at.ts'
-import { randomFaultSteps } from '../story/fault-steps.ts'
+import { randomFaultStorySteps } from '../story/fault-steps.ts'
 import {
-  appendStep,
+  appendStoryStep,
   isAborted,
   isLost,
-  lastCopyStep,
+  lastCopyStoryStep,
   type AppendedRecord,
   replicasWith,
   topicOf,
 } from '../story/leader-appends.ts'
-import { lostRecordSteps } from '../story/lost-record.ts'
+import { lostRecordStorySteps } from '../story/lost-record.ts'
 import { markAsKafkaSteps, stepAt, type StoryStep } from '../story/story.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
@@ -59,18 +59,18 @@ function explained(name: string, append: AppendedRecord, scene: Scene): FoundCau
     ({ acks, acknowledged }) => acks === 0 || acknowledged?.firstOffset === batch.firstOffset,
   )
   if (send === undefined) return []
-  const elections = lostRecordSteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
+  const elections = lostRecordStorySteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
   const confirmed = confirmationStep(name, send, scene)
   const election = elections.find(step => step.code === 'elected')
   const causes = causesOf({ name, append, send, election, source: confirmed?.source ?? null }, scene)
-  const end = lastCopyStep(append, `That was the last copy of ${name}.`, timeline)
+  const end = lastCopyStoryStep(append, `That was the last copy of ${name}.`, timeline)
   // The loss is final once no replica has the record and a leader without it has been elected.
   const ends = [...elections.filter(({ code, time }) => code !== end.code || time !== end.time), end]
   const decisive = ends.sort((a, b) => a.time! - b.time!).at(-1)!
   const steps = [
-    appendStep(append, name, timeline),
+    appendStoryStep(append, name, timeline),
     ...(confirmed === undefined ? [] : [confirmed]),
-    ...randomFaultSteps([append.host], send.sentAt, decisive.time!, timeline),
+    ...randomFaultStorySteps([append.host], send.sentAt, decisive.time!, timeline),
     ...ends,
   ]
   return causes.map(cause => ({ cause, steps: markAsKafkaSteps(steps, decisive) }))

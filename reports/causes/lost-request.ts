@@ -6,7 +6,7 @@ import { isAboutId, isForwardedRecord } from '../story/finding-fields.ts'
 import { stepAt } from '../story/story.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, hasSucceeded, attemptText, withTransactionEnd } from '../story/attempts.ts'
-import { operationLog } from '../story/operation-log.ts'
+import { attemptLog } from '../story/attempt-log.ts'
 import { goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
 import { attemptStep, claim, endStep } from './proofs.ts'
@@ -62,8 +62,8 @@ const SOON_US = 1_000_000
 function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, scene: Scene): FoundCause[] {
   const { request, wanted, done } = lost
   const { id } = request.data
-  const { operations } = operationLog(scene)
-  const first = done.find(({ index }) => operations.some(one => one.index === index && one.effect !== 'none'))
+  const { attempts: logged } = attemptLog(scene)
+  const first = done.find(({ index }) => logged.some(one => one.index === index && one.effect !== 'none'))
   if (first === undefined || missed === undefined || isRelayed(String(id), scene)) return []
   const failed = wanted.findLast(one => one.error !== undefined)
   const end = endOfProcess(request, scene)

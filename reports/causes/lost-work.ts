@@ -8,12 +8,12 @@ import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
 import { containsRecord } from '../story/find-subject.ts'
 import { isBaselineError } from '../story/finding-fields.ts'
 import { commitAfter, type ServiceCommit } from '../story/service-commits.ts'
-import { failureStep } from '../story/service-failures.ts'
+import { failureStoryStep } from '../story/service-failures.ts'
 import { isWriteMissing, type RecordActivity } from '../story/service-run.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
 import { type EventOfProcess, type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts.ts'
-import { operationLog } from '../story/operation-log.ts'
+import { attemptLog } from '../story/attempt-log.ts'
 import { droppingReset } from './dropping-reset.ts'
 import { metMark } from './met-mark.ts'
 import { crashOf, goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
@@ -75,8 +75,9 @@ export const lostWork: Detector = scene => {
 /** If the handler has passed the record on to a retry topic, it is the copy there that was lost. */
 function lastCopyOf(told: RecordActivity, scene: Scene): RecordActivity {
   const usual = scene.difference?.comparison.reference.deliveries
-  const { record, route } = operationLog(scene).deliveries.findLast(({ input }) => input.id === told.id) ?? {}
-  if (record === undefined || usual === undefined || usual.some(one => one.route === route)) return told
+  const { record, topicAndProgram } = attemptLog(scene).deliveries.findLast(({ input }) => input.id === told.id) ?? {}
+  if (record === undefined || usual === undefined || usual.some(one => one.topicAndProgram === topicAndProgram))
+    return told
   const reads = scene.reads.filter(read => containsRecord(read, record))
   return { ...told, record, reads, otherWrites: told.otherWrites.filter(({ index }) => index > reads[0]!.index) }
 }
@@ -258,7 +259,7 @@ function failureBefore(delivery: Delivery, samples: readonly Sample[], scene: Sc
   )
   const since = { ...read, index: Math.max(read.index, before?.index ?? 0, writes.at(-1)?.index ?? 0) }
   const handling = { id: told.id, read: since, until: commit.index, queries: told.queries }
-  const step = failureStep(who, handling, scene)
+  const step = failureStoryStep(who, handling, scene)
   if (step !== undefined) return { text: `While it had ${told.name}, ${step.text}`, error: null, step }
   // A run that records source lines also records every request, so nothing needs to be inferred from faults.
   if (hasLines(scene)) return undefined
@@ -286,7 +287,7 @@ function hasGivenUp(
   if (samples.some(({ isEarly }) => isEarly)) return false
   // A timeout in the client shows only in the log, and the response may still come.
   const waiting = { id: told.id, read: { ...read, index: write.index }, until: commit.index, queries: told.queries }
-  if (failureStep('', waiting, scene)?.code === 'logged') return true
+  if (failureStoryStep('', waiting, scene)?.code === 'logged') return true
   const isHit = faultsDuring(write.event.time, commit.event.time, scene.timeline).length > 0
   return write.end === undefined && isHit && (samples.length > 0 || hasFailed(write, commit, scene))
 }

@@ -5,7 +5,7 @@ import { isWrite, type UserRequest } from '../chain/effects.ts'
 import { inputTrails } from '../chain/input-trails.ts'
 import type { Trail } from '../chain/trails.ts'
 import { isInSink } from '../story/row-match.ts'
-import { accessStep } from '../story/state-steps.ts'
+import { accessStoryStep } from '../story/state-steps.ts'
 import { claim } from './proofs.ts'
 import type { Detector } from './scene.ts'
 
@@ -45,7 +45,7 @@ export const overtakenRow: Detector = scene => {
     `${one} had taken the row of ${id}, and ${state}. The same statement in ${other} passed that row, and returned ` +
     `the later row of ${later.id}, which was then written first.`
   const cause = causeOf('row-overtaken', text, { id, laterId: later.id, place }, second.read.event)
-  const stepOf = ({ work }: UserRequest) => accessStep(work!, scene)
+  const stepOf = ({ work }: UserRequest) => accessStoryStep(work!, scene)
   const others = [...new Set([first.read, first.tried, second.write, first.write])].map(stepOf)
   return [claim(hasFailed ? { ...cause, fix: RETRY_FIX } : cause, stepOf(second.read), ...others)]
 }

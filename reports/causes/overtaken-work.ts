@@ -6,7 +6,7 @@ import { type EventOfProcess, observedEvents, isSameProcess } from '../story/obs
 import { type Attempt, attemptText, hasSucceeded } from '../story/attempts.ts'
 import type { InputDelivery } from '../story/deliveries.ts'
 import { commitOf } from '../story/state-steps.ts'
-import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
+import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import type { Delivery } from './lost-work.ts'
 import { writesWithoutCrash } from './needed-crash.ts'
 import { attemptStep, claim, commitStep, endStep, isAutomatic } from './proofs.ts'
@@ -48,7 +48,7 @@ export function overtaken(delivery: Delivery, wasWaiting: () => boolean, scene: 
 export function unlessOvertaken(found: FoundCause, scene: Scene): FoundCause {
   const { code, evidence } = found.cause
   if (code !== 'swallowed-error' || evidence['framework'] !== undefined) return found
-  const works = operationLog(scene).operations.filter(
+  const works = attemptLog(scene).attempts.filter(
     ({ deliveries }) => deliveries.length === 1 && deliveries[0]!.record !== undefined,
   )
   const failed = works.findLast(({ deliveries }) => deliveries[0]!.input.id === String(evidence['id']))
@@ -76,13 +76,13 @@ export function unlessOvertaken(found: FoundCause, scene: Scene): FoundCause {
   return claim({ ...cause, fix }, commitStep(commit, told, scene), ...steps)
 }
 
-const offsetOf = ({ deliveries }: ServiceOperation): number => deliveries[0]!.record!.offset
+const offsetOf = ({ deliveries }: ServiceAttempt): number => deliveries[0]!.record!.offset
 
 /** The trace does not show when an HTTP call ends, so the order of the requests and of the exception counts too. */
 function areConcurrent(
-  failed: ServiceOperation,
-  later: ServiceOperation,
-  passed: readonly ServiceOperation[],
+  failed: ServiceAttempt,
+  later: ServiceAttempt,
+  passed: readonly ServiceAttempt[],
   commit: EventOfProcess,
   scene: Scene,
 ): boolean {
@@ -95,7 +95,7 @@ function areConcurrent(
   // The exception may belong to any later record of the batch that has not made its request successfully.
   const { start, record: own } = failed.deliveries[0]!
   const lastOf = (delivery: InputDelivery) => passed.findLast(({ deliveries }) => deliveries[0] === delivery)
-  return operationLog(scene)
+  return attemptLog(scene)
     .deliveries.filter(one => one.start === start && one.record!.partition === own!.partition)
     .filter(({ record }) => record!.offset >= offsetOf(later))
     .map(lastOf)

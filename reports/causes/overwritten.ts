@@ -2,10 +2,10 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { verbOf } from '../story/service-queries.ts'
-import { accessStep, deliverySteps, transactionEndSteps } from '../story/state-steps.ts'
+import { accessStoryStep, deliveryStorySteps, transactionEndStorySteps } from '../story/state-steps.ts'
 import { findReplacement, isRemoval, type Replacement } from '../story/target-history.ts'
 import { isSameProcess } from '../story/observed-events.ts'
-import { type ServiceOperation, soleInputOf } from '../story/operation-log.ts'
+import { type ServiceAttempt, soleInputOf } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 import { hasValue } from '../story/row-match.ts'
@@ -39,7 +39,7 @@ function relationOf({ correct, replacing }: Replacement, { finding, timeline }: 
   return isOlder ? 'older-record' : undefined
 }
 
-function nameOfWrite({ query, kind, template, event }: ServiceOperation, { nameOf }: Scene): string {
+function nameOfWrite({ query, kind, template, event }: ServiceAttempt, { nameOf }: Scene): string {
   return `${query ? verbOf(query.data) : kind === 'call' ? template : kind} of ${nameOf(event.host)}`
 }
 
@@ -62,16 +62,16 @@ export const overwritten: Detector = scene => {
   }
   const cause = causeOf('overwritten', text, evidence, replacing.event)
   const own = correct.deliveries.find(({ input }) => input.id === String(id)) ?? correct.deliveries.at(-1)
-  const deliveries = [own, replacing.deliveries[0]].flatMap(one => (one ? deliverySteps(one, scene) : []))
+  const deliveries = [own, replacing.deliveries[0]].flatMap(one => (one ? deliveryStorySteps(one, scene) : []))
   // A response that differs from the reference run shows why the service has computed another value.
-  const read = scene.difference?.write.index === replacing.index ? scene.difference.reason?.operation : undefined
+  const read = scene.difference?.write.index === replacing.index ? scene.difference.reason?.attempt : undefined
   return [
     claim(
       cause,
-      accessStep(replacing, scene),
-      accessStep(correct, scene),
-      read && accessStep(read, scene),
-      ...(replacing.index < correct.index ? transactionEndSteps(replacing, scene) : []),
+      accessStoryStep(replacing, scene),
+      accessStoryStep(correct, scene),
+      read && accessStoryStep(read, scene),
+      ...(replacing.index < correct.index ? transactionEndStorySteps(replacing, scene) : []),
       ...deliveries.filter(({ code }) => code !== 'committed' && code !== 'commit-requested'),
     ),
   ]

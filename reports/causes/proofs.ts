@@ -7,10 +7,10 @@ import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import type { Attempt } from '../story/attempts.ts'
 import { commitFact, commitText, type ServiceCommit } from '../story/service-commits.ts'
 import { howEnded, type RecordActivity } from '../story/service-run.ts'
-import { accessStep } from '../story/state-steps.ts'
+import { accessStoryStep } from '../story/state-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
 import type { EventOfProcess } from '../story/observed-events.ts'
-import { operationLog } from '../story/operation-log.ts'
+import { attemptLog } from '../story/attempt-log.ts'
 import type { FoundCause, Scene } from './scene.ts'
 
 /** @param decisive the step at which the mistake takes effect */
@@ -38,8 +38,8 @@ export const isAutomatic = ({ data }: ServiceCommit, scene: Scene): boolean => d
 
 export function attemptStep(attempt: Attempt, scene: Scene): StoryStep {
   const { index, event, sink, ids, error } = attempt
-  const work = operationLog(scene).operations.find(one => one.index === index && one.sink === sink)
-  if (work !== undefined) return accessStep(work, scene)
+  const work = attemptLog(scene).attempts.find(one => one.index === index && one.sink === sink)
+  if (work !== undefined) return accessStoryStep(work, scene)
   // The requests of a workload's scripts are not in the log.
   const but = error === undefined ? '' : `, but gets ${error}`
   const text = `${scene.nameOf(event.host)} writes for record ${listed(ids)}${but}: ${attempt.detail}.`

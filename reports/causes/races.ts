@@ -6,30 +6,24 @@ import { hasName } from '../trace/timeline/causes.ts'
 import type { InputDelivery } from '../story/deliveries.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
 import { type RowActivity, rowActivity } from '../story/row-activity.ts'
-import {
-  mayHaveWritten,
-  type ServiceOperation,
-  operationLog,
-  soleInputOf,
-  mayBelongTo,
-} from '../story/operation-log.ts'
+import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf, mayBelongTo } from '../story/attempt-log.ts'
 import { setsActualValue } from '../story/row-match.ts'
 import { holdsLock, isInsert, valuesIn } from '../story/service-queries.ts'
-import { accessStep } from '../story/state-steps.ts'
+import { accessStoryStep } from '../story/state-steps.ts'
 import { isSameProcess } from '../story/observed-events.ts'
 import { decisive, type Detector, type FoundCause, type Scene } from './scene.ts'
 
 const MAX_OVERWRITTEN = 4
 
 interface ReadThenWrite {
-  readonly read: ServiceOperation
-  readonly write: ServiceOperation
+  readonly read: ServiceAttempt
+  readonly write: ServiceAttempt
 }
 
 /** Pairs each write with the latest read of the same process that is not yet paired with an earlier write. */
 function readsThenWrites(
-  accesses: readonly ServiceOperation[],
-  isPair: (read: ServiceOperation, write: ServiceOperation) => boolean,
+  accesses: readonly ServiceAttempt[],
+  isPair: (read: ServiceAttempt, write: ServiceAttempt) => boolean,
 ): ReadThenWrite[] {
   const reads = accesses.filter(({ isWrite, effect }) => !isWrite && effect === 'done')
   return accesses.flatMap(write => {
@@ -38,12 +32,12 @@ function readsThenWrites(
   })
 }
 
-const mayLeadTo = (read: ServiceOperation, write: ServiceOperation): boolean =>
+const mayLeadTo = (read: ServiceAttempt, write: ServiceAttempt): boolean =>
   read.settledIndex < write.index &&
   isSameProcess(read, write) &&
   (!read.query!.end!.data.isOpen || read.query!.data.connection === write.query?.data.connection)
 
-const resultOf = ({ query }: ServiceOperation): string => query!.end!.data.result
+const resultOf = ({ query }: ServiceAttempt): string => query!.end!.data.result
 
 /** Returns whether both reads got the same result, each before the other handler's write was known to be committed. */
 const overlap = (one: ReadThenWrite, other: ReadThenWrite): boolean =>
@@ -53,27 +47,27 @@ const overlap = (one: ReadThenWrite, other: ReadThenWrite): boolean =>
   one.read.index < other.write.settledIndex &&
   other.read.index < one.write.settledIndex
 
-function handlerOf(write: ServiceOperation, { nameOf }: Scene): string {
+function handlerOf(write: ServiceAttempt, { nameOf }: Scene): string {
   const writer = soleInputOf(write)
   return `${nameOf(write.event.host)}${writer === undefined ? '' : ` for ${writer.name}`}`
 }
 
-const stepsUpTo = (earlier: readonly ServiceOperation[], last: ServiceOperation, scene: Scene) => [
-  ...earlier.map(one => accessStep(one, scene)),
-  decisive(accessStep(last, scene)),
+const stepsUpTo = (earlier: readonly ServiceAttempt[], last: ServiceAttempt, scene: Scene) => [
+  ...earlier.map(one => accessStoryStep(one, scene)),
+  decisive(accessStoryStep(last, scene)),
 ]
 
-const idsOf = (...writes: ServiceOperation[]): number[] => writes.flatMap(one => soleInputOf(one)?.id ?? []).map(Number)
+const idsOf = (...writes: ServiceAttempt[]): number[] => writes.flatMap(one => soleInputOf(one)?.id ?? []).map(Number)
 
 /** A second delivery of the same record computes the same value, and loses nothing. */
-const mayRepeat = (first: ServiceOperation, second: ServiceOperation): boolean =>
+const mayRepeat = (first: ServiceAttempt, second: ServiceAttempt): boolean =>
   (soleInputOf(first) !== undefined && soleInputOf(first) === soleInputOf(second)) ||
   (!isSameProcess(first, second) &&
     first.contents[0] === second.contents[0] &&
     first.deliveries.some(({ input }) => mayBelongTo(second, input)))
 
 /** A write can be computed from a read only if that returns the value. A lock on any other read would not help. */
-function returnsWrongValue({ query, contents }: ServiceOperation, { values }: StateEvidence): boolean {
+function returnsWrongValue({ query, contents }: ServiceAttempt, { values }: StateEvidence): boolean {
   const text = `${contents[0]} ${query!.end!.data.result}`.toLowerCase()
   const isSelected = ({ column }: ChangedValue): boolean => text.includes(/\w*/.exec(column)![0].toLowerCase())
   return !/^\s*select\s[^*]*\sfrom\s/.test(text) || values.some(isSelected)
@@ -91,7 +85,7 @@ export function lostUpdate({ evidence, accesses }: RowActivity, scene: Scene): F
   )
   for (const pair of pairs) {
     const { read, write } = pair
-    const isOverwritten = (other: ServiceOperation): boolean =>
+    const isOverwritten = (other: ServiceAttempt): boolean =>
       other.settledIndex < write.settledIndex && !mayRepeat(other, write)
     const other = pairs.find(one => overlap(one, pair) && isOverwritten(one.write))
     if (other === undefined || holdsLock(read.query!) || !returnsWrongValue(read, evidence)) continue
@@ -126,8 +120,10 @@ export function staleCache({ evidence, accesses }: RowActivity, scene: Scene): F
   // A late or repeated write for an old record can restore an old value without any cache.
   const isNewValue = !changes.some(one => one.index < write.index && setsActualValue(one, evidence))
   const isForNewRecords =
-    write.deliveries.some(({ previous }) => !previous) &&
-    write.deliveries.every(({ start, previous }) => (!previous || isNewValue) && start.index > other.settledIndex)
+    write.deliveries.some(({ previousDelivery }) => !previousDelivery) &&
+    write.deliveries.every(
+      ({ start, previousDelivery }) => (!previousDelivery || isNewValue) && start.index > other.settledIndex,
+    )
   // The value counts as cached only if the same read has already served an earlier write.
   const kept = own.findLast(one => changes.includes(one) && one.index > read.index && one.index < other.index)
   if (!isForNewRecords || kept?.template !== write.template || write.template !== last.template) return undefined
@@ -180,7 +176,7 @@ export function checkThenInsert(
   return undefined
 }
 
-function looksFor(read: ServiceOperation, { query }: ServiceOperation): boolean {
+function looksFor(read: ServiceAttempt, { query }: ServiceAttempt): boolean {
   if (query === undefined || !isInsert(query.data)) return false
   // `SELECT 1`, `LIMIT 1` and `OFFSET 0` say nothing about the row.
   const wanted = valuesIn(read.query!.data).filter(value => value !== '0' && value !== '1')
@@ -194,6 +190,6 @@ export const racingDeliveries: Detector = scene => {
   if (finding.isBuiltIn !== true || !reportsDuplicate(finding) || id === undefined || place === undefined) return []
   const row = { '': String(id) }
   const evidence: StateEvidence = { place, difference: 'repeated', row, values: [], writers: [], diff: [] }
-  const found = checkThenInsert(rowActivity(evidence, operationLog(scene)), scene)
+  const found = checkThenInsert(rowActivity(evidence, attemptLog(scene)), scene)
   return found === undefined ? [] : [found]
 }

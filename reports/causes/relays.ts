@@ -6,19 +6,19 @@ import { idsFound } from '../chain/input-trails.ts'
 import { reportsMissingResult, reportedIds } from '../story/finding-fields.ts'
 import { removalOf } from '../story/first-difference.ts'
 import { sinksWritten, touchesSink } from '../story/row-match.ts'
-import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
+import { accessStoryStep, transactionEndStorySteps } from '../story/state-steps.ts'
 import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
-import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
+import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { quoted } from './difference-text.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 
 /** A relay may claim rows with UPDATE or DELETE ... RETURNING. Unlike a handler's write, these contain no record id. */
-const takesRows = ({ isWrite, query, ids }: ServiceOperation): boolean =>
+const takesRows = ({ isWrite, query, ids }: ServiceAttempt): boolean =>
   !isWrite || (query !== undefined && ids.length === 0)
 
 /** A read comes from a relay if it is on the table of the write, and returns record ids that it did not ask for. */
-export const isRelayOf = (write: ServiceOperation, read: ServiceOperation): boolean =>
+export const isRelayOf = (write: ServiceAttempt, read: ServiceAttempt): boolean =>
   takesRows(read) &&
   idsFound(read).some(id => !read.ids.includes(id)) &&
   sinksWritten(write).some(place => touchesSink(read, place))
@@ -28,9 +28,9 @@ export const isRelayOf = (write: ServiceOperation, read: ServiceOperation): bool
  * @param delivery only rows of the consumers of its topics count, since the record may itself come from an outbox
  */
 export function isRelayed(id: string, scene: Scene, delivery?: TracedEvent<'client-polled'>): boolean {
-  const { operations } = operationLog(scene)
-  const reads = [...operations, ...(scene.difference?.comparison.reference.operations ?? [])]
-  const rows = operations.filter(one => one.isWrite && one.effect === 'done' && one.ids.includes(id))
+  const { attempts } = attemptLog(scene)
+  const reads = [...attempts, ...(scene.difference?.comparison.reference.attempts ?? [])]
+  const rows = attempts.filter(one => one.isWrite && one.effect === 'done' && one.ids.includes(id))
   const topics = new Set(delivery?.data.partitions.map(({ topic }) => topic))
   const polls = scene.reads.filter(({ data }) => data.partitions.some(({ topic }) => topics.has(topic)))
   const own = rows.filter(row => polls.length === 0 || polls.some(({ event }) => event.host === row.event.host))
@@ -41,7 +41,7 @@ export function isRelayed(id: string, scene: Scene, delivery?: TracedEvent<'clie
  * Returns the ids that a relay has read. The trace keeps only the first rows of a result, so the rest are inferred from
  * what the relay forwards before its next read.
  */
-function idsTaken(read: ServiceOperation, works: readonly ServiceOperation[]): readonly string[] {
+function idsTaken(read: ServiceAttempt, works: readonly ServiceAttempt[]): readonly string[] {
   const shown = idsFound(read)
   const after = works.filter(one => one.index > read.settledIndex && isSameProcess(one, read))
   const until = after.find(({ signature }) => signature === read.signature)?.index ?? Infinity
@@ -54,7 +54,7 @@ function idsTaken(read: ServiceOperation, works: readonly ServiceOperation[]): r
  * Returns the most frequent source line of a statement. An execution that waited for a pooled connection is wrongly
  * attributed to the line that released the connection.
  */
-export function usualLine({ signature }: ServiceOperation, works: readonly ServiceOperation[]): OfLine {
+export function usualLine({ signature }: ServiceAttempt, works: readonly ServiceAttempt[]): OfLine {
   const events = works.flatMap(one => (one.signature === signature ? one.event : []))
   return [...groupBy(events, ({ source }) => source).values()].sort((a, b) => b.length - a.length)[0]![0]!
 }
@@ -62,29 +62,29 @@ export function usualLine({ signature }: ServiceOperation, works: readonly Servi
 /**
  * The trace does not show which rows a statement deleted or marked as sent, so a later change may have hit this row.
  */
-const mayHide = (write: ServiceOperation, row: ServiceOperation): boolean =>
+const mayHide = (write: ServiceAttempt, row: ServiceAttempt): boolean =>
   write.writeKind !== row.writeKind && write.settledIndex > row.settledIndex && touchesSink(write, row.sink)
 
 /** Detects a relay that read a later row while this one was uncommitted, and so moved its cursor past this row. */
 export const passedByCursor: Detector = scene => {
   const [id] = reportedIds(scene.finding)
-  const { operations } = operationLog(scene)
+  const { attempts } = attemptLog(scene)
   if (
     id === undefined ||
     !reportsMissingResult(scene.finding) ||
-    operations.some(one => takesRows(one) && idsFound(one).includes(id)) ||
+    attempts.some(one => takesRows(one) && idsFound(one).includes(id)) ||
     removalOf(id, scene, scene.difference?.comparison.reference) !== undefined
   )
     return []
-  const rows = operations.filter(one => one.query !== undefined && one.isWrite && one.effect !== 'none')
-  const own = operations.filter(one => one.isWrite && one.ids.includes(id))
+  const rows = attempts.filter(one => one.query !== undefined && one.isWrite && one.effect !== 'none')
+  const own = attempts.filter(one => one.isWrite && one.ids.includes(id))
   // The trace keeps only the first rows of a result, so the relay may have read the row if anything was sent for it.
   if (own.some(one => one.query === undefined)) return []
   for (const row of rows.filter(one => own.includes(one) && one.effect === 'done'))
-    for (const read of operations.filter(
+    for (const read of attempts.filter(
       one => one.index > row.index && one.index < row.settledIndex && isRelayOf(row, one),
     )) {
-      const taken = idsTaken(read, operations)
+      const taken = idsTaken(read, attempts)
       const later = rows.find(
         one =>
           one.signature === row.signature &&
@@ -92,7 +92,7 @@ export const passedByCursor: Detector = scene => {
           one.index < read.settledIndex &&
           one.ids.some(it => taken.includes(it)),
       )
-      const next = operations.filter(
+      const next = attempts.filter(
         one => one.signature === read.signature && one.index > row.settledIndex && one.result !== undefined,
       )
       if (later === undefined || next.length === 0 || next.some(one => one.contents[0] === read.contents[0])) continue
@@ -102,11 +102,11 @@ export const passedByCursor: Detector = scene => {
         `The row for ${row.deliveries[0]?.input.name ?? id} in ${row.sink} was not committed yet when ` +
         `${quoted(read.contents[0]!)} returned a row that was inserted after it. After the commit, the relay asked ` +
         `${quoted(next[0]!.contents[0]!)}, and never got the row.`
-      const line = usualLine(read, operations)
+      const line = usualLine(read, attempts)
       const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.sink }, line)
-      const readStep = (one: ServiceOperation) => ({ ...accessStep(one, scene), source: line.source })
-      const others = [accessStep(row, scene), accessStep(later, scene), readStep(next[0]!)]
-      return [claim(cause, readStep(read), ...others, ...transactionEndSteps(row, scene))]
+      const readStep = (one: ServiceAttempt) => ({ ...accessStoryStep(one, scene), source: line.source })
+      const others = [accessStoryStep(row, scene), accessStoryStep(later, scene), readStep(next[0]!)]
+      return [claim(cause, readStep(read), ...others, ...transactionEndStorySteps(row, scene))]
     }
   return []
 }

@@ -9,9 +9,16 @@ import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsOfBatch } from '../trace/timeline/batch-sends.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { eventsAt } from '../story/events-at.ts'
-import { randomFaultSteps } from '../story/fault-steps.ts'
+import { randomFaultStorySteps } from '../story/fault-steps.ts'
 import { findSubject, containsRecord } from '../story/find-subject.ts'
-import { appendStep, isAborted, isLost, type AppendedRecord, sequenceOf, topicOf } from '../story/leader-appends.ts'
+import {
+  appendStoryStep,
+  isAborted,
+  isLost,
+  type AppendedRecord,
+  sequenceOf,
+  topicOf,
+} from '../story/leader-appends.ts'
 import { markAsKafkaSteps, stepAt, type StoryStep } from '../story/story.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents, idsIn, type ClientActivity, clientActivity } from '../story/observed-events.ts'
@@ -152,14 +159,14 @@ function withCopies(
 ) {
   const { timeline, nameOf } = scene
   const [first, second] = copies
-  const again = appendStep(second, `${name} again`, timeline)
+  const again = appendStoryStep(second, `${name} again`, timeline)
   const reads = copies.flatMap((copy, nth): StoryStep[] => {
     const poll = polls.find(one => containsRecord(one, copy))
     if (poll === undefined || (nth > 0 && containsRecord(poll, first))) return []
     const what = nth > 0 ? `the second copy of ${name}` : containsRecord(poll, second) ? `both copies of ${name}` : name
     return [stepAt({ code: 'polled' }, `${nameOf(poll.event.host)} gets ${what}.`, poll.index, poll.event)]
   })
-  return markAsKafkaSteps([appendStep(first, name, timeline), ...steps, again, ...reads], again)
+  return markAsKafkaSteps([appendStoryStep(first, name, timeline), ...steps, again, ...reads], again)
 }
 
 function retriedWithoutIdempotence(name: string, copies: Copies, facts: ClientActivity, scene: Scene): FoundCause[] {
@@ -169,7 +176,7 @@ function retriedWithoutIdempotence(name: string, copies: Copies, facts: ClientAc
   const [send, retry] = sends
   const retried = retryStep(name, sends, scene)
   const steps = [
-    ...randomFaultSteps([send.client, first.host], send.sentAt, second.batch.from, scene.timeline),
+    ...randomFaultStorySteps([send.client, first.host], send.sentAt, second.batch.from, scene.timeline),
     ...(retried === undefined ? [] : [retried]),
   ]
   const text =

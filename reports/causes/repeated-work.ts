@@ -13,11 +13,11 @@ import { reportsDuplicate } from '../story/finding-fields.ts'
 import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
 import { isSameWrite, type RecordActivity } from '../story/service-run.ts'
 import type { ServiceWrite } from '../story/service-writes.ts'
-import { accessStep } from '../story/state-steps.ts'
+import { accessStoryStep } from '../story/state-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
-import { mayHaveWritten, type ServiceOperation, operationLog } from '../story/operation-log.ts'
+import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
 import { decisive, type Detector, type FoundCause, recordBefore, recordFields, type Scene } from './scene.ts'
 import { accountCause, accountSteps } from './told-by-account.ts'
@@ -183,10 +183,10 @@ function retriedWrite(scene: Scene): FoundCause[] {
   const { told, finding, nameOf } = scene
   const { id = told?.id, place } = serviceEvidence(finding)
   const isInQuestion = told?.isReportedSink ?? ((sink: string) => isSameSink(sink, place ?? ''))
-  const writes = operationLog(scene).operations.filter(
+  const writes = attemptLog(scene).attempts.filter(
     one => mayHaveWritten(one) && one.ids.includes(String(id)) && isInQuestion(one.sink),
   )
-  const deliveryOf = ({ deliveries }: ServiceOperation) => deliveries.find(({ input }) => input.id === String(id))
+  const deliveryOf = ({ deliveries }: ServiceAttempt) => deliveries.find(({ input }) => input.id === String(id))
   const second = writes.find((one, at) => writes.slice(0, at).some(({ signature }) => signature === one.signature))
   const first = writes.find(({ signature }) => signature === second?.signature)
   const delivery = first && deliveryOf(first)
@@ -196,5 +196,5 @@ function retriedWrite(scene: Scene): FoundCause[] {
     `The ${attemptText(first!)} for ${delivery.input.name} took effect, but ${nameOf(event.host)} got ` +
     `${error ?? 'no response'}. It was repeated.`
   const cause = causeOf('retried-write', text, { id: Number(id), ...delivery.record, place: first!.sink, error }, event)
-  return [claim(cause, accessStep(second!, scene), accessStep(first!, scene))]
+  return [claim(cause, accessStoryStep(second!, scene), accessStoryStep(first!, scene))]
 }

@@ -7,37 +7,37 @@ import { hasSucceeded } from '../story/attempts.ts'
 import { touchesSink } from '../story/row-match.ts'
 import { isDelete, isInsert } from '../story/service-queries.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
-import { mayHaveWritten, type ServiceOperation, operationLog, soleInputOf } from '../story/operation-log.ts'
+import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../story/attempt-log.ts'
 import { isRelayed } from './relays.ts'
 import type { Scene } from './scene.ts'
 
 /** Returns false if the trace or a control run shows otherwise. */
 type Prediction = (evidence: Cause['evidence'], scene: Scene) => boolean
 
-const worksFor = (id: unknown, scene: Scene): ServiceOperation[] =>
-  operationLog(scene).operations.filter(({ ids }) => ids.includes(String(id)))
+const worksFor = (id: unknown, scene: Scene): ServiceAttempt[] =>
+  attemptLog(scene).attempts.filter(({ ids }) => ids.includes(String(id)))
 
 /** A lost write was meant to be made. The service did not skip it because of data that another record had written. */
 const wasIntended: Prediction = ({ id }, { difference }) => {
   const other = difference?.reason?.racingWrite
   const whose = other && soleInputOf((other.own ?? other.reference)!)
-  if (whose === undefined || difference!.kind !== 'missing' || difference!.reason!.operation.isInterrupted) return true
+  if (whose === undefined || difference!.kind !== 'missing' || difference!.reason!.attempt.isInterrupted) return true
   return String(id) !== difference!.input.id || whose.id === difference!.input.id
 }
 
 /** After its last error, the service did not pass the record on to a topic that only gets records after errors. */
 const wasDropped: Prediction = ({ id }, scene) => {
   const own = worksFor(id, scene)
-  const [failed, usual] = [own.findLast(one => !hasSucceeded(one)), scene.difference?.comparison.reference.operations]
+  const [failed, usual] = [own.findLast(one => !hasSucceeded(one)), scene.difference?.comparison.reference.attempts]
   if (failed === undefined || usual === undefined) return true
-  const isHandover = (one: ServiceOperation): boolean =>
+  const isHandover = (one: ServiceAttempt): boolean =>
     one.kind === 'send' && one.effect === 'done' && usual.every(({ sink }) => sink !== one.sink)
   return !own.some(one => one.index > failed.index && isHandover(one))
 }
 
 /** To store the record's id would help. It does not if the service stores it already, and has deleted it too soon. */
 const storesNoId: Prediction = ({ id }, scene) => {
-  const changes = operationLog(scene).operations.filter(
+  const changes = attemptLog(scene).attempts.filter(
     ({ query, effect, isWrite }) => query && isWrite && effect === 'done',
   )
   const marks = changes.filter(({ query, ids }) => isInsert(query!.data) && ids.includes(String(id)))
@@ -56,14 +56,14 @@ const followsEachDelivery: Prediction = ({ id, place }, scene) => {
 /** The earlier record was still in its handler. It was not put aside for a retry, nor left to a relay. */
 const wereBothInWork: Prediction = ({ id, laterId }, scene) => {
   const [own, [later]] = [worksFor(id, scene), worksFor(laterId, scene)]
-  const hasFailedBefore = (one: ServiceOperation): boolean =>
+  const hasFailedBefore = (one: ServiceAttempt): boolean =>
     one.error !== undefined &&
     later !== undefined &&
     isSameProcess(one, later) &&
     one.end!.event.time < later.event.time
-  const isHandedOver = operationLog(scene)
+  const isHandedOver = attemptLog(scene)
     .deliveries.filter(({ input, start }) => input.id === String(id) && later && isSameProcess(start, later))
-    .some((one, _, [first]) => one.route !== first!.route)
+    .some((one, _, [first]) => one.topicAndProgram !== first!.topicAndProgram)
   return !own.some(hasFailedBefore) && !isHandedOver && !isRelayed(String(id), scene)
 }
 

@@ -5,10 +5,10 @@ import { tokensOf } from '../story/compare-runs.ts'
 import type { InputDelivery } from '../story/deliveries.ts'
 import { rowActivity } from '../story/row-activity.ts'
 import { setsActualValue } from '../story/row-match.ts'
-import { accessStep, deliverySteps } from '../story/state-steps.ts'
+import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
 import { isSameProcess } from '../story/observed-events.ts'
-import { mayHaveWritten, type ServiceOperation, operationLog, soleInputOf } from '../story/operation-log.ts'
+import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 
@@ -16,7 +16,7 @@ export const staleWrite: Detector = scene => {
   const { finding, nameOf } = scene
   const state = stateEvidenceOf(finding)
   if (state?.difference !== 'changed') return []
-  const log = operationLog(scene)
+  const log = attemptLog(scene)
   const writes = rowActivity(state, log).accesses.filter(mayHaveWritten)
   // A write that was still pending when the last one began may have taken effect after it. The row's value decides.
   const last = writes.findLast(one => one.settledIndex >= writes.at(-1)!.index && setsActualValue(one, state))
@@ -26,7 +26,7 @@ export const staleWrite: Detector = scene => {
     scene,
   )
   // The first delivery has the record's place in the input, also if it has gone through a retry topic since.
-  const firstDelivery = (write: ServiceOperation) => log.deliveries.find(({ input }) => input === soleInputOf(write))
+  const firstDelivery = (write: ServiceAttempt) => log.deliveries.find(({ input }) => input === soleInputOf(write))
   const stale = changes.find(({ index }) => index === last.index)!
   const own = firstDelivery(stale)
   if (own?.record === undefined) return []
@@ -40,7 +40,7 @@ export const staleWrite: Detector = scene => {
   const other = newer && firstDelivery(newer)
   if (newer === undefined || other?.record === undefined) return []
   // If another statement has changed the row since, the newer record's value may have been lost there.
-  const isOtherChange = (one: ServiceOperation): boolean =>
+  const isOtherChange = (one: ServiceAttempt): boolean =>
     one.signature !== stale.signature && one.effect === 'done' && !setsActualValue(one, state)
   if (writes.some(one => one.index > newer.index && isOtherChange(one))) return []
   // A comparison of versions would not repair a value that the service has computed, such as a total.
@@ -51,20 +51,22 @@ export const staleWrite: Detector = scene => {
     `${offset}.`
   const ids = { id: Number(own.input.id), laterId: Number(other.input.id) }
   const cause = causeOf('stale-write', text, { ...ids, partition, offset, place: state.place }, stale.event)
-  const reads = [...new Set([own, ...stale.deliveries, ...newer.deliveries])].map(one => deliverySteps(one, scene)[0])
+  const reads = [...new Set([own, ...stale.deliveries, ...newer.deliveries])].map(
+    one => deliveryStorySteps(one, scene)[0],
+  )
   const completion = stale.index < newer.index ? completionStep(stale, scene) : undefined
-  return [claim(cause, accessStep(stale, scene), accessStep(newer, scene), completion, ...reads)]
+  return [claim(cause, accessStoryStep(stale, scene), accessStoryStep(newer, scene), completion, ...reads)]
 }
 
 /** A database executes the statements of one connection in order, also if they are committed together. */
-const followsOnConnection = (later: ServiceOperation, earlier: ServiceOperation): boolean =>
+const followsOnConnection = (later: ServiceAttempt, earlier: ServiceAttempt): boolean =>
   later.index > earlier.index &&
   later.query !== undefined &&
   later.query.data.connection === earlier.query?.data.connection &&
   isSameProcess(later, earlier)
 
 /** A story shows a write when it is sent, so a delayed write needs a second step after the write that it replaced. */
-function completionStep(write: ServiceOperation, { timeline, nameOf }: Scene): StoryStep {
+function completionStep(write: ServiceAttempt, { timeline, nameOf }: Scene): StoryStep {
   const text = `The write of ${nameOf(write.event.host)} for ${soleInputOf(write)!.name} completes only now.`
   return stepAt({ code: 'cause' }, text, write.settledIndex, timeline.events[write.settledIndex]!)
 }
@@ -78,7 +80,7 @@ const valuesOf = (text: string): ReadonlySet<string> => new Set(tokensOf(text.re
  * Attributes the executions of one statement to single records of their batches. Updates of one entity often have no
  * record id, so a write belongs to the only record that has all the values which the write shares with the batch.
  */
-function attributedByValues(writes: readonly ServiceOperation[], scene: Scene): ServiceOperation[] {
+function attributedByValues(writes: readonly ServiceAttempt[], scene: Scene): ServiceAttempt[] {
   const written = writes.map(({ contents }) => valuesOf(contents.join(' ')))
   // A constant of the statement may equal a value of some record by coincidence.
   const constants = new Set([...written[0]!].filter(value => written.every(values => values.has(value))))

@@ -8,9 +8,9 @@ import type { ChangedValue } from '../../checkers/sinks.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
 import { isChangelog } from '../../src/base/streams-topics.ts'
 import type { InputDelivery } from '../story/deliveries.ts'
-import { accessStep, deliverySteps } from '../story/state-steps.ts'
+import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
-import { type ServiceOperation, type ServiceLog, operationLog } from '../story/operation-log.ts'
+import { type ServiceAttempt, type ServiceLog, attemptLog } from '../story/attempt-log.ts'
 import { decisive, type Detector, type Scene } from './scene.ts'
 
 /** A record that has reached a store a second time. */
@@ -18,31 +18,31 @@ interface Reprocessing {
   /** The delivery that was not committed, and the one that repeated it. */
   readonly deliveries: readonly [InputDelivery, InputDelivery]
   /** The records that the two deliveries sent to the repartition topic or to the changelog. */
-  readonly sends: readonly [ServiceOperation, ServiceOperation]
+  readonly sends: readonly [ServiceAttempt, ServiceAttempt]
   /** The record of the changelog that followed the second delivery. */
-  readonly update: ServiceOperation
+  readonly update: ServiceAttempt
 }
 
 /** The sinks of the run that are changelogs of Kafka Streams. */
 export function changelogsIn(scene: Scene): readonly string[] {
   const groups = observedEvents('service-joins', 'call', scene.timeline, scene.trace).map(({ data }) => data.groupId)
-  const topics = new Set(operationLog(scene).operations.flatMap(({ kind, sink }) => (kind === 'send' ? sink : [])))
+  const topics = new Set(attemptLog(scene).attempts.flatMap(({ kind, sink }) => (kind === 'send' ? sink : [])))
   return [...topics].filter(sink => isChangelog(parseSink(sink).name, groups))
 }
 
 /** @param hasKey whether a record, given as text, has the key of the wrong result */
 export function findReprocessing(
-  { deliveries, operations }: ServiceLog,
+  { deliveries, attempts }: ServiceLog,
   changelogs: readonly string[],
   textOf: (delivery: InputDelivery) => string,
   hasKey: (text: string) => boolean,
 ): Reprocessing | undefined {
-  const stored = operations.filter(({ kind, effect }) => kind === 'send' && effect === 'done')
+  const stored = attempts.filter(({ kind, effect }) => kind === 'send' && effect === 'done')
   const updates = stored.filter(({ sink, contents }) => changelogs.includes(sink) && contents.some(hasKey))
   const updatesAfter = ({ start }: InputDelivery) =>
     updates.filter(one => one.index > start.index && isSameProcess(one, start))
   for (const again of deliveries) {
-    const { previous: first, input, record } = again
+    const { previousDelivery: first, input, record } = again
     const [update] = updatesAfter(again)
     if (first === undefined || update === undefined || !hasKey(textOf(again))) continue
     if (first.record?.offset === record?.offset) {
@@ -56,10 +56,13 @@ export function findReprocessing(
     // The topic holds the record twice. That is reprocessing only if two deliveries of the input have each sent it.
     const topic = record!.partition.slice(0, record!.partition.lastIndexOf('-'))
     const sends = stored.filter(({ sink, ids }) => parseSink(sink).name === topic && ids.includes(input.id))
-    const inputOf = (send: ServiceOperation) =>
+    const inputOf = (send: ServiceAttempt) =>
       deliveries.findLast(
         ({ start, ...one }) =>
-          one.input === input && one.route !== again.route && start.index < send.index && isSameProcess(start, send),
+          one.input === input &&
+          one.topicAndProgram !== again.topicAndProgram &&
+          start.index < send.index &&
+          isSameProcess(start, send),
       )
     const [one, other] = sends.map(inputOf)
     if (one && other && one !== other && one.record?.offset === other.record?.offset)
@@ -91,7 +94,7 @@ export const storeUpdatedTwice: Detector = scene => {
   const textOf = ({ record }: InputDelivery): string =>
     (record && timeline.partitions[record.partition]?.records[record.offset]) ?? ''
   const hasKey = (text: string): boolean => row['key'] === undefined || text.startsWith(`${row['key']}: `)
-  const found = findReprocessing(operationLog(scene), changelogsIn(scene), textOf, hasKey)
+  const found = findReprocessing(attemptLog(scene), changelogsIn(scene), textOf, hasKey)
   if (found === undefined) return []
   const { deliveries, sends, update } = found
   const [{ input, record }] = deliveries
@@ -103,10 +106,10 @@ export const storeUpdatedTwice: Detector = scene => {
       : `Kafka delivered ${input.name} twice, and each delivery sent it to ${sends[0].sink}, outside a ` +
         `transaction. ${nameOf(update.event.host)} read the second copy too, and updated its state store.`
   const steps = [
-    ...deliveries.flatMap(one => deliverySteps(one, scene)),
-    accessStep(sends[0], scene),
-    decisive(accessStep(sends[1], scene)),
-    ...(sends[1] === update ? [] : [accessStep(update, scene)]),
+    ...deliveries.flatMap(one => deliveryStorySteps(one, scene)),
+    accessStoryStep(sends[0], scene),
+    decisive(accessStoryStep(sends[1], scene)),
+    ...(sends[1] === update ? [] : [accessStoryStep(update, scene)]),
   ]
   return [{ cause: causeOf('store-updated-twice', text, { id: Number(input.id), ...record, place }), steps }]
 }

@@ -13,10 +13,10 @@ import { withProgram } from '../story/host-names.ts'
 import { touchesSink } from '../story/row-match.ts'
 import { loggedErrors } from '../story/service-failures.ts'
 import { holdsLock } from '../story/service-queries.ts'
-import { accessStep } from '../story/state-steps.ts'
+import { accessStoryStep } from '../story/state-steps.ts'
 import { stepAt, untimedStep } from '../story/story.ts'
 import { type EventOfProcess, observedEvents, isSameProcess, requestTimes } from '../story/observed-events.ts'
-import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
+import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { neverResumed } from './fetch-controls.ts'
 import { lateStart } from './late-start.ts'
 import { gaveUpOnCoordinator } from './lost-coordinator.ts'
@@ -104,7 +104,7 @@ function refusedStep({ id, isRequest, refusal, waitedMs }: Stall, scene: Scene):
 }
 
 function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Failure[], scene: Scene): FoundCause[] {
-  const attempts = operationLog(scene).operations
+  const attempts = attemptLog(scene).attempts
   const waiting = attempts.findLast(one => {
     if (one.end !== undefined || one.kind === 'send') return false
     const read = scene.reads.findLast(other => other.index < one.index && isSameProcess(other, one))
@@ -134,7 +134,7 @@ function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Fail
   const step = decisiveAt(`${who} begins its ${attemptText(waiting)}, which never returns.`, waiting)
   const { fix: timeout, ...cause } = causeOf('never-returns', text, evidence, (holder ?? waiting).event)
   const fix = holder ? OPEN_TRANSACTION_FIX : isLost ? timeout : undefined
-  const steps = [...readStep(stand, waiting, scene), ...(holder ? [accessStep(holder, scene)] : []), step]
+  const steps = [...readStep(stand, waiting, scene), ...(holder ? [accessStoryStep(holder, scene)] : []), step]
   return [{ cause: { ...cause, ...(fix !== undefined && { fix }) }, steps }]
 }
 
@@ -142,7 +142,7 @@ function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Fail
  * A timeout is the fix only if a fault may have dropped the request or its response. Otherwise it would hide why the
  * request waits. A connection may have been dead ever since its last response.
  */
-function mayBeLost(waiting: ServiceOperation, { attempts, timeline }: Scene): boolean {
+function mayBeLost(waiting: ServiceAttempt, { attempts, timeline }: Scene): boolean {
   if (waiting.isInjected) return true
   const { host, time } = waiting.event
   const connection = waiting.query?.data.connection
@@ -162,12 +162,12 @@ const OPEN_TRANSACTION_FIX =
   'own connection. A timeout would not release its locks.'
 
 /** Finds a write or a locking read of the same table, in a transaction that a running process has left open. */
-function lockHolder(waiting: ServiceOperation, scene: Scene): ServiceOperation | undefined {
-  const isLeftOpen = ({ transaction }: ServiceOperation): boolean =>
+function lockHolder(waiting: ServiceAttempt, scene: Scene): ServiceAttempt | undefined {
+  const isLeftOpen = ({ transaction }: ServiceAttempt): boolean =>
     transaction !== waiting.transaction && transaction?.queries.at(-1)!.end?.data.isOpen === true
   const { time } = waiting.event
   if (waiting.isInjected || faultsDuring(time, time, scene.timeline).length > 0) return undefined
-  return operationLog(scene).operations.findLast(
+  return attemptLog(scene).attempts.findLast(
     one =>
       one.index < waiting.index &&
       isLeftOpen(one) &&

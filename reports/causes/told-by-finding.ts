@@ -8,11 +8,11 @@ import { sinkName } from '../../src/base/sink-name.ts'
 import { attemptText } from '../story/attempts.ts'
 import { containsRecord } from '../story/find-subject.ts'
 import { touchesSink } from '../story/row-match.ts'
-import { accessStep, deliverySteps } from '../story/state-steps.ts'
+import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
 import { stepAt } from '../story/story.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
-import { mayHaveWritten, operationLog } from '../story/operation-log.ts'
+import { mayHaveWritten, attemptLog } from '../story/attempt-log.ts'
 import { accountCause } from './told-by-account.ts'
 import { lateStart } from './late-start.ts'
 import { decisive, type Detector, idAt, recordFrom } from './scene.ts'
@@ -63,7 +63,7 @@ export const oldTimestamp: Detector = scene => {
   const text =
     `The service wrote to ${expired.partition} with timestamps up to ${new Date(expired.timestamp).toISOString()}. ` +
     `Retention counts from the timestamp, and retention.ms is ${expired.retentionMs}.`
-  const send = operationLog(scene).operations.find(
+  const send = attemptLog(scene).attempts.find(
     one => one.ids.includes(String(id)) && one.sink === sinkName('topic', expired.partition.replace(/-\d+$/, '')),
   )
   const index = timeline.events.findIndex(
@@ -72,7 +72,7 @@ export const oldTimestamp: Detector = scene => {
   const event = timeline.events[index]
   if (event === undefined) return []
   const removal = stepAt({ code: 'record-removed' }, `${event.host} ${event.text}.`, index, event)
-  const steps = [...(send ? [accessStep(send, scene)] : []), decisive(removal)]
+  const steps = [...(send ? [accessStoryStep(send, scene)] : []), decisive(removal)]
   return [{ cause: causeOf('old-timestamp', text, expired), steps }]
 }
 
@@ -88,14 +88,12 @@ export const repeatedInput: Detector = scene => {
     operator: `An operator reset the group to an offset before record ${id}`,
   }[repeatedBy]
   const text = `${repeat}, and the service repeated its write to ${place}.`
-  const { deliveries, operations } = operationLog(scene)
+  const { deliveries, attempts } = attemptLog(scene)
   const own = deliveries.filter(({ input }) => input.id === String(id))
-  const writes = operations.filter(
-    one => mayHaveWritten(one) && one.ids.includes(String(id)) && touchesSink(one, place!),
-  )
+  const writes = attempts.filter(one => mayHaveWritten(one) && one.ids.includes(String(id)) && touchesSink(one, place!))
   const steps = [
-    ...ends(own).map(one => deliverySteps(one, scene)[0]!),
-    ...ends(writes).map(one => accessStep(one, scene)),
+    ...ends(own).map(one => deliveryStorySteps(one, scene)[0]!),
+    ...ends(writes).map(one => accessStoryStep(one, scene)),
   ].map((step, at, all) => (at === all.length - 1 ? decisive(step) : step))
   return [{ cause: causeOf('repeated-input', text, { id: id!, place: place!, repeatedBy }), steps }]
 }
@@ -135,9 +133,7 @@ export const overtakingStep: Detector = ({ finding, reads, nameOf }) => {
 export const outputWithoutKey: Detector = scene => {
   const { id, later, place, outputPartitions } = builtInEvidence(scene.finding)
   if (outputPartitions === undefined) return []
-  const send = operationLog(scene).operations.find(
-    one => one.ids.includes(String(later!.id)) && touchesSink(one, place!),
-  )
+  const send = attemptLog(scene).attempts.find(one => one.ids.includes(String(later!.id)) && touchesSink(one, place!))
   const text = `The service sends to ${place} without a key, so the records of one key are spread over its partitions.`
   const evidence = { id: id!, laterId: later!.id, place: place!, outputPartitions }
   return [{ cause: causeOf('output-without-key', text, evidence, send?.event.source), steps: [] }]

@@ -6,10 +6,10 @@ import { reportsDuplicate } from '../story/finding-fields.ts'
 import { attemptsOnRow, touchesSink } from '../story/row-match.ts'
 import { changesNothing, isWriteStatement, isCommit } from '../story/service-queries.ts'
 import { howEnded } from '../story/service-run.ts'
-import { accessStep, deliverySteps } from '../story/state-steps.ts'
+import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
 import { stepAt, type StoryStep, untimedStep } from '../story/story.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
-import { mayHaveWritten, type ServiceOperation, operationLog } from '../story/operation-log.ts'
+import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 
@@ -26,7 +26,7 @@ export const uncommittedOutput: Detector = scene => {
     if (again === undefined && outputs.length > 1) continue
     // An idempotency key is enough for a call that is repeated with the same content.
     if (output.kind === 'call' && again?.contents.join() === output.contents.join()) continue
-    const write = operationLog(scene).operations.find(one => isOpenDuring(one, output) && isRolledBack(one, scene))
+    const write = attemptLog(scene).attempts.find(one => isOpenDuring(one, output) && isRolledBack(one, scene))
     if (write === undefined) continue
     const delivery = output.deliveries.find(one => write.deliveries.includes(one))!
     const text =
@@ -42,18 +42,18 @@ export const uncommittedOutput: Detector = scene => {
     const cause = causeOf('output-before-commit', text, evidence, output.event)
     const fix = `${cause.fix} ${output.kind === 'send' ? EQUAL_REPEATS.send : EQUAL_REPEATS.call}`
     const redelivery = again?.deliveries.find(({ input }) => input === delivery.input)
-    const reads = [...new Set([delivery, redelivery])].map(one => one && deliverySteps(one, scene)[0])
-    const writes = [write, again].map(one => one && accessStep(one, scene))
-    return [claim({ ...cause, fix }, accessStep(output, scene), rollbackStep(write, scene), ...writes, ...reads)]
+    const reads = [...new Set([delivery, redelivery])].map(one => one && deliveryStorySteps(one, scene)[0])
+    const writes = [write, again].map(one => one && accessStoryStep(one, scene))
+    return [claim({ ...cause, fix }, accessStoryStep(output, scene), rollbackStep(write, scene), ...writes, ...reads)]
   }
   return []
 }
 
 /** Returns the sends and calls that the finding reports as repeated, unexpected or different from a row. */
-function outputsInQuestion(scene: Scene): ServiceOperation[] {
+function outputsInQuestion(scene: Scene): ServiceAttempt[] {
   const { finding, told } = scene
   const { id = told?.id, place, limit } = builtInEvidence(finding)
-  const outputs = operationLog(scene).operations.filter(
+  const outputs = attemptLog(scene).attempts.filter(
     one => one.kind !== 'statement' && mayHaveWritten(one) && (place === undefined || touchesSink(one, place)),
   )
   const state = stateEvidenceOf(finding)
@@ -66,7 +66,7 @@ function outputsInQuestion(scene: Scene): ServiceOperation[] {
  * Whether the write is for the same input as the output, and its transaction was open when the output was sent. The
  * write itself may come later, because an ORM flushes just before the commit.
  */
-function isOpenDuring(write: ServiceOperation, output: ServiceOperation): boolean {
+function isOpenDuring(write: ServiceAttempt, output: ServiceAttempt): boolean {
   const { transaction, isWrite, deliveries } = write
   if (
     !isWrite ||
@@ -84,7 +84,7 @@ function isOpenDuring(write: ServiceOperation, output: ServiceOperation): boolea
   return !output.ids.some(isFound) && (write.ids.length > 0 || output.ids.length === 0 || write.index < output.index)
 }
 
-function isRolledBack(write: ServiceOperation, scene: Scene): boolean {
+function isRolledBack(write: ServiceAttempt, scene: Scene): boolean {
   const last = write.transaction!.queries.at(-1)!
   if (changesNothing(write.query!)) return false
   if (!isCommit(last)) return write.effect === 'none'
@@ -98,7 +98,7 @@ function isRolledBack(write: ServiceOperation, scene: Scene): boolean {
   )
   const { host, time } = last.event
   const restart = timeline.events.find(one => one.time > time && one.host === host && one.kind === 'started')
-  const retry = operationLog(scene).operations.find(
+  const retry = attemptLog(scene).attempts.find(
     one => one.index > last.index && one.signature === write.signature && one.ids.join() === write.ids.join(),
   )
   // A retry that finds the row shows that a delayed COMMIT has arrived after all.
@@ -107,7 +107,7 @@ function isRolledBack(write: ServiceOperation, scene: Scene): boolean {
   return commits.length > 0 && !commits.some(one => one.client === host && one.time >= time && one.time < until)
 }
 
-function rollbackStep(write: ServiceOperation, { timeline, trace, nameOf }: Scene): StoryStep {
+function rollbackStep(write: ServiceAttempt, { timeline, trace, nameOf }: Scene): StoryStep {
   const { number, queries } = write.transaction!
   const [who, last] = [nameOf(write.event.host), queries.at(-1)!]
   const fact = { code: 'transaction-ended' } as const

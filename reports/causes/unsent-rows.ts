@@ -6,9 +6,9 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { idsFound } from '../chain/input-trails.ts'
 import { attemptText, hasSucceeded } from '../story/attempts.ts'
 import { rowsChanged } from '../story/service-queries.ts'
-import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
+import { accessStoryStep, transactionEndStorySteps } from '../story/state-steps.ts'
 import { isSameProcess, processOf } from '../story/observed-events.ts'
-import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
+import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { quoted } from './difference-text.ts'
 import { type Outbox, outboxOf, runsOf } from './outbox.ts'
 import { endOfProcess } from './process-ends.ts'
@@ -17,15 +17,15 @@ import { usualLine } from './relays.ts'
 import type { Detector } from './scene.ts'
 
 /** A statement with a list of ids is the same for a batch of any size. */
-const kindOf = ({ signature }: ServiceOperation): string => signature.replace(/\?(?:\s*,\s*\?)+/g, '?')
+const kindOf = ({ signature }: ServiceAttempt): string => signature.replace(/\?(?:\s*,\s*\?)+/g, '?')
 
-const textOf = ({ uncut, contents }: ServiceOperation): string => uncut ?? contents[0]!
+const textOf = ({ uncut, contents }: ServiceAttempt): string => uncut ?? contents[0]!
 
-const areAlike = (works: readonly ServiceOperation[], keyOf: (work: ServiceOperation) => string): boolean =>
+const areAlike = (works: readonly ServiceAttempt[], keyOf: (work: ServiceAttempt) => string): boolean =>
   new Set(works.map(keyOf)).size === 1
 
 /** Counts the sends to every sink, because a row need not contain an id. One call may hold several rows. */
-function countSent(works: readonly ServiceOperation[], skipsRepeats: boolean): number {
+function countSent(works: readonly ServiceAttempt[], skipsRepeats: boolean): number {
   const done = works.filter(one => one.isWrite && one.query === undefined && hasSucceeded(one))
   const records = done.flatMap(({ sink, contents }) => contents.map(content => `${sink} ${content}`))
   return Math.max(new Set(done.flatMap(({ ids }) => ids)).size, skipsRepeats ? new Set(records).size : records.length)
@@ -38,9 +38,9 @@ function countSent(works: readonly ServiceOperation[], skipsRepeats: boolean): n
  * that other processes have sent, and marks a row once however often it was sent.
  */
 function isSurplus(
-  mark: ServiceOperation,
+  mark: ServiceAttempt,
   isBlind: boolean,
-  works: readonly ServiceOperation[],
+  works: readonly ServiceAttempt[],
   { id, isRead, isChange }: Outbox,
 ): boolean {
   const relays = new Set((isBlind ? works.filter(isRead) : [mark]).map(processOf))
@@ -58,15 +58,15 @@ function isSurplus(
 /** @param send the last try to send the row */
 function findMark(
   outbox: Outbox,
-  send: ServiceOperation | undefined,
-  runs: readonly (readonly ServiceOperation[])[],
-): ServiceOperation | undefined {
+  send: ServiceAttempt | undefined,
+  runs: readonly (readonly ServiceAttempt[])[],
+): ServiceAttempt | undefined {
   const { id, row, isRead, isChange } = outbox
   const [works, changes] = [runs[0]!, runs.flat().filter(isChange)]
   // A cursor, a lease or a cleanup job can remove a row too, and the trace does not show which of them did.
   if (!areAlike(runs.flat().filter(isRead), textOf) || !areAlike(changes, kindOf)) return undefined
   const reads = works.filter(isRead)
-  const emptyAfter = ({ settledIndex }: ServiceOperation): ServiceOperation | undefined =>
+  const emptyAfter = ({ settledIndex }: ServiceAttempt): ServiceAttempt | undefined =>
     reads.find(read => read.index > settledIndex && hasSucceeded(read) && idsFound(read).length === 0)
   // The trace keeps only the first rows of a result, so a send may be the only sign that the row was read.
   const taken =
@@ -90,12 +90,12 @@ function findMark(
 export const markedWithoutSend: Detector = scene => {
   const outbox = outboxOf(scene)
   if (outbox === undefined) return []
-  const [{ id, row, places, isRead }, { operations }] = [outbox, operationLog(scene)]
-  const sends = operations.filter(one => one.isWrite && places.includes(one.sink) && one.ids.includes(id))
+  const [{ id, row, places, isRead }, { attempts }] = [outbox, attemptLog(scene)]
+  const sends = attempts.filter(one => one.isWrite && places.includes(one.sink) && one.ids.includes(id))
   const mark = sends.some(hasSucceeded) ? undefined : findMark(outbox, sends.at(-1), runsOf(scene))
   if (mark === undefined) return []
   const name = row.deliveries.find(({ input }) => input.id === id)?.input.name ?? id
-  const reads = operations.filter(one => isRead(one) && isSameProcess(one, mark))
+  const reads = attempts.filter(one => isRead(one) && isSameProcess(one, mark))
   const read = reads.findLast(({ index }) => index <= mark.index)
   const send = sends.findLast(one => isSameProcess(one, mark))
   const end = read === reads.at(-1) ? endOfProcess(mark, scene) : undefined
@@ -109,17 +109,17 @@ export const markedWithoutSend: Detector = scene => {
     `The row for ${name} was stored in ${mark.sink}. ${scene.nameOf(mark.event.host)} ran ` +
     `${quoted(mark.contents[0]!)} ${how}.${end ? ` Then it ${end.text}.` : ''} ` +
     'The relay never came back to the row.'
-  const line = usualLine(mark, operations)
+  const line = usualLine(mark, attempts)
   // A relay works for none of the records that its process happens to handle at that time.
-  const relayStep = (work: ServiceOperation) => accessStep({ ...work, deliveries: [] }, scene)
+  const relayStep = (work: ServiceAttempt) => accessStoryStep({ ...work, deliveries: [] }, scene)
   return [
     claim(
       causeOf('marked-without-send', text, { id: Number(id), place: mark.sink }, line),
       { ...relayStep(mark), source: line.source },
       read && relayStep(read),
-      ...[row, send].map(one => one && accessStep(one, scene)),
+      ...[row, send].map(one => one && accessStoryStep(one, scene)),
       // The response to the COMMIT may arrive after a mark that has seen the row.
-      ...(row.settledIndex < mark.index ? transactionEndSteps(row, scene) : []),
+      ...(row.settledIndex < mark.index ? transactionEndStorySteps(row, scene) : []),
       end && endStep(end, name, scene),
     ),
   ]

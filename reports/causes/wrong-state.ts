@@ -9,16 +9,16 @@ import { containsRecord } from '../story/find-subject.ts'
 import { isBaselineError } from '../story/finding-fields.ts'
 import type { InputDelivery, ServiceInput } from '../story/deliveries.ts'
 import { type RowActivity, rowActivity } from '../story/row-activity.ts'
-import {
-  mayBelongTo,
-  mayHaveWritten,
-  type ServiceOperation,
-  operationLog,
-  soleInputOf,
-} from '../story/operation-log.ts'
+import { mayBelongTo, mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../story/attempt-log.ts'
 import { isInSink, setsActualValue } from '../story/row-match.ts'
 import { recordActivity } from '../story/service-run.ts'
-import { accessStep, commitOf, deliverySteps, failedStep, inputAccessSteps } from '../story/state-steps.ts'
+import {
+  accessStoryStep,
+  commitOf,
+  deliveryStorySteps,
+  failedStoryStep,
+  inputAccessStorySteps,
+} from '../story/state-steps.ts'
 import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { lostWork } from './lost-work.ts'
 import { metMark } from './met-mark.ts'
@@ -28,7 +28,7 @@ import { decisive, type FoundCause, type Scene } from './scene.ts'
 type WriterDetector = (writer: ServiceInput, row: RowActivity, scene: Scene) => FoundCause | FoundCause[] | undefined
 
 export function stateCauses(evidence: StateEvidence, scene: Scene): readonly FoundCause[] {
-  const row = rowActivity(evidence, operationLog(scene))
+  const row = rowActivity(evidence, attemptLog(scene))
   const ofWriters = [usedFallback, appliedTwice, leftUnfinished, lostWrite].flatMap(detect =>
     row.inputs.flatMap(writer => detect(writer, row, scene) ?? []),
   )
@@ -44,7 +44,7 @@ const fieldsOf = (writer: ServiceInput, row: RowActivity): Cause['evidence'] => 
   place: row.evidence.place,
 })
 
-const deliveryOf = ({ deliveries }: ServiceOperation, writer: ServiceInput): InputDelivery =>
+const deliveryOf = ({ deliveries }: ServiceAttempt, writer: ServiceInput): InputDelivery =>
   deliveries.find(one => one.input === writer)!
 
 /** Failures for other records, and errors that the baseline has too, explain nothing. */
@@ -84,7 +84,11 @@ const usedFallback: WriterDetector = (writer, row, scene) => {
       { ...fieldsOf(writer, row), error },
       (failed.event.source === null ? write : failed).event,
     ),
-    steps: [...deliverySteps(delivery, scene), failedStep(failed, scene), decisive(accessStep(write, scene))],
+    steps: [
+      ...deliveryStorySteps(delivery, scene),
+      failedStoryStep(failed, scene),
+      decisive(accessStoryStep(write, scene)),
+    ],
   }
 }
 
@@ -92,9 +96,9 @@ const usedFallback: WriterDetector = (writer, row, scene) => {
 function repetitions(
   writer: ServiceInput,
   { evidence, accesses, inputs }: RowActivity,
-): (readonly [ServiceOperation, ServiceOperation])[] {
+): (readonly [ServiceAttempt, ServiceAttempt])[] {
   const changes = accesses.filter(mayHaveWritten)
-  const isRepeated = (first: ServiceOperation, second: ServiceOperation): boolean => {
+  const isRepeated = (first: ServiceAttempt, second: ServiceAttempt): boolean => {
     if (first.template !== second.template) return false
     const isEqual = first.contents.join() === second.contents.join()
     // Setting the same value again changes nothing.
@@ -108,7 +112,7 @@ function repetitions(
     own.slice(0, at).flatMap(first => (isRepeated(first, second) ? [[first, second] as const] : [])),
   )
   // Assume that a write without a response took effect only if the confirmed writes cannot explain the surplus.
-  const isExplained = ({ template }: ServiceOperation): boolean =>
+  const isExplained = ({ template }: ServiceAttempt): boolean =>
     changes.filter(one => one.template === template && one.effect === 'done').length > inputs.length
   return pairs.filter(pair => pair.every(({ effect }) => effect === 'done') || !isExplained(pair[0]))
 }
@@ -133,9 +137,9 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
     return {
       cause: causeOf(code, text, fieldsOf(writer, row), second.event),
       steps: [
-        ...[...new Set([delivery, again])].flatMap(one => deliverySteps(one, scene)),
-        accessStep(first, scene),
-        decisive(accessStep(second, scene)),
+        ...[...new Set([delivery, again])].flatMap(one => deliveryStorySteps(one, scene)),
+        accessStoryStep(first, scene),
+        decisive(accessStoryStep(second, scene)),
       ],
     }
   }
@@ -149,10 +153,10 @@ const leftUnfinished: WriterDetector = (writer, { evidence, accesses, sinkAccess
   const done = new Set(
     accesses.filter(one => mayBelongTo(one, writer) && mayHaveWritten(one)).map(({ signature }) => signature),
   )
-  const isLacking = (one: ServiceOperation): boolean =>
+  const isLacking = (one: ServiceAttempt): boolean =>
     one.isWrite && isInSink(one.sink, evidence.place) && !done.has(one.signature)
   // If no further write is normally made, the first attempt was complete, and simply wrote a wrong value.
-  const usual = scene.difference?.comparison.operationsFor(writer.id, true) ?? sinkAccesses
+  const usual = scene.difference?.comparison.attemptsFor(writer.id, { isReference: true }) ?? sinkAccesses
   const isComparable = usual !== sinkAccesses || sinkAccesses.length > accesses.length
   if (isComparable && !usual.some(isLacking)) return undefined
   const commit = commitOf(last, scene)
@@ -194,7 +198,7 @@ const lostWrite: WriterDetector = (writer, row, scene) => {
   }
   const late = failed.filter(({ deliveries }) => deliveries.length === 0).slice(-1)
   return lostWork({ ...scene, finding, attempts, told }).map(({ cause, steps }) => {
-    const around = [...inputAccessSteps(writer, row, scene), ...late.map(one => accessStep(one, scene))]
+    const around = [...inputAccessStorySteps(writer, row, scene), ...late.map(one => accessStoryStep(one, scene))]
     return { cause, steps: [...steps, ...around.filter(({ event }) => !steps.some(one => one.event === event))] }
   })
 }

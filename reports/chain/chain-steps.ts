@@ -3,7 +3,7 @@ import { groupBy } from '../../src/base/group-by.ts'
 import { count, duration, listed } from '../../src/base/words.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { offsets } from '../trace/words/phrases.ts'
-import { lastCopyStep } from '../story/leader-appends.ts'
+import { lastCopyStoryStep } from '../story/leader-appends.ts'
 import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
 import type { ServiceRun } from '../story/service-run.ts'
 import type { StoryStep } from '../story/story.ts'
@@ -212,7 +212,7 @@ function brokerClauses(request: UserRequest, sent: Clause, run: ServiceRun): Cla
     joinedTo: ({ effect, step }) => (effect === request ? withSentence(step, sentence) : undefined),
   }
   if (action.fate !== 'lost') return [appended]
-  const step = lastCopyStep(action.records[0]!, 'No broker has the record any more.', timeline)
+  const step = lastCopyStoryStep(action.records[0]!, 'No broker has the record any more.', timeline)
   return [appended, { step, at: step.event ?? timeline.events.findIndex(({ time }) => time >= step.time) }]
 }
 

@@ -10,7 +10,7 @@ import { reportsMissingResult } from '../story/finding-fields.ts'
 import { loggedErrors, resetsBetween } from '../story/service-failures.ts'
 import { queriesFor } from '../story/service-queries.ts'
 import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-run.ts'
-import { commitOf, transactionEndSteps } from '../story/state-steps.ts'
+import { commitOf, transactionEndStorySteps } from '../story/state-steps.ts'
 import { type StoryStep, untimedStep } from '../story/story.ts'
 import { type EventOfProcess, observedEvents, idsIn, isSameProcess } from '../story/observed-events.ts'
 import { chainSteps } from './chain-steps.ts'
@@ -159,5 +159,7 @@ const visibilityClauses = ({ links }: EffectChain, run: ServiceRun): Clause[] =>
     if (!isWrite(write) || write.work === undefined) return []
     const isBetween = ({ effect }: (typeof links)[number]): boolean =>
       isRequest(effect) && !isSameProcess(effect, write) && effect.index > write.index && effect.index < write.settled
-    return links.some(isBetween) ? transactionEndSteps(write.work, run).map(step => ({ step, at: step.event! })) : []
+    return links.some(isBetween)
+      ? transactionEndStorySteps(write.work, run).map(step => ({ step, at: step.event! }))
+      : []
   })

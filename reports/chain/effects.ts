@@ -10,7 +10,7 @@ import type { Timeline } from '../trace/timeline/timeline.ts'
 import { isControl, isInsert, isRelativeChange, sinksOf, readsFrom } from '../story/service-queries.ts'
 import { isHarness } from '../story/host-names.ts'
 import { type EventOfProcess, observedEvents } from '../story/observed-events.ts'
-import { type ObservedRun, type ServiceOperation, operationLog } from '../story/operation-log.ts'
+import { type ObservedRun, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { type Send, sendsIn } from './sends.ts'
 
 export interface UserRequest extends EventOfProcess {
@@ -35,7 +35,7 @@ export interface UserRequest extends EventOfProcess {
   /** Whether it changed a sink. `unknown` means that the trace does not show it. */
   readonly outcome: 'done' | 'none' | 'unknown'
   /** Absent for the clients of `defineWorkload`, which call the trial's own producer and database. */
-  readonly work?: ServiceOperation
+  readonly work?: ServiceAttempt
   readonly send?: Send
 }
 
@@ -72,7 +72,7 @@ const cache = new WeakMap<Timeline, readonly Effect[]>()
 /** Returns the effects in chronological order. */
 export function effectsOf(run: ObservedRun): readonly Effect[] {
   if (!cache.has(run.timeline)) {
-    const others = operationLog(run).operations.filter(({ kind }) => kind !== 'send')
+    const others = attemptLog(run).attempts.filter(({ kind }) => kind !== 'send')
     const executions = executionsOf(others, run)
     const requests = others.map(work => ({ ...ofWork(work), ran: executions.get(work) }))
     const all = [...sendsIn(run), ...requests, ...rowAccessesIn(run), ...fetchesIn(run)]
@@ -95,13 +95,13 @@ const keyOf = (host: string, sql: string): string => `${host} ${sql.replace(/\W/
 
 /** Pairs each statement that a server has run with the last equal one that its client was waiting for. */
 function executionsOf(
-  works: readonly ServiceOperation[],
+  works: readonly ServiceAttempt[],
   { timeline, trace }: ObservedRun,
-): ReadonlyMap<ServiceOperation, number> {
+): ReadonlyMap<ServiceAttempt, number> {
   const sent = groupBy(works, ({ event, contents }) => keyOf(event.host, contents[0] ?? ''))
-  const executions = new Map<ServiceOperation, number>()
+  const executions = new Map<ServiceAttempt, number>()
   for (const { index, data } of observedEvents('database-statement', 'database', timeline, trace)) {
-    const isOpen = (work: ServiceOperation) =>
+    const isOpen = (work: ServiceAttempt) =>
       work.index < index && index < (work.end?.index ?? Infinity) && !executions.has(work)
     const work = sent.get(keyOf(data.client, data.sql))?.findLast(isOpen)
     if (work !== undefined) executions.set(work, index)
@@ -109,7 +109,7 @@ function executionsOf(
   return executions
 }
 
-function ofWork(work: ServiceOperation): UserRequest {
+function ofWork(work: ServiceAttempt): UserRequest {
   const { index, event, incarnation, kind, query, sink, error, settledIndex } = work
   const writes = !work.isWrite ? [] : query === undefined ? [hostOf(sink)] : sinksOf(query.data)
   return {

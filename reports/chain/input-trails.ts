@@ -1,20 +1,20 @@
 /** Follows the records and HTTP requests that the trial has sent to a service. */
 import type { ServiceRun } from '../story/service-run.ts'
 import { idsIn } from '../story/observed-events.ts'
-import { type ServiceOperation, operationLog } from '../story/operation-log.ts'
+import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { effectsOf, type UserRequest } from './effects.ts'
 import { type Origin, type Trail, trailsOf } from './trails.ts'
 
-export const idsFound = ({ result = '' }: ServiceOperation): readonly string[] => idsIn(result)
+export const idsFound = ({ result = '' }: ServiceAttempt): readonly string[] => idsIn(result)
 
 /** Unlike a handler, a relay or a timer also runs while no record is being processed. */
-export const stepsOfTimers = (works: readonly ServiceOperation[]): ReadonlySet<string> =>
+export const stepsOfTimers = (works: readonly ServiceAttempt[]): ReadonlySet<string> =>
   new Set(works.filter(({ deliveries }) => deliveries.length === 0).map(({ signature }) => signature))
 
 /** Returns a trail for each of these ids that a process has received or used. */
 export function inputTrails(ids: readonly string[], run: ServiceRun): readonly Trail[] {
-  const { deliveries, operations } = operationLog(run)
-  const timers = stepsOfTimers(operations)
+  const { deliveries, attempts } = attemptLog(run)
+  const timers = stepsOfTimers(attempts)
   const origins = ids.flatMap((id): Origin[] => {
     const own = deliveries.filter(({ input }) => input.id === id)
     const owns = ({ work }: UserRequest): boolean => {
@@ -26,7 +26,7 @@ export function inputTrails(ids: readonly string[], run: ServiceRun): readonly T
       // If records overlap, a request without an id may be for any of them. It matters only if it went wrong.
       return isDuring && !timers.has(work.signature) && (work.deliveries.length === 1 || work.isInterrupted)
     }
-    const since = (own[0]?.start ?? operations.find(one => one.ids.includes(id)))?.index
+    const since = (own[0]?.start ?? attempts.find(one => one.ids.includes(id)))?.index
     const name = own[0]?.input.name ?? `record ${id}`
     return since === undefined ? [] : [{ name, values: [id], since, deliveries: own, owns }]
   })

@@ -4,7 +4,7 @@ import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import { duration, listed } from '../../src/base/words.ts'
 import { withCycleRetold } from '../history/cycle-story.ts'
 import { attemptText } from '../story/attempts.ts'
-import { checkerSteps } from '../story/checker-steps.ts'
+import { checkerStorySteps } from '../story/checker-steps.ts'
 import { type StoryStep, untimedStep } from '../story/story.ts'
 import type { EffectChain } from './chain.ts'
 import { chainSteps } from './chain-steps.ts'
@@ -20,7 +20,7 @@ const MAX_STATES = 3
 /** @param decisive the index of the event at which the mistake takes effect. By default it is the wrong result. */
 export function operationSteps(chain: EffectChain, run: SuiteRun, decisive?: number): StoryStep[] {
   const finding = withCycleRetold(run.finding, invocation => run.history[invocation]?.node)
-  const given = checkerSteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, run)
+  const given = checkerStorySteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, run)
   // The steps of a cycle name the transactions to which its explanation refers, and a user's checker has its own words.
   const isOwnText = finding !== run.finding || finding.historyChecker?.isBuiltIn === false
   const isOfRun = ({ operation }: StoryStep): boolean =>

@@ -7,7 +7,7 @@ import { hasSucceeded } from '../story/attempts.ts'
 import { type AppendedRecord, leaderAppends, topicOf } from '../story/leader-appends.ts'
 import { outcomeOfAppend } from '../story/stored-copies.ts'
 import { type EventOfProcess, type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
-import { type ObservedRun, operationLog } from '../story/operation-log.ts'
+import { type ObservedRun, attemptLog } from '../story/attempt-log.ts'
 import type { UserRequest } from './effects.ts'
 
 /** What a leader did with a batch. */
@@ -71,7 +71,7 @@ type ActionsByHost = ReadonlyMap<string, readonly BrokerAction[]>
 
 function sendsOfServices(run: ObservedRun, actions: ActionsByHost): UserRequest[] {
   const { timeline, trace } = run
-  const works = groupBy(operationLog(run).operations, ({ index }) => index)
+  const works = groupBy(attemptLog(run).attempts, ({ index }) => index)
   const retries = [
     ...observedEvents('service-retries-send', 'retry', timeline, trace).map(one => ({ ...one, by: one.data.software })),
     ...observedEvents('client-retry', 'retry', timeline, trace).map(one => ({ ...one, by: 'The client library' })),

@@ -9,7 +9,7 @@ import { rowActivity } from '../story/row-activity.ts'
 import { touchesSink } from '../story/row-match.ts'
 import type { ServiceRun } from '../story/service-run.ts'
 import { isSameProcess } from '../story/observed-events.ts'
-import { mayHaveWritten, operationLog } from '../story/operation-log.ts'
+import { mayHaveWritten, attemptLog } from '../story/attempt-log.ts'
 import type { FindingQuestion } from './chain.ts'
 import { type Effect, effectsOf, isAcknowledged, isRequest, isWrite, type UserRequest } from './effects.ts'
 import { idsFound, inputTrails, stepsOfTimers } from './input-trails.ts'
@@ -61,7 +61,7 @@ export function serviceQuestion(run: InputRun): FindingQuestion | undefined {
 
 function idsInQuestion(run: InputRun): readonly string[] {
   const { finding, cause, timeline, inputs = [] } = run
-  const { deliveries } = operationLog(run)
+  const { deliveries } = attemptLog(run)
   const followed = followedIds(finding, cause)
   const state = stateEvidenceOf(finding)
   if (followed.length > 0) return followed
@@ -77,7 +77,10 @@ function idsInQuestion(run: InputRun): readonly string[] {
   )
   if (places.length > 0 || builtInEvidence(finding).limit !== undefined) return idsOf(named).slice(0, MAX_INPUTS)
   // The finding names no input. Shrinking has left few, or else those that came again are the most likely.
-  const likely = inputs.length <= MAX_INPUTS ? deliveries : deliveries.filter(({ previous }) => previous !== undefined)
+  const likely =
+    inputs.length <= MAX_INPUTS
+      ? deliveries
+      : deliveries.filter(({ previousDelivery }) => previousDelivery !== undefined)
   return inputs.length === 0 ? [] : idsOf(likely).slice(0, MAX_INPUTS)
 }
 
@@ -85,7 +88,7 @@ function idsInQuestion(run: InputRun): readonly string[] {
 function rowEffects(run: ServiceRun): UserRequest[] {
   const evidence = stateEvidenceOf(run.finding)
   if (evidence === undefined) return []
-  const { accesses } = rowActivity(evidence, operationLog(run))
+  const { accesses } = rowActivity(evidence, attemptLog(run))
   const writes = accesses.filter(mayHaveWritten).slice(-MAX_ROW_WRITES)
   const last = writes.at(-1)
   const read = last && accesses.findLast(one => !one.isWrite && one.index < last.index && isSameProcess(one, last))
@@ -97,7 +100,7 @@ function rowEffects(run: ServiceRun): UserRequest[] {
 
 /** A row that no relay ever got leads to the first poll that returned other rows, and the first that could see it. */
 function passingReads({ links }: Trail, run: ServiceRun): UserRequest[] {
-  const timers = stepsOfTimers(operationLog(run).operations)
+  const timers = stepsOfTimers(attemptLog(run).attempts)
   const stored = links.find(({ effect }) => isWrite(effect) && effect.outcome === 'done' && effect.kind === 'statement')
   if (stored === undefined || links.some(({ write }) => write === stored)) return []
   const { index, settled, writes } = stored.effect as UserRequest

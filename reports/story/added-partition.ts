@@ -8,7 +8,10 @@ import type { PartitionOffset } from './find-subject.ts'
 import { Priority } from './priority.ts'
 import type { RankedStep } from './user-steps.ts'
 
-export function addedPartitionSteps({ partition }: PartitionOffset, { partitions, events }: Timeline): RankedStep[] {
+export function addedPartitionStorySteps(
+  { partition }: PartitionOffset,
+  { partitions, events }: Timeline,
+): RankedStep[] {
   const topic = partition.slice(0, partition.lastIndexOf('-'))
   // A partition's first registration is its creation. Partition 0 is as old as the topic.
   const createdAt = (name: string): number => partitions[name]?.registration[0]?.[0] ?? Infinity

@@ -109,7 +109,7 @@ export const callerName = ({ caller }: ApiCall): string => (caller === 0 ? 'fina
 const shownValue = (value: Json): string => shownWithin(JSON.stringify(masked(value)), MAX_TEXT_LENGTH)
 
 /** Returns a step for each call that shows the violation, or undefined if the finding is not about API calls. */
-export function apiCallSteps(finding: Finding, run: FindingRun): StoryStep[] | undefined {
+export function apiCallStorySteps(finding: Finding, run: FindingRun): StoryStep[] | undefined {
   const evidence = callEvidenceOf(finding)
   if (evidence === undefined) return undefined
   const ids = [...evidence.against, evidence.impossible].map(({ id }) => id)

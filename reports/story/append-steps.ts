@@ -1,11 +1,11 @@
 /** Builds the story step in which a leader first appends the record to its log. */
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import type { PartitionOffset, StorySubject } from './find-subject.ts'
-import { appendStep, isRepeated, leaderAppends, producerText } from './leader-appends.ts'
+import type { PartitionOffset, SubjectRecord } from './find-subject.ts'
+import { appendStoryStep, isRepeated, leaderAppends, producerText } from './leader-appends.ts'
 import type { StoryStep } from './story.ts'
 
-export function appendSteps(
-  { name, isNamedByOffset }: StorySubject,
+export function appendStorySteps(
+  { name, isNamedByOffset }: SubjectRecord,
   { partition, offset }: PartitionOffset,
   timeline: Timeline,
 ): StoryStep[] {
@@ -18,5 +18,7 @@ export function appendSteps(
   if (first === undefined) return []
   const destination = isNamedByOffset ? '' : ` to ${partition} at offset ${offset}`
   const producer = isRepeated(first, timeline) ? producerText(first) : ''
-  return [{ ...appendStep(first, name, timeline), text: `${first.host} appends ${name}${destination}${producer}.` }]
+  return [
+    { ...appendStoryStep(first, name, timeline), text: `${first.host} appends ${name}${destination}${producer}.` },
+  ]
 }

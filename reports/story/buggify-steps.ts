@@ -17,7 +17,7 @@ const NEAR_US = 1_000_000
  * Another plan may have hundreds, so this chooses the actions that are nearest to a step of the checker on the same
  * host.
  */
-export function buggifySteps(finding: Finding, run: FaultStepsRun): StoryStep[] {
+export function buggifyStorySteps(finding: Finding, run: FaultStepsRun): StoryStep[] {
   const { timeline, trace, story, isMinimal } = run
   const until = violationOf(finding)?.time ?? Infinity
   const distanceOf = ({ time, involved }: TimelineEvent): number => {

@@ -16,33 +16,33 @@ import { inputSteps } from '../chain/delivery-steps.ts'
 import { operationSteps } from '../chain/operation-steps.ts'
 import { serviceQuestion } from '../chain/service-question.ts'
 import { suiteQuestion } from '../chain/suite-question.ts'
-import { apiCallSteps } from './api-call-steps.ts'
-import { checkerSteps, namesInSteps } from './checker-steps.ts'
-import { rewindSteps } from './client-calls.ts'
-import { coordinatorSteps } from './coordinator-steps.ts'
-import { faultSteps } from './fault-steps.ts'
+import { apiCallStorySteps } from './api-call-steps.ts'
+import { checkerStorySteps, namesInSteps } from './checker-steps.ts'
+import { rewindStorySteps } from './client-calls.ts'
+import { coordinatorStorySteps } from './coordinator-steps.ts'
+import { faultStorySteps } from './fault-steps.ts'
 import { userText } from './finding-fields.ts'
-import { expiredStateSteps } from './expired-state.ts'
+import { expiredStateStorySteps } from './expired-state.ts'
 import { withSendOutcomes } from './send-outcomes.ts'
-import { handoverSteps } from './handover-steps.ts'
+import { handoverStorySteps } from './handover-steps.ts'
 import { programsOf, withProgram } from './host-names.ts'
 import { isIrrelevantTo, withoutRedundantClientSteps } from './irrelevant-events.ts'
 import type { SentInput } from './input-steps.ts'
-import { leaderChangeSteps } from './leader-changes.ts'
-import { lostMembershipSteps } from './lost-membership.ts'
+import { leaderChangeStorySteps } from './leader-changes.ts'
+import { lostMembershipStorySteps } from './lost-membership.ts'
 import { monitorStory } from './monitor-steps.ts'
 import { withOutputs } from './output-steps.ts'
 import { withSkippingCommit } from './skipping-commit.ts'
 import { Priority } from './priority.ts'
-import { findRemoved, type RecordRemovals, removedRecordSteps } from './removed-record.ts'
-import { sequenceResetSteps } from './sequence-reset.ts'
-import { sentRecordSteps } from './sent-record.ts'
+import { findRemoved, type RecordRemovals, removedRecordStorySteps } from './removed-record.ts'
+import { sequenceResetStorySteps } from './sequence-reset.ts'
+import { sentRecordStorySteps } from './sent-record.ts'
 import { completeStory, CONTEXT_CODES, type StoryRun } from './complete-story.ts'
 import { sortSteps, isNotCoveredBy, type StoryStep, withoutRepeats } from './story.ts'
-import { relevantEventSteps } from './relevant-events.ts'
-import { type RankedStep, userSteps, type UserStory } from './user-steps.ts'
+import { relevantEventStorySteps } from './relevant-events.ts'
+import { type RankedStep, userStorySteps, type UserStory } from './user-steps.ts'
 import { violationOf } from './violation.ts'
-import { waitSteps } from './wait-steps.ts'
+import { waitStorySteps } from './wait-steps.ts'
 
 export interface StoryInput {
   readonly plan: Plan
@@ -88,7 +88,7 @@ export function buildStory(input: StoryInput): StoryStep[] {
   // relevant rebalances.
   if (!isUserFinding || finding.anomaly === 'no-progress' || story.some(({ isOfKafka }) => isOfKafka)) return story
   if (!timeline.events.some(({ code }) => code === 'call-begun')) return story
-  const handovers = handoverSteps(story, { ...run, ...periodOf(story, timeline) })
+  const handovers = handoverStorySteps(story, { ...run, ...periodOf(story, timeline) })
   const added = handovers.filter(isNotCoveredBy(story.filter(({ code }) => code !== 'event')))
   return completeStory([...withSkippingCommit(story, run), ...added], run)
 }
@@ -96,13 +96,13 @@ export function buildStory(input: StoryInput): StoryStep[] {
 /** Returns the steps that the story has in addition to those of the causes. */
 function draftStory(run: StoryRun): StoryStep[] {
   const { finding, timeline, isUserFinding, causeSteps = [], cause } = run
-  const calls = apiCallSteps(finding, run)
+  const calls = apiCallStorySteps(finding, run)
   if (calls !== undefined) return calls
-  const rewind = rewindSteps(run)
+  const rewind = rewindStorySteps(run)
   if (rewind.length > 0) return rewind
   const isStalled = finding.anomaly === 'no-progress'
   const waits =
-    isUserFinding && isStalled ? waitSteps(run).filter(isNotCoveredBy(causeSteps)).slice(0, MAX_WAIT_STEPS) : []
+    isUserFinding && isStalled ? waitStorySteps(run).filter(isNotCoveredBy(causeSteps)).slice(0, MAX_WAIT_STEPS) : []
   // The steps of a cause are enough here. Restarts and rebalances around a stalled record are only symptoms, and a row
   // may have dozens of other writers.
   if (
@@ -110,9 +110,9 @@ function draftStory(run: StoryRun): StoryStep[] {
     (isStalled || stateEvidenceOf(finding) || (cause && SELF_CONTAINED_CAUSES.has(cause.code)))
   )
     return waits
-  const fromService = isUserFinding ? serviceSteps(run) : undefined
+  const fromService = isUserFinding ? serviceStorySteps(run) : undefined
   const violation = isUserFinding ? undefined : violationOf(finding)
-  let steps = fromService ?? checkerAndEventSteps(run)
+  let steps = fromService ?? checkerAndEventStorySteps(run)
   if (violation !== undefined) steps = monitorStory(steps, violation, run)
   if (!causeSteps.some(({ isOfKafka }) => isOfKafka)) return [...steps.filter(isNotCoveredBy(waits)), ...waits]
   // Kafka lost or duplicated the record, and the causes show its sends. Keep only the input and the results of the
@@ -123,7 +123,7 @@ function draftStory(run: StoryRun): StoryStep[] {
 }
 
 /** Returns the steps of a service's causal chain, or undefined if it received no input that the finding is about. */
-function serviceSteps(story: StoryRun): StoryStep[] | undefined {
+function serviceStorySteps(story: StoryRun): StoryStep[] | undefined {
   const { plan, causeSteps = [] } = story
   const run = { ...story, isReal: plan.served !== undefined }
   const question = serviceQuestion(run)
@@ -137,18 +137,18 @@ const isFromUserCheck = ({ checker }: Finding, { plan, isShipped = false }: Stor
   checker === plan.workload && !isShipped
 
 /** Drafts a story from the checker's steps, the steps about the record, the faults and the most relevant events. */
-function checkerAndEventSteps(run: StoryRun): StoryStep[] {
+function checkerAndEventStorySteps(run: StoryRun): StoryStep[] {
   const { finding, timeline, trace, history, nameOf, isUserFinding } = run
-  const explanation = withoutLateCauses(checkerSteps(finding, { timeline, trace, history }))
+  const explanation = withoutLateCauses(checkerStorySteps(finding, { timeline, trace, history }))
   const allFromChecker = withOutputs(explanation, history, finding.anomaly === 'duplicate-output')
   const names = namesInSteps(finding, explanation, timeline)
   const isNamed = (name: string): boolean => names.has(name) || (isUserFinding && hasName(userText(finding), name))
 
-  // The steps of a user's finding only list what happened to the clients (`client-events.ts`). `userSteps` adds what
-  // became of the record that the finding is about.
+  // The steps of a user's finding only list what happened to the clients (`client-events.ts`). `userStorySteps`
+  // adds what became of the record that the finding is about.
   const findingPartition = violationOf(finding)?.partition ?? finding.key ?? null
   const userStory: UserStory = isUserFinding
-    ? userSteps(run)
+    ? userStorySteps(run)
     : { steps: [], partition: findingPartition, hosts: new Set<string>(), since: 0, isAboutReading: false }
   const { partition, hosts, since, maxSteps = MAX_STEPS } = userStory
   const fromChecker = allFromChecker
@@ -158,25 +158,27 @@ function checkerAndEventSteps(run: StoryRun): StoryStep[] {
   // The brokers' logs show when the record was lost, removed or duplicated.
   const removed = isUserFinding ? undefined : findRemoved(finding, timeline, trace)
   const recordSteps =
-    removed === undefined ? sentRecordSteps(finding, timeline, trace) : removedRecordSteps(removed, timeline)
+    removed === undefined ? sentRecordStorySteps(finding, timeline, trace) : removedRecordStorySteps(removed, timeline)
   const decidedAt = recordSteps.find(({ isDecisive }) => isDecisive)?.time ?? Infinity
-  const expired = expiredStateSteps(finding, isNamed, timeline, trace).filter(({ time }) => (time ?? 0) <= decidedAt)
+  const expired = expiredStateStorySteps(finding, isNamed, timeline, trace).filter(
+    ({ time }) => (time ?? 0) <= decidedAt,
+  )
   const brokerSteps = [...recordSteps, ...expired]
-  const sequenceResets = sequenceResetSteps(finding, isNamed, timeline, trace)
+  const sequenceResets = sequenceResetStorySteps(finding, isNamed, timeline, trace)
 
   const mainSteps = (room: number): StoryStep[] => {
-    if (isUserFinding) return userCheckSteps(fromChecker, userStory, room, timeline)
+    if (isUserFinding) return userCheckStorySteps(fromChecker, userStory, room, timeline)
     const merged = mergeSteps(withoutGapStep(fromChecker, removed, timeline), brokerSteps)
-    return withoutSurplusReads([...merged, ...leaderChangeSteps(finding, merged, timeline)], room)
+    return withoutSurplusReads([...merged, ...leaderChangeStorySteps(finding, merged, timeline)], room)
   }
   // The relevant faults depend on the steps, and then take up room. The steps are therefore chosen twice.
-  const faults = faultSteps(finding, { ...run, story: mainSteps(isUserFinding ? maxSteps : Infinity) })
+  const faults = faultStorySteps(finding, { ...run, story: mainSteps(isUserFinding ? maxSteps : Infinity) })
   const steps = [...mainSteps(maxSteps - faults.length), ...faults, ...sequenceResets]
 
   // These steps say what became of a record, and must not displace the events that say why.
   const writes = [...brokerSteps, ...allFromChecker].filter(({ code }) => WRITE_CODES.has(code))
   const extraRoom = sequenceResets.length + writes.length
-  const eventSteps = relevantEventSteps(timeline, {
+  const eventSteps = relevantEventStorySteps(timeline, {
     ...periodOf(steps, timeline),
     count: Math.max(0, MAX_STEPS + extraRoom - steps.length),
     since,
@@ -192,7 +194,7 @@ function checkerAndEventSteps(run: StoryRun): StoryStep[] {
 }
 
 /** Chooses at most `room` steps for a user's own check, from its client events and the steps about its record. */
-function userCheckSteps(
+function userCheckStorySteps(
   clientSteps: readonly StoryStep[],
   { steps: recordSteps }: UserStory,
   room: number,
@@ -200,8 +202,8 @@ function userCheckSteps(
 ): StoryStep[] {
   const ranked = [
     ...preferCheckerSteps(recordSteps, clientSteps),
-    ...lostMembershipSteps(clientSteps, recordSteps, timeline),
-    ...coordinatorSteps(clientSteps, timeline),
+    ...lostMembershipStorySteps(clientSteps, recordSteps, timeline),
+    ...coordinatorStorySteps(clientSteps, timeline),
   ]
   const isNew = isNotCoveredBy(ranked.map(({ step }) => step))
   const otherClientSteps = withoutRedundantClientSteps(clientSteps, recordSteps).filter(isNew)
@@ -241,8 +243,8 @@ function isAboutOtherPartitions(about: readonly string[], partition: string | nu
 
 /**
  * Drops the checker's "never gets ..." step for the replica that copied the log too late to get the removed record.
- * That step names the first gap in the replica's log, which may be another record. `removedRecordSteps` names the right
- * one.
+ * That step names the first gap in the replica's log, which may be another record. `removedRecordStorySteps` names the
+ * right one.
  */
 function withoutGapStep(
   fromChecker: readonly StoryStep[],

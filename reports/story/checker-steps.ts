@@ -15,7 +15,7 @@ export interface FindingRun {
   readonly history: readonly Operation[]
 }
 
-export function checkerSteps(finding: Finding | undefined, run: FindingRun): StoryStep[] {
+export function checkerStorySteps(finding: Finding | undefined, run: FindingRun): StoryStep[] {
   const { timeline, history } = run
   if (finding === undefined) return []
   const names = namesInFinding(finding)

@@ -22,7 +22,7 @@ export const appliesTo = ({ data: { topic, partitions } }: FetchCall, name: stri
   name.slice(0, name.lastIndexOf('-')) === topic
 
 /** Creates a step that repeats the text of a client's event, followed by `suffix`. */
-export const clientStep = ({ index, event }: EventOfProcess, { nameOf }: ServiceRun, suffix = ''): StoryStep =>
+export const clientStoryStep = ({ index, event }: EventOfProcess, { nameOf }: ServiceRun, suffix = ''): StoryStep =>
   stepAt({ code: 'client-call' }, `${nameOf(event.host)} ${event.text}${suffix}.`, index, event)
 
 const failedRequests = ({ timeline, trace }: ServiceRun) => observedEvents('service-refused', 'retry', timeline, trace)
@@ -31,7 +31,7 @@ const failedRequests = ({ timeline, trace }: ServiceRun) => observedEvents('serv
  * Shows the host's last pause or seek, and its last failed request unless it has received records since.
  * @param isBeforeShutdown rules out the requests that fail while the client shuts down at the end of the trial
  */
-export function stalledClientSteps(
+export function stalledClientStorySteps(
   host: string,
   run: ServiceRun,
   isBeforeShutdown: (processEvent: EventOfProcess) => boolean,
@@ -46,8 +46,8 @@ export function stalledClientSteps(
     request => isFromCurrentProcess(request) && request.index > polled && isBeforeShutdown(request),
   )
   const steps: StoryStep[] = []
-  if (control !== undefined && control.data.call !== 'resume') steps.push(clientStep(control, run))
-  if (failed !== undefined) steps.push(clientStep(failed, run))
+  if (control !== undefined && control.data.call !== 'resume') steps.push(clientStoryStep(control, run))
+  if (failed !== undefined) steps.push(clientStoryStep(failed, run))
   return steps
 }
 
@@ -67,7 +67,7 @@ export const confirmedCommits = ({ timeline, trace }: ServiceRun) =>
  * Explains a committed offset that has moved back. It shows the highest commit, the last fetch control call and failed
  * request before the rewind, and the rewinding commit. Returns no steps for any other finding.
  */
-export function rewindSteps(run: ServiceRun): StoryStep[] {
+export function rewindStorySteps(run: ServiceRun): StoryStep[] {
   const { limit, amount = 0, topic = '', partition, offset = 0 } = builtInEvidence(run.finding)
   if (limit !== 'rewoundOffsets') return []
   const name = partitionName(topic, Number(partition))
@@ -85,7 +85,7 @@ export function rewindSteps(run: ServiceRun): StoryStep[] {
       candidates.findLast(candidate => candidate.index < rewind.index && isSameProcess(candidate, rewind)) ?? [],
   )
   return [
-    ...[highest, ...before].map(processEvent => clientStep(processEvent, run)),
-    { ...clientStep(rewind, run), isDecisive: true },
+    ...[highest, ...before].map(processEvent => clientStoryStep(processEvent, run)),
+    { ...clientStoryStep(rewind, run), isDecisive: true },
   ]
 }

@@ -2,7 +2,7 @@
 import type { GroupTimeline, Timeline } from '../trace/timeline/timeline.ts'
 import { valueAt } from '../trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
-import type { PartitionOffset, StorySubject } from './find-subject.ts'
+import type { PartitionOffset, SubjectRecord } from './find-subject.ts'
 import { Priority } from './priority.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
@@ -21,8 +21,8 @@ export function rankCommits(steps: readonly StoryStep[], isWritten: boolean): Ra
  * Returns each group's first commit past the record, and the first later commit that rewound to it or before it.
  * Commits before the record's append (`writtenAt`) are ignored, because the offset then belonged to another record.
  */
-export function commitSteps(
-  { name }: StorySubject,
+export function commitStorySteps(
+  { name }: SubjectRecord,
   { partition, offset }: PartitionOffset,
   writtenAt: number,
   { timeline, nameOf }: Pick<UserRun, 'timeline' | 'nameOf'>,

@@ -6,7 +6,7 @@ import { groupBy } from '../../src/base/group-by.ts'
 import type { InputDelivery, ServiceInput } from './deliveries.ts'
 import { sinksWritten, touchesSink } from './row-match.ts'
 import { isControl, valuesIn } from './service-queries.ts'
-import { mayHaveWritten, type ServiceOperation, type ServiceLog } from './operation-log.ts'
+import { mayHaveWritten, type ServiceAttempt, type ServiceLog } from './attempt-log.ts'
 
 /** Two reference runs with the same input. Values that differ even between them, such as UUIDs, are not compared. */
 export type ReferenceLogs = readonly [ServiceLog, ServiceLog]
@@ -21,36 +21,36 @@ export interface WriteDifference {
   readonly input: ServiceInput
   readonly delivery: InputDelivery | undefined
   /** The write that differs. A missing write is taken from the reference run. */
-  readonly write: ServiceOperation
+  readonly write: ServiceAttempt
   /** For a changed write, the reference run's write. For a surplus write, the earlier write that it repeats. */
-  readonly counterpart: ServiceOperation | undefined
+  readonly counterpart: ServiceAttempt | undefined
   /** The index of the event at which the difference appears. */
   readonly index: number
 }
 
-/** An operation whose result differs from the reference run, and has led to a difference in the writes. */
+/** An attempt whose result differs from the reference run, and has led to a difference in the writes. */
 export interface ResultDifference {
-  readonly operation: ServiceOperation
-  /** The same operation in the reference run. It is undefined for a failed operation that only this run has. */
-  readonly reference: ServiceOperation | undefined
+  readonly attempt: ServiceAttempt
+  /** The same attempt in the reference run. It is undefined for a failed attempt that only this run has. */
+  readonly reference: ServiceAttempt | undefined
   /**
    * A write that was visible to the read in only one of the runs. `own` is that write in the failing run, if it was
    * made there, and `isVisible` says whether the failing run is the one that saw it.
    */
   readonly racingWrite:
     | {
-        readonly own: ServiceOperation | undefined
-        readonly reference: ServiceOperation | undefined
+        readonly own: ServiceAttempt | undefined
+        readonly reference: ServiceAttempt | undefined
         readonly isVisible: boolean
       }
     | undefined
 }
 
-/** An operation without ids is not attributed to any record if more records than this are being processed. */
+/** An attempt without ids is not attributed to any record if more records than this are being processed. */
 const MAX_BATCH = 20
 
 /** Writes are compared only with writes of the same kind, such as the INSERTs into one table. */
-const kindOf = ({ writeKind }: ServiceOperation): string => writeKind
+const kindOf = ({ writeKind }: ServiceAttempt): string => writeKind
 export const tokensOf = (text: string): string[] => text.split(/[\s,'"(){}[\]]+/)
 
 /**
@@ -65,47 +65,45 @@ function differs(own: string, reference: string, secondReference: string | undef
   return first.some((token, index) => token === second[index] && token !== tokens[index])
 }
 
-/** Returns the ids of the inputs that the operation may belong to, or else the ids in its contents. */
-const idsOf = ({ deliveries, ids }: ServiceOperation): readonly string[] =>
+/** Returns the ids of the inputs that the attempt may belong to, or else the ids in its contents. */
+const idsOf = ({ deliveries, ids }: ServiceAttempt): readonly string[] =>
   deliveries.length > 0 ? deliveries.map(({ input }) => input.id) : ids
 
-/** Returns false if the operation could also belong to another record of the batch. */
-export const surelyBelongsTo = (operation: ServiceOperation, id: string): boolean =>
-  idsOf(operation).length === 1 || operation.ids.includes(id)
+/** Returns false if the attempt could also belong to another record of the batch. */
+export const surelyBelongsTo = (attempt: ServiceAttempt, id: string): boolean =>
+  idsOf(attempt).length === 1 || attempt.ids.includes(id)
 
-/** Compares the operations of the failing run (`own`) with those of the reference runs, input by input. */
+/** Compares the attempts of the failing run (`own`) with those of the reference runs, input by input. */
 export class RunComparison {
   readonly reference: ServiceLog
   private readonly own: ServiceLog
   /** The inputs that cannot be compared, because they were in a batch of more than `MAX_BATCH` records. */
   private readonly inLargeBatches = new Set<ServiceInput>()
-  /** The operations by record id, first for this run and then for each reference run. */
-  private readonly byId: readonly ReadonlyMap<string, readonly ServiceOperation[]>[]
+  /** The attempts by record id, first for this run and then for each reference run. */
+  private readonly byId: readonly ReadonlyMap<string, readonly ServiceAttempt[]>[]
 
   constructor(own: ServiceLog, references: ReferenceLogs) {
-    // An operation that also runs while the service is idle, such as a timer's query, belongs to no record.
+    // An attempt that also runs while the service is idle, such as a timer's query, belongs to no record.
     const timerSignatures = new Set(
-      references[0].operations.flatMap(operation => (idsOf(operation).length === 0 ? operation.signature : [])),
+      references[0].attempts.flatMap(attempt => (idsOf(attempt).length === 0 ? attempt.signature : [])),
     )
-    const belongsToRecord = ({ query, signature, ids }: ServiceOperation) =>
+    const belongsToRecord = ({ query, signature, ids }: ServiceAttempt) =>
       !(query && isControl(query.data)) && (ids.length > 0 || !timerSignatures.has(signature))
-    const isInLargeBatch = ({ deliveries, ids }: ServiceOperation): boolean =>
+    const isInLargeBatch = ({ deliveries, ids }: ServiceAttempt): boolean =>
       deliveries.length > MAX_BATCH && ids.length === 0
     this.own = own
     this.reference = references[0]
-    for (const { deliveries } of own.operations.filter(belongsToRecord).filter(isInLargeBatch))
+    for (const { deliveries } of own.attempts.filter(belongsToRecord).filter(isInLargeBatch))
       for (const { input } of deliveries) this.inLargeBatches.add(input)
-    this.byId = [own, ...references].map(({ operations }) => {
-      const attributable = operations.filter(operation => belongsToRecord(operation) && !isInLargeBatch(operation))
-      const pairs = attributable.flatMap(operation => idsOf(operation).map(id => ({ id, operation })))
-      return new Map(
-        [...groupBy(pairs, ({ id }) => id)].map(([id, all]) => [id, all.map(({ operation }) => operation)]),
-      )
+    this.byId = [own, ...references].map(({ attempts }) => {
+      const attributable = attempts.filter(attempt => belongsToRecord(attempt) && !isInLargeBatch(attempt))
+      const pairs = attributable.flatMap(attempt => idsOf(attempt).map(id => ({ id, attempt })))
+      return new Map([...groupBy(pairs, ({ id }) => id)].map(([id, all]) => [id, all.map(({ attempt }) => attempt)]))
     })
   }
 
-  /** Returns the operations for a record in this run or, with `isReference`, in the first reference run. */
-  operationsFor(id: string, isReference = false): readonly ServiceOperation[] {
+  /** Returns the attempts for a record in this run or, with `isReference`, in the first reference run. */
+  attemptsFor(id: string, { isReference = false } = {}): readonly ServiceAttempt[] {
     return this.byId[Number(isReference)]!.get(id) ?? []
   }
 
@@ -118,44 +116,42 @@ export class RunComparison {
 
   /** Finds the result that led to a differing write. Returns undefined if all results match the reference run. */
   reasonFor({ kind, input: { id }, delivery, index, write }: WriteDifference): ResultDifference | undefined {
-    const duringDelivery = this.operationsFor(id).filter(({ deliveries }) => deliveries.includes(delivery!))
-    const isRetried = ({ isInterrupted, index: failedAt, signature }: ServiceOperation): boolean =>
+    const duringDelivery = this.attemptsFor(id).filter(({ deliveries }) => deliveries.includes(delivery!))
+    const isRetried = ({ isInterrupted, index: failedAt, signature }: ServiceAttempt): boolean =>
       isInterrupted &&
       duringDelivery.some(later => later.index > failedAt && later.signature === signature && !later.isInterrupted)
     const candidates = duringDelivery.filter(
-      operation => !isRetried(operation) && (kind === 'missing' || operation.index < index),
+      attempt => !isRetried(attempt) && (kind === 'missing' || attempt.index < index),
     )
-    // The nth execution of an operation is compared with its nth execution in each reference run.
-    const differing = candidates.flatMap((operation, position) => {
-      const nth = candidates.slice(0, position).filter(({ signature }) => signature === operation.signature).length
-      const [reference, second] = this.inReferenceRuns(id, operation, nth)
-      const isNewFailure = reference === undefined && operation.effect !== 'done'
-      return isNewFailure || (reference && resultDiffers(operation, reference, second)) ? { operation, reference } : []
+    // The nth execution of an attempt is compared with its nth execution in each reference run.
+    const differing = candidates.flatMap((attempt, position) => {
+      const nth = candidates.slice(0, position).filter(({ signature }) => signature === attempt.signature).length
+      const [reference, second] = this.inReferenceRuns(id, attempt, nth)
+      const isNewFailure = reference === undefined && attempt.effect !== 'done'
+      return isNewFailure || (reference && resultDiffers(attempt, reference, second)) ? { attempt, reference } : []
     })
     // A skipped write is best explained by its guard: the last differing result before the point where it should have
     // been made, such as a SELECT that finds the record already handled.
     const guard = differing.findLast(({ reference }) => kind === 'missing' && (reference?.index ?? 0) < write.index)
     // The guard is uncertain if a later result also differs, but may belong to another record of the batch.
-    const mayBeGuard = (operation: ServiceOperation): boolean => {
-      const [reference, second] = this.inReferenceRuns(id, operation, 0)
+    const mayBeGuard = (attempt: ServiceAttempt): boolean => {
+      const [reference, second] = this.inReferenceRuns(id, attempt, 0)
       if (reference === undefined || reference.index >= write.index) return false
       if (reference.index <= (guard?.reference?.index ?? -1)) return false
-      return !surelyBelongsTo(operation, id) && resultDiffers(operation, reference, second)
+      return !surelyBelongsTo(attempt, id) && resultDiffers(attempt, reference, second)
     }
     if (kind === 'missing' && candidates.some(mayBeGuard)) return undefined
     // An INSERT that finds its row already present is usually harmless, so prefer a read or an error.
     const reason =
-      guard ??
-      differing.findLast(({ operation }) => !operation.isWrite || operation.error !== undefined) ??
-      differing.at(-1)
+      guard ?? differing.findLast(({ attempt }) => !attempt.isWrite || attempt.error !== undefined) ?? differing.at(-1)
     return (
-      reason && { ...reason, racingWrite: reason.reference && this.racingWriteOf(reason.operation, reason.reference) }
+      reason && { ...reason, racingWrite: reason.reference && this.racingWriteOf(reason.attempt, reason.reference) }
     )
   }
 
-  /** Returns the nth execution of the same operation for this input in each of the two reference runs. */
-  private inReferenceRuns(id: string, { signature }: ServiceOperation, nth: number): (ServiceOperation | undefined)[] {
-    return this.byId.slice(1).map(log => log.get(id)?.filter(operation => operation.signature === signature)[nth])
+  /** Returns the nth execution of the same attempt for this input in each of the two reference runs. */
+  private inReferenceRuns(id: string, { signature }: ServiceAttempt, nth: number): (ServiceAttempt | undefined)[] {
+    return this.byId.slice(1).map(log => log.get(id)?.filter(attempt => attempt.signature === signature)[nth])
   }
 
   private differencesOf(input: ServiceInput, deliveries: readonly InputDelivery[]): WriteDifference[] {
@@ -170,8 +166,8 @@ export class RunComparison {
       const certain = writes.filter(write => surelyBelongsTo(write, id))
       const differenceAt = (
         how: WriteDifference['kind'],
-        write: ServiceOperation,
-        counterpart: ServiceOperation | undefined,
+        write: ServiceAttempt,
+        counterpart: ServiceAttempt | undefined,
       ): WriteDifference => {
         const delivery = write.deliveries.find(candidate => candidate.input === input)
         return { kind: how, input, delivery, write, counterpart, index: write.index }
@@ -191,24 +187,26 @@ export class RunComparison {
         .map(write => differenceAt('surplus', write, expected.length > 0 ? certain[0] : undefined))
       // A missing write is blamed on the last delivery to the program that makes it in the reference run.
       const missing = expected[writes.length]
-      const route = missing?.deliveries[0]?.route
-      const delivery = missing && deliveries.findLast(candidate => route === undefined || candidate.route === route)
+      const topicAndProgram = missing?.deliveries[0]?.topicAndProgram
+      const delivery =
+        missing &&
+        deliveries.findLast(candidate => topicAndProgram === undefined || candidate.topicAndProgram === topicAndProgram)
       if (delivery === undefined) return [...changed, ...surplus]
       const { index } =
-        this.operationsFor(id).findLast(operation => operation.deliveries.includes(delivery)) ?? delivery.start
+        this.attemptsFor(id).findLast(attempt => attempt.deliveries.includes(delivery)) ?? delivery.start
       return [...changed, { kind: 'missing', input, delivery, write: missing!, counterpart: undefined, index }]
     })
   }
 
   /** Finds the latest write to the data of this read that was committed before the read in only one of the runs. */
-  private racingWriteOf(read: ServiceOperation, referenceRead: ServiceOperation): ResultDifference['racingWrite'] {
+  private racingWriteOf(read: ServiceAttempt, referenceRead: ServiceAttempt): ResultDifference['racingWrite'] {
     const values = read.query ? valuesIn(read.query.data) : []
     // A write has the same key in both runs: its input, its kind and its number among those writes.
-    const writesIn = (log: ReadonlyMap<string, readonly ServiceOperation[]>): Map<string, ServiceOperation> =>
+    const writesIn = (log: ReadonlyMap<string, readonly ServiceAttempt[]>): Map<string, ServiceAttempt> =>
       new Map(
-        [...log].flatMap(([id, operations]) => {
-          const related = operations.filter(
-            operation => mayHaveWritten(operation) && sinksWritten(operation).some(sink => touchesSink(read, sink)),
+        [...log].flatMap(([id, attempts]) => {
+          const related = attempts.filter(
+            attempt => mayHaveWritten(attempt) && sinksWritten(attempt).some(sink => touchesSink(read, sink)),
           )
           return [...groupBy(related, kindOf)].flatMap(([kind, same]) =>
             same.map((write, nth) => [`${id} ${kind} ${nth}`, write] as const),
@@ -217,7 +215,7 @@ export class RunComparison {
       )
     const own = writesIn(this.byId[0]!)
     const reference = writesIn(this.byId[1]!)
-    const isCommittedBefore = (write: ServiceOperation | undefined, { index, end }: ServiceOperation): boolean =>
+    const isCommittedBefore = (write: ServiceAttempt | undefined, { index, end }: ServiceAttempt): boolean =>
       write !== undefined && write.index !== index && write.settledIndex < (end?.index ?? index)
     const found = [...new Set([...own.keys(), ...reference.keys()])]
       .map(key => ({
@@ -228,18 +226,15 @@ export class RunComparison {
       .filter(candidate => candidate.isVisible !== isCommittedBefore(candidate.reference, referenceRead))
       .sort((a, b) => (a.own?.index ?? Infinity) - (b.own?.index ?? Infinity))
     // Prefer a write that has one of the read's values. Without such a value, only a single candidate is convincing.
-    const sharesValue = (write: ServiceOperation): boolean =>
+    const sharesValue = (write: ServiceAttempt): boolean =>
       values.some(value => value.length > 1 && write.contents.join().includes(value))
     const sharing = found.filter(candidate => sharesValue((candidate.own ?? candidate.reference)!))
     return (sharing.length > 0 || found.length > 1 ? sharing : found).at(-1)
   }
 }
 
-const resultDiffers = (
-  own: ServiceOperation,
-  reference: ServiceOperation,
-  second: ServiceOperation | undefined,
-): boolean => differs(resultOf(own), resultOf(reference), second && resultOf(second))
+const resultDiffers = (own: ServiceAttempt, reference: ServiceAttempt, second: ServiceAttempt | undefined): boolean =>
+  differs(resultOf(own), resultOf(reference), second && resultOf(second))
 
 /** Returns what the service got back, as a text that can be compared and shown. */
-export const resultOf = ({ result, error }: ServiceOperation): string => error ?? result ?? 'no response'
+export const resultOf = ({ result, error }: ServiceAttempt): string => error ?? result ?? 'no response'

@@ -5,9 +5,9 @@
 import type { Finding } from '../../checkers/contract.ts'
 import type { StoryInput } from './build-story.ts'
 import { withDecisiveStep } from './decisive-step.ts'
-import { faultSteps, repeatsFault } from './fault-steps.ts'
-import { buggifySteps } from './buggify-steps.ts'
-import { namedInputSteps } from './input-steps.ts'
+import { faultStorySteps, repeatsFault } from './fault-steps.ts'
+import { buggifyStorySteps } from './buggify-steps.ts'
+import { namedInputStorySteps } from './input-steps.ts'
 import type { ServiceRun } from './service-run.ts'
 import { sortSteps, isNotCoveredBy, positionsIn, type StoryStep, withoutRepeats } from './story.ts'
 
@@ -32,14 +32,14 @@ export function completeStory(draft: readonly StoryStep[], run: StoryRun): Story
     repeatsFault(step, causeSteps, timeline) || causeSteps.some(other => isSameCommit(step, other))
   const kept = draft.filter(step => !step.isAdded || (isNotCoveredBy(causeSteps)(step) && !isRepeated(step)))
   const steps = markDecisive(sortSteps(withoutRepeats([...kept, ...causeSteps])), run)
-  const faults = [faultSteps, buggifySteps].flatMap(stepsOf => stepsOf(finding, { ...run, story: steps }))
-  const inputSteps = isUserFinding ? namedInputSteps(run, run.cause) : []
+  const faults = [faultStorySteps, buggifyStorySteps].flatMap(stepsOf => stepsOf(finding, { ...run, story: steps }))
+  const inputStorySteps = isUserFinding ? namedInputStorySteps(run, run.cause) : []
   // The story of a duplicate record already has a step for each send.
   const isSendShown = ({ code, operation }: StoryStep): boolean =>
     code === 'sent' && steps.some(step => step.code === code && (step.event !== null || step.operation === operation))
-  const newInputSteps = inputSteps.filter(step => isNotCoveredBy(steps)(step) && !isSendShown(step))
-  const story = markDecisive(sortSteps(withoutRepeats([...newInputSteps, ...steps, ...faults])), run)
-  return isUserFinding ? shorten(story, [...causeSteps, ...inputSteps]) : story
+  const newInputStorySteps = inputStorySteps.filter(step => isNotCoveredBy(steps)(step) && !isSendShown(step))
+  const story = markDecisive(sortSteps(withoutRepeats([...newInputStorySteps, ...steps, ...faults])), run)
+  return isUserFinding ? shorten(story, [...causeSteps, ...inputStorySteps]) : story
 }
 
 /** Two steps for one commit may differ in time: one shows the request, and the other when the offset is stored. */

@@ -9,13 +9,13 @@ import { stepAt, type StoryStep } from './story.ts'
 import type { RankedStep } from './user-steps.ts'
 
 /** `clientSteps` are the client events that the finding lists as its steps (see `client-events.ts`). */
-export function coordinatorSteps(clientSteps: readonly StoryStep[], timeline: Timeline): RankedStep[] {
+export function coordinatorStorySteps(clientSteps: readonly StoryStep[], timeline: Timeline): RankedStep[] {
   const steps = clientSteps.flatMap(step => {
     const { event } = step
     if (event === null) return []
-    if (step.code === 'no-committed-offset') return expiredSteps(step.partition, event, timeline)
+    if (step.code === 'no-committed-offset') return expiredStorySteps(step.partition, event, timeline)
     const isRejected = step.code === 'commit-failed' && step.error.startsWith('REBALANCE_IN_PROGRESS')
-    return isRejected ? rebalanceSteps(step.client, event, timeline) : []
+    return isRejected ? rebalanceStorySteps(step.client, event, timeline) : []
   })
   return steps.map(step => ({
     step,
@@ -24,7 +24,7 @@ export function coordinatorSteps(clientSteps: readonly StoryStep[], timeline: Ti
 }
 
 /** Returns a step for the last removal of the partition's committed offsets. */
-function expiredSteps(partition: string, untilIndex: number, { events }: Timeline): StoryStep[] {
+function expiredStorySteps(partition: string, untilIndex: number, { events }: Timeline): StoryStep[] {
   const index = events.findLastIndex(
     ({ code, about }, eventIndex) => eventIndex < untilIndex && code === 'offsets-removed' && about.includes(partition),
   )
@@ -45,7 +45,7 @@ interface Rebalance {
  * Returns a step for the last rebalance before a rejected commit. If no member joined or left in it, the rebalance
  * before it is shown too, because that one says why the group is rebalancing.
  */
-function rebalanceSteps(host: string, untilIndex: number, timeline: Timeline): StoryStep[] {
+function rebalanceStorySteps(host: string, untilIndex: number, timeline: Timeline): StoryStep[] {
   const { events, groups } = timeline
   const hasHostAsMember = (group: string): boolean =>
     Object.values(groups[group]?.members ?? {}).some(member => member.host === host)

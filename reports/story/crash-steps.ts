@@ -14,7 +14,7 @@ export interface InterruptedRun {
 }
 
 /** Returns a step for each poll whose client died before it polled again. `name` is a phrase like `record 17`. */
-export function interruptedSteps(
+export function interruptedStorySteps(
   name: string,
   polls: readonly TracedEvent<'client-polled'>[],
   run: InterruptedRun,
@@ -73,7 +73,7 @@ const MAX_CRASHES = 2
 /**
  * Shows what each crashed client wrote before the crash and after its restart, if the finding names no record or row.
  */
-export function crashSteps({ writes }: ClientActivity, { timeline, trace, nameOf }: InterruptedRun): StoryStep[] {
+export function crashStorySteps({ writes }: ClientActivity, { timeline, trace, nameOf }: InterruptedRun): StoryStep[] {
   const crashes = observedEvents('process-stopped', 'stopped', timeline, trace).filter(
     ({ event: { host }, data }) => host.startsWith('client') && !isHarness(host) && data.how.endsWith('crash'),
   )

@@ -4,7 +4,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import { isHarness } from './host-names.ts'
 import { type TracedEvent, observedEvents, idsIn, isSameProcess, processOf } from './observed-events.ts'
-import type { ObservedRun } from './operation-log.ts'
+import type { ObservedRun } from './attempt-log.ts'
 
 /** A record or an HTTP request that a service has received. All its deliveries share one such object. */
 export interface ServiceInput {
@@ -21,7 +21,7 @@ export interface InputDelivery {
   /** The input's own id, followed by all ids in its contents. */
   readonly ids: readonly string[]
   /** Identifies the topic and the consuming program, because a downstream program may get a record with the same id. */
-  readonly route: string
+  readonly topicAndProgram: string
   /** The fetch or the HTTP request with which the process received the input. */
   readonly start: TracedEvent<'client-polled'> | TracedEvent<'service-requested'>
   /**
@@ -29,12 +29,18 @@ export interface InputDelivery {
    * Infinity if there is none.
    */
   readonly endIndex: number
-  /** The previous delivery of this id on the same route. */
-  readonly previous: InputDelivery | undefined
+  /** The previous delivery of this id from the same topic to the same program. */
+  readonly previousDelivery: InputDelivery | undefined
 }
 
-/** The beginning of a delivery. `source` is the record's topic, or empty for an HTTP request. */
-type DeliveryStart = Pick<InputDelivery, 'record' | 'ids' | 'start'> & { readonly id: string; readonly source: string }
+/** Whether the process has neither committed the input, nor responded to it, nor received it again. */
+export const neverEnds = ({ endIndex }: InputDelivery): boolean => endIndex === Infinity
+
+/** The beginning of a delivery. `sourceTopic` is the record's topic, or empty for an HTTP request. */
+type DeliveryStart = Pick<InputDelivery, 'record' | 'ids' | 'start'> & {
+  readonly id: string
+  readonly sourceTopic: string
+}
 
 /** Returns the deliveries in chronological order. */
 export function deliveriesIn(run: ObservedRun): InputDelivery[] {
@@ -45,7 +51,7 @@ export function deliveriesIn(run: ObservedRun): InputDelivery[] {
   const responses = groupBy(observedEvents('service-responded', 'call', timeline, trace), ({ data }) => String(data.id))
   const inputs = new Map<string, ServiceInput>()
   const latest = new Map<string, InputDelivery>()
-  return starts.map(({ id, source, record, ids, start }) => {
+  return starts.map(({ id, sourceTopic, record, ids, start }) => {
     const isLater = (other: DeliveryStart['start'] | TracedEvent<'service-responded'>) =>
       other.index > start.index && isSameProcess(other, start)
     const isPastRecord = (commit: { topic: string; partition: number; offset: number }): boolean =>
@@ -53,13 +59,21 @@ export function deliveriesIn(run: ObservedRun): InputDelivery[] {
     const end = record
       ? commits.get(processOf(start))?.find(({ index, data }) => index > start.index && data.offsets.some(isPastRecord))
       : responses.get(id)?.find(isLater)
-    const redelivery = byId.get(id)!.find(other => other.source === source && isLater(other.start))
+    const redelivery = byId.get(id)!.find(other => other.sourceTopic === sourceTopic && isLater(other.start))
     const input = inputs.get(id) ?? { id, name: `${record ? 'record' : 'request'} ${id}` }
-    const route = `${source} ${programs?.get(start.event.host) ?? ''}`
+    const topicAndProgram = `${sourceTopic} ${programs?.get(start.event.host) ?? ''}`
     const endIndex = Math.min(end?.index ?? Infinity, redelivery?.start.index ?? Infinity)
-    const delivery = { input, record, ids, route, start, endIndex, previous: latest.get(`${id} ${route}`) }
+    const delivery = {
+      input,
+      record,
+      ids,
+      topicAndProgram,
+      start,
+      endIndex,
+      previousDelivery: latest.get(`${id} ${topicAndProgram}`),
+    }
     inputs.set(id, input)
-    latest.set(`${id} ${route}`, delivery)
+    latest.set(`${id} ${topicAndProgram}`, delivery)
     return delivery
   })
 }
@@ -75,14 +89,14 @@ function startsIn({ timeline, trace, inputs = [] }: ObservedRun): DeliveryStart[
           const containedIds = idsIn(timeline.partitions[record.partition]?.records[record.offset] ?? '')
           // A record's own id is its largest, because ids increase and a record can refer only to earlier ones.
           const id = idByOffset.get(`${record.partition} ${record.offset}`) ?? containedIds.toSorted().at(-1)
-          return id === undefined ? [] : [{ id, source: topic, record, ids: [id, ...containedIds], start }]
+          return id === undefined ? [] : [{ id, sourceTopic: topic, record, ids: [id, ...containedIds], start }]
         }).flat(),
       ),
     )
   const requests = observedEvents('service-requested', 'call', timeline, trace).map((start): DeliveryStart => {
     const { id, path, body, headers = [] } = start.data
     const ids = [String(id), ...idsIn([path, body, ...headers].join(' '))]
-    return { id: String(id), source: '', record: undefined, ids, start }
+    return { id: String(id), sourceTopic: '', record: undefined, ids, start }
   })
   return [...records, ...requests].sort((a, b) => a.start.index - b.start.index)
 }

@@ -21,7 +21,7 @@ const MAX_STEPS = 2
  * Returns steps for the latest expiries before the finding's last step. `isNamed` says whether the finding is about
  * a group or a transactional id.
  */
-export function expiredStateSteps(
+export function expiredStateStorySteps(
   { steps, key, evidence }: Finding,
   isNamed: (name: string) => boolean,
   { events, partitions }: Timeline,

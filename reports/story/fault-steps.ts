@@ -23,12 +23,12 @@ const NEAR_US = 1_000_000
 export type FaultStepsRun = RunWithStory & { readonly isMinimal?: boolean }
 
 /** Returns a step for each relevant fault that the story does not mention yet. */
-export function faultSteps(finding: Finding, run: FaultStepsRun): StoryStep[] {
+export function faultStorySteps(finding: Finding, run: FaultStepsRun): StoryStep[] {
   const { timeline, story } = run
   // A fault after a monitor's finding cannot have caused it.
   const until = violationOf(finding)?.time ?? Infinity
   const randomFaults =
-    run.isMinimal === true ? randomFaultSteps([], 0, until, timeline).filter(isNotCoveredBy(story)) : []
+    run.isMinimal === true ? randomFaultStorySteps([], 0, until, timeline).filter(isNotCoveredBy(story)) : []
   const faults = relevantFaults(finding, until, run).flatMap(index => {
     const event = timeline.events[index]!
     if (story.some(step => describesFault(step, event, timeline))) return []
@@ -104,7 +104,7 @@ function describesFault(step: StoryStep, fault: TimelineEvent, { events }: Timel
  * Returns steps for random faults, such as broken connections, up to the time `to`. If the run has many, it keeps only
  * the first few since `from` that involve all of these hosts.
  */
-export function randomFaultSteps(
+export function randomFaultStorySteps(
   hosts: readonly string[],
   from: number,
   to: number,

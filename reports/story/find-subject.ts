@@ -29,7 +29,8 @@ export const containsRecord = (
       entry.lastOffset >= offset,
   )
 
-export interface StorySubject {
+/** The record that a story is about. */
+export interface SubjectRecord {
   /** The text that identifies the record in rows, statements and log lines, such as `17`. */
   readonly id: string
   /** The name for use in sentences, such as `record 17` or `the record at offset 4`. */
@@ -46,7 +47,7 @@ export function findSubject(
   finding: Finding,
   writes: readonly RowWrite[],
   timeline: Timeline,
-): StorySubject | undefined {
+): SubjectRecord | undefined {
   const [id] = reportedIds(finding)
   const [listed] = (finding.records ?? []).map(({ key, offset }) => ({ partition: key, offset }))
   if (id !== undefined) {
@@ -67,11 +68,11 @@ const textAt = ({ partition, offset }: PartitionOffset, { partitions }: Timeline
   partitions[partition]?.records[offset] ?? ''
 
 /** In "The bank moved 100 cents", the word `cents` may match a field name in a record, but does not identify it. */
-const isFieldName = ({ id, row, record }: StorySubject, timeline: Timeline): boolean =>
+const isFieldName = ({ id, row, record }: SubjectRecord, timeline: Timeline): boolean =>
   row === null && record !== null && !/\d/.test(id) && textAt(record, timeline).includes(`"${id}":`)
 
 /** Returns undefined if the record has no id by which its side effects could be found. */
-function subjectOfRecord(record: PartitionOffset, timeline: Timeline): StorySubject | undefined {
+function subjectOfRecord(record: PartitionOffset, timeline: Timeline): SubjectRecord | undefined {
   const id = RECORD_ID.exec(textAt(record, timeline))?.[0]
   return id === undefined ? undefined : { id, name: `record ${id}`, row: null, record }
 }
@@ -82,7 +83,7 @@ function subjectInText(
   { key, offset, records = [] }: Finding,
   writes: readonly RowWrite[],
   timeline: Timeline,
-): StorySubject | undefined {
+): SubjectRecord | undefined {
   const title = withOffsetNames(text, timeline)
   const rows = [...new Set(writes.map(write => write.key))]
   const findingRecord = key === undefined || offset === undefined ? null : { partition: key, offset }

@@ -7,14 +7,14 @@ import { reportedIds } from './finding-fields.ts'
 import { attemptsOnRow, isInSink, sinksWritten, setsActualValue, touchesSink } from './row-match.ts'
 import { isDelete, valuesIn } from './service-queries.ts'
 import type { ServiceRun } from './service-run.ts'
-import { mayHaveWritten, type ServiceOperation, type ServiceLog, operationLog, soleInputOf } from './operation-log.ts'
+import { mayHaveWritten, type ServiceAttempt, type ServiceLog, attemptLog, soleInputOf } from './attempt-log.ts'
 import { idsIn } from './observed-events.ts'
 
 export interface FirstDifference extends WriteDifference {
   /** The differing result, such as that of a SELECT, that led to the differing write. */
   readonly reason: ResultDifference | undefined
   /** The write of another record to the same row that this one has replaced. */
-  readonly overwritten: ServiceOperation | undefined
+  readonly overwritten: ServiceAttempt | undefined
   readonly comparison: RunComparison
 }
 
@@ -30,18 +30,18 @@ export function subjectIds({ finding, timeline }: ServiceRun): readonly string[]
 
 /** Returns undefined if the writes for the finding's records are the same as in the reference run. */
 export function firstDifference(run: ServiceRun, references: ReferenceLogs): FirstDifference | undefined {
-  const log = operationLog(run)
+  const log = attemptLog(run)
   const comparison = new RunComparison(log, references)
   const state = stateEvidenceOf(run.finding)
   const { place: sink, missed = [] } = serviceEvidence(run.finding)
   const sinks = sink === undefined ? missed : [sink]
   const ids = subjectIds(run)
   const bothRuns = [log, references[0]]
-  const onRow = new Set(state && bothRuns.flatMap(({ operations }) => operationsOnRow(operations, state)))
-  const writesReportedSink = (write: ServiceOperation): boolean => sinks.some(sink => touchesSink(write, sink))
+  const onRow = new Set(state && bothRuns.flatMap(({ attempts }) => rowAttemptsIn(attempts, state)))
+  const writesReportedSink = (write: ServiceAttempt): boolean => sinks.some(sink => touchesSink(write, sink))
   // If no statement names the sink, a trigger or a function writes it, and any write may be responsible.
-  const isSinkNamed = bothRuns.some(({ operations }) =>
-    operations.some(operation => operation.isWrite && writesReportedSink(operation)),
+  const isSinkNamed = bothRuns.some(({ attempts }) =>
+    attempts.some(attempt => attempt.isWrite && writesReportedSink(attempt)),
   )
   // The lowest rank wins. 0 is a write for the finding's record to the reported row or sink, 1 is another record's
   // write to that row, and 2 is any other write for the finding's record. Infinity rules a difference out.
@@ -55,9 +55,9 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
     return isForSubject || ids.length === 0 ? 2 + penalty : Infinity
   }
   const differences = comparison.differences()
-  const [rowWrites = [], referenceRowWrites = []] = bothRuns.map(({ operations }) =>
-    operations
-      .filter(operation => onRow.has(operation) && mayHaveWritten(operation))
+  const [rowWrites = [], referenceRowWrites = []] = bothRuns.map(({ attempts }) =>
+    attempts
+      .filter(attempt => onRow.has(attempt) && mayHaveWritten(attempt))
       .sort((a, b) => a.settledIndex - b.settledIndex),
   )
   const [best] = differences.filter(difference => rankOf(difference) < Infinity).sort((a, b) => rankOf(a) - rankOf(b))
@@ -74,8 +74,8 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
   return { ...root, reason: comparison.reasonFor(root), overwritten: overwrittenBy(root, rowWrites), comparison }
 }
 
-function operationsOnRow(operations: readonly ServiceOperation[], state: StateEvidence): ServiceOperation[] {
-  const onSink = operations.filter(operation => touchesSink(operation, state.place))
+function rowAttemptsIn(attempts: readonly ServiceAttempt[], state: StateEvidence): ServiceAttempt[] {
+  const onSink = attempts.filter(attempt => touchesSink(attempt, state.place))
   return attemptsOnRow(onSink, state)
 }
 
@@ -85,8 +85,8 @@ function operationsOnRow(operations: readonly ServiceOperation[], state: StateEv
  */
 function overwrittenBy(
   { kind, input, index, counterpart }: WriteDifference,
-  rowWrites: readonly ServiceOperation[],
-): ServiceOperation | undefined {
+  rowWrites: readonly ServiceAttempt[],
+): ServiceAttempt | undefined {
   if (kind === 'missing') return undefined
   const since = kind === 'surplus' ? (counterpart?.index ?? Infinity) : 0
   return rowWrites.findLast(
@@ -96,8 +96,8 @@ function overwrittenBy(
 
 /** Detects that both runs made the same writes to the row, but a different one came last. */
 function lateWrite(
-  writes: readonly ServiceOperation[],
-  referenceWrites: readonly ServiceOperation[],
+  writes: readonly ServiceAttempt[],
+  referenceWrites: readonly ServiceAttempt[],
 ): WriteDifference | undefined {
   const [write, last] = [writes.at(-1), referenceWrites.at(-1)]
   const [input, expected] = [write && soleInputOf(write), last && soleInputOf(last)]
@@ -115,8 +115,8 @@ function lateWrite(
 
 /** A committed write for a record, and the DELETE that has removed its row. */
 export interface DeletedRecord {
-  readonly stored: ServiceOperation
-  readonly removal: ServiceOperation
+  readonly stored: ServiceAttempt
+  readonly removal: ServiceAttempt
 }
 
 /**
@@ -125,12 +125,12 @@ export interface DeletedRecord {
  * only one. Otherwise a query must have missed the row.
  */
 export function removalOf(id: string, run: ServiceRun, reference: ServiceLog | undefined): DeletedRecord | undefined {
-  const { operations } = operationLog(run)
+  const { attempts } = attemptLog(run)
   const { missed = [] } = serviceEvidence(run.finding)
-  const writes = operations.filter(mayHaveWritten)
+  const writes = attempts.filter(mayHaveWritten)
   const deletes = writes.filter(write => write.query && isDelete(write.query.data))
-  const findsRecord = ({ isWrite, result = '' }: ServiceOperation): boolean => !isWrite && idsIn(result).includes(id)
-  const referenceLookups = new Set(reference?.operations.filter(findsRecord).map(({ contents }) => contents.join()))
+  const findsRecord = ({ isWrite, result = '' }: ServiceAttempt): boolean => !isWrite && idsIn(result).includes(id)
+  const referenceLookups = new Set(reference?.attempts.filter(findsRecord).map(({ contents }) => contents.join()))
   const recordWrites = writes.filter(write => write.ids.includes(id) && !deletes.includes(write))
   for (const [stored, sink] of recordWrites.flatMap(write => sinksWritten(write).map(sink => [write, sink] as const))) {
     const laterDeletes = deletes.filter(deletion => deletion.sink === sink && deletion.index > stored.settledIndex)
@@ -139,8 +139,8 @@ export function removalOf(id: string, run: ServiceRun, reference: ServiceLog | u
       valuesIn(query!.data).some(value => values.includes(value)),
     )
     // The row is gone if the query that finds it in the reference run is repeated after the DELETE and misses it.
-    const lookups = operations.filter(
-      operation => referenceLookups.has(operation.contents.join()) && touchesSink(operation, sink),
+    const lookups = attempts.filter(
+      attempt => referenceLookups.has(attempt.contents.join()) && touchesSink(attempt, sink),
     )
     const nextDelete = laterDeletes.find(
       ({ settledIndex }) => settledIndex > (lookups.findLast(findsRecord)?.index ?? 0),

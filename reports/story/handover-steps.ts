@@ -21,13 +21,13 @@ interface Run {
 }
 
 /** Returns steps for the last handovers from or to a client that appears in the story. */
-export function handoverSteps(story: readonly StoryStep[], run: Run): StoryStep[] {
+export function handoverStorySteps(story: readonly StoryStep[], run: Run): StoryStep[] {
   const { timeline, from, to } = run
   const storyEvents = story.flatMap(({ event }) => timeline.events[event ?? -1] ?? [])
   const hosts = new Set([...story, ...storyEvents].map(({ host }) => host))
   const isRelevant: HandoverFilter = ({ event }, former) =>
     event.time >= from && event.time <= to && (hosts.has(event.host) || hosts.has(former.event.host))
-  return [...rebalanceSteps(storyEvents, isRelevant, run), ...fencingSteps(isRelevant, run)]
+  return [...rebalanceStorySteps(storyEvents, isRelevant, run), ...fencingStorySteps(isRelevant, run)]
 }
 
 /** Decides on a handover, given the event with which the new owner takes over and the last one of the former owner. */
@@ -43,7 +43,7 @@ function stepOf(
 }
 
 /** Shows the last rebalance that moved a partition of the story or, failing that, the last one that moved any. */
-function rebalanceSteps(storyEvents: readonly TimelineEvent[], isRelevant: HandoverFilter, run: Run): StoryStep[] {
+function rebalanceStorySteps(storyEvents: readonly TimelineEvent[], isRelevant: HandoverFilter, run: Run): StoryStep[] {
   const { finding, timeline, trace, nameOf } = run
   const changes = observedEvents('client-rebalance', 'group', timeline, trace)
   const consumed = finding.records?.filter(({ key }) => changes.some(({ event }) => event.about.includes(key))) ?? []
@@ -77,7 +77,7 @@ function rebalanceSteps(storyEvents: readonly TimelineEvent[], isRelevant: Hando
 }
 
 /** Shows the last InitProducerId with which a client took a transactional id from another client. */
-function fencingSteps(isRelevant: HandoverFilter, run: Run): StoryStep[] {
+function fencingStorySteps(isRelevant: HandoverFilter, run: Run): StoryStep[] {
   const { timeline, trace, nameOf, from } = run
   const initializations = observedEvents('client-transaction', 'transaction', timeline, trace).filter(
     ({ data }) => data.phase === 'initialized',

@@ -33,7 +33,7 @@ export const MAX_INPUTS = 3
 const MAX_TEXT_LENGTH = 200
 
 /** Creates the step in which the trial sends an input. `name` must be what the other steps call the record. */
-export function sentStep({ id, text, host, time, operation }: SentInput, name = `record ${id}`): StoryStep {
+export function sentStoryStep({ id, text, host, time, operation }: SentInput, name = `record ${id}`): StoryStep {
   const sentence = `${host} sends ${name} to ${shownWithin(text, MAX_TEXT_LENGTH)}`
   return { code: 'sent', text: sentence, host, time, event: null, operation, source: null, isAdded: true }
 }
@@ -51,7 +51,7 @@ export function followedIds(finding: Finding, cause: Cause | undefined): readonl
 }
 
 /** Returns the steps with which the records or requests that the finding names enter the run. */
-export function namedInputSteps(run: UserRun, cause: Cause | undefined): StoryStep[] {
+export function namedInputStorySteps(run: UserRun, cause: Cause | undefined): StoryStep[] {
   const { finding, timeline, trace, nameOf } = run
   const followed = followedIds(finding, cause)
   const requests = followed.flatMap(id => {
@@ -62,10 +62,10 @@ export function namedInputSteps(run: UserRun, cause: Cause | undefined): StorySt
     const { index, event } = received
     return [stepAt({ code: 'request' }, `${nameOf(event.host)} ${event.text}.`, index, event)]
   })
-  return [...requests, ...namedRecordSteps(run, followed)]
+  return [...requests, ...namedRecordStorySteps(run, followed)]
 }
 
-function namedRecordSteps(
+function namedRecordStorySteps(
   { finding, timeline, trace, inputs = [] }: UserRun,
   followed: readonly string[],
 ): StoryStep[] {
@@ -87,7 +87,7 @@ function namedRecordSteps(
   const named = records.some(isNamed) || sameContent.length > 1 ? records.filter(isNamed) : sameContent
   // A row may have many writers besides those that the story follows.
   const shown = named.length > MAX_INPUTS ? named.filter(({ id }) => followed.includes(String(id))) : named
-  return shown.map(input => sentStep(input, subject?.isNamedByOffset ? undefined : subject?.name))
+  return shown.map(input => sentStoryStep(input, subject?.isNamedByOffset ? undefined : subject?.name))
 }
 
 const inputIdsOf = (finding: Finding): number[] => [

@@ -65,7 +65,7 @@ export const isRepeated = (append: AppendedRecord, timeline: Timeline): boolean 
 /**
  * Creates the step in which the leader appends the record. `name` is a phrase such as `record 17` or `record 17 again`.
  */
-export function appendStep(append: AppendedRecord, name: string, timeline: Timeline) {
+export function appendStoryStep(append: AppendedRecord, name: string, timeline: Timeline) {
   const { partition, offset, host, batch } = append
   const producer = isRepeated(append, timeline) ? producerText(append) : ''
   const text = `${host} appends ${name}, at offset ${offset} of ${partition}${producer}.`
@@ -74,7 +74,7 @@ export function appendStep(append: AppendedRecord, name: string, timeline: Timel
 }
 
 /** Returns the step in which the last replica loses the record. The sentence `meaning` is appended to its text. */
-export function lastCopyStep(append: AppendedRecord, meaning: string, timeline: Timeline) {
+export function lastCopyStoryStep(append: AppendedRecord, meaning: string, timeline: Timeline) {
   const { partition, offset } = append
   const { host, cell } = replicasWith(append, timeline)
     .sort((a, b) => a.cell.gone!.time - b.cell.gone!.time)

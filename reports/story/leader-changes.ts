@@ -10,7 +10,7 @@ const MAX_CHANGES = 2
  * Returns steps for the last changes of leader between the first and the last of the existing steps, unless one of
  * those steps already shows the change.
  */
-export function leaderChangeSteps(
+export function leaderChangeStorySteps(
   { key }: Finding,
   existingSteps: readonly StoryStep[],
   timeline: Timeline,

@@ -6,7 +6,7 @@ import { Priority } from './priority.ts'
 import type { RankedStep } from './user-steps.ts'
 
 /** Explains lost partitions among the client events, up to the last step about the record. */
-export function lostMembershipSteps(
+export function lostMembershipStorySteps(
   clientSteps: readonly StoryStep[],
   recordSteps: readonly RankedStep[],
   { events }: Timeline,

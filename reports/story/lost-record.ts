@@ -9,10 +9,10 @@ import { isSameBatch } from '../trace/timeline/same-batch.ts'
 import type { BatchCell, PartitionTimeline, Timeline } from '../trace/timeline/timeline.ts'
 import { eventAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
-import { lastIsrMemberSteps } from './zookeeper-steps.ts'
+import { lastIsrMemberStorySteps } from './zookeeper-steps.ts'
 
 /** Returns no steps if the finding names no partition (`key`) and offset, or if every leader had the record. */
-export function lostRecordSteps(
+export function lostRecordStorySteps(
   { key, offset, steps }: Pick<Finding, 'key' | 'offset' | 'steps'>,
   timeline: Timeline,
 ): StoryStep[] {
@@ -46,10 +46,10 @@ export function lostRecordSteps(
     time > batch.from
       ? `${electionText}, and its log lacks offset ${offset}.`
       : `${electionText}, but the previous leader does not learn that, and goes on accepting records.`
-  const lossSteps = lostIsrChangeSteps(timeline, { partition: key, host: leader, time })
-  lossSteps.push(...lastIsrMemberSteps(timeline, key, leader, time))
+  const lossSteps = lostIsrChangeStorySteps(timeline, { partition: key, host: leader, time })
+  lossSteps.push(...lastIsrMemberStorySteps(timeline, key, leader, time))
   if (removal != null)
-    lossSteps.push(droppedRecordStep(timeline, { partition: key, offset, host: leader, time: removal.time }))
+    lossSteps.push(droppedRecordStoryStep(timeline, { partition: key, offset, host: leader, time: removal.time }))
   lossSteps.push({ code: 'elected', leader, text, time, event: elected, operation: null, source: null, isAdded: true })
   return lossSteps
 }
@@ -100,7 +100,7 @@ interface DroppedRecord extends ReplicaAtTime {
  * Returns steps if the controller had removed the new leader from the ISR, and a truncation of the metadata log then
  * lost that change.
  */
-function lostIsrChangeSteps(timeline: Timeline, { partition, host, time }: ReplicaAtTime): StoryStep[] {
+function lostIsrChangeStorySteps(timeline: Timeline, { partition, host, time }: ReplicaAtTime): StoryStep[] {
   const { events, partitions } = timeline
   const electionIndex = events.findIndex(
     event => event.time >= time && event.kind === 'elected' && event.host === host && event.about.includes(partition),
@@ -136,7 +136,7 @@ function lostIsrChangeSteps(timeline: Timeline, { partition, host, time }: Repli
   ]
 }
 
-function droppedRecordStep(timeline: Timeline, { partition, offset, host, time }: DroppedRecord): StoryStep {
+function droppedRecordStoryStep(timeline: Timeline, { partition, offset, host, time }: DroppedRecord): StoryStep {
   const event = eventAt(timeline, time, { kind: 'truncated', partition, host })
   const text = `${host} ${event === null ? `loses offset ${offset} of ${partition}` : timeline.events[event]!.text}.`
   return { code: 'record-lost', text, host, time, event, operation: null, source: null, isAdded: true }

@@ -6,7 +6,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { valueAt } from '../trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
-import type { PartitionOffset, StorySubject } from './find-subject.ts'
+import type { PartitionOffset, SubjectRecord } from './find-subject.ts'
 import { Priority } from './priority.ts'
 import { stepAt, type StoryStep, untimedStep } from './story.ts'
 import { isHarness } from './host-names.ts'
@@ -20,8 +20,9 @@ interface WrittenRecord extends PartitionOffset {
 /** A record that became readable sooner than this was replicated as usual. */
 const SLOW_REPLICATION_US = 300_000
 
-export function missedSteps(
-  { name }: StorySubject,
+/** Returns the story steps that say why no consumer received the record, or none if the workload has no consumers. */
+export function missedRecordStorySteps(
+  { name }: SubjectRecord,
   record: WrittenRecord,
   activity: ClientActivity,
   run: UserRun,
@@ -32,11 +33,12 @@ export function missedSteps(
   const startsConsuming = ({ host, code, fields }: TimelineEvent): boolean =>
     !isHarness(host) && code === 'call-begun' && (fields.call === 'subscribe' || fields.call === 'assign')
   if (userPolls.length === 0 && activity.resets.length === 0 && !timeline.events.some(startsConsuming)) return []
-  const reasons = [...deletedSteps(record, run), ...laterStartSteps(name, record, activity, run)]
-  // A service's client library fetches by itself, and may have no poll() method.
+  const reasons = [...retentionStorySteps(record, run), ...laterStartStorySteps(name, record, activity, run)]
+  // A service's client library fetches by itself, and may have no poll() method. Its "polls" are the fetches
+  // that the harness has seen on the wire, which `isFetched` marks.
   const isService = userPolls.some(({ data }) => data.isFetched)
   const steps = [
-    ...(reasons.length > 0 ? reasons : skipSteps(name, record, userPolls, run)),
+    ...(reasons.length > 0 ? reasons : skipStorySteps(name, record, userPolls, run)),
     untimedStep(
       { code: 'record-missed' },
       `No client of the workload ever ${isService ? `reads ${name}` : `gets ${name} from poll()`}.`,
@@ -44,7 +46,7 @@ export function missedSteps(
   ]
   return [
     ...steps.map(step => ({ step, priority: Priority.MissedRecord })),
-    ...slowReplicationSteps(name, record, timeline).map(step => ({ step, priority: Priority.Append })),
+    ...slowReplicationStorySteps(name, record, timeline).map(step => ({ step, priority: Priority.Append })),
   ]
 }
 
@@ -53,7 +55,7 @@ const isPartition =
   ({ topic, partition }: { readonly topic: string; readonly partition: number }): boolean =>
     partitionName(topic, partition) === name
 
-function deletedSteps({ partition, offset }: PartitionOffset, { timeline, trace }: UserRun): StoryStep[] {
+function retentionStorySteps({ partition, offset }: PartitionOffset, { timeline, trace }: UserRun): StoryStep[] {
   const deleted = observedEvents('log-start', 'retention', timeline, trace).find(
     ({ data }) => isPartition(partition)(data) && data.offset > offset,
   )
@@ -65,7 +67,7 @@ function deletedSteps({ partition, offset }: PartitionOffset, { timeline, trace 
 /**
  * Returns a step if a consumer reset its position to an offset after the record, as `auto.offset.reset=latest` does.
  */
-function laterStartSteps(
+function laterStartStorySteps(
   name: string,
   { partition, offset }: PartitionOffset,
   activity: ClientActivity,
@@ -81,7 +83,7 @@ function laterStartSteps(
 }
 
 /** Returns a step for the first poll that returned later records of the partition. */
-function skipSteps(
+function skipStorySteps(
   name: string,
   { partition, offset, writtenAt }: WrittenRecord,
   polls: readonly TracedEvent<'client-polled'>[],
@@ -96,7 +98,8 @@ function skipSteps(
     poll => poll.index < index && processOf(poll) === processOf(laterPoll) && rangeOf(poll) !== undefined,
   )
   // The topic was recreated between two polls. A consumer that had read offset 5 of the old topic goes on at offset 6,
-  // and skips offsets 0 to 5 of the new one. A null registration marks the deletion.
+  // and skips offsets 0 to 5 of the new one. The controller's registration of the partition is null while
+  // the topic is deleted.
   const hasStalePosition =
     previousPoll !== undefined &&
     rangeOf(previousPoll)!.lastOffset + 1 === next &&
@@ -115,7 +118,7 @@ function skipSteps(
 }
 
 /** Shows that the high watermark stayed below the record for a while, because replicas in the ISR were down. */
-function slowReplicationSteps(
+function slowReplicationStorySteps(
   name: string,
   { partition, offset, writtenAt }: WrittenRecord,
   timeline: Timeline,
@@ -126,6 +129,7 @@ function slowReplicationSteps(
       ({ highWatermark }) => highWatermark.find(([time, mark]) => time >= writtenAt && mark > offset)?.[0] ?? Infinity,
     ),
   )
+  // The registration is the controller's record of the partition: its leader, replicas and ISR over time.
   const isr = valueAt(registration, writtenAt)?.isr ?? []
   const unavailable = timeline.hosts.flatMap(({ name: host, process }) => {
     const status = valueAt(process, writtenAt)?.status ?? 'up'

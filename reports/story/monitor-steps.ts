@@ -4,8 +4,8 @@
  * ends with the violation.
  */
 import { namesOf } from '../trace/words/known-names.ts'
-import { checkerSteps } from './checker-steps.ts'
-import { eventStep, eventsUpTo, partitionSteps } from './partition-steps.ts'
+import { checkerStorySteps } from './checker-steps.ts'
+import { eventStoryStep, eventsUpTo, partitionStorySteps } from './partition-steps.ts'
 import type { StoryRun } from './complete-story.ts'
 import { sortSteps, isNotCoveredBy, type StoryStep } from './story.ts'
 import { isQuorumViolation, type MonitorFinding, violationsBefore } from './violation.ts'
@@ -22,15 +22,15 @@ export function monitorStory(draft: readonly StoryStep[], violation: MonitorFind
   const { timeline, findings = [] } = run
   const earlier = violationsBefore(violation, findings)
   const all = [...earlier, violation]
-  const firstViolation = earlier.slice(0, 1).flatMap(earliest => violationSteps(earliest, run))
+  const firstViolation = earlier.slice(0, 1).flatMap(earliest => violationStorySteps(earliest, run))
   // Once two logs differ, later findings may name the replica that has the committed record.
   const origin = all.find(({ finding, partition }) => partition && finding.offset === violation.finding.offset)
-  const { steps, replaces } = partitionSteps(origin ?? violation, run)
+  const { steps, replaces } = partitionStorySteps(origin ?? violation, run)
   // Elections of the KRaft quorum matter only if one of the violations concerns that quorum.
   const elections = eventsUpTo('raft-role', { ...violation, partition: undefined }, timeline)
     .filter(({ data }) => data.role === 'leader' && all.some(isQuorumViolation))
     .slice(-MAX_ELECTIONS)
-    .map(election => eventStep(election))
+    .map(election => eventStoryStep(election))
   const violationStep = draft.findLast(({ isAdded, time }) => !isAdded && time !== null)
   const kept = draft
     .filter(step => step === violationStep || !replaces(step))
@@ -50,8 +50,8 @@ export function monitorStory(draft: readonly StoryStep[], violation: MonitorFind
   )
 }
 
-function violationSteps({ finding, time }: MonitorFinding, run: StoryRun): StoryStep[] {
-  const step = checkerSteps(finding, run).findLast(candidate => !candidate.isAdded && candidate.time === time)
+function violationStorySteps({ finding, time }: MonitorFinding, run: StoryRun): StoryStep[] {
+  const step = checkerStorySteps(finding, run).findLast(candidate => !candidate.isAdded && candidate.time === time)
   const text = `First violation: ${finding.title}`
   return step === undefined ? [] : [{ ...step, code: 'first-violation', text, isAdded: true, isDecisive: true }]
 }

@@ -16,7 +16,7 @@ export function withOutputs(
   history: readonly Operation[],
   isDuplicate: boolean,
 ): StoryStep[] {
-  const attempts = new Map(steps.map(step => [step, attemptSteps(history[step.operation ?? -1], history)]))
+  const attempts = new Map(steps.map(step => [step, attemptStorySteps(history[step.operation ?? -1], history)]))
   const inTimeOrder = [...attempts.values()].flat().sort((a, b) => a.time! - b.time!)
   // With fewer than two confirmed outputs, it is not known when the attempt with an unknown outcome has committed.
   const second = inTimeOrder.filter(({ code }) => code === 'output-written')[1] ?? inTimeOrder.at(-1)
@@ -25,7 +25,7 @@ export function withOutputs(
     .map(step => (isDuplicate && step === second ? { ...step, isDecisive: true } : step))
 }
 
-function attemptSteps(invocation: Operation | undefined, history: readonly Operation[]): StoryStep[] {
+function attemptStorySteps(invocation: Operation | undefined, history: readonly Operation[]): StoryStep[] {
   if (invocation?.f !== 'output' || invocation.type !== 'invoke' || invocation.node === undefined) return []
   const { node: host, value } = invocation
   const completion = history.find(({ index, process }) => index > invocation.index && process === invocation.process)

@@ -29,7 +29,7 @@ export const eventsUpTo = <K extends ObservationKind>(
   )
 
 /** Creates a step that repeats the text of an event, followed by `details`. */
-export const eventStep = (
+export const eventStoryStep = (
   { index, event }: EventOfProcess,
   fact: StoryFact = { code: 'event' },
   details = '',
@@ -41,7 +41,7 @@ interface PartitionSteps {
   readonly replaces: (step: StoryStep) => boolean
 }
 
-export function partitionSteps(violation: MonitorFinding, run: StoryRun): PartitionSteps {
+export function partitionStorySteps(violation: MonitorFinding, run: StoryRun): PartitionSteps {
   if (violation.partition === undefined) return { steps: [], replaces: () => false }
   const { timeline } = run
   const { node, finding } = violation
@@ -49,9 +49,9 @@ export function partitionSteps(violation: MonitorFinding, run: StoryRun): Partit
   const names = new KnownNames(run.plan.cluster.servers)
   const leaders = eventsUpTo('became-leader', violation, timeline).filter(({ data }) => data.leaderEpoch > 0)
   const leaderStep = (election: EventOfProcess): StoryStep =>
-    eventStep(election, { code: 'elected', leader: election.event.host })
+    eventStoryStep(election, { code: 'elected', leader: election.event.host })
   const replica = replicaOf(violation, names)
-  const shareSteps = shareStateSteps(violation, timeline)
+  const shareSteps = shareStateStorySteps(violation, timeline)
   // If no particular replica is wrong, it is enough to show when the node became the leader.
   if (replica === undefined && shareSteps.length === 0) {
     const steps = leaders
@@ -66,13 +66,13 @@ export function partitionSteps(violation: MonitorFinding, run: StoryRun): Partit
     .filter(({ data: { asLeader, batch } }) => asLeader && batch.baseOffset <= offset && offset <= batch.lastOffset)
     .slice(-2)
   const since = (appends[0] ?? leaders.at(-1))?.index ?? 0
-  const steps = appends.map(append => eventStep(append, { code: 'appended' }))
+  const steps = appends.map(append => eventStoryStep(append, { code: 'appended' }))
   const laterLeaders = leaders.filter(({ index }) => index >= since).slice(-MAX_LEADERS)
   steps.push(...laterLeaders.map(leaderStep), ...shareSteps)
   if (replica !== undefined) {
-    steps.push(...highWatermarkSteps(violation, names, timeline))
-    steps.push(...followerSteps(replica, since, violation, run))
-    steps.push(...proposalSteps(replica, violation, names, run))
+    steps.push(...highWatermarkStorySteps(violation, names, timeline))
+    steps.push(...followerStorySteps(replica, since, violation, run))
+    steps.push(...proposalStorySteps(replica, violation, names, run))
   }
   const replaces = ({ code, event, host, isAdded }: StoryStep): boolean => {
     const timelineEvent = timeline.events[event ?? -1]
@@ -103,18 +103,18 @@ function replicaOf({ finding, node }: MonitorFinding, names: KnownNames): string
  * Shows when the high watermark first passed the finding's offset, which commits it. Without an offset, it shows the
  * highest commit.
  */
-function highWatermarkSteps(violation: MonitorFinding, names: KnownNames, timeline: Timeline): StoryStep[] {
+function highWatermarkStorySteps(violation: MonitorFinding, names: KnownNames, timeline: Timeline): StoryStep[] {
   const commits = eventsUpTo('high-watermark', violation, timeline).filter(({ data }) => data.asLeader)
   const { offset = commits.reduce((highest, { data }) => Math.max(highest, data.offset - 1), 0) } = violation.finding
   const commit = commits.find(({ data }) => data.previous <= offset && offset < data.offset)
   if (commit === undefined) return []
   const { leaderEpoch, maximalIsr } = commit.data
   const details = ` in epoch ${leaderEpoch}, with the ISR ${hosts(maximalIsr, names)}`
-  return [eventStep(commit, { code: 'record-committed', isr: maximalIsr }, details)]
+  return [eventStoryStep(commit, { code: 'record-committed', isr: maximalIsr }, details)]
 }
 
 /** Shows how the replica came back after a restart, and how it truncated its log or failed to. */
-function followerSteps(replica: string, since: number, violation: MonitorFinding, run: StoryRun): StoryStep[] {
+function followerStorySteps(replica: string, since: number, violation: MonitorFinding, run: StoryRun): StoryStep[] {
   const { timeline, plan } = run
   const { offset = Infinity } = violation.finding
   const eventsOfReplica = <K extends ObservationKind>(kind: K): TracedEvent<K>[] =>
@@ -125,14 +125,14 @@ function followerSteps(replica: string, since: number, violation: MonitorFinding
   const truncation = eventsOfReplica('log-truncate').findLast(
     ({ index, data }) => index > since && data.previousEnd > offset,
   )
-  const steps = truncation === undefined ? [] : [truncationStep(truncation, run)]
+  const steps = truncation === undefined ? [] : [truncationStoryStep(truncation, run)]
   if (typeof otherRecord !== 'string') {
     const id = plan.cluster.servers.find(({ host }) => host === replica)?.nodeId
     const registration = eventsUpTo('broker-registered', { ...violation, partition: undefined }, timeline)
       // The first registration is the broker's first start, so only a later one shows a restart.
       .filter(({ data }) => data.brokerId === id)
       .findLast(({ index }, nth) => nth > 0 && index > since)
-    return registration === undefined ? steps : [...steps, eventStep(registration)]
+    return registration === undefined ? steps : [...steps, eventStoryStep(registration)]
   }
   // The replica kept a diverging record. Show that it became a follower with that record, and did not truncate.
   const roles = [...eventsOfReplica('became-follower'), ...eventsOfReplica('became-leader')].sort(
@@ -151,28 +151,29 @@ function followerSteps(replica: string, since: number, violation: MonitorFinding
   const details =
     `. The last epoch that it knew was ${previousEpoch}. ` +
     `Until the violation it does not truncate, and keeps ${otherRecord}`
-  return [...steps, eventStep(becameFollower, { code: 'not-truncated', previousEpoch }, details)]
+  return [...steps, eventStoryStep(becameFollower, { code: 'not-truncated', previousEpoch }, details)]
 }
 
-/** Returns the body of a message, if it is a Fetch request or response. */
-function fetchBody(message: number, isResponse: boolean, { timeline, trace }: StoryRun): unknown {
+/** Returns the body of a message, if it is a Fetch message of this kind. */
+function fetchBody(message: number, kind: 'request' | 'response', { timeline, trace }: StoryRun): unknown {
   const row = timeline.messages.row[message]
   const sent = row === undefined ? undefined : trace.at(row)
+  const isResponse = kind === 'response'
   const isFetch = sent?.type === 'frame' && sent.frame.apiKey === ApiKey.Fetch && sent.frame.isResponse === isResponse
   return isFetch ? sent.frame.body : undefined
 }
 
 /** Shows a truncation, with the diverging epoch from the fetch response that caused it. */
-function truncationStep(truncation: TracedEvent<'log-truncate'>, run: StoryRun): StoryStep {
+function truncationStoryStep(truncation: TracedEvent<'log-truncate'>, run: StoryRun): StoryStep {
   const { topic, topicId, partition } = truncation.data
-  const response = fetchBody(truncation.event.message, true, run) as ResponseOf<typeof ApiKey.Fetch> | undefined
+  const response = fetchBody(truncation.event.message, 'response', run) as ResponseOf<typeof ApiKey.Fetch> | undefined
   const { epoch = -1, endOffset = -1 } =
     response?.responses
       .find(entry => entry.topicId === topicId || entry.topic === topic)
       ?.partitions.find(entry => entry.partitionIndex === partition)?.divergingEpoch ?? {}
   const end = endOffset < 0 ? `it knows no end offset for epoch ${epoch}` : `epoch ${epoch} ends at ${endOffset}`
   const details = epoch < 0 ? '' : `. The leader has responded that ${end}`
-  return eventStep(truncation, { code: 'truncated', divergingEpoch: epoch, endOffset }, details)
+  return eventStoryStep(truncation, { code: 'truncated', divergingEpoch: epoch, endOffset }, details)
 }
 
 /**
@@ -181,10 +182,10 @@ function truncationStep(truncation: TracedEvent<'log-truncate'>, run: StoryRun):
  */
 function fetchThatTriggered({ event: { message }, data }: TracedEvent<'isr-proposed'>, run: StoryRun) {
   const { from, to } = run.timeline.messages
-  if (fetchBody(message, false, run) === undefined) return undefined
+  if (fetchBody(message, 'request', run) === undefined) return undefined
   for (let earlier = message; earlier >= 0; earlier--) {
     if (from[earlier] !== from[message] || to[earlier] !== to[message]) continue
-    const fetched = (fetchBody(earlier, false, run) as RequestOf<typeof ApiKey.Fetch> | undefined)?.topics
+    const fetched = (fetchBody(earlier, 'request', run) as RequestOf<typeof ApiKey.Fetch> | undefined)?.topics
       .find(topic => topic.topicId === data.topicId || topic.topic === data.topic)
       ?.partitions.find(entry => entry.partition === data.partition)
     if (fetched !== undefined) return fetched
@@ -193,7 +194,7 @@ function fetchThatTriggered({ event: { message }, data }: TracedEvent<'isr-propo
 }
 
 /** Shows the last proposal to add the replica to the ISR, or to remove it. */
-function proposalSteps(replica: string, violation: MonitorFinding, names: KnownNames, run: StoryRun): StoryStep[] {
+function proposalStorySteps(replica: string, violation: MonitorFinding, names: KnownNames, run: StoryRun): StoryStep[] {
   const { timeline } = run
   const hasReplica = (isr: readonly number[]): boolean => isr.some(id => names.host(id) === replica)
   const proposal = eventsUpTo('isr-proposed', violation, timeline).findLast(
@@ -206,10 +207,10 @@ function proposalSteps(replica: string, violation: MonitorFinding, names: KnownN
       ([time, state]) => time >= event.time && time <= violation.time && state?.isr.includes(replica) === false,
     )
     const details = isAccepted ? '' : '. The controller has not made that change by the time of the violation'
-    return [eventStep(proposal, { code: 'isr-shrink-proposed', isAccepted }, details)]
+    return [eventStoryStep(proposal, { code: 'isr-shrink-proposed', isAccepted }, details)]
   }
   const fetched = fetchThatTriggered(proposal, run)
-  if (fetched === undefined) return [eventStep(proposal)]
+  if (fetched === undefined) return [eventStoryStep(proposal)]
   const { fetchOffset, lastFetchedEpoch } = fetched
   const sentAt = timeline.messages.sentAt[event.message]!
   const isStale = timeline.events.some(
@@ -220,16 +221,16 @@ function proposalSteps(replica: string, violation: MonitorFinding, names: KnownN
     `, because of a fetch at offset ${fetchOffset}` +
     (lastFetchedEpoch < 0 ? '' : ` (last fetched epoch ${lastFetchedEpoch})`) +
     (isStale ? ` that ${replica} had sent before its restart` : '')
-  return [eventStep(proposal, { code: 'isr-expansion-proposed', fetchOffset, isStale }, details)]
+  return [eventStoryStep(proposal, { code: 'isr-expansion-proposed', fetchOffset, isStale }, details)]
 }
 
 /** Shows from which start offset the leader of a share-partition began, and where it has moved that offset back. */
-function shareStateSteps(violation: MonitorFinding, timeline: Timeline): StoryStep[] {
+function shareStateStorySteps(violation: MonitorFinding, timeline: Timeline): StoryStep[] {
   const changes = eventsUpTo('share-records', violation, timeline).filter(
     ({ event, data }) => event.host === violation.node && data.groupId === evidenceOf(violation.finding).groupId,
   )
   const lastLoad = changes.findLastIndex(({ data }) => data.change === 'initialized')
   return changes
     .filter(({ data }, position) => position === lastLoad || (position > lastLoad && data.change === 'start'))
-    .map(change => eventStep(change, { code: 'share-start', startOffset: change.data.startOffset }))
+    .map(change => eventStoryStep(change, { code: 'share-start', startOffset: change.data.startOffset }))
 }

@@ -52,7 +52,7 @@ export interface RelevanceCriteria {
   readonly trace: ColumnarTrace
 }
 
-export function relevantEventSteps(timeline: Timeline, criteria: RelevanceCriteria): StoryStep[] {
+export function relevantEventStorySteps(timeline: Timeline, criteria: RelevanceCriteria): StoryStep[] {
   const { events } = timeline
   const priorities = new Map<number, number>()
   const shownTimes = new Set(criteria.existingSteps.map(({ time }) => time))

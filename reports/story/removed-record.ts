@@ -96,12 +96,17 @@ function keyOf(text: string | null | undefined): string | undefined {
   return end < 0 ? undefined : text!.slice(0, end)
 }
 
-export function removedRecordSteps({ record, removals, late }: RecordRemovals, { events }: Timeline): StoryStep[] {
+export function removedRecordStorySteps({ record, removals, late }: RecordRemovals, { events }: Timeline): StoryStep[] {
   const [first, ...others] = removals
   const hosts = [...new Set(others.map(({ host }) => host))].filter(host => host !== first!.host)
   const otherHosts = hosts.length === 0 ? '' : `; so ${hosts.length === 1 ? 'does' : 'do'} ${hosts.join(' and ')}`
   const steps = [
-    addedStep({ code: 'record-removed' }, `${first!.host} ${first!.text}${otherHosts}.`, first!.time, first!.event),
+    addedStoryStep(
+      { code: 'record-removed' },
+      `${first!.host} ${first!.text}${otherHosts}.`,
+      first!.time,
+      first!.event,
+    ),
   ]
   if (late === null) return steps
   const { host, copiedAt, elected, kept } = late
@@ -112,13 +117,13 @@ export function removedRecordSteps({ record, removals, late }: RecordRemovals, {
   )
   return [
     ...steps,
-    addedStep(
+    addedStoryStep(
       { code: 'record-missed' },
       `${host} copies ${record.partition} only after that, so it never gets offset ${record.offset}${keptText}.`,
       copiedAt,
       null,
     ),
-    addedStep(
+    addedStoryStep(
       { code: 'elected', leader: host },
       `${host} becomes the leader of ${record.partition}${hasLed ? ' again' : ''}, and clients read its log.`,
       events[elected]!.time,
@@ -127,7 +132,7 @@ export function removedRecordSteps({ record, removals, late }: RecordRemovals, {
   ]
 }
 
-const addedStep = (fact: StoryFact, text: string, time: number, event: number | null): StoryStep => ({
+const addedStoryStep = (fact: StoryFact, text: string, time: number, event: number | null): StoryStep => ({
   ...fact,
   text,
   time,

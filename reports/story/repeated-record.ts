@@ -4,9 +4,9 @@
 import { stepAt } from './story.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import { appendSteps } from './append-steps.ts'
+import { appendStorySteps } from './append-steps.ts'
 import { recordSentTo, withoutQuotes } from './send-outcomes.ts'
-import type { PartitionOffset, StorySubject } from './find-subject.ts'
+import type { PartitionOffset, SubjectRecord } from './find-subject.ts'
 import { topicOf } from './leader-appends.ts'
 import { Priority } from './priority.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
@@ -15,12 +15,12 @@ import type { RankedStep, UserRun } from './user-steps.ts'
 const MAX_COPIES = 3
 const RESEND_TEXT = ' again, in a new call: idempotence covers only the retries of the producer itself'
 
-export function repeatedSteps(subject: StorySubject, record: PartitionOffset, run: UserRun): RankedStep[] {
+export function repeatedRecordStorySteps(subject: SubjectRecord, record: PartitionOffset, run: UserRun): RankedStep[] {
   const { timeline, trace, nameOf } = run
   const copies = copiesOf(record, timeline)
   if (copies.length === 0 || copies.length >= MAX_COPIES) return []
   const again = { ...subject, name: `${subject.name} again`, isNamedByOffset: false }
-  const appended = copies.flatMap(copy => appendSteps(again, copy, timeline))
+  const appended = copies.flatMap(copy => appendStorySteps(again, copy, timeline))
   const sendIndices = sendsOf(record, timeline, trace).slice(0, MAX_COPIES)
   const sends = sendIndices.map((index, nth) => {
     const event = timeline.events[index]!

@@ -6,7 +6,7 @@
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { hasName } from '../trace/timeline/causes.ts'
-import type { StorySubject } from './find-subject.ts'
+import type { SubjectRecord } from './find-subject.ts'
 import { Priority } from './priority.ts'
 import type { StoryStep } from './story.ts'
 import type { ClientActivity, ExecutedStatement, RowRead, RowWrite } from './observed-events.ts'
@@ -27,7 +27,7 @@ const MAX_WITHOUT_EFFECT = 2
 const LATE_US = 300_000
 
 /** The polls in `activity` must be limited to those that may have led to the writes. */
-export function rowSteps(subject: StorySubject, activity: ClientActivity, run: RowRun): RankedStep[] {
+export function rowStorySteps(subject: SubjectRecord, activity: ClientActivity, run: RowRun): RankedStep[] {
   const { row } = subject
   const writes = activity.writes.filter(({ key }) => key === row)
   const reads: Read[] = [
@@ -43,11 +43,11 @@ export function rowSteps(subject: StorySubject, activity: ClientActivity, run: R
 
   const steps: RankedStep[] = []
   for (const read of shownReads)
-    steps.push({ step: rowStep('row-read', readText(read, run), read), priority: Priority.RowAccess })
+    steps.push({ step: rowStoryStep('row-read', readText(read, run), read), priority: Priority.RowAccess })
   for (const write of shownWrites)
-    steps.push({ step: rowStep('written', writeText(write, activity, run), write), priority: Priority.RowAccess })
+    steps.push({ step: rowStoryStep('written', writeText(write, activity, run), write), priority: Priority.RowAccess })
   for (const statement of withoutEffect.slice(0, MAX_WITHOUT_EFFECT)) {
-    const step = rowStep('row-read', readText(statement, run), statement)
+    const step = rowStoryStep('row-read', readText(statement, run), statement)
     steps.push({ step, priority: Priority.StatementWithoutEffect })
   }
   return steps
@@ -89,7 +89,7 @@ function firstLostUpdate(
 
 /** Finds the read in which a client saw the row of an earlier attempt, and so may have skipped a redelivered record. */
 function readAfterRedelivery(
-  { row, record }: StorySubject,
+  { row, record }: SubjectRecord,
   activity: ClientActivity,
   writes: readonly RowWrite[],
 ): RowRead | undefined {
@@ -105,7 +105,7 @@ function readAfterRedelivery(
 
 /** Returns the statements that should have changed the row, but changed none. */
 function statementsWithoutEffect(
-  { id, row }: StorySubject,
+  { id, row }: SubjectRecord,
   { statements, polls }: ClientActivity,
 ): ExecutedStatement[] {
   return statements.filter(({ sql, result, index, event }) => {
@@ -139,6 +139,10 @@ function writeText({ event, key, previous, value }: RowWrite, { polls }: ClientA
   return `${nameOf(event.host)} writes ${key}: ${previous ?? 'no row'} → ${value ?? 'no row'}${delay}.`
 }
 
-function rowStep(code: 'row-read' | 'written', text: string, { index, event, source }: Read | RowWrite): StoryStep {
+function rowStoryStep(
+  code: 'row-read' | 'written',
+  text: string,
+  { index, event, source }: Read | RowWrite,
+): StoryStep {
   return { code, text, time: event.time, event: index, operation: null, source, isAdded: true }
 }

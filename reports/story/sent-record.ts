@@ -8,8 +8,15 @@ import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import type { PartitionOffset } from './find-subject.ts'
-import { appendStep, isLost, lastCopyStep, type AppendedRecord, leaderAppends, topicOf } from './leader-appends.ts'
-import { lostRecordSteps } from './lost-record.ts'
+import {
+  appendStoryStep,
+  isLost,
+  lastCopyStoryStep,
+  type AppendedRecord,
+  leaderAppends,
+  topicOf,
+} from './leader-appends.ts'
+import { lostRecordStorySteps } from './lost-record.ts'
 import { isRecordText, produceRequestsOf } from '../trace/timeline/produce-requests.ts'
 import type { StoryStep } from './story.ts'
 
@@ -21,13 +28,14 @@ interface Append extends AppendedRecord {
 /** A producer that retries may write dozens of copies. */
 const MAX_APPENDS = 4
 
-export function sentRecordSteps(finding: Finding, timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
+export function sentRecordStorySteps(finding: Finding, timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
   const appends = appendsOf(finding, timeline)
   const last = appends.at(-1)
-  if (last === undefined) return [...lostRecordSteps(finding, timeline), ...unstoredSteps(finding, timeline, trace)]
+  if (last === undefined)
+    return [...lostRecordStorySteps(finding, timeline), ...unstoredStorySteps(finding, timeline, trace)]
   const isOneRecord = appends.every(({ id }) => id === last.id)
-  if (isOneRecord && appends.every(append => isLost(append, timeline))) return lossSteps(finding, last, timeline)
-  const electionSteps = lostRecordSteps(finding, timeline)
+  if (isOneRecord && appends.every(append => isLost(append, timeline))) return lossStorySteps(finding, last, timeline)
+  const electionSteps = lostRecordStorySteps(finding, timeline)
   if (appends.length === 1) return electionSteps
   const decisive = finding.anomaly === 'duplicate' ? secondCopy(finding, appends) : last
   const from = Math.max(0, appends.indexOf(decisive) + 1 - MAX_APPENDS)
@@ -40,7 +48,7 @@ export function sentRecordSteps(finding: Finding, timeline: Timeline, trace: Col
   // Without its truncation, a copy that a retry has replaced would look like a duplicate.
   const truncated = shown
     .filter(append => isLost(append, timeline))
-    .map(append => lastCopyStep(append, `That copy of record ${append.id} is gone.`, timeline))
+    .map(append => lastCopyStoryStep(append, `That copy of record ${append.id} is gone.`, timeline))
     .filter(
       (loss, position, all) => ![...electionSteps, ...all.slice(0, position)].some(other => isSameLoss(other, loss)),
     )
@@ -81,11 +89,11 @@ function appendsOf({ key, evidence, isUsers }: Finding, timeline: Timeline): App
 /**
  * Explains the loss of a record. It is final once no replica has the record and a leader without it has been elected.
  */
-function lossSteps(finding: Finding, append: Append, timeline: Timeline): StoryStep[] {
+function lossStorySteps(finding: Finding, append: Append, timeline: Timeline): StoryStep[] {
   const { partition: key, offset, batch } = append
-  const loss = lastCopyStep(append, `That was the last copy of record ${append.id}.`, timeline)
-  // `lostRecordSteps` needs only a time at which the batch existed, so a stub step gives it that of the append.
-  const electionSteps = lostRecordSteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
+  const loss = lastCopyStoryStep(append, `That was the last copy of record ${append.id}.`, timeline)
+  // `lostRecordStorySteps` needs only a time at which the batch existed, so a stub step gives it that of the append.
+  const electionSteps = lostRecordStorySteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
   const isLossShown = electionSteps.some(other => isSameLoss(other, loss))
   // A truncation after the final read is left out, because the election had already made the loss final.
   const seenAt = finding.steps.find(({ fact }) => fact?.code === 'final-read')?.time ?? Infinity
@@ -102,11 +110,11 @@ const withLastDecisive = (steps: readonly StoryStep[]): StoryStep[] =>
 
 function appendStepOf(append: Append, all: readonly Append[], timeline: Timeline): StoryStep {
   const again = all.find(({ id }) => id === append.id) === append ? '' : ' again'
-  return appendStep(append, `record ${append.id}${again}`, timeline)
+  return appendStoryStep(append, `record ${append.id}${again}`, timeline)
 }
 
 /** Explains a record that was sent with acks=0 and that no leader appended. */
-function unstoredSteps({ anomaly, evidence }: Finding, timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
+function unstoredStorySteps({ anomaly, evidence }: Finding, timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
   const { value: id, producer } = evidenceOf({ evidence })
   if (anomaly !== 'unconfirmed-loss' || typeof id !== 'number' || typeof producer !== 'string') return []
   const request = produceRequestsOf(id, producer, timeline, trace).at(-1)

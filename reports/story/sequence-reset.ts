@@ -11,7 +11,7 @@ import type { StoryStep } from './story.ts'
 import { observedEvents } from './observed-events.ts'
 
 /** Returns no step unless the finding is about a duplicate, and the producer reset its sequence numbers. */
-export function sequenceResetSteps(
+export function sequenceResetStorySteps(
   { key, evidence, steps }: Finding,
   isNamed: (name: string) => boolean,
   timeline: Timeline,

@@ -63,7 +63,7 @@ export const resetsBetween = (
  * statement, so the first logged error is the fallback. Anything that contains only other records' ids is ignored.
  * `name` is the name of the host.
  */
-export function failureStep(
+export function failureStoryStep(
   name: string,
   { id, read, until, queries }: RecordHandling,
   {
@@ -105,7 +105,7 @@ export function failureStep(
  * Returns steps for the last injected error during a delivery, and for the next line that the process logged. A refused
  * connection leaves no statement, so that line is the only pointer to the code that got the error.
  */
-export function injectedErrorSteps({ input, start, endIndex }: InputDelivery, run: ServiceRun): StoryStep[] {
+export function injectedErrorStorySteps({ input, start, endIndex }: InputDelivery, run: ServiceRun): StoryStep[] {
   const { timeline, trace, nameOf } = run
   const { host } = start.event
   const stop = observedEvents('process-stopped', 'stopped', timeline, trace).find(stopped =>

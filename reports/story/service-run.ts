@@ -10,7 +10,7 @@ import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { endInDeploy } from './deploy-steps.ts'
-import type { PartitionOffset, StorySubject } from './find-subject.ts'
+import type { PartitionOffset, SubjectRecord } from './find-subject.ts'
 import { isForwardedRecord } from './finding-fields.ts'
 import { type Query, queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
@@ -53,7 +53,7 @@ export interface RecordActivity {
 
 /** Collects the writes for a record, given the fetches (`reads`) that returned it to a process of the service. */
 export function recordActivity(
-  { id, name }: StorySubject,
+  { id, name }: SubjectRecord,
   record: PartitionOffset,
   reads: readonly TracedEvent<'client-polled'>[],
   run: ServiceRun,

@@ -17,7 +17,7 @@ export interface ServiceWrite {
   /** The index of the write's event in the timeline. */
   readonly index: number
   readonly event: TimelineEvent
-  /** The operation without its values. A write with the same template and source line is a repeat. */
+  /** The attempt without its values. A write with the same template and source line is a repeat. */
   readonly template: string
   /** The sink as findings name it, such as `topic bills`, `table bills` or `POST https://example.com/bills/{id}`. */
   readonly sink: string

@@ -2,10 +2,10 @@
  * Finds the offset commit with which a workload's consumer skipped an unprocessed record, and makes it the decisive
  * step of the story. The record could have been redelivered until that commit.
  */
-import { commitSteps } from './commit-steps.ts'
+import { commitStorySteps } from './commit-steps.ts'
 import { findSubject, containsRecord, type PartitionOffset } from './find-subject.ts'
 import { reportsDuplicate, reportsReordering } from './finding-fields.ts'
-import { interruptedSteps } from './crash-steps.ts'
+import { interruptedStorySteps } from './crash-steps.ts'
 import type { StoryRun } from './complete-story.ts'
 import { sortSteps, type StoryStep, withoutRepeats } from './story.ts'
 import { isHarness } from './host-names.ts'
@@ -41,12 +41,12 @@ function skippingCommit(run: StoryRun): StoryStep | undefined {
   if (!record) return undefined
   const polls = activity.polls.filter(poll => containsRecord(poll, record) && !isHarness(poll.event.host))
   // A user's own check does not say that it reports a loss. The run shows one if no client finished the record.
-  const isUnfinished = polls.length > 0 && interruptedSteps('', polls, run).length === polls.length
+  const isUnfinished = polls.length > 0 && interruptedStorySteps('', polls, run).length === polls.length
   if (!isMissing && (!isUnfinished || reportsDuplicate(finding) || reportsReordering(finding))) return undefined
   const named = finding.historyChecker === undefined ? findSubject(finding, activity.writes, timeline) : undefined
   const isNamed = named?.record?.partition === record.partition && named.record.offset === record.offset
   const subject = { id: '', name: isNamed ? named.name : `the record at offset ${record.offset}`, row: null, record }
-  const commits = commitSteps(subject, record, polls.at(-1)?.event.time ?? 0, run)
+  const commits = commitStorySteps(subject, record, polls.at(-1)?.event.time ?? 0, run)
   // With several groups, the run does not show which of them should have written the output.
   return commits.length === 1 ? commits[0] : undefined
 }

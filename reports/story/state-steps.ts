@@ -7,7 +7,7 @@ import { type Attempt, attemptText } from './attempts.ts'
 import type { InputDelivery, ServiceInput } from './deliveries.ts'
 import type { RowActivity } from './row-activity.ts'
 import { isCommit } from './service-queries.ts'
-import { mayBelongTo, type ServiceOperation, operationLog } from './operation-log.ts'
+import { mayBelongTo, type ServiceAttempt, attemptLog } from './attempt-log.ts'
 import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
 import { howEnded, isEndOfTrial, type ServiceRun } from './service-run.ts'
 import { stepAt, type StoryStep } from './story.ts'
@@ -21,7 +21,7 @@ const MAX_TEXT_LENGTH = 200
  * Returns steps for two deliveries of an input, and for their accesses to the row. They are the first delivery that
  * accessed the row, and the last delivery.
  */
-export function inputAccessSteps(input: ServiceInput, row: RowActivity, run: ServiceRun): StoryStep[] {
+export function inputAccessStorySteps(input: ServiceInput, row: RowActivity, run: ServiceRun): StoryStep[] {
   const all = row.deliveries.filter(delivery => delivery.input === input)
   const accesses = row.accesses.filter(access => mayBelongTo(access, input))
   const first = accesses[0]?.deliveries.find(delivery => delivery.input === input) ?? all[0]
@@ -31,17 +31,20 @@ export function inputAccessSteps(input: ServiceInput, row: RowActivity, run: Ser
     shownAccesses.length <= MAX_ACCESSES
       ? shownAccesses
       : shownAccesses.filter(({ isWrite }) => isWrite).slice(-MAX_ACCESSES)
-  return [...shown.flatMap(delivery => deliverySteps(delivery, run)), ...kept.map(access => accessStep(access, run))]
+  return [
+    ...shown.flatMap(delivery => deliveryStorySteps(delivery, run)),
+    ...kept.map(access => accessStoryStep(access, run)),
+  ]
 }
 
 /** Creates a step such as `client-3 writes to table bills for record 17 in transaction 2: INSERT ...`. */
-export function accessStep(access: ServiceOperation, { nameOf }: ServiceRun): StoryStep {
+export function accessStoryStep(access: ServiceAttempt, { nameOf }: ServiceRun): StoryStep {
   const { index, event, isWrite, kind, outcome, contents, transaction, deliveries } = access
   // A process may have read one record from two topics, such as its input and a repartition topic.
   const names = [...new Map(deliveries.map(delivery => [delivery.input, delivery])).values()].map(
-    ({ input, previous }) => `${input.name}${previous ? ' (redelivered)' : ''}`,
+    ({ input, previousDelivery }) => `${input.name}${previousDelivery ? ' (redelivered)' : ''}`,
   )
-  // Without their ids in the operation, it is known only that it was made for one of these inputs.
+  // Without their ids in the attempt, it is known only that it was made for one of these inputs.
   const isForAll = deliveries.every(({ input }) => access.ids.includes(input.id))
   const named =
     names.length > 2 ? `${isForAll ? '' : 'one of '}${names.length} records` : names.join(isForAll ? ' and ' : ' or ')
@@ -57,14 +60,14 @@ export function accessStep(access: ServiceOperation, { nameOf }: ServiceRun): St
 }
 
 /** Returns the step for the COMMIT that makes the write visible to others. */
-export function transactionEndSteps({ transaction }: ServiceOperation, { nameOf }: ServiceRun): StoryStep[] {
+export function transactionEndStorySteps({ transaction }: ServiceAttempt, { nameOf }: ServiceRun): StoryStep[] {
   const last = transaction?.queries.at(-1)
   if (last?.end?.data.error !== null || !isCommit(last)) return []
   const text = `${nameOf(last.event.host)} commits transaction ${transaction!.number}.`
   return [stepAt({ code: 'transaction-ended' }, text, last.end.index, last.end.event)]
 }
 
-export function failedStep(attempt: Attempt, { nameOf }: ServiceRun): StoryStep {
+export function failedStoryStep(attempt: Attempt, { nameOf }: ServiceRun): StoryStep {
   const { index, event, error = 'no response' } = attempt
   const text = `${nameOf(event.host)} gets ${error} from its ${attemptText(attempt)}.`
   return stepAt({ code: 'query-failed' }, text, index, event)
@@ -75,11 +78,11 @@ export function failedStep(attempt: Attempt, { nameOf }: ServiceRun): StoryStep 
  * commit before it received the record again.
  */
 export function commitOf(delivery: InputDelivery, run: ServiceRun): ServiceCommit | undefined {
-  const { input, route, record, start } = delivery
-  const redelivery = operationLog(run).deliveries.find(
+  const { input, topicAndProgram, record, start } = delivery
+  const redelivery = attemptLog(run).deliveries.find(
     other =>
       other.input === input &&
-      other.route === route &&
+      other.topicAndProgram === topicAndProgram &&
       other.start.index > start.index &&
       isSameProcess(other.start, start),
   )
@@ -90,12 +93,12 @@ export function commitOf(delivery: InputDelivery, run: ServiceRun): ServiceCommi
 }
 
 /** Returns steps for the start of a delivery, and for its end: an offset commit, or the end of its process. */
-export function deliverySteps(delivery: InputDelivery, run: ServiceRun): StoryStep[] {
-  const { record, start, previous } = delivery
+export function deliveryStorySteps(delivery: InputDelivery, run: ServiceRun): StoryStep[] {
+  const { record, start, previousDelivery } = delivery
   const { name } = delivery.input
   const who = run.nameOf(start.event.host)
   if (record === undefined) return [stepAt({ code: 'request' }, `${who} gets ${name}.`, start.index, start.event)]
-  const again = previous === undefined ? '' : ' again'
+  const again = previousDelivery === undefined ? '' : ' again'
   const read = `${who} reads ${name}${again}, at offset ${record.offset} of ${record.partition}.`
   const steps = [stepAt({ code: 'polled' }, read, start.index, start.event)]
   const commit = commitOf(delivery, run)
@@ -104,7 +107,7 @@ export function deliverySteps(delivery: InputDelivery, run: ServiceRun): StorySt
     steps.push(stepAt(commitFact(commit, record), text, commit.index, commit.event))
   }
   // The end of the process matters only if it comes before a redelivery, which it then explains.
-  const next = operationLog(run).deliveries.find(later => later.previous === delivery)?.start.index ?? 0
+  const next = attemptLog(run).deliveries.find(later => later.previousDelivery === delivery)?.start.index ?? 0
   const end = observedEvents('process-stopped', 'stopped', run.timeline, run.trace).find(
     ({ index, event }) => index > start.index && index < next && event.host === start.event.host,
   )

@@ -9,7 +9,9 @@
  *   and code refers to an event by its index. All times are virtual microseconds.
  * - A workload's script uses our clients, and the harness traces its calls. A service is an unmodified program, which
  *   the harness observes from outside.
- * - An input is a record or an HTTP request that the trial sends to the user's code. Each has a unique id.
+ * - An input is a record or an HTTP request that the trial sends to the user's code. Each has a unique id. The manual
+ *   and the verdict call it a step, but in this folder a step is always a sentence of the story.
+ * - An attempt is one database statement, Kafka send or HTTP call of a service. An operation belongs to the history.
  * - A sink is where a service writes: a table, a topic, a Redis key or an HTTP endpoint.
  * - A `BatchCell` is one replica's copy of a batch. It is in that log from the time `from`, until `gone` says when and
  *   how it left.

@@ -11,30 +11,30 @@ import { hasCell, hasValue, textsOf, touchesSink } from './row-match.ts'
 import { isDelete } from './service-queries.ts'
 import type { ServiceRun } from './service-run.ts'
 import { idsIn } from './observed-events.ts'
-import { mayHaveWritten, type ServiceOperation, operationLog } from './operation-log.ts'
+import { mayHaveWritten, type ServiceAttempt, attemptLog } from './attempt-log.ts'
 
 export interface Replacement {
   /** A phrase such as `sku 7 in table products`, or a URL. */
   readonly target: string
   /** The write that left the expected state. */
-  readonly correct: ServiceOperation
-  readonly replacing: ServiceOperation
+  readonly correct: ServiceAttempt
+  readonly replacing: ServiceAttempt
 }
 
-/** Returns whether the operation deletes a row or a key, or is an HTTP DELETE. */
-export const isRemoval = ({ query, template }: ServiceOperation): boolean =>
+/** Returns whether the attempt deletes a row or a key, or is an HTTP DELETE. */
+export const isRemoval = ({ query, template }: ServiceAttempt): boolean =>
   query ? isDelete(query.data) : template === 'DELETE'
 
-const contains = (write: ServiceOperation, value: string | null, column = ''): boolean =>
+const contains = (write: ServiceAttempt, value: string | null, column = ''): boolean =>
   value === null || value === '' || textsOf(write).some(text => hasCell(text, [column, value]))
 
 /** Returns the URL whose content a PUT or a DELETE replaces. Other methods only add to what is there. */
-const urlOf = ({ kind, template, contents }: ServiceOperation): string | undefined =>
+const urlOf = ({ kind, template, contents }: ServiceAttempt): string | undefined =>
   kind === 'call' && (template === 'PUT' || template === 'DELETE') ? contents[0]!.split(' ', 1)[0] : undefined
 
 /** A write takes effect when its transaction commits, which need not be in the order in which writes were sent. */
-const inOrderOfEffect = (operations: readonly ServiceOperation[]): ServiceOperation[] =>
-  operations.filter(mayHaveWritten).sort((a, b) => a.settledIndex - b.settledIndex || a.index - b.index)
+const inOrderOfEffect = (attempts: readonly ServiceAttempt[]): ServiceAttempt[] =>
+  attempts.filter(mayHaveWritten).sort((a, b) => a.settledIndex - b.settledIndex || a.index - b.index)
 
 export function findReplacement(run: ServiceRun): Replacement | undefined {
   const state = stateEvidenceOf(run.finding)
@@ -50,7 +50,7 @@ export function findReplacement(run: ServiceRun): Replacement | undefined {
  * 2. Input 2 correctly replaces it with B.
  * 3. Input 3 should write A again, but is lost. That loss is the mistake.
  */
-const isInInputOrder = ({ deliveries }: ServiceOperation, replacing: ServiceOperation, lastId: number): boolean =>
+const isInInputOrder = ({ deliveries }: ServiceAttempt, replacing: ServiceAttempt, lastId: number): boolean =>
   deliveries.length > 0 &&
   deliveries.every(({ input }) => Number(input.id) < lastId) &&
   replacing.deliveries.every(({ input }) => Number(input.id) > Number(deliveries[0]!.input.id))
@@ -59,7 +59,7 @@ function replacementOfUrl(
   { place: sink, row, values, difference, writers }: StateEvidence,
   run: ServiceRun,
 ): Replacement | undefined {
-  const calls = inOrderOfEffect(operationLog(run).operations).filter(urlOf)
+  const calls = inOrderOfEffect(attemptLog(run).attempts).filter(urlOf)
   const wanted = [...Object.values(row), ...values.map(({ expected }) => expected)]
   const matching = calls.findLast(call => touchesSink(call, sink) && wanted.every(value => contains(call, value)))
   if (matching === undefined || wanted.length === 0) return undefined
@@ -76,7 +76,7 @@ function replacementOfUrl(
 }
 
 function replacementOfRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
-  const { accesses, inputs, deliveries } = rowActivity(state, operationLog(run))
+  const { accesses, inputs, deliveries } = rowActivity(state, attemptLog(run))
   const history = inOrderOfEffect(accesses)
   const replacing = history.findLast(write => leavesActual(write, state))
   if (replacing === undefined) return undefined
@@ -90,8 +90,8 @@ function replacementOfRow(state: StateEvidence, run: ServiceRun): Replacement | 
   const [first, second] = [correct, replacing].map(write =>
     write.deliveries.length > 0 && !isRemoval(write)
       ? write
-      : operationLog(run).operations.find(operation => operation.contents === write.contents)!,
-  ) as [ServiceOperation, ServiceOperation]
+      : attemptLog(run).attempts.find(attempt => attempt.contents === write.contents)!,
+  ) as [ServiceAttempt, ServiceAttempt]
   const lastId = Math.max(...inputs.map(({ id }) => Number(id)))
   // The replacement is not to blame if a later correct write failed, or if the last input itself has the actual value.
   const hasLostWrite = accesses.some(
@@ -109,7 +109,7 @@ function replacementOfRow(state: StateEvidence, run: ServiceRun): Replacement | 
 }
 
 /** Returns whether the write would leave the row as the reference run has it. */
-function leavesExpected(write: ServiceOperation, { difference, values, diff }: StateEvidence): boolean {
+function leavesExpected(write: ServiceAttempt, { difference, values, diff }: StateEvidence): boolean {
   if (difference === 'unexpected' || isRemoval(write)) return difference === 'unexpected' && isRemoval(write)
   if (difference === 'missing') return idsIn(diff.join(' ')).every(id => contains(write, id))
   return (
@@ -118,7 +118,7 @@ function leavesExpected(write: ServiceOperation, { difference, values, diff }: S
 }
 
 /** Returns whether the write would leave the row as the failing run has it. */
-function leavesActual(write: ServiceOperation, { difference, values }: StateEvidence): boolean {
+function leavesActual(write: ServiceAttempt, { difference, values }: StateEvidence): boolean {
   if (difference === 'missing' || isRemoval(write)) return difference === 'missing' && isRemoval(write)
   return values.every(({ column, actual }) => contains(write, actual, column))
 }
@@ -131,7 +131,7 @@ function rowName({ place: sink, row }: StateEvidence): string {
 /** A finding about a missing record names no row, so the record's id identifies the target. */
 function replacementById(run: ServiceRun): Replacement | undefined {
   const { id, missed = [] } = builtInEvidence(run.finding)
-  const writes = inOrderOfEffect(operationLog(run).operations)
+  const writes = inOrderOfEffect(attemptLog(run).attempts)
   // A service deletes locks and outbox rows on purpose, so the sink must be one that is known to lack the record.
   for (const sink of missed) {
     const history = writes.filter(write => write.query && write.ids.includes(String(id)) && touchesSink(write, sink))

@@ -8,16 +8,16 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import { commitSteps, rankCommits } from './commit-steps.ts'
-import { containsRecord, findSubject, type PartitionOffset, type StorySubject } from './find-subject.ts'
-import { MAX_INPUTS, type SentInput, sentStep } from './input-steps.ts'
-import { crashSteps, interruptedSteps } from './crash-steps.ts'
-import { missedSteps } from './missed-record.ts'
-import { addedPartitionSteps } from './added-partition.ts'
-import { appendSteps } from './append-steps.ts'
-import { copiesOf, repeatedSteps } from './repeated-record.ts'
+import { commitStorySteps, rankCommits } from './commit-steps.ts'
+import { containsRecord, findSubject, type PartitionOffset, type SubjectRecord } from './find-subject.ts'
+import { MAX_INPUTS, type SentInput, sentStoryStep } from './input-steps.ts'
+import { crashStorySteps, interruptedStorySteps } from './crash-steps.ts'
+import { missedRecordStorySteps } from './missed-record.ts'
+import { addedPartitionStorySteps } from './added-partition.ts'
+import { appendStorySteps } from './append-steps.ts'
+import { copiesOf, repeatedRecordStorySteps } from './repeated-record.ts'
 import { Priority } from './priority.ts'
-import { rowSteps } from './row-steps.ts'
+import { rowStorySteps } from './row-steps.ts'
 import { stepAt, type StoryStep, untimedStep } from './story.ts'
 import { isHarness } from './host-names.ts'
 import { processOf, type ClientActivity, clientActivity } from './observed-events.ts'
@@ -56,49 +56,49 @@ export interface UserStory {
 }
 
 const MAX_POLLS = 3
-/** A story that follows several inputs has room for this many steps, and `STEPS_PER_INPUT` more for each input. */
+/** A story that follows several inputs has room for this many steps, and `STORY_STEPS_PER_INPUT` more for each. */
 const BASE_STEPS = 4
-const STEPS_PER_INPUT = 3
+const STORY_STEPS_PER_INPUT = 3
 
 const withPriority = (steps: readonly StoryStep[], priority: number): RankedStep[] =>
   steps.map(step => ({ step, priority }))
 
-export function userSteps(run: UserRun): UserStory {
+export function userStorySteps(run: UserRun): UserStory {
   const { finding, timeline, trace } = run
   const wholeRun = clientActivity(timeline, trace)
   const subject = findSubject(finding, wholeRun.writes, timeline)
   if (subject === undefined) return storyOfInputs(wholeRun, run)
   const { record } = subject
-  const appended = record === null ? [] : appendSteps(subject, record, timeline)
+  const appended = record === null ? [] : appendStorySteps(subject, record, timeline)
   const writtenAt = appended[0]?.time ?? 0
   // Earlier polls returned another record, which had the same offset before the topic was recreated.
   const activity = { ...wholeRun, polls: wholeRun.polls.filter(({ event }) => event.time >= writtenAt) }
   const polls = record === null ? activity.polls : pollsOf(record, activity)
-  const steps = rowSteps(subject, { ...activity, polls }, run)
+  const steps = rowStorySteps(subject, { ...activity, polls }, run)
   let isAboutReading = false
   if (record !== null) {
     const isWritten = steps.length > 0
-    for (const [nth, step] of pollSteps(subject, record, activity, run).entries())
+    for (const [nth, step] of pollStorySteps(subject, record, activity, run).entries())
       steps.push({ step, priority: isWritten && nth > 0 ? Priority.PollAfterWrite : Priority.Poll })
     steps.push(...withPriority(appended, Priority.Append))
-    const crashes = interruptedSteps(subject.name, polls, run)
+    const crashes = interruptedStorySteps(subject.name, polls, run)
     steps.push(...withPriority(crashes, isWritten ? Priority.Crash : Priority.CrashBeforeWrite))
-    steps.push(...rankCommits(commitSteps(subject, record, writtenAt, run), isWritten))
+    steps.push(...rankCommits(commitStorySteps(subject, record, writtenAt, run), isWritten))
 
     if (!isWritten && polls.length > 0 && !mayHaveRow(subject, record, activity)) {
       if (crashes.length === 0)
-        steps.push(...withPriority(skipSteps(subject, record, activity, run), Priority.RecordSkipped))
+        steps.push(...withPriority(skipStorySteps(subject, record, activity, run), Priority.RecordSkipped))
       const step = untimedStep({ code: 'not-written' }, `No client stores a result for ${subject.name}.`)
       steps.push({ step, priority: Priority.MissingWrite })
     }
 
     // A record does not count as missed if a client has read one of its duplicates.
-    const duplicates = repeatedSteps(subject, record, run)
+    const duplicates = repeatedRecordStorySteps(subject, record, run)
     const isCopyRead =
       duplicates.length > 0 && copiesOf(record, timeline).some(copy => pollsOf(copy, activity).length > 0)
     const missed =
-      polls.length === 0 && !isCopyRead ? missedSteps(subject, { ...record, writtenAt }, wholeRun, run) : []
-    steps.push(...duplicates, ...addedPartitionSteps(record, timeline), ...missed)
+      polls.length === 0 && !isCopyRead ? missedRecordStorySteps(subject, { ...record, writtenAt }, wholeRun, run) : []
+    steps.push(...duplicates, ...addedPartitionStorySteps(record, timeline), ...missed)
     isAboutReading = duplicates.length === 0 && polls.length + missed.length > 0
   }
   const isPolled = record !== null && polls.length > 0
@@ -127,36 +127,40 @@ function storyOfInputs(activity: ClientActivity, run: UserRun): UserStory {
   let relevantInputs: readonly SentInput[] = listed
   if (listed.length === 0) relevantInputs = inputs.length <= MAX_INPUTS ? inputs : inputs.filter(isRepeated)
   const followed = relevantInputs.slice(0, MAX_INPUTS)
-  const inputSteps = followed.flatMap(input => stepsOfInput(input, activity, run))
+  const inputStorySteps = followed.flatMap(input => storyStepsOfInput(input, activity, run))
   const story: UserStory = {
-    steps: [...inputSteps, ...withPriority(crashSteps(activity, run), Priority.Crash)],
+    steps: [...inputStorySteps, ...withPriority(crashStorySteps(activity, run), Priority.Crash)],
     partition: finding.key ?? (finding.records?.length === 1 ? finding.records[0]!.key : null),
-    hosts: new Set(hostsOf(inputSteps, timeline)),
+    hosts: new Set(hostsOf(inputStorySteps, timeline)),
     since: 0,
     isAboutReading: false,
   }
-  return followed.length === 0 ? story : { ...story, maxSteps: BASE_STEPS + STEPS_PER_INPUT * followed.length }
+  return followed.length === 0 ? story : { ...story, maxSteps: BASE_STEPS + STORY_STEPS_PER_INPUT * followed.length }
 }
 
-function stepsOfInput(input: SentInput, activity: ClientActivity, run: UserRun): RankedStep[] {
+function storyStepsOfInput(input: SentInput, activity: ClientActivity, run: UserRun): RankedStep[] {
   const { id, record } = input
-  const sent = { step: sentStep(input), priority: Priority.InputSent }
+  const sent = { step: sentStoryStep(input), priority: Priority.InputSent }
   if (record === null) return [sent]
   const subject = { id: String(id), name: `record ${id}`, row: null, record }
-  const polls = pollSteps(subject, record, activity, run).map((step, nth) => ({
+  const polls = pollStorySteps(subject, record, activity, run).map((step, nth) => ({
     step,
     priority: nth === 0 ? Priority.InputDelivered : Priority.InputRedelivered,
   }))
   // A commit explains most if its client died before it had finished the record.
-  const isFinished = interruptedSteps('', pollsOf(record, activity), run).length === 0
-  return [sent, ...polls, ...rankCommits(commitSteps(subject, record, input.time, run), isFinished)]
+  const isFinished = interruptedStorySteps('', pollsOf(record, activity), run).length === 0
+  return [sent, ...polls, ...rankCommits(commitStorySteps(subject, record, input.time, run), isFinished)]
 }
 
 /**
  * Returns whether any row may be about the record. It is true if clients write no rows at all, since none is missing
  * then.
  */
-function mayHaveRow({ id }: StorySubject, { partition, offset }: PartitionOffset, { writes }: ClientActivity): boolean {
+function mayHaveRow(
+  { id }: SubjectRecord,
+  { partition, offset }: PartitionOffset,
+  { writes }: ClientActivity,
+): boolean {
   // A row may be keyed by the record's partition number and offset, as in `handled/0/4`.
   const partitionAndOffset = new RegExp(`\\b${partition.slice(partition.lastIndexOf('-') + 1)}\\W${offset}$`)
   const isAboutRecord = ({ key, value }: ClientActivity['writes'][number]): boolean =>
@@ -168,8 +172,8 @@ function mayHaveRow({ id }: StorySubject, { partition, offset }: PartitionOffset
 const pollsOf = (record: PartitionOffset, { polls }: ClientActivity): ClientActivity['polls'] =>
   polls.filter(poll => containsRecord(poll, record) && !isHarness(poll.event.host))
 
-function pollSteps(
-  { name }: StorySubject,
+function pollStorySteps(
+  { name }: SubjectRecord,
   record: PartitionOffset,
   activity: ClientActivity,
   { nameOf }: UserRun,
@@ -190,8 +194,8 @@ function pollSteps(
 }
 
 /** Returns the step in which the last client that received the record moves on to later offsets. */
-function skipSteps(
-  { name }: StorySubject,
+function skipStorySteps(
+  { name }: SubjectRecord,
   record: PartitionOffset,
   activity: ClientActivity,
   { nameOf }: UserRun,

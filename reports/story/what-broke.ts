@@ -6,7 +6,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { BatchCell, Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { lastTroubleOf } from '../trace/timeline/causes.ts'
-import { checkerSteps, type FindingRun } from './checker-steps.ts'
+import { checkerStorySteps, type FindingRun } from './checker-steps.ts'
 import { firstEventFrom } from './events-at.ts'
 import type { Removal } from './removals.ts'
 import { findRemoved, type LateReplica } from './removed-record.ts'
@@ -136,7 +136,7 @@ function duplicateAppend({ key, evidence }: Finding, { partitions, events }: Tim
 function lastCheckerEvent(finding: Finding, run: FindingRun): number {
   const { timeline, history } = run
   const { events } = timeline
-  const steps = checkerSteps(finding, run)
+  const steps = checkerStorySteps(finding, run)
     .filter(
       ({ code, time, operation }) =>
         time !== null && code !== 'fault' && !isHarness(history[operation ?? -1]?.node ?? ''),

@@ -7,7 +7,12 @@ import { eventsAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
 /** Explains the election of `host` at `time`. Returns no steps in KRaft mode, or if the ISR had other members. */
-export function lastIsrMemberSteps(timeline: Timeline, partition: string, host: string, time: number): StoryStep[] {
+export function lastIsrMemberStorySteps(
+  timeline: Timeline,
+  partition: string,
+  host: string,
+  time: number,
+): StoryStep[] {
   const { events, hosts, partitions } = timeline
   if (hosts.every(({ role }) => role !== 'zookeeper')) return []
   // The registration is the controller's history of the partition: its leader, epoch and ISR over time.

@@ -52,7 +52,7 @@ async function runControl(control: Control, original: Plan, workload: Workload):
     const { history, findings, verdict } = await runTrial(plan, workload, { trace })
     return {
       hasCommitted: hasCommitted(trace),
-      attempts: logOf({ plan, history, trace }, varied).operations,
+      attempts: logOf({ plan, history, trace }, varied).attempts,
       inputs: sentInputs(plan, varied, history),
       isValid: verdict === 'valid',
       hasStalled: findings.some(({ anomaly }) => anomaly === 'no-progress'),

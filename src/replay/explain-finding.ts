@@ -9,7 +9,7 @@ import { sideBySide } from '../../reports/side-by-side.ts'
 import { hostNamer } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
 import { programsOf } from '../../reports/story/host-names.ts'
-import { type ObservedRun, type ServiceLog, operationLog } from '../../reports/story/operation-log.ts'
+import { type ObservedRun, type ServiceLog, attemptLog } from '../../reports/story/attempt-log.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { History } from '../history/operation.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -46,8 +46,8 @@ export function explain(finding: Finding, { plan, references = [], ...seen }: Se
 
 export function logOf({ plan, history, trace }: TracedReference, workload: Workload): ServiceLog {
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: [] })
-  return operationLog(
+  return attemptLog(
     { timeline, trace, programs: programsOf(plan), inputs: sentInputs(plan, workload, history) },
-    true,
+    { isSerial: true },
   )
 }

@@ -12,7 +12,7 @@ import type { AskControl } from '../../reports/causes/controls.ts'
 import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
 import { neededClocks } from '../../reports/clock-sentence.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
-import { checkerSteps } from '../../reports/story/checker-steps.ts'
+import { checkerStorySteps } from '../../reports/story/checker-steps.ts'
 import { isUserAnomaly } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
 import type { StoryStep } from '../../reports/story/story.ts'
@@ -151,7 +151,7 @@ function toldRun(
   } catch (error) {
     if (input.isShipped === true || error instanceof TrialError) throw error
     const warning = `The story and the cause are missing, which is a bug of Kafka Trial: ${String(error)}`
-    return { story: checkerSteps(subject, input), warnings: [warning] }
+    return { story: checkerStorySteps(subject, input), warnings: [warning] }
   }
 }
 

@@ -8,7 +8,7 @@ import type { Scene } from '../../reports/causes/scene.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
-import { operationLog, soleInputOf } from '../../reports/story/operation-log.ts'
+import { attemptLog, soleInputOf } from '../../reports/story/attempt-log.ts'
 import type { Observation } from '../../src/simulator/api/observation.ts'
 import { COMMIT_REQUEST } from '../../src/simulator/api/observations/service.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
@@ -55,7 +55,7 @@ function runOf(steps: readonly Step[]) {
 }
 
 const controlRun = (steps: readonly Step[], hasStalled = false): ControlRun => ({
-  attempts: operationLog(runOf(steps)).operations,
+  attempts: attemptLog(runOf(steps)).attempts,
   inputs: [],
   hasStalled,
 })
@@ -67,7 +67,7 @@ function explain(
 ) {
   const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
   const run = { ...runOf(steps), finding: { title: '', contradiction: '', ...common, ...given } as Finding }
-  const reference = serial && operationLog(runOf(serial), true)
+  const reference = serial && attemptLog(runOf(serial), { isSerial: true })
   const difference = reference && firstDifference(run, [reference, reference])
   const found = findCauses({ ...run, ...scene, difference }, () => undefined)
   const causes = found.map(one => one.cause)
@@ -168,15 +168,13 @@ describe('an id that is only in a header', () => {
 
   it('attributes a failed call to one record of a batch', () => {
     const steps = [send(0, { id: ID }), send(1, { id: SECOND }), read(1), call(503), commit]
-    expect(operationLog(runOf(steps)).operations.map(one => soleInputOf(one)?.id)).toEqual([`${ID}`])
+    expect(attemptLog(runOf(steps)).attempts.map(one => soleInputOf(one)?.id)).toEqual([`${ID}`])
     expect(explain(missing(`POST ${url}`), steps).causes).toMatchObject([{ code: 'swallowed-error', source }])
   })
 
   it('attributes a statement to the request that refers to that id', () => {
-    const { operations } = operationLog(
-      runOf([request(SECOND, [`x-order: ${ID}`]), request(THIRD), insert('bills', 1)]),
-    )
-    expect(operations.map(one => soleInputOf(one)?.id)).toEqual([`${SECOND}`])
+    const { attempts } = attemptLog(runOf([request(SECOND, [`x-order: ${ID}`]), request(THIRD), insert('bills', 1)]))
+    expect(attempts.map(one => soleInputOf(one)?.id)).toEqual([`${SECOND}`])
   })
 })
 

@@ -7,7 +7,7 @@ import { sideBySideHtml } from '../../reports/page/side-by-side-html.ts'
 import { sideBySide } from '../../reports/side-by-side.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
-import { operationLog } from '../../reports/story/operation-log.ts'
+import { attemptLog } from '../../reports/story/attempt-log.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
@@ -43,7 +43,7 @@ function runOf(steps: readonly Step[], records = 2) {
 function explain(finding: Partial<Finding>, steps: readonly Step[], serial: (variant: number) => Step[], records = 2) {
   const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
   const run = { ...runOf(steps, records), finding: { title: '', ...common, ...finding } as Finding }
-  const logOf = (variant: number) => operationLog(runOf(serial(variant), records), true)
+  const logOf = (variant: number) => attemptLog(runOf(serial(variant), records), { isSerial: true })
   const difference = firstDifference(run, [logOf(1), logOf(2)])
   const found = findCauses({ ...run, difference }, () => undefined)
   expect(

@@ -8,7 +8,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
-import { operationLog } from '../../reports/story/operation-log.ts'
+import { attemptLog } from '../../reports/story/attempt-log.ts'
 import { isLoggedError } from '../../src/base/log-message.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { LONG } from '../long.ts'
@@ -47,7 +47,7 @@ function runOf(steps: readonly Step[]) {
 function explain(given: Pick<Finding, 'anomaly' | 'evidence'>, steps: readonly Step[], serial?: readonly Step[]) {
   const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
   const seen = { ...runOf(steps), finding: { title: '', contradiction: '', ...common, ...given } as Finding }
-  const reference = serial && operationLog(runOf(serial), true)
+  const reference = serial && attemptLog(runOf(serial), { isSerial: true })
   const difference = reference && firstDifference(seen, [reference, reference])
   const found = findCauses({ ...seen, difference }, () => undefined)
   const [cause] = found.map(one => one.cause)

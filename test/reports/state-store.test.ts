@@ -2,26 +2,26 @@
 import { expect, it } from 'vitest'
 import { findReprocessing, hasGrown } from '../../reports/causes/state-store.ts'
 import type { InputDelivery } from '../../reports/story/deliveries.ts'
-import type { ServiceOperation } from '../../reports/story/operation-log.ts'
+import type { ServiceAttempt } from '../../reports/story/attempt-log.ts'
 
 const writer = { id: '1000001', name: 'record 1000001' }
 
 /** Each event is `HOST reads TOPIC OFFSET` or `HOST sends TOPIC KEY`. @returns the positions of the two sends */
 function sendsIn(events: string): readonly number[] | undefined {
   const deliveries: InputDelivery[] = []
-  const operations: ServiceOperation[] = []
+  const attempts: ServiceAttempt[] = []
   for (const [index, line] of events.split(', ').entries()) {
     const [host, verb, topic, detail] = line.split(' ')
     const act = { index, event: { host }, incarnation: 0 }
-    const previous = deliveries.findLast(({ route }) => route === topic)
+    const previousDelivery = deliveries.findLast(({ topicAndProgram }) => topicAndProgram === topic)
     const record = { partition: `${topic}-0`, offset: Number(detail) }
     const send = { kind: 'send', effect: 'done', sink: `topic ${topic}`, contents: [detail], ids: [writer.id] }
     if (verb === 'reads')
-      deliveries.push({ input: writer, route: topic, record, start: act, previous } as InputDelivery)
-    else operations.push({ ...act, ...send } as unknown as ServiceOperation)
+      deliveries.push({ input: writer, topicAndProgram: topic, record, start: act, previousDelivery } as InputDelivery)
+    else attempts.push({ ...act, ...send } as unknown as ServiceAttempt)
   }
   return findReprocessing(
-    { deliveries, operations },
+    { deliveries, attempts },
     ['topic s-changelog', 'topic t-changelog'],
     () => 'k',
     key => key === 'k',

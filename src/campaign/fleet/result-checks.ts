@@ -24,7 +24,7 @@ import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
 import { JOB } from './messages.ts'
 import { unpack } from './packing.ts'
 import { isCodeCounts } from '../../base/code-counts.ts'
-import { VALUE_EXCEPTIONS } from '../../../checkers/exceptions.ts'
+import { VALUE_EXEMPTIONS } from '../../../checkers/exemptions.ts'
 import { RUN_KINDS } from '../../plan/conditions/run-list.ts'
 import { isSeedOrigin } from '../../replay/seed-origin.ts'
 
@@ -35,7 +35,7 @@ const isTexts = isListOf(isString)
 const isAbsent = check('absent', value => value === undefined)
 
 const isRole = isOneOf('result', 'dead-letter', 'bookkeeping')
-const isUncomparedReason = isOneOf(...Object.keys(VALUE_EXCEPTIONS))
+const isUncomparedReason = isOneOf(...Object.keys(VALUE_EXEMPTIONS))
 
 const isSinkCoverage = isShaped({
   sink: isString,

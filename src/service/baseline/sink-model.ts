@@ -41,17 +41,21 @@ export const columnsOf = (rows: Rows): readonly string[] => {
   return [...columns]
 }
 
+interface ModelOptions {
+  readonly isBatched: boolean
+  /** Whether the database, and not the service, gives the rows of a table their keys. */
+  readonly isNumbered?: ((table: string) => boolean) | undefined
+}
+
 /**
  * Chooses the most exact method of comparison on which all pairs agree.
  * @param seen all rows of the sink that are known
- * @param isNumbered whether the database, and not the service, gives the rows of a table their keys
  */
 export function learnModel(
   sink: Sink,
   pairs: readonly RowsPair[],
   seen: Rows,
-  isBatched: boolean,
-  isNumbered = (_table: string): boolean => true,
+  { isBatched, isNumbered = () => true }: ModelOptions,
 ): SinkModel {
   const generated = Object.entries(seen[0]?.source.generated ?? {}).filter(([, table]) => isNumbered(table))
   const skipped = new Map<string, UncomparedReason>([

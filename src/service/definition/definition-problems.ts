@@ -31,7 +31,7 @@ import { checkOwnDatabases, withOwnDatabase } from './own-databases.ts'
 import { checkSinks } from './sink-problems.ts'
 import { checkApi } from '../api/problems.ts'
 import { resolveService, usesDefaultCheck } from './resolve-service.ts'
-import { ALWAYS_MEASURED, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
+import { ALWAYS_MEASURED, USUAL_DAMAGE } from '../../../checkers/exemptions.ts'
 import { checkFailureResponses } from './failure-responses.ts'
 import { checkOperationOptions, OPERATION_FIELDS } from '../operations/definition.ts'
 

@@ -12,7 +12,7 @@ import type { FedTopicDefinition } from './definition.ts'
 import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { hasMagicByte, orderedFeedsOf, orderedRoutesOf, type WithFeeds } from './options.ts'
 import { samplePart } from '../../../workloads/user/input/record-parts.ts'
-import { USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
+import { USUAL_DAMAGE } from '../../../checkers/exemptions.ts'
 import { loadedSamplesOf } from './samples/sampled-input.ts'
 
 export const OPTION_FIELDS = ['ordered', 'brokenRecords', 'lateTopics', 'backlog', 'limits', 'conditions']

@@ -7,7 +7,7 @@ import { BROKEN_KINDS, type BrokenKind, type Feeding } from '../../config/feedin
 import { optionsOf } from '../registry/topic-schemas.ts'
 import type { RequestDefinition } from '../requests/definition.ts'
 import type { FedTopicDefinition } from './definition.ts'
-import { type DamageLimits, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
+import { type DamageLimits, USUAL_DAMAGE } from '../../../checkers/exemptions.ts'
 
 export type { BrokenKind }
 

@@ -22,7 +22,7 @@ export interface Reader {
   /** The latest reading of each partition. */
   readonly readings: Map<string, Reading>
   /** The latest line of the user's code for each `ConsumerCall` and name, if the runtime sees such calls. */
-  readonly lines: Map<`${ConsumerCall} ${string}`, string>
+  readonly sourceLocations: Map<`${ConsumerCall} ${string}`, string>
 }
 
 /** `subscribe` has the name of a topic that begins at its end. The others have the name of a group. */
@@ -148,7 +148,7 @@ export class ConsumerAccount {
 
   /** @returns a function to call for each offset that the coordinator stores */
   commits(reader: Reader, group: string, offsets: ReadonlyMap<string, number>, isInTransaction: boolean) {
-    const source = reader.lines.get(`commit ${group}`) ?? null
+    const source = reader.sourceLocations.get(`commit ${group}`) ?? null
     const commit: Commit = { group, offsets, time: this.now(), source, isStored: false }
     reader.commits.push(commit)
     this.joins(reader, group)
@@ -222,5 +222,5 @@ const newReader = (program: string, host: string): Reader => ({
   known: new Map(),
   resetting: new Set(),
   readings: new Map(),
-  lines: new Map(),
+  sourceLocations: new Map(),
 })

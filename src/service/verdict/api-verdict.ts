@@ -203,10 +203,11 @@ function whyNoReadSeesWrites(api: ServiceApi, runs: readonly (readonly ApiCall[]
 
 /** Without both a successful write and a successful read, no history can violate a consistency model. */
 function whyReadsOrWritesAllFail(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
-  const succeeds = (isRead: boolean): boolean =>
-    api.functions.filter(f => api.isRead(f) === isRead).some(f => calls.some(call => call.f === f && isOk(call)))
-  if (!succeeds(false) && !hasSeenWrite(api, calls)) return 'no write has succeeded'
-  return api.functions.some(f => api.isRead(f)) && !succeeds(true) ? 'no read has succeeded' : undefined
+  const hasSucceeded = (f: string): boolean => calls.some(call => call.f === f && isOk(call))
+  const reads = api.functions.filter(f => api.isRead(f))
+  const writes = api.functions.filter(f => !api.isRead(f))
+  if (!writes.some(hasSucceeded) && !hasSeenWrite(api, calls)) return 'no write has succeeded'
+  return reads.length > 0 && !reads.some(hasSucceeded) ? 'no read has succeeded' : undefined
 }
 
 /** Describes the response to the last of these calls that has reached an instance. */

@@ -12,17 +12,17 @@ import { Sinks } from '../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import { checkIds } from './ids/check-ids.ts'
 import { compareState } from './state/compare-state.ts'
-import type { IdExceptions, ServiceComparison } from './comparison.ts'
-import { findIdExceptions, withLateDeadLettersWithoutId } from './exceptions/id-exceptions.ts'
+import type { IdExemptions, ServiceComparison } from './comparison.ts'
+import { findIdExemptions, withLateDeadLettersWithoutId } from './exemptions/id-exemptions.ts'
 import { idFindings, reportedSteps } from './ids/id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP } from './ids/record-findings.ts'
 import { repeatedUpdates } from './ids/repeated-updates.ts'
 import { findShortfalls } from './ids/topic-shortfalls.ts'
-import { topicsWithoutRole } from './exceptions/topics-without-role.ts'
+import { topicsWithoutRole } from './exemptions/topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
 import { findAvoidableDeadLetters, findWrongRejections, findAllowedLosses } from './acceptance/allowed-damage.ts'
 import { findLateRepeat } from './ids/late-repeats.ts'
-import { findOvertaking } from './exceptions/overtaking-steps.ts'
+import { findOvertaking } from './exemptions/overtaking-steps.ts'
 import type { Mutable } from '../../base/mutable.ts'
 
 /** Returns undefined if the user's `check` replaces the default check, so that the verdict needs no comparison. */
@@ -49,7 +49,7 @@ export async function compareRun(
 
 const isSent = ({ record, request }: ObservedStep): boolean => (record ?? request) !== undefined
 
-/** Learns from the baseline what each step must do, finds the exceptions to the id check, and compares the state. */
+/** Learns from the baseline what each step must do, finds the exemptions to the id check, and compares the state. */
 async function compare(
   definition: ResolvedService,
   trial: RunObservation,
@@ -74,19 +74,19 @@ async function compare(
     baseline = { ...learnBaseline(definition, [...faultFree, ofNewSources], endpoints), ...assumed }
     sinks = new Sinks(definition, baseline)
   }
-  let exceptions =
-    stateCheck === 'unconfirmed-ids' ? {} : await findIdExceptions(references, baseline, sinks, definition)
+  let exemptions =
+    stateCheck === 'unconfirmed-ids' ? {} : await findIdExemptions(references, baseline, sinks, definition)
   // Only a step that follows another step of its entity can overtake it.
   if (stateCheck !== 'unconfirmed-ids' && sinks.areDeclared && trial.steps.some(({ follows }) => follows)) {
     const { ignored, overtaken } = await findOvertaking(
-      checkIds(trial, { baseline, exceptions }, sinks),
+      checkIds(trial, { baseline, exceptions: exemptions }, sinks),
       references,
       sinks,
     )
     if (overtaken !== undefined)
-      exceptions = { ...exceptions, overtaken, ignored: { ...exceptions.ignored, ...ignored } }
+      exemptions = { ...exemptions, overtaken, ignored: { ...exemptions.ignored, ...ignored } }
   }
-  return compareWith(exceptions, references, { definition, trial, runs, baseline, sinks }, stateCheck)
+  return compareWith(exemptions, references, { definition, trial, runs, baseline, sinks }, stateCheck)
 }
 
 interface ComparedTrial {
@@ -97,16 +97,16 @@ interface ComparedTrial {
   readonly sinks: Sinks
 }
 
-function referencesFor(compared: ComparedTrial, baselineRun: RunObservation, exceptions: IdExceptions) {
+function referencesFor(compared: ComparedTrial, baselineRun: RunObservation, exemptions: IdExemptions) {
   const { definition, trial, runs, baseline, sinks } = compared
-  const steps = checkIds(trial, { baseline, exceptions }, sinks)
+  const steps = checkIds(trial, { baseline, exceptions: exemptions }, sinks)
   const selection = selectSteps(steps, trial, sinks, definition.allowed.includes('never-handled'))
   return new TrialReferences(trial, runs, selection, baselineRun)
 }
 
-/** Makes the comparisons that depend on the exceptions, and leaves out those that `stateCheck` does not ask for. */
+/** Makes the comparisons that depend on the exemptions, and leaves out those that `stateCheck` does not ask for. */
 async function compareWith(
-  exceptions: IdExceptions,
+  exemptions: IdExemptions,
   givenReferences: TrialReferences,
   compared: ComparedTrial,
   stateCheck: StateCheck,
@@ -116,9 +116,9 @@ async function compareWith(
   const checksState = definition.severities.wrongState === 'failure'
   // If a wrong state is only a warning, a repeated update still fails a simulated trial, as in earlier releases.
   const checksUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
-  const { lateDeadLetters = {}, ignored = {} } = exceptions
+  const { lateDeadLetters = {}, ignored = {} } = exemptions
   // Late dead letters and overtaking steps need no result, which changes the steps that reference runs must get.
-  const hasOtherSteps = (exceptions.lateDeadLetters ?? exceptions.overtaken) !== undefined
+  const hasOtherSteps = (exemptions.lateDeadLetters ?? exemptions.overtaken) !== undefined
   const references = hasOtherSteps
     ? referencesFor(compared, await runs.baseline(), { lateDeadLetters, ignored })
     : givenReferences
@@ -128,13 +128,15 @@ async function compareWith(
   const needsDeadLetters = stateCheck === 'full' || definition.limits?.deadLetters !== undefined
   // A dead letter is a correct way to handle a response that the definition does not expect.
   const countsDeadLetters = needsDeadLetters && trial.hasUnlistedResponse !== true
-  const avoidable = countsDeadLetters ? await findAvoidableDeadLetters(references, { baseline, exceptions }, sinks) : []
-  const idComparison: Mutable<ServiceComparison> = { baseline, exceptions }
+  const avoidable = countsDeadLetters
+    ? await findAvoidableDeadLetters(references, { baseline, exceptions: exemptions }, sinks)
+    : []
+  const idComparison: Mutable<ServiceComparison> = { baseline, exceptions: exemptions }
   if (avoidable.length > 0) idComparison.goodDeadLetters = avoidable
   if (checksUpdates) idComparison.repeatedUpdates = repeatedUpdates(trial, await references.quick())
   if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return idComparison
-  const checked = checkIds(trial, idComparison, sinks)
-  const findings = idFindings({ definition, run: trial, steps: checked, baseline, sinks })
+  const checkedSteps = checkIds(trial, idComparison, sinks)
+  const findings = idFindings({ definition, run: trial, steps: checkedSteps, baseline, sinks })
   // The state of an unfinished run proves nothing. If a known bug explains a stall, the control run that shows this
   // makes the remaining checks.
   if ((trial.isStuck && !allowed.includes('no-progress')) || trial.realTime?.unknownReason !== undefined)
@@ -148,15 +150,15 @@ async function compareWith(
   const seeksExplanations = isFull && (reported.size === 0 || trial.realTime === undefined)
   const state = await compareState(references, sinks, definition, { seeksExplanations, reported })
   const differs = seeksExplanations && (state.differences[0] ?? state.unknown) !== undefined
-  const withLate = differs ? await withLateDeadLettersWithoutId(exceptions, references, sinks) : undefined
+  const withLate = differs ? await withLateDeadLettersWithoutId(exemptions, references, sinks) : undefined
   if (withLate !== undefined) return compareWith(withLate, references, compared, stateCheck)
   const comparison: Mutable<ServiceComparison> = { ...idComparison, state }
   if (!isFull) return comparison
 
-  const shortfalls = allowed.includes('never-handled') ? [] : await findShortfalls(checked, references, sinks)
-  const lateRepeat = await findLateRepeat(checked, references, idComparison, sinks)
+  const shortfalls = allowed.includes('never-handled') ? [] : await findShortfalls(checkedSteps, references, sinks)
+  const lateRepeat = await findLateRepeat(checkedSteps, references, idComparison, sinks)
   const allowedLosses = state.hasAllowedLoss ? await findAllowedLosses(references, sinks, definition) : []
-  const rejections = await findWrongRejections(references, checked, baseline, state)
+  const rejections = await findWrongRejections(references, checkedSteps, baseline, state)
   if (rejections.length > 0) comparison.wrongRejections = rejections
   if (lateRepeat !== undefined) comparison.lateRepeat = lateRepeat
   if (allowedLosses.length > 0) comparison.allowedLosses = allowedLosses

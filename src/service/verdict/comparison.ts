@@ -1,6 +1,9 @@
 /**
  * Declares the result of comparing a trial with its reference runs, from which the verdict is made. A step is an input
  * record or request. The result is plain JSON, because recordings store it, so its keys must not change.
+ *
+ * Three keys express doubt. `uncertain` is about one sink of a step, `unconfirmed` about whether a step has any effect,
+ * and `unknown` about the whole state comparison.
  */
 import type { SinkCoverage, StateEvidence } from '../../../checkers/sinks.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
@@ -9,29 +12,29 @@ import type { ServiceBaseline } from '../baseline/baseline.ts'
 type ByStep<T> = { readonly [id: number]: T }
 
 /**
- * Lists the exceptions to the id check: the steps that may lack or repeat a result for a harmless reason.
- * exceptions/id-exceptions.ts finds them, and has an example.
+ * Lists the exemptions to the id check: the steps that may lack or repeat a result for a harmless reason.
+ * exemptions/id-exemptions.ts finds them, and has an example.
  */
-export interface IdExceptions {
+export interface IdExemptions {
   /** For each step, the sinks that it need not reach, although all steps of the baseline do. */
   readonly notExpected?: ByStep<readonly string[]>
   /** The sinks of `notExpected` in which no run can tell a lost record from one that a later record has replaced. */
   readonly uncertain?: ByStep<readonly string[]>
   /** Steps that write, but leave their id in no sink. Only the state shows whether they were handled. */
   readonly withoutId?: readonly number[]
-  /** Steps that have no side effect, and have none in a reference run either. */
-  readonly ignored?: ByStep<'filtered' | 'overtaking' | EntityException>
+  /** Steps that have no side effect, and have none in a reference run either. The value says why. */
+  readonly ignored?: ByStep<'filtered' | 'overtaking' | EntityExemption>
   /** Steps of `withoutId` and `ignored` for which a run without them could not show whether they have an effect. */
   readonly unconfirmed?: readonly number[]
   /** Steps of `ignored` that make no write, although equal steps do. They leave the trial unknown. */
   readonly mayBeDropped?: readonly number[]
-  /** For each step with the exception `overtaking`, the earlier step that it has overtaken. */
+  /** Maps the id of each step with the exemption `overtaking` to the id of the earlier step that it has overtaken. */
   readonly overtaken?: ByStep<number>
   /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */
   readonly late?: ByStep<readonly string[]>
   /** Steps that become dead letters if the trial waits longer. With `isMention`, the id is only part of a message. */
   readonly lateDeadLetters?: ByStep<{ readonly sink: string; readonly isMention: boolean }>
-  /** For each step and sink, how many distinct side effects the step may have there. */
+  /** For each step and sink, how many distinct side effects it may have there. Unlike in `StateResult`, a limit. */
   readonly copies?: ByStep<Readonly<Record<string, number>>>
 }
 
@@ -39,7 +42,7 @@ export interface IdExceptions {
  * `racing-steps`: the steps of an entity came from several partitions, so any of them may have been the last.
  * `incomplete-entity`: a step of the entity has failed, so its row may be with or without that step.
  */
-export type EntityException = 'racing-steps' | 'incomplete-entity'
+export type EntityExemption = 'racing-steps' | 'incomplete-entity'
 
 /** Holds the result of the state comparison. */
 export interface StateResult {
@@ -49,15 +52,16 @@ export interface StateResult {
    * The id check has findings, so their rows were left out, and any other difference only makes the verdict unknown.
    */
   readonly isPartial?: true
-  /** The steps of the entities whose rows have needed an exception. */
-  readonly excused?: ByStep<EntityException>
-  /** Differences in times from the clock, if the definition has no `conditions`. They are only warnings. */
+  /** The steps of the entities whose rows have needed an exemption. */
+  readonly excused?: ByStep<EntityExemption>
+  /** The rows whose timestamp columns differ, if the definition has no `conditions`. They are only warnings. */
   readonly times?: readonly StateEvidence[]
   /**
-   * Failed steps whose id is in no sink, but which must have had an effect: only a run with them explains the state.
+   * The ids of failed steps that the service must have begun to process. Their ids are in no sink, but only a
+   * reference run with them explains the state.
    */
   readonly begun?: readonly number[]
-  /** The repeats that only the final state shows. */
+  /** The repeats that the trial has, but that only its final state shows, because the rows have no id. */
   readonly copies?: readonly CopiesWithoutId[]
   /** The sinks in which `amount` records or updates cannot be told from repeats of others. */
   readonly indistinguishable?: readonly { readonly sink: string; readonly amount: number }[]
@@ -69,7 +73,7 @@ export interface StateResult {
   readonly coverage: readonly SinkCoverage[]
   /** True if at least one value that the input changes was compared. */
   readonly hasComparedValues: boolean
-  /** The differing sinks that stay empty without faults. */
+  /** The names of the differing sinks that the service does not use without faults: they stay empty. */
   readonly unused: readonly string[]
   /** Set if a difference may have a harmless cause that no run could confirm. */
   readonly unknown?: { readonly code: StateUnknown; readonly text: string } | undefined
@@ -88,14 +92,17 @@ export interface Mismatch {
   readonly columns: readonly { readonly sink: string; readonly column: string }[]
 }
 
-/** A row has a clock time that differs from the reference run's, and only the tolerance for backoffs accepts it. */
+/** A row has a timestamp that differs from the reference run's, and only the tolerance for backoffs accepts it. */
 export interface ShiftedTime {
   readonly sink: string
   readonly ids: readonly number[]
   readonly laterMs: number
 }
 
-/** Names why the state comparison has no verdict. state/state-uncertainty.ts has the text for each reason. */
+/**
+ * Names why the state comparison has no verdict. As in Jepsen, a step is indeterminate if it may or may not have taken
+ * effect. state/state-uncertainty.ts has the text for each reason.
+ */
 export type StateUnknown =
   | 'reference-failed'
   | 'order-unknown'
@@ -112,23 +119,25 @@ export interface TopicShortfall {
   readonly wasRefused: boolean
 }
 
-/** If the trial waits longer, the step is `length` times in the sink, which is more often than in the trial itself. */
+/** A step gets further side effects in the sink if the trial waits longer. */
 export interface LateRepeat {
   readonly id: number
   readonly sink: string
+  /** The number of the step's side effects in the sink after the longer wait. */
   readonly length: number
   readonly isAllowed: boolean
 }
 
 export interface ServiceComparison {
   readonly baseline: ServiceBaseline
-  readonly exceptions: IdExceptions
+  /** The exemptions. The key keeps the name under which recordings store them. */
+  readonly exceptions: IdExemptions
   /**
-   * For each step and each column of a seeded row, how often the step's update was applied. It is only set for a
-   * definition without `sinks`.
+   * For each step and each column of a row that the definition's `seed` has inserted, how often the step's update was
+   * applied. It is only set for a definition without `sinks`.
    */
   readonly repeatedUpdates?: ByStep<Readonly<Record<string, number>>>
-  /** The steps that are dead letters in this trial, but not without faults. */
+  /** The ids of good steps that were wrongly dead-lettered: without faults, the service processes them. */
   readonly goodDeadLetters?: readonly number[]
   /** The requests that took effect and got a 4xx in this trial, but get a 2xx without faults. */
   readonly wrongRejections?: readonly number[]
@@ -140,9 +149,15 @@ export interface ServiceComparison {
   readonly shortfalls?: readonly TopicShortfall[]
   /** Only set if real processes have kept refusing a step. It says whether a reference run accepts that step. */
   readonly acceptsRefusedStep?: boolean
-  /** How the service rejects the varied input of this trial without faults. Its findings then prove nothing. */
+  /**
+   * Describes how the service rejects this trial's input variant (a changed form of its usual input) even without
+   * faults. The findings of the trial then prove nothing.
+   */
   readonly variantRejection?: string
 }
 
-/** Passes the comparison to the verdict, which cannot await the reference runs that it needs. */
+/**
+ * The verdict is synchronous, so it cannot await reference runs. They are made before it, and their result is stored
+ * under this key in the trial's `outside`, which holds the state that does not belong to a simulated machine.
+ */
 export const COMPARISON = optionalKey<ServiceComparison>('service-comparison')

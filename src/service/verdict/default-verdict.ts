@@ -14,18 +14,18 @@ import type { ServiceComparison, StateResult } from './comparison.ts'
 import { type CheckedRun, idFindings, repeatFindings } from './ids/id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP, skippedRecord } from './ids/record-findings.ts'
 import { countSinks } from './accounting/sink-counts.ts'
-import { ownCheckWarnings, sinkWarnings } from './accounting/sink-warnings.ts'
+import { userCheckWarnings, sinkWarnings } from './accounting/sink-warnings.ts'
 import { stateFindings } from './state/state-findings.ts'
 import { shortfallWarnings, whyTopicLacksRecords } from './ids/topic-shortfalls.ts'
-import { whyRoleIsNeeded } from './exceptions/topics-without-role.ts'
+import { whyRoleIsNeeded } from './exemptions/topics-without-role.ts'
 import { whyBaselineIsBroken, whyIncomplete, whyNothingChecked } from './accounting/unknown-reasons.ts'
 import { accountForSteps, countSteps, whyUnexcused } from './accounting/account-for-steps.ts'
 import { findDamage } from './acceptance/allowed-damage.ts'
-import { whyGuessedSinkIsUnsafe } from './exceptions/guessed-dead-letters.ts'
-import type { AllowedDamage } from '../../../checkers/exceptions.ts'
+import { whyGuessedSinkIsUnsafe } from './exemptions/guessed-dead-letters.ts'
+import type { AllowedDamage } from '../../../checkers/exemptions.ts'
 import { lateRepeatVerdict } from './ids/late-repeats.ts'
 import { coded, type UnknownVerdict } from '../../../checkers/verdict.ts'
-import { overtakingVerdict } from './exceptions/overtaking-verdict.ts'
+import { overtakingFindingsAndRisks } from './exemptions/overtaking-findings.ts'
 import type { Mutable } from '../../base/mutable.ts'
 
 /** Holds the result of the default check. service-verdict.ts adds the other checks, and decides the verdict. */
@@ -65,32 +65,32 @@ export function defaultVerdict(
 ): DefaultVerdict {
   const { baseline, state, shortfalls = [] } = comparison
   const sinks = new Sinks(definition, baseline)
-  const checked = { definition, run, steps: checkIds(run, comparison, sinks), baseline, sinks, isFaultFree }
+  const checkedRun = { definition, run, steps: checkIds(run, comparison, sinks), baseline, sinks, isFaultFree }
   const isDefault = definition.defaultCheck
   const checksState = definition.severities.wrongState === 'failure'
-  const skipped = findingsIfAllSkipped(checked)
-  const overtaking = overtakingVerdict(checked, comparison.exceptions)
+  const skipped = findingsIfAllSkipped(checkedRun)
+  const overtaking = overtakingFindingsAndRisks(checkedRun, comparison.exceptions)
   const found = isDefault
-    ? [...overtaking.findings, ...idFindings(checked), ...(state && checksState ? stateFindings(state, sinks) : [])]
+    ? [...overtaking.findings, ...idFindings(checkedRun), ...(state && checksState ? stateFindings(state, sinks) : [])]
     : []
   // The first finding names the failure of the trial, so records that a new group has skipped come last.
   found.sort((a, b) => Number(a.anomaly === SKIPPED_BY_NEW_GROUP) - Number(b.anomaly === SKIPPED_BY_NEW_GROUP))
   const others = skipped.length > 0 ? found.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP) : found
 
-  const absences = findAbsences(checked, comparison)
-  const accounted = accountForSteps(checked, absences)
-  const damage = findDamage(accounted, checked, comparison)
+  const absences = findAbsences(checkedRun, comparison)
+  const accounted = accountForSteps(checkedRun, absences)
+  const damage = findDamage(accounted, checkedRun, comparison)
   const lateRepeat = lateRepeatVerdict(comparison.lateRepeat, definition.allowed)
 
-  const brokenBaseline = whyBaselineIsBroken(checked)
-  const nothingChecked = whyNothingChecked(checked, state?.isPartial ? undefined : state, waitsForLateWork)
+  const brokenBaseline = whyBaselineIsBroken(checkedRun)
+  const nothingChecked = whyNothingChecked(checkedRun, state?.isPartial ? undefined : state, waitsForLateWork)
   let partlyChecked: UnknownVerdict | undefined =
-    coded('sink-role-needed', whyRoleIsNeeded(checked)) ??
-    whyIncomplete(checked, comparison) ??
+    coded('sink-role-needed', whyRoleIsNeeded(checkedRun)) ??
+    whyIncomplete(checkedRun, comparison) ??
     coded('late-repeat', lateRepeat.reason) ??
     coded('sink-role-needed', whyTopicLacksRecords(shortfalls, sinks))
   if (isDefault) {
-    partlyChecked ??= coded('sink-role-needed', whyGuessedSinkIsUnsafe(checked, comparison.exceptions))
+    partlyChecked ??= coded('sink-role-needed', whyGuessedSinkIsUnsafe(checkedRun, comparison.exceptions))
     partlyChecked ??= coded('unaccounted-record', whyAbsenceIsUnexplained(absences, isFaultFree))
   }
   partlyChecked ??= coded('unaccounted-record', whyUnexcused(accounted, found))
@@ -100,15 +100,15 @@ export function defaultVerdict(
   return {
     findings: [...skipped, ...others.map(withBaselineEvidence(baseline, run)), ...damage.findings],
     risks: [...damage.risks, ...overtaking.risks],
-    acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
+    acceptedRepeats: isDefault ? repeatFindings(checkedRun, { isAllowed: true }) : [],
     isAllSkipped: skipped.length > 0,
     whyNothingChecked:
       nothingChecked === undefined ? undefined : (brokenBaseline ?? coded('no-side-effects', nothingChecked)),
     whyPartlyChecked: brokenBaseline ?? partlyChecked,
-    counts: { ...countSinks(checked, absences), ...countSteps(accounted), ...extentOfCheck(checked, state) },
+    counts: { ...countSinks(checkedRun, absences), ...countSteps(accounted), ...extentOfCheck(checkedRun, state) },
     warnings: isDefault
-      ? [...sinkWarnings(checked, comparison), ...lateRepeat.warnings, ...shortfallWarnings(shortfalls, sinks)]
-      : ownCheckWarnings(checked),
+      ? [...sinkWarnings(checkedRun, comparison), ...lateRepeat.warnings, ...shortfallWarnings(shortfalls, sinks)]
+      : userCheckWarnings(checkedRun),
   }
 }
 

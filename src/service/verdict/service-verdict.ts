@@ -5,7 +5,7 @@
  * input. Each folder answers one question, and its main file has an example.
  *
  * - ids/check-ids.ts: has each step left its id once in each sink?
- * - exceptions/id-exceptions.ts: is an id also missing or repeated without faults, or only late?
+ * - exemptions/id-exemptions.ts: is an id also missing or repeated without faults, or only late?
  * - state/compare-state.ts: does a run without faults reach the same final state?
  * - acceptance/sink-accepts.ts: does the definition accept a loss or a repeat?
  * - order/key-order.ts: have the steps of a key taken effect in their order?
@@ -46,7 +46,7 @@ import { noProgress, provenStalls } from './progress/no-progress.ts'
 import { clientBugAttributor, breachFinder } from './attribution.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
-import { isUnknownForLargeRecords, REJECTED_LARGE } from './exceptions/large-records.ts'
+import { isUnknownForLargeRecords, REJECTED_LARGE } from './exemptions/large-records.ts'
 import { EARLY_STALLS } from './progress/early-stalls.ts'
 import { neverStarted } from './progress/never-started.ts'
 import { withApiVerdict } from './api-verdict.ts'

@@ -35,10 +35,10 @@ export function selectSteps(
   const written = new Set(writes.flatMap(write => (write.hasChanged && isResult(write.sink) ? idsOf(write) : [])))
   const hasEffect = ({ id, results }: CheckedStep): boolean => results.size > 0 || written.has(id)
   const sourcesWithIds = new Set(steps.filter(hasEffect).map(({ source }) => source))
-  const hasFailed = ({ deadLetters, request, isAcknowledged, record, exception }: CheckedStep): boolean =>
+  const hasFailed = ({ deadLetters, request, isAcknowledged, record, exemption }: CheckedStep): boolean =>
     deadLetters.length > 0 ||
-    exception === 'overtaking' ||
-    exception === 'racing-steps' ||
+    exemption === 'overtaking' ||
+    exemption === 'racing-steps' ||
     (request === undefined ? record === undefined : !isAcknowledged)
   const isOptional = (step: CheckedStep): boolean =>
     hasFailed(step) ||

@@ -34,7 +34,7 @@ export function observeService(
   runtime: ServiceRuntime,
   { env, logEnds, outside }: Pick<ClientContext, 'env' | 'logEnds' | 'outside'>,
   folder: string,
-  { lines }: Pick<Reader, 'lines'>,
+  { sourceLocations }: Pick<Reader, 'sourceLocations'>,
 ) {
   const surroundings = TRIAL_FEEDS.in(outside)!
   const topicOf = topicLookup(logEnds).nameOf
@@ -43,7 +43,7 @@ export function observeService(
     const at = runtime.currentLine(call)
     return at === undefined ? NO_LINE : { source: shown(at), ...(at.callers && { callers: at.callers.map(shown) }) }
   }
-  const subscriptionOf = (topic: string) => lines.get(`subscribe ${topic}`)
+  const subscriptionOf = (topic: string) => sourceLocations.get(`subscribe ${topic}`)
   const decoderOf = (topic: string) => surroundings.decoderOf(env, topic)
   const service = new ObservedService({ env, topicOf, line, subscriptionOf, decoderOf })
   const requested = REQUESTED_TOPICS.in(outside)
@@ -69,7 +69,7 @@ export function observeService(
     ...(isCounted && { coverage }),
     ...(watch && watching(watch, process)),
     ...(env.isTraced && { threw }),
-    callsConsumer: (call, name, at) => void (at && lines.set(`${call} ${name}`, shown(at))),
+    callsConsumer: (call, name, at) => void (at && sourceLocations.set(`${call} ${name}`, shown(at))),
     controlsFetch: control => noteControl(control, { env, outside }, line),
   }
   let statements = 0

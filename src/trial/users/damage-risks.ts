@@ -1,6 +1,6 @@
 /** Collects the damage that valid trials of a service have allowed. A campaign keeps the worst trial of each kind. */
 import type { CheckResult } from '../../../checkers/contract.ts'
-import { type AllowedDamage, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
+import { type AllowedDamage, USUAL_DAMAGE } from '../../../checkers/exemptions.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
 

@@ -5,7 +5,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
 import { coverageLines, mergeCoverage, uncomparedParts } from './sink-coverage.ts'
 import { addApiCounts, apiParts } from './api-counts.ts'
-import { GENERAL_EXCEPTIONS, STEP_EXCEPTIONS } from '../../../checkers/exceptions.ts'
+import { GENERAL_EXEMPTIONS, STEP_EXEMPTIONS } from '../../../checkers/exemptions.ts'
 import { shortList } from '../../base/short-list.ts'
 
 type Place = SinkCounts['places'][number]
@@ -22,7 +22,7 @@ const ABSENCE_REASONS = Object.keys(ABSENCES) as AbsenceReason[]
 
 const ACCOUNTS = Object.entries({
   checked: { label: 'checked' },
-  ...STEP_EXCEPTIONS,
+  ...STEP_EXEMPTIONS,
   unexcused: { label: 'in findings or unknown' },
 }) as [keyof NonNullable<SinkCounts['steps']>, { readonly label: string }][]
 
@@ -148,7 +148,7 @@ export function sentParts({ steps = {}, copies, filtered = {} }: SinkCounts): st
 const unfedTopics = ({ unfed = [], places }: SinkCounts): string[] =>
   unfed.map(topic => `topic ${topic}`).filter(sink => !places.some(({ place }) => place === sink))
 
-const UNFED = GENERAL_EXCEPTIONS['unfed-topic'].label
+const UNFED = GENERAL_EXEMPTIONS['unfed-topic'].label
 const UNCOMPARED_TRIALS = 'their trials had a stall, an anomaly or no verdict: resolve that first'
 
 /** With more sinks than this, a summary only names them. */

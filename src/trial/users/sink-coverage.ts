@@ -1,7 +1,7 @@
 /** Adds up, and puts into words, which sinks and columns the state comparison has covered. */
 import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { VALUE_EXCEPTIONS } from '../../../checkers/exceptions.ts'
+import { VALUE_EXEMPTIONS } from '../../../checkers/exemptions.ts'
 import { shortList } from '../../base/short-list.ts'
 
 export const COMPARISON_METHODS: Readonly<Record<NonNullable<SinkCoverage['method']>, string>> = {
@@ -28,7 +28,7 @@ const REMEDIES: Readonly<Record<UncomparedReason, string>> = {
 function whyUncompared({ method, reason }: Pick<SinkCoverage, 'method' | 'reason'>): string {
   const how = method && COMPARISON_METHODS[method]
   if (reason === undefined) return how ?? 'not compared'
-  return `${how ?? VALUE_EXCEPTIONS[reason].label}: ${REMEDIES[reason]}`
+  return `${how ?? VALUE_EXEMPTIONS[reason].label}: ${REMEDIES[reason]}`
 }
 
 function sortedGroups<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
@@ -82,7 +82,7 @@ export function coverageLines(entries: readonly SinkCoverage[]): string[] {
   const results = entries.filter(({ role }) => role === 'result')
   const ways = results.map(({ method, reason, compared }) => {
     const how = method === undefined ? 'values not compared' : COMPARISON_METHODS[method]
-    const why = reason === undefined ? '' : ` (${VALUE_EXCEPTIONS[reason].label})`
+    const why = reason === undefined ? '' : ` (${VALUE_EXEMPTIONS[reason].label})`
     const what = method === undefined ? '' : `: ${shortList(compared) || 'the number of rows'}`
     return `${entries.length > 1 ? 'in some trials, ' : ''}${how}${why}${what}`
   })
@@ -93,7 +93,7 @@ export function coverageLines(entries: readonly SinkCoverage[]): string[] {
       .flatMap(({ uncompared }) => uncompared)
       .filter(({ column }) => compared.has(column) === isSometimesCompared)
     const parts = sortedGroups(omitted, ({ reason }) => reason).map(
-      same => `${shortList(same.map(({ column }) => column))} (${VALUE_EXCEPTIONS[same[0]!.reason].label})`,
+      same => `${shortList(same.map(({ column }) => column))} (${VALUE_EXEMPTIONS[same[0]!.reason].label})`,
     )
     return parts.length === 0 ? [] : [`${heading}: ${parts.join('; ')}`]
   }

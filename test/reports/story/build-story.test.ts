@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
-import { checkerSteps } from '../../../reports/story/checker-steps.ts'
+import { checkerStorySteps } from '../../../reports/story/checker-steps.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
 import { traceRun } from '../../../src/replay/failure-report.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
@@ -89,6 +89,6 @@ it('checkerSteps links each step to the event of the kind that it names, or else
     time: 5,
     event: { kind, host },
   }))
-  const found = checkerSteps({ ...FINDING, steps }, { timeline, trace, history: [] })
+  const found = checkerStorySteps({ ...FINDING, steps }, { timeline, trace, history: [] })
   expect(found.map(({ event }) => event)).toEqual([0, 1, 2, 0])
 })

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import { withSendOutcomes } from '../../../reports/story/send-outcomes.ts'
-import { lostMembershipSteps } from '../../../reports/story/lost-membership.ts'
+import { lostMembershipStorySteps } from '../../../reports/story/lost-membership.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
@@ -71,12 +71,12 @@ it('a story shows the coordinator removing a client that lost its partitions, un
   const loss = { ...STEP, time: 9, event: timeline.events.findIndex(({ host }) => host === 'client-1') }
   const clientSteps: StoryStep[] = [{ ...loss, code: 'partitions-lost', client: 'client-1', group: 'billing' }]
   const recordStepsUntil = (end: number) => [{ step: { ...STEP, time: end }, priority: 1 }]
-  expect(lostMembershipSteps(clientSteps, recordStepsUntil(9), timeline).map(({ step }) => step.text)).toEqual([
+  expect(lostMembershipStorySteps(clientSteps, recordStepsUntil(9), timeline).map(({ step }) => step.text)).toEqual([
     'broker-1 removes client-1 from group billing, because it has not heard from client-1 in time.',
   ])
-  expect(lostMembershipSteps(clientSteps, recordStepsUntil(8), timeline)).toEqual([])
+  expect(lostMembershipStorySteps(clientSteps, recordStepsUntil(8), timeline)).toEqual([])
   const leaves: StoryStep = { ...STEP, code: 'left-group', client: 'client-1' }
-  expect(lostMembershipSteps([leaves, ...clientSteps], recordStepsUntil(9), timeline)).toEqual([])
+  expect(lostMembershipStorySteps([leaves, ...clientSteps], recordStepsUntil(9), timeline)).toEqual([])
 })
 
 /**

@@ -6,10 +6,10 @@ import { expect, it } from 'vitest'
 import { causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { deliveriesIn } from '../../../reports/story/deliveries.ts'
-import { faultSteps } from '../../../reports/story/fault-steps.ts'
-import { namedInputSteps } from '../../../reports/story/input-steps.ts'
-import { injectedErrorSteps } from '../../../reports/story/service-failures.ts'
-import { deliverySteps } from '../../../reports/story/state-steps.ts'
+import { faultStorySteps } from '../../../reports/story/fault-steps.ts'
+import { namedInputStorySteps } from '../../../reports/story/input-steps.ts'
+import { injectedErrorStorySteps } from '../../../reports/story/service-failures.ts'
+import { deliveryStorySteps } from '../../../reports/story/state-steps.ts'
 import { MAX_STORY_STEPS } from '../../../reports/story/complete-story.ts'
 import { stepAt, type StoryStep } from '../../../reports/story/story.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
@@ -159,9 +159,9 @@ it.each([
   (client, times, sources) => {
     const input = withRefusalOf(client)
     const delivery = deliveriesIn(input)[0]!
-    const faults = faultSteps(MISSING, { ...input, story: deliverySteps(delivery, input) })
+    const faults = faultStorySteps(MISSING, { ...input, story: deliveryStorySteps(delivery, input) })
     expect(faults.map(({ time }) => time)).toEqual(times)
-    expect(injectedErrorSteps(delivery, input).map(({ source }) => source)).toEqual(sources)
+    expect(injectedErrorStorySteps(delivery, input).map(({ source }) => source)).toEqual(sources)
   },
 )
 
@@ -180,8 +180,8 @@ it('namedInputSteps omits the request of an API call, which has a step of its ow
   const request = { kind: 'service-requested', id: ID, method: 'GET', path: '/a', body: '' } as const
   const run = { ...inputOf(new ServiceTrace().observe(10_000, SERVICE, request)), nameOf: String }
   const finding = { ...MISSING, anomaly: 'nonlinearizable', evidence: { id: ID, impossible: { id: ID } } }
-  expect(namedInputSteps(run, undefined)).toHaveLength(1)
-  expect(namedInputSteps({ ...run, finding }, undefined)).toEqual([])
+  expect(namedInputStorySteps(run, undefined)).toHaveLength(1)
+  expect(namedInputStorySteps({ ...run, finding }, undefined)).toEqual([])
 })
 
 it('a story shows what the last writer of a wrong row had read of it', () => {

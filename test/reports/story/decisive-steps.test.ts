@@ -4,7 +4,7 @@ import { type Cause, causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import { withDecisiveStep } from '../../../reports/story/decisive-step.ts'
 import { withOutputs } from '../../../reports/story/output-steps.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
-import { sentRecordSteps } from '../../../reports/story/sent-record.ts'
+import { sentRecordStorySteps } from '../../../reports/story/sent-record.ts'
 import { type StoryStep, untimedStep } from '../../../reports/story/story.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
@@ -54,7 +54,7 @@ it('the decisive step of a duplicate record is its second append, however many f
   const timeline = buildTimeline(run.trace, { servers: [], faults: [] })
   const finding = { ...FINDING, anomaly: 'duplicate', key: 'orders-0' }
   const stepsOf = (...offsets: number[]) =>
-    sentRecordSteps({ ...finding, evidence: { value: 7, offsets } }, timeline, run.trace)
+    sentRecordStorySteps({ ...finding, evidence: { value: 7, offsets } }, timeline, run.trace)
   expect(stepsOf(0, 1, 2, 3)[0]).toMatchObject({ code: 'appended', time: 1_000 })
   expect(stepsOf(0, 1, 2, 3).filter(({ isDecisive }) => isDecisive)).toMatchObject([{ time: 11_000 }])
   expect(stepsOf(3, 4).filter(({ isDecisive }) => isDecisive)).toMatchObject([{ time: 41_000 }])

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
 import { isIrrelevantTo, withoutRedundantClientSteps } from '../../../reports/story/irrelevant-events.ts'
-import { missedSteps } from '../../../reports/story/missed-record.ts'
+import { missedRecordStorySteps } from '../../../reports/story/missed-record.ts'
 import { untimedStep } from '../../../reports/story/story.ts'
 import { clientActivity } from '../../../reports/story/observed-events.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
@@ -115,7 +115,7 @@ function whyMissed(events: Events, partition: Partial<PartitionTimeline>, hosts:
   const timeline = { ...plain, hosts, partitions: { 'orders-0': { ...empty, ...partition } } }
   const record = { partition: 'orders-0', offset: 4, writtenAt: 2000 }
   const run = { finding: FINDING, timeline, trace, nameOf: String }
-  const steps = missedSteps(
+  const steps = missedRecordStorySteps(
     { id: '17', name: 'record 17', row: null, record },
     record,
     clientActivity(timeline, trace),

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { namesInFinding } from '../../../reports/story/finding-fields.ts'
-import { expiredStateSteps } from '../../../reports/story/expired-state.ts'
+import { expiredStateStorySteps } from '../../../reports/story/expired-state.ts'
 import { removalsOf } from '../../../reports/story/removals.ts'
 import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
@@ -110,7 +110,7 @@ describe('expiredStateSteps', () => {
   })
   const textsOf = (event: Observation, reported: Finding): string[] => {
     const { trace, timeline } = run([event])
-    return expiredStateSteps(reported, name => namesInFinding(reported).includes(name), timeline, trace).map(
+    return expiredStateStorySteps(reported, name => namesInFinding(reported).includes(name), timeline, trace).map(
       ({ text }) => text,
     )
   }

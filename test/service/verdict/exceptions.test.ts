@@ -1,7 +1,7 @@
 /** Tests each exception of the verdict with two model services: one needs it and passes, and one exceeds its limit. */
 // @module-tag long
 import { expect, it } from 'vitest'
-import type { GENERAL_EXCEPTIONS, StepException } from '../../../checkers/exceptions.ts'
+import type { GENERAL_EXEMPTIONS, StepExemption } from '../../../checkers/exemptions.ts'
 import type { UncomparedReason } from '../../../checkers/sinks.ts'
 import { EPOCH_MS } from '../../../src/base/time.ts'
 import { sideEffectOfRow } from '../../../src/service/side-effects.ts'
@@ -85,7 +85,7 @@ const COUNTS: Record<string, object> = {
 
 const MEMBERS: Model = { ...memberService(needsMember), conditions: { overtakingSteps: false } }
 
-const STEPS: Record<StepException, Pair> = {
+const STEPS: Record<StepExemption, Pair> = {
   overtaking: [
     [MEMBERS, OVERTAKEN],
     [{ ...MEMBERS, step: () => ({ committedAt: 0 }) }, [0, 1, 2, [3, 'drop']]],
@@ -231,7 +231,7 @@ const HOUR_MS = 3_600_000
 const subscribed = { trial: { subscribedTopics: ['orders', 'work'] } }
 
 /** cached-topics.test.ts has the limits of `cached-topic`. */
-const GENERAL: Record<Exclude<keyof typeof GENERAL_EXCEPTIONS, 'cached-topic'>, Pair> = {
+const GENERAL: Record<Exclude<keyof typeof GENERAL_EXEMPTIONS, 'cached-topic'>, Pair> = {
   bookkeeping: sameModel(
     {
       handle: (one, world) => (world.put('log', { id: one.id }), one.fault ?? claims(one, world)),

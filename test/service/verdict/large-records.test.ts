@@ -7,7 +7,7 @@ import {
   isUnknownForLargeRecords,
   REJECTS_LARGE,
   rejectsLarge,
-} from '../../../src/service/verdict/exceptions/large-records.ts'
+} from '../../../src/service/verdict/exemptions/large-records.ts'
 
 it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([
   [{ conditions: { recordSize: 5_000 } }, 'never-handled', false],

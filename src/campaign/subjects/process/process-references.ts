@@ -28,7 +28,7 @@ import { isFailedRun } from '../../../service/verdict/trial-references.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
 import { scaledTimeout } from './wait-limits.ts'
 import type { TracedReference } from '../../../trial/running-trial.ts'
-import { rejectsLarge } from '../../../service/verdict/exceptions/large-records.ts'
+import { rejectsLarge } from '../../../service/verdict/exemptions/large-records.ts'
 import { attemptsIn } from '../../../service/verdict/progress/recovery.ts'
 
 /** When the baseline is repeated across the end of a minute, it gets this much time on each side of that instant. */

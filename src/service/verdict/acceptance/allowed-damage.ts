@@ -3,7 +3,7 @@
  * duplicates. More than the usual amount is reported as a risk, and more than the `limits` of the definition is a
  * failure. A step is an input record or request.
  */
-import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../../checkers/exceptions.ts'
+import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../../checkers/exemptions.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { count, timeSpan } from '../../../base/words.ts'
@@ -40,8 +40,8 @@ export async function findAvoidableDeadLetters(
   sinks: Sinks,
 ) {
   const { trial, selection, runs } = references
-  const deadLettersIn = (run: RunObservation, exceptions = {}) =>
-    checkIds(run, { baseline, exceptions }, sinks).filter(({ outcome }) => outcome === 'dead-lettered')
+  const deadLettersIn = (run: RunObservation, exemptions = {}) =>
+    checkIds(run, { baseline, exceptions: exemptions }, sinks).filter(({ outcome }) => outcome === 'dead-lettered')
   const dead = deadLettersIn(trial, { lateDeadLetters })
   if (dead.length === 0) return []
   // The reference run keeps each entity's order, so that a record that was only rejected for coming early is accepted.
@@ -60,7 +60,7 @@ export async function findAvoidableDeadLetters(
 export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
   const options = { seeksExplanations: true, acceptsLoss: false }
   const { differences, unknown } = await compareState(references, sinks, definition, options)
-  // Other orders and failed steps have exceptions of their own. If the state is still unknown, only the allowed loss
+  // Other orders and failed steps have exemptions of their own. If the state is still unknown, only the allowed loss
   // has let this trial pass, so it counts as one loss by an unknown step.
   const isStillUnknown = unknown?.code === 'order-unknown' || unknown?.code === 'indeterminate-step'
   if (differences.length === 0 && isStillUnknown && references.trial.steps.some(one => one.isUnnamed)) return [[]]
@@ -93,11 +93,11 @@ export async function findWrongRejections(
 ): Promise<readonly number[]> {
   const { trial, selection, runs } = references
   const rejected = steps.filter(
-    one =>
-      one.checks === 'all' &&
-      gotClientError(one) &&
-      one.repeatedBy === undefined &&
-      hasTakenEffect(one, baseline, state),
+    step =>
+      step.checks === 'all' &&
+      gotClientError(step) &&
+      step.repeatedBy === undefined &&
+      hasTakenEffect(step, baseline, state),
   )
   if (rejected.length === 0) return []
   const ids = new Set([...selection.effective, ...rejected].map(({ id }) => id))
@@ -157,14 +157,14 @@ function shiftedTimeDamage(steps: readonly AccountedStep[], { state }: ServiceCo
 }
 
 /** Returns the accepted repeat with the most copies, because `limits.copies` applies to each step by itself. */
-function mostCopies(checked: CheckedRun, { state }: ServiceComparison): readonly Damage[] {
-  const all = checked.steps.flatMap(step =>
+function mostCopies(checkedRun: CheckedRun, { state }: ServiceComparison): readonly Damage[] {
+  const all = checkedRun.steps.flatMap(step =>
     step.repeats
-      .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(categoryOfRepeat(repeat, checked)))
+      .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(categoryOfRepeat(repeat, checkedRun)))
       .map(({ sink, effects: { length }, expected }): Damage => {
         const text = `the id ${step.id} is ${length} times in ${withoutCredentials(sink)}`
         const damage = { limit: 'copies', amount: length - expected, step, text } as const
-        return isRepeatedBySeek(step, checked.run) ? { ...damage, cause: 'seeks-back' } : damage
+        return isRepeatedBySeek(step, checkedRun.run) ? { ...damage, cause: 'seeks-back' } : damage
       }),
   )
   for (const { sink, entity, amount } of state?.copies ?? []) {
@@ -202,15 +202,15 @@ const isRepeatedBySeek = ({ record }: ObservedStep, { backwardCommits = [] }: Ru
       record.offset < from,
   )
 
-function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
-  const missingSinks = (step: AccountedStep) => missedSinks(checked.baseline.required, step).map(withoutCredentials)
+function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, comparison: ServiceComparison) {
+  const missingSinks = (step: AccountedStep) => missedSinks(checkedRun.baseline.required, step).map(withoutCredentials)
   const stepsIn = (...categories: AccountedStep['category'][]) =>
     steps.filter(({ category }) => categories.includes(category))
   const isPartialRequest = (step: AccountedStep): boolean =>
     gotClientError(step)
       ? comparison.wrongRejections?.includes(step.id) === true
       : ['refused', 'no-response'].includes(step.category) &&
-        hasTakenEffect(step, checked.baseline, comparison.state) &&
+        hasTakenEffect(step, checkedRun.baseline, comparison.state) &&
         missingSinks(step).length > 0
   const dead = steps.filter(({ id, deadLetters }) => deadLetters.length > 0 && comparison.goodDeadLetters?.includes(id))
   // The summary counts a step as dead-lettered only if it lacks a required result, so its number may be smaller.
@@ -237,10 +237,10 @@ function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, com
       stepsIn('before-first-fetch').filter(one => one.resetTo === undefined && one.deliveries.length === 0),
       ({ source }) => `stayed unread, because the service began to read ${source} at a later offset`,
     ),
-    ...damageOf('partialRequests', steps.filter(isPartialRequest), one =>
-      missingSinks(one).length > 0
-        ? `got no 2xx, and took effect only in part: ${missingSinks(one)[0]} lacks it`
-        : `got ${one.request!.response!.status}, but took effect`,
+    ...damageOf('partialRequests', steps.filter(isPartialRequest), step =>
+      missingSinks(step).length > 0
+        ? `got no 2xx, and took effect only in part: ${missingSinks(step)[0]} lacks it`
+        : `got ${step.request!.response!.status}, but took effect`,
     ),
     ...damageOf(
       'mismatchedValues',
@@ -251,16 +251,16 @@ function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, com
       },
     ),
     ...shiftedTimeDamage(steps, comparison),
-    ...mostCopies(checked, comparison),
+    ...mostCopies(checkedRun, comparison),
   ]
 }
 
 /** Measures all damage of a trial, and returns it as findings and risks. */
-export function findDamage(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
-  const { limits, defaultCheck } = checked.definition
-  const ofDefaultCheck = defaultCheck ? damageOfSteps(steps, checked, comparison) : []
+export function findDamage(steps: readonly AccountedStep[], checkedRun: CheckedRun, comparison: ServiceComparison) {
+  const { limits, defaultCheck } = checkedRun.definition
+  const ofDefaultCheck = defaultCheck ? damageOfSteps(steps, checkedRun, comparison) : []
   return checkDamage(
-    [...ofDefaultCheck, ...largestRewind(checked.run), ...stoppedCommitsInRealTime(checked.run)],
+    [...ofDefaultCheck, ...largestRewind(checkedRun.run), ...stoppedCommitsInRealTime(checkedRun.run)],
     limits,
   )
 }

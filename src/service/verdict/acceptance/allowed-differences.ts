@@ -9,7 +9,7 @@ import type { SinkChanges } from '../../observation/row-history.ts'
 import { changedValues, type RowDifference } from '../state/row-differences.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { entityStepsIn } from '../../observation/entity-effects.ts'
-import { acceptanceOf } from './sink-accepts.ts'
+import { acceptanceOfRepeat, allowsAnomaly } from './sink-accepts.ts'
 
 /**
  * Says whether a difference shows repeated or lost work. It is `either` for a total that records move both up and down,
@@ -79,14 +79,14 @@ export function isAllowed(
   allowedByService: readonly string[],
 ): boolean {
   const anomaly = ANOMALY_OF[difference.kind]
-  if (acceptanceOf(difference.repeat ?? anomaly, sink, trial) || allowedByService.includes(anomaly)) return true
+  const { repeat } = difference
+  const isAccepted = repeat ? acceptanceOfRepeat(repeat, sink, trial) !== undefined : allowsAnomaly(sink, anomaly)
+  if (isAccepted || allowedByService.includes(anomaly)) return true
   const drift = driftOf(difference, behaviour)
   // The sum over batches that are never updated grows and shrinks by whole rows.
   const isSumOfWholeRows = behaviour.isSummed && (behaviour.changes?.updates.size ?? 0) === 0
   const causes = drift === undefined ? [] : CAUSES_OF[drift]
-  return causes.some(
-    cause => acceptanceOf(cause, sink, trial) ?? (isSumOfWholeRows && allowedByService.includes(cause)),
-  )
+  return causes.some(cause => allowsAnomaly(sink, cause) || (isSumOfWholeRows && allowedByService.includes(cause)))
 }
 
 /**

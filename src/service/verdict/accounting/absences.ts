@@ -18,8 +18,8 @@ export interface Absence {
 }
 
 /** Lists, with a reason, each step that is missing from a sink which all such steps reach in the baseline. */
-export function findAbsences(checked: CheckedRun, comparison: ServiceComparison): readonly Absence[] {
-  const { steps, baseline, sinks } = checked
+export function findAbsences(checkedRun: CheckedRun, comparison: ServiceComparison): readonly Absence[] {
+  const { steps, baseline, sinks } = checkedRun
   return steps.flatMap(step => {
     if (!step.isRequired) return []
     const reached = new Set(step.reached.map(sink => sinks.endpointOf(sink)))
@@ -27,15 +27,20 @@ export function findAbsences(checked: CheckedRun, comparison: ServiceComparison)
       sink => !reached.has(sinks.endpointOf(sink)),
     )
     const absent = [...new Set([...step.missed, ...usuallyReached])]
-    return absent.map(sink => ({ id: step.id, sink, reason: whyAbsent(step, sink, checked, comparison) }))
+    return absent.map(sink => ({ id: step.id, sink, reason: whyAbsent(step, sink, checkedRun, comparison) }))
   })
 }
 
-function whyAbsent(step: CheckedStep, sink: string, checked: CheckedRun, comparison: ServiceComparison): AbsenceReason {
+function whyAbsent(
+  step: CheckedStep,
+  sink: string,
+  checkedRun: CheckedRun,
+  comparison: ServiceComparison,
+): AbsenceReason {
   const { id, outcome, missed, deadLetters } = step
-  const { definition, baseline, sinks } = checked
+  const { definition, baseline, sinks } = checkedRun
   if (comparison.exceptions.uncertain?.[id]?.includes(sink)) return 'unexplained'
-  if (!missed.includes(sink) && isNotExpected(step, sink, checked, comparison)) return 'not-expected'
+  if (!missed.includes(sink) && isNotExpected(step, sink, checkedRun, comparison)) return 'not-expected'
   if (!step.isAcknowledged) return 'unacknowledged'
   if (deadLetters.length > 0)
     return deadLetters.every(topic => baseline.topicsWithoutRole?.includes(topic)) ? 'unexplained' : 'dead-lettered'
@@ -52,12 +57,12 @@ function isNotExpected(
   { id, missedBy }: CheckedStep,
   sink: string,
   { run, sinks }: CheckedRun,
-  { exceptions, state }: ServiceComparison,
+  { exceptions: exemptions, state }: ServiceComparison,
 ): boolean {
-  if (missedBy !== undefined || run.uncheckable?.includes(sink) || exceptions.notExpected?.[id]?.includes(sink))
+  if (missedBy !== undefined || run.uncheckable?.includes(sink) || exemptions.notExpected?.[id]?.includes(sink))
     return true
-  if (exceptions.ignored?.[id] !== undefined) return true
-  if (exceptions.withoutId?.includes(id) && !run.intermediate.has(sink)) return true
+  if (exemptions.ignored?.[id] !== undefined) return true
+  if (exemptions.withoutId?.includes(id) && !run.intermediate.has(sink)) return true
   // A reference run has the same input and no faults. If the sink ends in the same state there, nothing is missing.
   const compared = sinks.endpointOf(run.effects.find(effect => effect.sink === sink)?.seeded?.sink ?? sink)
   return (

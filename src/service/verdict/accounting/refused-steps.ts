@@ -57,10 +57,10 @@ export function whyNoneAccepted(
   mayAllFail: readonly string[],
 ) {
   const [sent, names] = [sentRequests(outside), routeNames(requests)]
-  const checked = requests.flatMap((request, index) =>
+  const checkedRequests = requests.flatMap((request, index) =>
     request.checked === false ? [] : { ...request, route: names[index]! },
   )
-  for (const { route, service = name, port } of checked) {
+  for (const { route, service = name, port } of checkedRequests) {
     const ofRoute = sent.filter(request => request.route === route)
     const ports = [...(LOAD_BALANCER.in(outside).ports.get(service) ?? [])]
     if (ports.length === 0) return `no request was sent, since ${service} never listened for HTTP`

@@ -13,14 +13,14 @@ import type { Absence } from './absences.ts'
 
 type SinkCount = SinkCounts['places'][number]
 
-export function countSinks(checked: CheckedRun, absences: readonly Absence[]): SinkCounts {
-  const { definition, steps } = checked
+export function countSinks(checkedRun: CheckedRun, absences: readonly Absence[]): SinkCounts {
+  const { definition, steps } = checkedRun
   const requiredSteps = steps.filter(({ isRequired }) => isRequired)
-  const unfed = topicsWithoutInput(checked)
+  const unfed = topicsWithoutInput(checkedRun)
   const counts: Mutable<SinkCounts> = {
     ...(unfed.length > 0 && { unfed }),
     records: requiredSteps.length,
-    places: countEachSink(checked, requiredSteps, absences),
+    places: countEachSink(checkedRun, requiredSteps, absences),
   }
   const hasRequests = (definition.requests ?? []).length > 0 || steps.some(({ request }) => request)
   if (hasRequests) counts.requests = requiredSteps.filter(({ request }) => request).length

@@ -3,6 +3,7 @@
  * could not check fully, and the differences that the definition does not make a failure.
  */
 import type { Note } from '../../../../checkers/contract.ts'
+import type { StateEvidence } from '../../../../checkers/sinks.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { hostOf, sinkName } from '../../../base/sink-name.ts'
 import { count } from '../../../base/words.ts'
@@ -11,12 +12,17 @@ import type { CheckedRun } from '../ids/id-findings.ts'
 import { differenceText, suggestedSinksEntry } from '../state/state-findings.ts'
 
 const MAX_NAMED_RECORDS = 5
+/** The `amount` of a warning that is not about a number of records or rows. */
+const NOT_COUNTED = 0
+
+/** The released JSON calls the sink `place`. */
+const sinkOf = ({ place }: StateEvidence): string => place
 
 /**
  * Warns of lost records that the user's `check` has passed, since a check that forgets to return or to assert passes
  * everything. There is no warning for a service whose results never contain ids.
  */
-export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readonly Note[] {
+export function userCheckWarnings({ definition, run, steps }: CheckedRun): readonly Note[] {
   const lost = steps.filter(({ outcome, hasResult }) => outcome === 'lost' && !hasResult).map(({ id }) => id)
   const keepsIds =
     steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0) || run.writes.length === 0
@@ -29,24 +35,27 @@ export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readon
 }
 
 /** Returns the warnings of the default check. */
-export function sinkWarnings(checked: CheckedRun, comparison: ServiceComparison): readonly Note[] {
+export function sinkWarnings(checkedRun: CheckedRun, comparison: ServiceComparison): readonly Note[] {
   const { state } = comparison
-  return checked.sinks.areDeclared
+  return checkedRun.sinks.areDeclared
     ? [
-        ...unmatchedEntryWarnings(checked),
-        ...uncheckedReaderWarnings(checked),
-        ...timeWarnings(checked, state),
-        ...uncheckedLossWarnings(checked, comparison),
+        ...unmatchedEntryWarnings(checkedRun),
+        ...uncheckedReaderWarnings(checkedRun),
+        ...timestampWarnings(checkedRun, state),
+        ...uncheckedLossWarnings(checkedRun, comparison),
       ]
-    : warningsWithoutSinks(checked, state)
+    : warningsWithoutSinks(checkedRun, state)
 }
 
 /** Warns of the inputs and sinks in which a loss could have gone unnoticed. */
-function uncheckedLossWarnings({ steps }: CheckedRun, { exceptions, state }: ServiceComparison): readonly Note[] {
-  const unconfirmed = steps.filter(({ id }) => exceptions.unconfirmed?.includes(id))
+function uncheckedLossWarnings(
+  { steps }: CheckedRun,
+  { exceptions: exemptions, state }: ServiceComparison,
+): readonly Note[] {
+  const unconfirmed = steps.filter(({ id }) => exemptions.unconfirmed?.includes(id))
   const ofSources = [...groupBy(unconfirmed, ({ source }) => source)].map(([source, ofSource]): Note => {
-    const isIgnored = ofSource.every(({ exception, hasResult }) => exception === 'filtered' && hasResult)
-    const text = isIgnored
+    const isFiltered = ofSource.every(({ exemption, hasResult }) => exemption === 'filtered' && hasResult)
+    const text = isFiltered
       ? `The input of ${source} was not checked, because the results are the same without it. Give it ` +
         '`checked: true` to fail on this, or `checked: false` if it only fills a cache.'
       : `The trial could not check whether the service drops input of ${source} even without faults, because a timer ` +
@@ -68,25 +77,28 @@ function uncheckedLossWarnings({ steps }: CheckedRun, { exceptions, state }: Ser
   return [...ofSources, ...ofSinks]
 }
 
-/** Warns of stored times that differ from the reference run, if the definition does not make that a failure. */
-function timeWarnings({ sinks }: CheckedRun, state: StateResult | undefined): readonly Note[] {
-  return [...groupBy(state?.times ?? [], ({ place }) => place)].map(([sink, differences]) => {
-    const entry = sinks.line(sink, { ignore: differences.flatMap(({ values }) => values.map(({ column }) => column)) })
+/** Warns of stored timestamps that differ from the reference run, if the definition does not make that a failure. */
+function timestampWarnings({ sinks }: CheckedRun, state: StateResult | undefined): readonly Note[] {
+  return [...groupBy(state?.times ?? [], sinkOf)].map(([sink, differences]) => {
+    const suggestedEntry = sinks.line(sink, {
+      ignore: differences.flatMap(({ values }) => values.map(({ column }) => column)),
+    })
     const text =
       `${differenceText(differences[0]!)}. Add \`strict: true\` to fail on this, ` +
-      `or \`sinks: { ${entry} }\` if it is intended.`
+      `or \`sinks: { ${suggestedEntry} }\` if it is intended.`
     return { kind: 'state', sink, amount: differences.length, text }
   })
 }
 
 /** Warns if all results are in topics that the service reads itself, because nothing shows what their reader does. */
 function uncheckedReaderWarnings({ run, baseline }: CheckedRun): readonly Note[] {
-  const results = [...new Set(Object.values(baseline.usedBy).flat())]
-  if (!results.every(sink => run.intermediate.has(sink))) return []
-  return results.map(sink => ({
+  // `usedBy` has, for each kind of input, the sinks that it writes without faults.
+  const resultSinks = [...new Set(Object.values(baseline.usedBy).flat())]
+  if (!resultSinks.every(sink => run.intermediate.has(sink))) return []
+  return resultSinks.map(sink => ({
     kind: 'sink',
     sink,
-    amount: 0,
+    amount: NOT_COUNTED,
     text: `The writes to ${sink} were checked, but not what its reader does: it has no result that the trial can see.`,
   }))
 }
@@ -100,7 +112,7 @@ function unmatchedEntryWarnings({ definition, run, baseline, sinks }: CheckedRun
     .map(sink => ({
       kind: 'sink',
       sink,
-      amount: 0,
+      amount: NOT_COUNTED,
       text:
         `\`sinks\` lists ${sink} as a result, but the baseline writes nothing there. ` +
         'Check its name, its role and the input.',
@@ -109,7 +121,7 @@ function unmatchedEntryWarnings({ definition, run, baseline, sinks }: CheckedRun
 
 /** A definition without `sinks` gets warnings for guessed dead-letter sinks, and for what `strict` would fail. */
 function warningsWithoutSinks(
-  { steps, baseline: { problem }, sinks }: CheckedRun,
+  { steps, baseline: { problem: baselineProblem }, sinks }: CheckedRun,
   state: StateResult | undefined,
 ): Note[] {
   const excused = steps.filter(({ outcome }) => outcome === 'dead-lettered')
@@ -119,15 +131,16 @@ function warningsWithoutSinks(
       `\`sinks: { ${sinks.line(sink, { role: 'dead-letter' })} }\`. If not, add \`strict: true\`.`
     return { kind: 'dead-letter', sink, amount: length, text }
   })
-  for (const [sink, differences] of groupBy(state?.differences ?? [], ({ place }) => place)) {
-    const entry = suggestedSinksEntry(sink, state!, sinks)
+  for (const [sink, differences] of groupBy(state?.differences ?? [], sinkOf)) {
+    const suggestedEntry = suggestedSinksEntry(sink, state!, sinks)
     const text =
       `${differenceText(differences[0]!)}. Add \`strict: true\` to fail on this` +
-      (entry === '' ? '.' : `, or \`sinks: { ${entry} }\` if it is intended.`)
+      (suggestedEntry === '' ? '.' : `, or \`sinks: { ${suggestedEntry} }\` if it is intended.`)
     notes.push({ kind: 'state', sink, amount: differences.length, text })
   }
   if (state?.unknown !== undefined)
-    notes.push({ kind: 'sink', amount: 0, text: `The state could not be checked: ${state.unknown.text}.` })
-  if (problem?.isCertain === false) notes.push({ kind: 'sink', sink: problem.sink, amount: 0, text: problem.text })
+    notes.push({ kind: 'sink', amount: NOT_COUNTED, text: `The state could not be checked: ${state.unknown.text}.` })
+  if (baselineProblem?.isCertain === false)
+    notes.push({ kind: 'sink', sink: baselineProblem.sink, amount: NOT_COUNTED, text: baselineProblem.text })
   return notes
 }

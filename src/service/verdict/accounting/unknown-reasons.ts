@@ -52,8 +52,8 @@ const lateStartHint = (traffic: ServiceTraffic): string =>
  * nothing that holds an id, and its final state is not compared.
  * @param waitsForLateWork is false in plans of the first releases
  */
-export function whyNothingChecked(checked: CheckedRun, state: StateResult | undefined, waitsForLateWork: boolean) {
-  const { definition, run, steps, baseline, sinks } = checked
+export function whyNothingChecked(checkedRun: CheckedRun, state: StateResult | undefined, waitsForLateWork: boolean) {
+  const { definition, run, steps, baseline, sinks } = checkedRun
   const lastOutputText = `At the end, ${run.lastOutput}`
   // The calls of an API are checked by their responses. Shrinking may have removed all other input.
   if (run.calls?.length && (!definition.defaultCheck || steps.every(({ checks }) => checks === 'none')))
@@ -113,7 +113,10 @@ export function whyBaselineIsBroken({
 }
 
 /** Returns why a part of the check could not be made. The trial then cannot be valid, but findings still count. */
-export function whyIncomplete({ definition, run, steps }: CheckedRun, { state, exceptions }: ServiceComparison) {
+export function whyIncomplete(
+  { definition, run, steps }: CheckedRun,
+  { state, exceptions: exemptions }: ServiceComparison,
+) {
   const pending = definition.defaultCheck ? steps.filter(({ outcome }) => outcome === 'pending') : []
   if (pending.length > 0)
     return coded(
@@ -121,7 +124,7 @@ export function whyIncomplete({ definition, run, steps }: CheckedRun, { state, e
       `${count(pending.length, 'record')}, such as ${pending[0]!.id}, had neither all side effects nor a committed ` +
         `offset when the service was stopped. At the end, ${run.lastOutput}`,
     )
-  const dropped = steps.find(({ id }) => exceptions.mayBeDropped?.includes(id))
+  const dropped = steps.find(({ id }) => exemptions.mayBeDropped?.includes(id))
   if (dropped !== undefined)
     return coded(
       'unaccounted-record',

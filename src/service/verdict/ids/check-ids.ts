@@ -20,8 +20,8 @@ import { isTopic, type LocatedStep, locateSteps } from '../../observation/locate
 import type { RunObservation } from '../../observation/observation.ts'
 import type { SideEffect } from '../../side-effects.ts'
 import type { ServiceComparison } from '../comparison.ts'
-import { acceptanceOf } from '../acceptance/sink-accepts.ts'
-import type { StepException } from '../../../../checkers/exceptions.ts'
+import { acceptanceOfRepeat, allowsAnomaly } from '../acceptance/sink-accepts.ts'
+import type { StepExemption } from '../../../../checkers/exemptions.ts'
 
 /** Describes a sink in which a step has more side effects than the `expected` number. */
 export interface RepeatedEffect {
@@ -47,8 +47,8 @@ export interface CheckedStep extends LocatedStep {
   /** True if the step has a result, or is not expected to leave its id in one. */
   readonly hasResult: boolean
   readonly repeats: readonly RepeatedEffect[]
-  /** The exception under which the step is counted, if reference runs have shown that it is ignored or has raced. */
-  readonly exception: StepException | undefined
+  /** The exemption under which the step is counted, if reference runs have shown that it is ignored or has raced. */
+  readonly exemption: StepExemption | undefined
 }
 
 /** Whether the step lacks a result that nothing has explained so far. */
@@ -61,11 +61,14 @@ export function checkIds(run: RunObservation, comparison: ServiceComparison, sin
     const hasResult = located.results.size > 0 || comparison.exceptions.withoutId?.includes(located.id) === true
     const step = { ...located, hasResult }
     const repeats = repeatsOf(step, run, comparison, sinks)
-    const exception = comparison.exceptions.ignored?.[step.id] ?? comparison.state?.excused?.[step.id]
-    const checked = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats, exception }
-    invariant(checked.outcome !== 'lost' || !hasResult || checked.missed.length > 0, 'a partial loss names its sinks')
+    const exemption = comparison.exceptions.ignored?.[step.id] ?? comparison.state?.excused?.[step.id]
+    const checkedStep = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats, exemption }
+    invariant(
+      checkedStep.outcome !== 'lost' || !hasResult || checkedStep.missed.length > 0,
+      'a partial loss names its sinks',
+    )
     const mayStillArrive = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
-    return checked.outcome === 'lost' && mayStillArrive ? { ...checked, outcome: 'pending' } : checked
+    return checkedStep.outcome === 'lost' && mayStillArrive ? { ...checkedStep, outcome: 'pending' } : checkedStep
   })
 }
 
@@ -77,14 +80,14 @@ export const sinkEntryName = (sink: string, { required }: ServiceBaseline): stri
 function outcomeOf(
   step: LocatedStep & Pick<CheckedStep, 'hasResult'>,
   run: RunObservation,
-  { baseline, exceptions }: ServiceComparison,
+  { baseline, exceptions: exemptions }: ServiceComparison,
   sinks: Sinks,
 ): Pick<CheckedStep, 'outcome' | 'missed'> & Partial<Pick<CheckedStep, 'deadLetters'>> {
   const { id, results, deadLetters, hasResult } = step
   // A consumer may begin at the end of a topic, and is then not required to produce results for earlier records.
   if (!step.isRequired || (hasResult && step.missedBy !== undefined)) return { outcome: 'handled', missed: [] }
-  if (exceptions.ignored?.[id] !== undefined) return { outcome: 'handled', missed: [] }
-  const isExpected = (sink: string): boolean => !exceptions.notExpected?.[id]?.includes(sink)
+  if (exemptions.ignored?.[id] !== undefined) return { outcome: 'handled', missed: [] }
+  const isExpected = (sink: string): boolean => !exemptions.notExpected?.[id]?.includes(sink)
   const lackingResults = hasResult && results.size === 0 ? [] : missedSinks(baseline.required, step).filter(isExpected)
   const topics = missedTopics(baseline.requiredTopics, step).filter(topic => !run.uncheckable?.includes(topic))
   const lacking = [...lackingResults, ...topics.filter(isExpected)]
@@ -102,12 +105,12 @@ function outcomeOf(
       ? { outcome: 'handled', missed: [] }
       : { outcome: 'dead-lettered', missed: lacking, deadLetters: [sinks.endpointOf(substitute)] }
   }
-  const lateDeadLetter = exceptions.lateDeadLetters?.[id]
+  const lateDeadLetter = exemptions.lateDeadLetters?.[id]
   if (lateDeadLetter !== undefined)
     return { outcome: 'dead-lettered', missed: lacking, deadLetters: [lateDeadLetter.sink] }
-  const late = exceptions.late?.[id]
+  const late = exemptions.late?.[id]
   if (late?.length === 0) return { outcome: 'late', missed: lacking }
-  const isAllowed = (sink: string) => acceptanceOf('never-handled', sinks.of(sinkEntryName(sink, baseline)), run)
+  const isAllowed = (sink: string) => allowsAnomaly(sinks.of(sinkEntryName(sink, baseline)), 'never-handled')
   const missed = lacking.filter(sink => !late?.includes(sink) && !isAllowed(sink))
   return missed.length === 0 && (hasResult || lackingResults.length > 0)
     ? { outcome: 'accepted', missed: lacking }
@@ -140,7 +143,7 @@ function repeatsOf(step: LocatedStep, run: RunObservation, comparison: ServiceCo
     const effects = [...withoutHarmlessRepeats(inSink, results.values()), ...updates]
     const expected = times[sink] ?? comparison.exceptions.copies?.[id]?.[sink] ?? 1
     if (effects.length <= expected) return []
-    const acceptance = acceptanceOf({ effects, expected }, sinks.of(first.seeded?.sink ?? sink), run)
+    const acceptance = acceptanceOfRepeat({ effects, expected }, sinks.of(first.seeded?.sink ?? sink), run)
     const isAllowed = acceptance !== undefined || run.intermediate.has(sink)
     const repeat = { sink, effects, expected, isAllowed }
     return acceptance === 'equal-copy' ? { ...repeat, isCopy: true } : repeat

@@ -40,15 +40,15 @@ export interface CheckedRun {
 const RETENTION_CONFIGS = /^(?:retention\.|cleanup\.policy$)/
 
 /** Reports the lost steps, the repeats that no sink accepts, and the results of records that were never committed. */
-export function idFindings(checked: CheckedRun): readonly UserFinding[] {
-  const { definition, steps } = checked
+export function idFindings(checkedRun: CheckedRun): readonly UserFinding[] {
+  const { definition, steps } = checkedRun
   const handled = othersHandledText(steps)
   const losses = steps.flatMap(step => {
     if (step.outcome !== 'lost') return []
-    const finding = step.request === undefined ? lostRecord(step, checked, handled) : lostRequest(step, checked)
+    const finding = step.request === undefined ? lostRecord(step, checkedRun, handled) : lostRequest(step, checkedRun)
     if (finding === undefined) return []
     if (finding.anomaly === SKIPPED_BY_NEW_GROUP) return finding
-    return asExpired(finding, step, checked.run) ?? withSuggestion(finding, suggestionForLoss(step, checked))
+    return asExpired(finding, step, checkedRun.run) ?? withSuggestion(finding, suggestionForLoss(step, checkedRun))
   })
   // A record that retention or compaction has removed would look as if it had never been committed.
   const keepsAllRecords = !definition.feeds.some(({ configs = {} }) =>
@@ -58,13 +58,16 @@ export function idFindings(checked: CheckedRun): readonly UserFinding[] {
     ({ record, request, isAcknowledged, checks, results }) =>
       keepsAllRecords && (record ?? request) === undefined && !isAcknowledged && checks !== 'none' && results.size > 0,
   )
-  return [...losses, ...repeatFindings(checked, false), ...uncommitted.map(handledUncommitted)]
+  return [...losses, ...repeatFindings(checkedRun, { isAllowed: false }), ...uncommitted.map(handledUncommitted)]
 }
 
 /**
  * Returns a finding for each repeat that its sink accepts if `isAllowed` is true, and otherwise for each other repeat.
  */
-export function repeatFindings({ run, steps, sinks }: CheckedRun, isAllowed: boolean): readonly UserFinding[] {
+export function repeatFindings(
+  { run, steps, sinks }: CheckedRun,
+  { isAllowed }: Pick<RepeatedEffect, 'isAllowed'>,
+): readonly UserFinding[] {
   const repeats = steps.flatMap(step =>
     step.repeats
       .filter(repeat => repeat.isAllowed === isAllowed)
@@ -139,8 +142,11 @@ function hasEndedIn(topic: string, id: number, { writes, errors }: RunObservatio
  * Returns the entry of `sinks` to suggest for a lost record, or an empty string. A sink that has the record only after
  * a fault may be a dead-letter sink, which the user must decide.
  */
-function suggestionForLoss({ id, results, intermediate, missed, hasResult }: CheckedStep, checked: CheckedRun): string {
-  const { run, baseline, sinks, isFaultFree } = checked
+function suggestionForLoss(
+  { id, results, intermediate, missed, hasResult }: CheckedStep,
+  checkedRun: CheckedRun,
+): string {
+  const { run, baseline, sinks, isFaultFree } = checkedRun
   const usedByBaseline = new Set(baseline.used.map(sink => sinks.endpointOf(sink)))
   const unread = run.undeclared.filter(sink => isTopic(sink) && !run.intermediate.has(sink))
   const possibleDeadLetterSink = [

@@ -27,9 +27,9 @@ export function repeatedUpdates({ increments }: RunObservation, reference: RunOb
  * payment has added 17 instead of 12, the whole column is skipped.
  */
 export function repeatFactors(increments: readonly Increment[], reference: readonly Increment[]) {
-  const factors = increments.flatMap(one => {
-    const once = reference.find(({ id, counter }) => id === one.id && counter === one.counter)
-    return once === undefined ? [] : [{ ...one, factor: one.by / once.by }]
+  const factors = increments.flatMap(increment => {
+    const once = reference.find(({ id, counter }) => id === increment.id && counter === increment.counter)
+    return once === undefined ? [] : [{ ...increment, factor: increment.by / once.by }]
   })
   const isWhole = (factor: number): boolean => factor > 0.5 && Math.abs(factor - Math.round(factor)) < TOLERANCE
   const irregularCounters = new Set(factors.filter(({ factor }) => !isWhole(factor)).map(({ counter }) => counter))

@@ -17,16 +17,16 @@ const MAX_SHOWN_LENGTH = 300
 const hasOutputRecord = ({ reached }: CheckedStep): boolean => reached.some(isTopic)
 
 /** Returns the finding for a request that lacks a result, or undefined if it needs none. */
-export function lostRequest(step: CheckedStep, checked: CheckedRun): UserFinding | undefined {
+export function lostRequest(step: CheckedStep, checkedRun: CheckedRun): UserFinding | undefined {
   const { source, missed, results, intermediate } = step
   // The request's record still waits for a stuck consumer, which is reported separately.
-  if (checked.run.isStuck && hasOutputRecord(step)) return undefined
+  if (checkedRun.run.isStuck && hasOutputRecord(step)) return undefined
   if (step.resetTo !== undefined) return skippedByNewGroup(step.request!, step.resetTo)
-  const accepted = checked.steps.filter(one => one.source === source && one.isAcknowledged)
-  if (step.isAcknowledged) return notHandled(step, accepted, checked)
+  const accepted = checkedRun.steps.filter(one => one.source === source && one.isAcknowledged)
+  if (step.isAcknowledged) return notHandled(step, accepted, checkedRun)
   // The request's record may be input for another service. Then `missed` only has the results of that service.
   const isHalfWritten = hasOutputRecord(step)
-    ? missed.some(sink => isResultRow(sink, checked.sinks))
+    ? missed.some(sink => isResultRow(sink, checkedRun.sinks))
     : missed.some(isTopic) || (accepted.length > 0 && accepted.every(hasOutputRecord))
   return isHalfWritten && results.size + intermediate.size > 0 ? halfWritten(step) : undefined
 }

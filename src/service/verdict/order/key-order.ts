@@ -18,7 +18,7 @@
 import { invariant } from '../../../base/assert.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
 import type { ReorderedWrites } from '../../../../checkers/evidence/of-services.ts'
-import type { AllowedDamage } from '../../../../checkers/exceptions.ts'
+import type { AllowedDamage } from '../../../../checkers/exemptions.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'

@@ -3,7 +3,7 @@
  * then go to different partitions, so their readers get them in any order. A reference run cannot show this, because
  * the service does the same without faults.
  */
-import type { AllowedDamage } from '../../../../checkers/exceptions.ts'
+import type { AllowedDamage } from '../../../../checkers/exemptions.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { count } from '../../../base/words.ts'
 import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/options.ts'

@@ -65,8 +65,8 @@ export function consumerRunOf(
 export function unexplainedSkips({ feeds, allowed, defaultCheck }: Definition, run: ConsumerRun): readonly Damage[] {
   if (allowed.includes(SKIPPED_BY_NEW_GROUP)) return []
   // The default check reports each record of these feeds that lacks its result.
-  const checked = feeds.flatMap(feed => (defaultCheck && feed.checked !== false ? feed.name : []))
-  const readings = run.account.readings.filter(({ partition }) => !checked.includes(topicOf(partition)))
+  const checkedFeeds = feeds.flatMap(feed => (defaultCheck && feed.checked !== false ? feed.name : []))
+  const readings = run.account.readings.filter(({ partition }) => !checkedFeeds.includes(topicOf(partition)))
   return damageOf(
     'skippedRecords',
     readings.flatMap(reading => skippedRecords(run, reading) ?? []),
@@ -75,8 +75,8 @@ export function unexplainedSkips({ feeds, allowed, defaultCheck }: Definition, r
 
 /** Counts the records that were left uncommitted or handled again, although no fault explains that. */
 export function unexplainedRereads({ allowed }: Definition, run: ConsumerRun): readonly Damage[] {
-  const all = run.account.readings.flatMap(one =>
-    [omittedRecords(run, one) ?? [], repeatedRecords(run, one) ?? []].flat(),
+  const all = run.account.readings.flatMap(reading =>
+    [omittedRecords(run, reading) ?? [], repeatedRecords(run, reading) ?? []].flat(),
   )
   // With this entry, a definition says that each start reads the whole topic on purpose.
   const intended = allowed.includes('never-commits') ? ['never-commits', 'new-group-id'] : []
@@ -143,7 +143,7 @@ export function findingExplainer(run: ConsumerRun): (finding: UserFinding) => Us
     const { summary, ...account } = whyStartedAtEnd(run, start)
     return {
       ...finding,
-      title: `Record ${evidence.id} of topic ${record.topic} was skipped: ${summary} started after it.`,
+      title: `Record ${evidence.id} of topic ${record.topic} was skipped: ${summary}.`,
       evidence: { ...evidence, account },
     }
   }

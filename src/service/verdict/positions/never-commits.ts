@@ -1,7 +1,8 @@
 /**
  * Detects a consumer group that never commits offsets, and so reads its topics again at each start. That differs from
  * redelivering the records that were in flight. It is a separate anomaly, so that `allowed: ['handled-twice']` does not
- * hide it.
+ * hide it. A `Reading` is what one process reads of one partition until its position jumps, and the `ConsumerAccount`
+ * holds the readings and commits of all processes.
  */
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../../base/partition-name.ts'
@@ -12,7 +13,7 @@ import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
 import type { ConsumerAccount, Reading } from '../../traffic/consumer-account.ts'
 import type { DefaultVerdict } from '../default-verdict.ts'
 import { withAnomaly } from '../ids/id-findings.ts'
-import { STORE_OFFSET_US } from './reread-records.ts'
+import { OFFSET_STORE_GRACE_US } from './reread-records.ts'
 
 /**
  * Returns one finding if a process has started a partition from its beginning, and has repeated its first record and at
@@ -20,7 +21,7 @@ import { STORE_OFFSET_US } from './reread-records.ts'
  */
 export function findNeverCommits(
   verdict: Pick<DefaultVerdict, 'findings' | 'acceptedRepeats'>,
-  { account, shapes }: Pick<ServiceTraffic, 'account' | 'shapes'>,
+  { account, shapes: logShapes }: Pick<ServiceTraffic, 'account' | 'shapes'>,
   { allowed, postgres, sqlite, ...stores }: Pick<ResolvedService, 'allowed' | 'postgres' | 'sqlite' | StoreName>,
   baseline: ServiceBaseline,
 ): readonly UserFinding[] {
@@ -29,10 +30,11 @@ export function findNeverCommits(
   // A fault can stop a correct service before its first commit, so the trial alone is no proof.
   if (findings.length === 0 || keepsOffsets(account) || baseline.hasCommits === true) return []
   // A service may keep its offsets in its database, and have been stopped before it stored the first one.
-  const delayUs = postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? 0 : STORE_OFFSET_US
+  const delayUs =
+    postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? 0 : OFFSET_STORE_GRACE_US
   for (const reading of account.readings.filter(({ isAtLogStart }) => isAtLogStart)) {
     const { partition } = reading
-    const end = Math.max(0, ...account.readingsOf(partition).map(one => offsetReachedBefore(reading, one, delayUs)))
+    const end = Math.max(0, ...account.readingsOf(partition).map(other => offsetReachedBefore(reading, other, delayUs)))
     const repeated = new Map(
       findings.flatMap(finding => {
         const record = finding.anomaly === 'handled-twice' ? finding.records?.[0] : undefined
@@ -41,7 +43,7 @@ export function findNeverCommits(
         return wasDoneBefore ? [[record.offset, finding] as const] : []
       }),
     )
-    const first = repeated.get(shapes.nextRecord(partition, 0))
+    const first = repeated.get(logShapes.nextRecord(partition, 0))
     if (first === undefined || repeated.size < 2) continue
     const because =
       `No process ever asked to commit an offset, and one began ${partition} anew: ${repeated.size} records that ` +
@@ -51,12 +53,12 @@ export function findNeverCommits(
   return []
 }
 
+const isFirstOfItsProcess = (reading: Reading, account: ConsumerAccount): boolean =>
+  account.readingsOf(reading.partition).find(({ reader }) => reader === reading.reader) === reading
+
 /** A process that has begun in the middle of a partition has remembered its position, even without a commit. */
 const keepsOffsets = (account: ConsumerAccount): boolean =>
-  account.hasCommits ||
-  account.readings.some(
-    one => !one.isAtLogStart && account.readingsOf(one.partition).find(({ reader }) => reader === one.reader) === one,
-  )
+  account.hasCommits || account.readings.some(reading => !reading.isAtLogStart && isFirstOfItsProcess(reading, account))
 
 /**
  * Returns the offset that `earlier` had reached `delayUs` before it stopped fetching, or before the new reading began.

@@ -21,7 +21,7 @@ import {
 } from './consumer-run.ts'
 
 /** A process that stores its offsets outside Kafka has done so within this time after its work. */
-export const STORE_OFFSET_US = msToUs(10_000)
+export const OFFSET_STORE_GRACE_US = msToUs(10_000)
 /** A write that follows a delivery by more than this may come from a timer. */
 const MAX_HANDLING_US = msToUs(10_000)
 
@@ -36,11 +36,11 @@ export const hasNewGroup = (run: ConsumerRun, reading: Reading): boolean =>
   run.account
     .readingsOf(reading.partition)
     .some(
-      one =>
-        one.beganAt <= reading.beganAt &&
-        one.reader !== reading.reader &&
-        one.reader.program === reading.reader.program &&
-        isOnlyMember(run, one),
+      other =>
+        other.beganAt <= reading.beganAt &&
+        other.reader !== reading.reader &&
+        other.reader.program === reading.reader.program &&
+        isOnlyMember(run, other),
     )
 
 /**
@@ -57,7 +57,7 @@ export function whyRewound(run: ConsumerRun, reading: Reading): AccountEvidence 
   if (!reading.isAtLogStart) return undefined
   if (hasNewGroup(run, reading)) {
     const text = `Each process has a new group id, so each start reads the whole of ${partition} again`
-    return { ...common, cause: 'new-group-id', text, source: reader.lines.get(`create ${group}`) ?? null }
+    return { ...common, cause: 'new-group-id', text, source: reader.sourceLocations.get(`create ${group}`) ?? null }
   }
   // A fault can stop a correct service before its first commit, so the trial alone is no proof.
   if (run.usuallyCommits || run.account.hasCommits) return undefined
@@ -72,12 +72,13 @@ export function repeatedRecords(run: ConsumerRun, reading: Reading): Unexplained
   const why = whyRewound(run, reading)
   if (why === undefined) return undefined
   const { partition, from } = reading
-  const earlier = readingsBefore(run, reading).map(one => ({ one, until: ownedUntil(run, one) }))
+  const earlier = readingsBefore(run, reading).map(other => ({ other, until: ownedUntil(run, other) }))
   const done = recordsIn(run, partition, from, endOf(reading)).filter(record => {
     const since = deliveredAt(reading, record.offset)!
     const doneAt = writesFor(run, partition, record).findLast(({ time }) => time < since)?.time ?? Infinity
     return earlier.some(
-      ({ one, until }) => (deliveredAt(one, record.offset) ?? Infinity) <= doneAt && until - doneAt >= STORE_OFFSET_US,
+      ({ other, until }) =>
+        (deliveredAt(other, record.offset) ?? Infinity) <= doneAt && until - doneAt >= OFFSET_STORE_GRACE_US,
     )
   })
   const records = done.filter(record => isRepeatedBy(run, reading, record))

@@ -26,8 +26,8 @@ export async function earlyStalls(
   const abandoned = TRAFFIC.in(outside)?.loadedTopics?.outcome.left ?? []
   if (isStuck || abandoned.length === 0) return []
   const { followedTopics = [] } = await baseline()
-  const mustFollow = followedTopics.filter(one =>
-    abandoned.some(({ program, topic }) => one.program === program && one.topic === topic),
+  const mustFollow = followedTopics.filter(followed =>
+    abandoned.some(({ program, topic }) => followed.program === program && followed.topic === topic),
   )
   if (mustFollow.length === 0) return []
   const repeated = (await runs.again(MUST_FOLLOW.given(mustFollow))).outside

@@ -25,7 +25,7 @@ import type { ServiceFinding } from '../../service-finding.ts'
 import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
 import { type Damage, withDamage } from '../acceptance/allowed-damage.ts'
 import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
-import type { IdExceptions } from '../comparison.ts'
+import type { IdExemptions } from '../comparison.ts'
 import type { DefaultVerdict } from '../default-verdict.ts'
 import { apiOf } from '../../api/service-api.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
@@ -88,7 +88,7 @@ export function attemptsIn(
   run: RunObservation,
   baseline: ServiceBaseline,
   history: History = [],
-  { lateDeadLetters = {} }: IdExceptions = {},
+  { lateDeadLetters = {} }: IdExemptions = {},
 ): readonly Attempt[] {
   const steps = checkIds(run, { baseline, exceptions: { lateDeadLetters } }, new Sinks(definition, baseline))
   const withoutListener = history.flatMap(({ f, error, value, time }): readonly Attempt[] => {
@@ -161,8 +161,8 @@ export function lastingRefusals(
   )
   const longestStreak = ({ kind, refusal }: Attempt): number => {
     let [longest, length] = [0, 0]
-    for (const one of withoutFaults.filter(other => other.kind === kind))
-      longest = Math.max(longest, (length = one.refusal === refusal ? length + 1 : 0))
+    for (const earlier of withoutFaults.filter(other => other.kind === kind))
+      longest = Math.max(longest, (length = earlier.refusal === refusal ? length + 1 : 0))
     return longest
   }
   return byKindAndReceiver(lasting).flatMap(ofReceiver =>

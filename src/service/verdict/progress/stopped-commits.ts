@@ -51,8 +51,8 @@ export function unusualLag(trial: Run, baseline: Run): readonly Lag[] {
   )
 }
 
-export const isSameLag = (one: Lag, other: Lag): boolean =>
-  one.group === other.group && one.partition === other.partition
+export const isSameLag = (lag: Lag, other: Lag): boolean =>
+  lag.group === other.group && lag.partition === other.partition
 
 /** Returns the recovery steps of each partition in which a group has committed none of them. */
 export function uncommittedSteps(run: Run, baseline: Run, isNew: (step: ObservedStep) => boolean): readonly Lag[] {

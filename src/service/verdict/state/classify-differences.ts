@@ -1,18 +1,18 @@
 /**
  * Sorts the differences between a trial's final state and its reference runs, after all harmless explanations have been
- * tried. Each becomes a finding, a warning about a time, an exception for an entity, or a reason for an unknown
+ * tried. Each becomes a finding, a warning about a timestamp, an exemption for an entity, or a reason for an unknown
  * verdict.
  */
 import type { StateEvidence } from '../../../../checkers/sinks.ts'
 import type { SinkBehaviour } from '../acceptance/allowed-differences.ts'
-import type { EntityException, StateResult } from '../comparison.ts'
+import type { EntityExemption, StateResult } from '../comparison.ts'
 import type { CachedTopic } from '../trial-references.ts'
 import type { MayBeBatched } from './batches.ts'
-import { entityExceptionFinder } from './entity-exceptions.ts'
+import { entityExemptionFinder } from './entity-exemptions.ts'
 import { entityLimitCheck } from './entity-limits.ts'
 import type { RowDifference } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
-import { evidenceOf, shortTopics } from './state-evidence.ts'
+import { evidenceOf, shortTopicsEvidence } from './state-evidence.ts'
 import { type ComparedRuns, unknownText, whyUncertain } from './state-uncertainty.ts'
 
 /** At most this many differences are reported for one sink. */
@@ -20,53 +20,54 @@ const MAX_REPORTED = 20
 
 interface DifferingSink {
   readonly sink: string
-  readonly found: readonly RowDifference[]
+  readonly rowDifferences: readonly RowDifference[]
   readonly behaviour: SinkBehaviour
-  readonly mayBeBatch: MayBeBatched | undefined
+  readonly mayBeBatched: MayBeBatched | undefined
 }
 
 interface Context {
   readonly comparer: SinkComparer
   readonly cachedTopics: readonly CachedTopic[]
-  /** The id check has findings, from which any difference may follow. */
+  /** The search for ids (check-ids.ts) has found a loss or a repeat, from which any difference may follow. */
   readonly hasFindings: boolean
-  /** A differing time from the clock is only a warning. */
-  readonly warnsOfTimes: boolean
+  /** A differing timestamp is only a warning. */
+  readonly warnsOfTimestamps: boolean
 }
 
 export function classifyDifferences(
-  all: readonly DifferingSink[],
+  differingSinks: readonly DifferingSink[],
   referenceRuns: Omit<ComparedRuns, 'differences'>,
-  { comparer, cachedTopics, hasFindings, warnsOfTimes }: Context,
+  { comparer, cachedTopics, hasFindings, warnsOfTimestamps }: Context,
 ) {
-  const [differences, times]: [StateEvidence[], StateEvidence[]] = [[], []]
-  const excused = new Map<number, EntityException>()
-  const [cacheReason] = cachedTopics.flatMap(one => one.unknown ?? [])
+  const [differences, timestampDifferences]: [StateEvidence[], StateEvidence[]] = [[], []]
+  const excusedSteps = new Map<number, EntityExemption>()
+  // A cache, like a batch, makes the output depend on timing. Both therefore share the code `batch-unknown`.
+  const [cacheReason] = cachedTopics.flatMap(topic => topic.unknown ?? [])
   let unknown: StateResult['unknown'] =
     cacheReason === undefined ? undefined : { code: 'batch-unknown', text: cacheReason }
-  for (const { sink, found, behaviour, mayBeBatch } of all) {
+  for (const { sink, rowDifferences, behaviour, mayBeBatched } of differingSinks) {
     const runs: ComparedRuns = { ...referenceRuns, differences: (one, other) => comparer.differences(sink, one, other) }
-    const [whyUnknown, exceptionOf, isWithinLimits] = [
+    const [whyUnknown, exemptionOf, isWithinLimits] = [
       whyUncertain(runs),
-      entityExceptionFinder(runs),
+      entityExemptionFinder(runs),
       entityLimitCheck(runs),
     ]
-    const unexcused = found.filter(difference => {
-      const granted = exceptionOf(difference, whyUnknown(difference))
+    const unexcused = rowDifferences.filter(difference => {
+      const granted = exemptionOf(difference, whyUnknown(difference))
       if (granted === undefined || !isWithinLimits(difference, granted.steps)) return true
-      for (const { id } of granted.steps) excused.set(id, granted.exception)
+      for (const { id } of granted.steps) excusedSteps.set(id, granted.exemption)
       return false
     })
     for (const difference of unexcused.slice(0, MAX_REPORTED)) {
       const evidence = evidenceOf(sink, difference, behaviour, runs)
-      const batchCode = mayBeBatch?.(difference) ? 'batch-unknown' : undefined
+      const batchCode = mayBeBatched?.(difference) ? 'batch-unknown' : undefined
       const code = hasFindings ? 'after-finding' : (whyUnknown(difference) ?? batchCode)
-      const isOnlyWarning = warnsOfTimes && difference.laterMs !== undefined
+      const isOnlyWarning = warnsOfTimestamps && difference.laterMs !== undefined
       if (isOnlyWarning) {
-        if (code === undefined) times.push(evidence)
-      } else if (code === undefined) differences.push({ ...evidence, ...shortTopics(comparer, runs) })
+        if (code === undefined) timestampDifferences.push(evidence)
+      } else if (code === undefined) differences.push({ ...evidence, ...shortTopicsEvidence(comparer, runs) })
       else unknown ??= { code, text: unknownText(code, evidence, runs.sinks) }
     }
   }
-  return { differences, times, excused, unknown }
+  return { differences, timestampDifferences, excusedSteps, unknown }
 }

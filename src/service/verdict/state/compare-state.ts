@@ -56,7 +56,7 @@ class StateComparison implements ComparedState {
   readonly references: TrialReferences
   readonly sinks: Sinks
   readonly allowed: readonly string[]
-  readonly warnsOfTimes: boolean
+  readonly warnsOfTimestamps: boolean
   private readonly acceptsLoss: boolean
   readonly hasFindings: boolean
   hasAllowedLoss = false
@@ -84,8 +84,8 @@ class StateComparison implements ComparedState {
     this.allowed = allowed
     this.acceptsLoss = acceptsLoss
     this.hasFindings = reported.size > 0
-    // Earlier releases did not compare clock times, so these only cause a warning for a definition of such a release.
-    this.warnsOfTimes = severities.wrongTime !== severities.wrongState
+    // Earlier releases did not compare timestamps, so these only cause a warning for a definition of such a release.
+    this.warnsOfTimestamps = severities.wrongTime !== severities.wrongState
     this.comparer = new SinkComparer(sinks, trial, runs.baseline, allowed)
     this.baseline = runs.baseline
     this.excusedIds = new Set([
@@ -261,8 +261,8 @@ class StateComparison implements ComparedState {
     return run
   }
 
-  private differ(one: RunObservation, other: RunObservation): boolean {
-    return this.comparer.sinksIn([one, other]).some(sink => this.comparer.differences(sink, one, other).length > 0)
+  private differ(run: RunObservation, other: RunObservation): boolean {
+    return this.comparer.sinksIn([run, other]).some(sink => this.comparer.differences(sink, run, other).length > 0)
   }
 
   private suspects(): Suspects {
@@ -289,22 +289,24 @@ class StateComparison implements ComparedState {
       idle && this.isWritten(sink, idle) ? comparer.comparedRowsOf(idle, sink).map(signatureOf) : [],
     )
     const behaviour = this.behaviourOf(sink)
-    return comparer.differences(sink, reference, actual).filter(one => {
+    return comparer.differences(sink, reference, actual).filter(difference => {
       // An excused step excuses its own row, but not a row that other steps update too, such as a total.
-      const isOwnRow = one.kind !== 'changed' || behaviour.changes?.hasSharedRows !== true
+      const isOwnRow = difference.kind !== 'changed' || behaviour.changes?.hasSharedRows !== true
       if (
         isOwnRow &&
-        [...rowsOf(one), ...(one.keyHolders ?? [])].some(({ ids }) => ids.some(id => this.excusedIds.has(id)))
+        [...rowsOf(difference), ...(difference.keyHolders ?? [])].some(({ ids }) =>
+          ids.some(id => this.excusedIds.has(id)),
+        )
       )
         return false
-      if (one.kind === 'repeated' && idleRows.has(signatureOf(one.actual!))) return false
+      if (difference.kind === 'repeated' && idleRows.has(signatureOf(difference.actual!))) return false
       // An allowed loss is tested last, because it must be remembered and counted as a risk.
       const settings = this.sinks.of(sink)
       const lossless = { ...settings, allowed: withoutLoss(settings.allowed) }
-      if (isAllowed(one, behaviour, lossless, actual, withoutLoss(this.allowed))) return false
+      if (isAllowed(difference, behaviour, lossless, actual, withoutLoss(this.allowed))) return false
       const isLoss =
-        isAllowed(one, behaviour, settings, actual, this.allowed) ||
-        isAllowedLossOfStep(one, behaviour, actual, this.allowed)
+        isAllowed(difference, behaviour, settings, actual, this.allowed) ||
+        isAllowedLossOfStep(difference, behaviour, actual, this.allowed)
       if (!this.acceptsLoss || !isLoss) return true
       this.hasAllowedLoss = true
       return false

@@ -1,5 +1,5 @@
 /**
- * Limits the exceptions of entity-exceptions.ts, which look at one row at a time. Each row may be right in some
+ * Limits the exemptions of entity-exemptions.ts, which look at one row at a time. Each row may be right in some
  * reference run although no run has them all together.
  *
  * For example, two members race for the seats 1 and 2.

@@ -24,7 +24,7 @@ export interface RowDifference {
   readonly repeat?: RepeatedRecords
   /** The columns that tell this row from the others. */
   readonly key: readonly string[]
-  /** Set if the rows differ in a clock time: how much later the actual time is. */
+  /** Set if the rows differ in a timestamp: how much later the actual time is. */
   readonly laterMs?: number
   /** Set if the rows differ in a text with a random part: how much larger its sum is, or 0 if that is not known. */
   readonly sumGrowth?: number

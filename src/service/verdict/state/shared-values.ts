@@ -36,10 +36,10 @@ export function findMismatches(
   const results = comparer.sinksIn([trial]).filter(sink => sinks.of(sink).role === 'result')
   const columns = results
     .flatMap(sink => uncomparedColumns(comparer, sink, trial))
-    .map(one => ({
-      ...one,
-      withoutFaults: references.map(run => valuesOf(comparer, one, run)),
-      actual: valuesOf(comparer, one, trial),
+    .map(column => ({
+      ...column,
+      withoutFaults: references.map(run => valuesOf(comparer, column, run)),
+      actual: valuesOf(comparer, column, trial),
     }))
     .filter(({ withoutFaults }) => withoutFaults.every(isUniqueToSteps))
   const found = new Map<number, Mismatch>()

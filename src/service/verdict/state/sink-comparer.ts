@@ -128,7 +128,10 @@ export class SinkComparer {
     if (!this.models.has(sink)) {
       const faultFreePairs = this.pairsOf(sink)
       const seen = [...this.states.values()].flatMap(state => state.get(sink) ?? [])
-      const model = learnModel(this.sinks.of(sink), faultFreePairs, seen, this.batched.has(sink), this.hasGeneratedKeys)
+      const model = learnModel(this.sinks.of(sink), faultFreePairs, seen, {
+        isBatched: this.batched.has(sink),
+        isNumbered: this.hasGeneratedKeys,
+      })
       const timedPairs = this.faultFreePairs.flatMap(pair => this.withClocks(sink, ...pair))
       const dates = this.dates.get(sink) ?? []
       const times = [...new Set([...clockColumns(model, timedPairs), ...dates])]

@@ -124,7 +124,7 @@ export function evidenceOf(
  * Lists the intermediate topics that have fewer records than in the reference run. Their values are not compared, but a
  * lost record there may explain a difference downstream.
  */
-export function shortTopics(
+export function shortTopicsEvidence(
   comparer: SinkComparer,
   { trial, reference }: ComparedRuns,
 ): Pick<StateEvidence, 'shortTopics'> {

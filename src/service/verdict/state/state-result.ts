@@ -28,8 +28,8 @@ export interface ComparedState {
   readonly comparer: SinkComparer
   /** The anomalies that the whole service allows. */
   readonly allowed: readonly string[]
-  /** A differing time from the clock is only a warning. */
-  readonly warnsOfTimes: boolean
+  /** A differing timestamp is only a warning. */
+  readonly warnsOfTimestamps: boolean
   /** The id check has findings, from which any difference may follow. */
   readonly hasFindings: boolean
   /** `differencesFrom` has left out a difference because the definition allows losses. */
@@ -60,7 +60,7 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
     const unknown = { code: 'reference-failed', text } as const
     return { differences: [], coverage: [], hasComparedValues: false, unused: [], unknown }
   }
-  const { differences, times, excused, unknown } = classify(state, suspects)
+  const { differences, timestampDifferences, excusedSteps, unknown } = classify(state, suspects)
   // Tables of reference data are compared too, but listing them would suggest that the input has tested them.
   const written = comparer
     .sinksIn([reference, trial])
@@ -71,8 +71,8 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
   const isUnused = (sink: string): boolean =>
     [baseline, reference].every(run => !state.isWritten(sink, run) && comparer.rowsOf(run, sink).length === 0)
   const hasComparedValues = coverage.some(ofSink => wouldShowLossOrRepeat(state, ofSink))
-  const unused = [...suspects.keys()].filter(isUnused)
-  const begun = failedStepsWithEffect(state)
+  const unusedSinks = [...suspects.keys()].filter(isUnused)
+  const effectiveFailedSteps = failedStepsWithEffect(state)
   const references = [reference, ...state.inOtherOrders, ...state.withOtherSteps]
   const copies = unknown === undefined ? copiesWithoutId(comparer, sinks, references, trial) : []
   const shiftedTimes = written.flatMap(sink => shiftedTimesIn(state, sink))
@@ -85,25 +85,25 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
   const details: Mutable<Partial<StateResult>> = {}
   if (indistinguishable.length > 0) details.indistinguishable = indistinguishable
   if (state.hasFindings) details.isPartial = true
-  if (excused.size > 0) details.excused = Object.fromEntries(excused)
+  if (excusedSteps.size > 0) details.excused = Object.fromEntries(excusedSteps)
   if (copies.length > 0) details.copies = copies
-  if (begun.length > 0) details.begun = begun
+  if (effectiveFailedSteps.length > 0) details.begun = effectiveFailedSteps
   if (shiftedTimes.length > 0) details.shiftedTimes = shiftedTimes
   if (mismatches.length > 0) details.mismatches = mismatches
-  if (times.length > 0) details.times = times
+  if (timestampDifferences.length > 0) details.times = timestampDifferences
   if (state.hasAllowedLoss) details.hasAllowedLoss = true
-  return { differences, ...details, coverage, hasComparedValues, unused, unknown }
+  return { differences, ...details, coverage, hasComparedValues, unused: unusedSinks, unknown }
 }
 
 function classify(state: ComparedState, suspects: Suspects) {
-  const { comparer, sinks, hasFindings, warnsOfTimes, actual: trial, expected: reference } = state
+  const { comparer, sinks, hasFindings, warnsOfTimestamps, actual: trial, expected: reference } = state
   const { selection, cachedTopics } = state.references
   const [inOtherOrders, withOtherSteps] = [[...state.inOtherOrders], [...state.withOtherSteps]]
   const runs = { trial, reference, sinks, selection, inOtherOrders, withOtherSteps }
-  const differing = [...suspects].map(([sink, found]) => {
-    return { sink, found, behaviour: state.behaviourOf(sink), mayBeBatch: state.mayBeBatched.get(sink) }
+  const differing = [...suspects].map(([sink, rowDifferences]) => {
+    return { sink, rowDifferences, behaviour: state.behaviourOf(sink), mayBeBatched: state.mayBeBatched.get(sink) }
   })
-  return classifyDifferences(differing, runs, { comparer, cachedTopics, hasFindings, warnsOfTimes })
+  return classifyDifferences(differing, runs, { comparer, cachedTopics, hasFindings, warnsOfTimestamps })
 }
 
 /** Returns the times that have moved within the tolerance, unless the definition or a failed step excuses that. */

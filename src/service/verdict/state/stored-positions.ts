@@ -84,8 +84,8 @@ async function gapsChangeOnlyOffsets(
 }
 
 /** Returns the sinks in which two runs differ, apart from values that also differ between two baseline runs. */
-async function differingSinks(one: RunObservation, other: RunObservation, comparer: SinkComparer, runs: ReferenceRuns) {
-  const found = () => comparer.sinksIn([one, other]).filter(sink => comparer.differences(sink, one, other)[0])
+async function differingSinks(run: RunObservation, other: RunObservation, comparer: SinkComparer, runs: ReferenceRuns) {
+  const found = () => comparer.sinksIn([run, other]).filter(sink => comparer.differences(sink, run, other)[0])
   if (found().length > 0) comparer.learn(await runs.baseline(), await runs.repeatedBaseline())
   return found()
 }

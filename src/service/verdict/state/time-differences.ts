@@ -1,5 +1,5 @@
 /**
- * Compares, between a trial and its reference run, the columns that hold times from the clock, such as an expiry date.
+ * Compares, between a trial and its reference run, the columns that hold timestamps, such as an expiry date.
  * They differ in every run, so the ordinary comparison of rows only sees whether they are null.
  *
  * For example, each order extends a subscription by 30 days. The expiry in a trial may be a few seconds later than in

@@ -9,7 +9,7 @@ import { INTERRUPTED } from '../../core/subject.ts'
 import { conditionEntries } from '../../../../config/conditions.ts'
 import type { ConditionCase } from '../../../../plan/conditions/plan-conditions.ts'
 import { BASIC_FAULTS } from '../../../../plan/sweep/fault-catalogue.ts'
-import { REJECTED_LARGE } from '../../../../service/verdict/exceptions/large-records.ts'
+import { REJECTED_LARGE } from '../../../../service/verdict/exemptions/large-records.ts'
 import { type ListedRun, RunList, type RunResult } from '../../../../plan/conditions/run-list.ts'
 import {
   plannedResponse,

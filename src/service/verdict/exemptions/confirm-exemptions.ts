@@ -1,5 +1,5 @@
 /**
- * Confirms or corrects the exceptions for steps (input records and requests) whose ids are in no sink. A write without
+ * Confirms or corrects the exemptions for steps (input records and requests) whose ids are in no sink. A write without
  * an id is credited to the step during which it happens, but a timer or the relay of an outbox may have made it. A
  * control run is a reference run without the steps in question. If it ends in the same state, they have had no effect.
  *
@@ -16,16 +16,16 @@ import type { Sinks } from '../../definition/sinks.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
 import { contentOfStep, isInProgress, stepWrites, unnamedWritesDuring } from '../../observation/step-writes.ts'
 import { filteredContents, resultChanges } from '../../observation/steps-without-effect.ts'
-import type { IdExceptions } from '../comparison.ts'
+import type { IdExemptions } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { ControlRuns, type StepsEffect } from './control-runs.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 
 type Steps = readonly ObservedStep[]
 
-/** Says what control runs have shown about some steps. All other steps keep their exceptions. */
+/** Says what control runs have shown about some steps. All other steps keep their exemptions. */
 interface Correction {
-  /** These steps have no effect although they need one, so they lose their exceptions. */
+  /** These steps have no effect although they need one, so they lose their exemptions. */
   readonly dropped?: Steps
   /** These steps seemed to be ignored, but make writes without ids. */
   readonly handled?: Steps
@@ -37,17 +37,17 @@ interface Correction {
   readonly mayBeDropped?: Steps
 }
 
-/** Returns the exceptions, corrected for the filtered steps and for the feeds whose ids are in no result. */
-export async function confirmExceptions(
-  exceptions: IdExceptions,
+/** Returns the exemptions, corrected for the filtered steps and for the feeds whose ids are in no result. */
+export async function confirmExemptions(
+  exemptions: IdExemptions,
   references: TrialReferences,
   { usedBy }: ServiceBaseline,
   sinks: Sinks,
   definition: ResolvedService,
-): Promise<IdExceptions> {
-  const { ignored = {}, withoutId = [] } = exceptions
+): Promise<IdExemptions> {
+  const { ignored = {}, withoutId = [] } = exemptions
   const { effective } = references.selection
-  const checks = new ExceptionChecks(references, sinks, await references.runs.baseline())
+  const checks = new ExemptionChecks(references, sinks, await references.runs.baseline())
   // A step of an input variant may be ignored even if an equal one is not.
   const filtered = effective.filter(one => ignored[one.id] === 'filtered' && !one.isVaried)
   const corrections = await checks.checkFiltered(filtered.filter(({ id }) => !withoutId.includes(id)))
@@ -60,7 +60,7 @@ export async function confirmExceptions(
   const corrected = new Set([...dropped, ...handled])
   const newlyIgnored = idsOf('ignored').flatMap(id => (withoutId.includes(id) ? [[id, 'filtered'] as const] : []))
 
-  const confirmed: Mutable<IdExceptions> = { ...exceptions }
+  const confirmed: Mutable<IdExemptions> = { ...exemptions }
   if (unconfirmed.length > 0) confirmed.unconfirmed = unconfirmed
   if (mayBeDropped.length > 0) confirmed.mayBeDropped = mayBeDropped
   if (corrected.size + newlyIgnored.length > 0) {
@@ -88,7 +88,7 @@ const hasNoEffect = ({ state, extraWrites, hasOtherValues }: StepsEffect): boole
 const provesEffect = ({ state, extraWrites }: StepsEffect, steps: Steps): boolean =>
   state === 'different' || extraWrites > Math.max(1, steps.length / 2)
 
-class ExceptionChecks {
+class ExemptionChecks {
   private readonly references: TrialReferences
   private readonly sinks: Sinks
   private readonly baseline: RunObservation
@@ -214,9 +214,9 @@ class ExceptionChecks {
         ([other, steps]) => other !== source && steps.some(isChecked) && this.hasIdsIn(run, other),
       )
     if (hasNamedResults(baseline) || hasNamedResults(fullRun)) return true
-    const checked = baseline.steps.filter(isChecked)
-    const others = checked.filter(step => step.source !== source)
-    return others.length > 0 && provesEffect(await this.controlRunsOf(baseline).effectOf(checked), others)
+    const checkedSteps = baseline.steps.filter(isChecked)
+    const others = checkedSteps.filter(step => step.source !== source)
+    return others.length > 0 && provesEffect(await this.controlRunsOf(baseline).effectOf(checkedSteps), others)
   }
 
   /**

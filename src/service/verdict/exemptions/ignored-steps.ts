@@ -8,16 +8,16 @@ import type { RunObservation } from '../../observation/observation.ts'
 import { contentOfStep, writesWithoutId } from '../../observation/step-writes.ts'
 import { stepsWithoutEffect, filteredContents, ignoredSteps } from '../../observation/steps-without-effect.ts'
 import { type CheckedStep, lacksResult } from '../ids/check-ids.ts'
-import type { IdExceptions } from '../comparison.ts'
+import type { IdExemptions } from '../comparison.ts'
 import { isFailedRun, type TrialReferences } from '../trial-references.ts'
 import { withoutUnrelatedWrites } from './steps-without-id.ts'
 
-/** @param steps the checked steps, with all other exceptions already applied */
+/** @param steps the checked steps, with all other exemptions already applied */
 export async function findIgnoredSteps(
   steps: readonly CheckedStep[],
   references: TrialReferences,
   sinks: Sinks,
-): Promise<Pick<IdExceptions, 'ignored'>> {
+): Promise<Pick<IdExemptions, 'ignored'>> {
   const { trial, selection } = references
   const delivered = steps.filter(lacksResult).filter(({ hasResult, deliveries }) => !hasResult && deliveries.length > 0)
   const mayBeFiltered = delivered.filter(step => step.isVaried ?? step.mayBeFiltered)

@@ -24,7 +24,7 @@ import type { RunObservation } from '../../observation/observation.ts'
 import { stateOf, type StateRow } from '../../observation/rows.ts'
 import { idsIn } from '../../side-effects.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
-import type { IdExceptions } from '../comparison.ts'
+import type { IdExemptions } from '../comparison.ts'
 import { type CachedTopic, isFailedRun, type TrialReferences } from '../trial-references.ts'
 
 const keyOf = ({ source }: StateRow): unknown => source.fields?.['key']
@@ -67,7 +67,7 @@ export async function findCachedTopics(
   return suspects.flatMap(topic => {
     const rows = pairs.map(([a, b]): RowsPair => [rowsIn(a, topic), rowsIn(b, topic)])
     if (rows.every(haveSameLength) || !mayHoldLatestValues(rows, rows.flat(2))) return []
-    const model = learnModel(sinks.of(topic), rows, rows.flat(2), true)
+    const model = learnModel(sinks.of(topic), rows, rows.flat(2), { isBatched: true })
     if (model.method !== 'latest' && model.method !== undefined) return []
     const whyUnreliable = whyLatestProvesNothing(model, rows.flat(2), topic, sinks, allowed)
     if (whyUnreliable === undefined) return { topic }
@@ -78,11 +78,11 @@ export async function findCachedTopics(
     const idsWithoutFaults = rowsIn(quick, topic).flatMap(({ ids }) => ids)
     const isExcess = (id: number, { sink, isAllowed, effects }: CheckedStep['repeats'][number]): boolean =>
       sink === topic && !isAllowed && effects.length > idsWithoutFaults.filter(one => one === id).length
-    const needsException = ({ id, hasResult, missed, repeats }: CheckedStep): boolean =>
+    const needsExemption = ({ id, hasResult, missed, repeats }: CheckedStep): boolean =>
       !hasResult ||
       missed.includes(topic) ||
       (!allowed.includes('handled-twice') && repeats.some(one => isExcess(id, one)))
-    return steps.filter(isMissingOrRepeated).some(needsException) ? { topic, unknown } : []
+    return steps.filter(isMissingOrRepeated).some(needsExemption) ? { topic, unknown } : []
   })
 }
 
@@ -115,22 +115,22 @@ function whyLatestProvesNothing(
 }
 
 /**
- * Adds exceptions so that each delivered step may be missing or repeated in the cached topics that its feed reaches.
+ * Adds exemptions so that each delivered step may be missing or repeated in the cached topics that its feed reaches.
  */
 export function withCachedTopics(
-  exceptions: IdExceptions,
+  exemptions: IdExemptions,
   steps: readonly CheckedStep[],
   topics: readonly string[],
   { usedBy }: ServiceBaseline,
-): IdExceptions {
-  if (topics.length === 0) return exceptions
-  const [notExpected, copies] = [{ ...exceptions.notExpected }, { ...exceptions.copies }]
-  const withoutId = new Set(exceptions.withoutId)
+): IdExemptions {
+  if (topics.length === 0) return exemptions
+  const [notExpected, copies] = [{ ...exemptions.notExpected }, { ...exemptions.copies }]
+  const withoutId = new Set(exemptions.withoutId)
   for (const { id, source, deliveries, results } of steps) {
     const ofFeed = topics.filter(topic => deliveries.length > 0 && usedBy[source]?.includes(topic))
     notExpected[id] = [...(notExpected[id] ?? []), ...ofFeed.filter(topic => !results.has(topic))]
     copies[id] = { ...copies[id], ...Object.fromEntries(ofFeed.map(topic => [topic, results.get(topic)?.length ?? 1])) }
     if (ofFeed.length > 0 && results.size === 0) withoutId.add(id)
   }
-  return { ...exceptions, notExpected, copies, withoutId: [...withoutId] }
+  return { ...exemptions, notExpected, copies, withoutId: [...withoutId] }
 }

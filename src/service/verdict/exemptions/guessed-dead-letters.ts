@@ -9,7 +9,7 @@ import type { ObservedStep } from '../../observation/observation.ts'
 import { cellsOf, ITEM_SEPARATOR } from '../../observation/rows.ts'
 import { idsIn, type SideEffect } from '../../side-effects.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
-import type { IdExceptions } from '../comparison.ts'
+import type { IdExemptions } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 
 /** Matches an identifier such as `order-1000002`, a path, or a list of these, but no sentence. */
@@ -44,7 +44,7 @@ export function isOnlyMentioned(step: CheckedStep, sinks: Sinks): boolean {
 }
 
 /** Returns why the trial is unknown if a step without a result is only mentioned in a guessed dead-letter sink. */
-export function whyGuessedSinkIsUnsafe({ definition, steps, sinks }: CheckedRun, { lateDeadLetters }: IdExceptions) {
+export function whyGuessedSinkIsUnsafe({ definition, steps, sinks }: CheckedRun, { lateDeadLetters }: IdExemptions) {
   if (sinks.areDeclared || definition.allowed.includes('never-handled')) return undefined
   const mentioned = steps.filter(
     step => step.outcome === 'dead-lettered' && (lateDeadLetters?.[step.id]?.isMention ?? isOnlyMentioned(step, sinks)),

@@ -16,7 +16,7 @@ import { locateSteps } from '../../observation/locate-steps.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
 import { stepWrites } from '../../observation/step-writes.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
-import type { IdExceptions } from '../comparison.ts'
+import type { IdExemptions } from '../comparison.ts'
 import { rowsOf, changedValues } from '../state/row-differences.ts'
 import { SinkComparer } from '../state/sink-comparer.ts'
 import { isFailedRun, type TrialReferences } from '../trial-references.ts'
@@ -34,13 +34,13 @@ const isLost = ({ outcome }: CheckedStep): boolean => outcome === 'lost'
 
 /**
  * Returns the steps that need no result because of the order, and for each overtaking step the one that it overtook.
- * @param steps the checked steps, with all other exceptions already applied
+ * @param steps the checked steps, with all other exemptions already applied
  */
 export async function findOvertaking(
   steps: readonly CheckedStep[],
   references: TrialReferences,
   sinks: Sinks,
-): Promise<Pick<IdExceptions, 'ignored' | 'overtaken'>> {
+): Promise<Pick<IdExemptions, 'ignored' | 'overtaken'>> {
   const { trial, runs, selection } = references
   const racing = trial.isStuck ? [] : racingEntities(steps, references)
   if (racing.length === 0) return {}
@@ -164,10 +164,10 @@ function entityDifferences(comparer: SinkComparer, expected: RunObservation, act
     comparer
       .differences(sink, expected, actual)
       .filter(({ kind }) => kind !== 'repeated')
-      .map(one => ({
+      .map(difference => ({
         sink,
-        ids: rowsOf(one).flatMap(({ ids, source }) => [...ids, ...stepsIn(source).map(({ id }) => id)]),
-        values: changedValues(one)
+        ids: rowsOf(difference).flatMap(({ ids, source }) => [...ids, ...stepsIn(source).map(({ id }) => id)]),
+        values: changedValues(difference)
           .map(value => JSON.stringify([sink, value]))
           .filter(text => idsIn(text).size === 0),
       })),

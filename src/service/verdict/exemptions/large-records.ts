@@ -10,7 +10,7 @@ import { commitOrder } from '../../baseline/commit-order.ts'
 import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
 import { type RunObservation, writesById } from '../../observation/observation.ts'
 import type { SinkError } from '../../operation-log.ts'
-import type { IdExceptions } from '../comparison.ts'
+import type { IdExemptions } from '../comparison.ts'
 import type { CheckResult } from '../../../../checkers/contract.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 
@@ -42,16 +42,16 @@ const SIZE_ERROR_CODES: ReadonlySet<string> = new Set([
 const sizeErrors = ({ steps, errors }: RunObservation): readonly SinkError[] =>
   steps.some(({ isLarge }) => isLarge) ? errors.filter(({ code }) => SIZE_ERROR_CODES.has(code)) : []
 
-/** Removes a step's exceptions in the sinks that have refused it as too large. That is a loss, even without faults. */
-export function withoutOversizedSteps(exceptions: IdExceptions, trial: RunObservation): IdExceptions {
+/** Removes a step's exemptions in the sinks that have refused it as too large. That is a loss, even without faults. */
+export function withoutOversizedSteps(exemptions: IdExemptions, trial: RunObservation): IdExemptions {
   const errors = sizeErrors(trial)
-  if (errors.length === 0) return exceptions
+  if (errors.length === 0) return exemptions
   const sinksRefusing = (id: number) => errors.flatMap(({ ids, sink }) => (ids.has(id) ? (sink ?? []) : []))
-  const notExpected = Object.entries(exceptions.notExpected ?? {}).map(
+  const notExpected = Object.entries(exemptions.notExpected ?? {}).map(
     ([id, sinks]) => [id, sinks.filter(sink => !sinksRefusing(Number(id)).some(one => isSameSink(one, sink)))] as const,
   )
-  const withoutId = (exceptions.withoutId ?? []).filter(id => sinksRefusing(id).length === 0)
-  return { ...exceptions, notExpected: Object.fromEntries(notExpected), withoutId }
+  const withoutId = (exemptions.withoutId ?? []).filter(id => sinksRefusing(id).length === 0)
+  return { ...exemptions, notExpected: Object.fromEntries(notExpected), withoutId }
 }
 
 /** Whether a large record lacks a result both in the trial and without faults, and no size error explains that. */

@@ -1,9 +1,9 @@
 /**
- * The exceptions of the verdict on a service: every way in which a step or a value may differ from the reference run,
+ * The exemptions of the verdict on a service: every way in which a step or a value may differ from the reference run,
  * or not be compared, while the trial is valid. The verdict, the summary and the manual all take them from here.
  */
 
-export interface VerdictException {
+export interface VerdictExemption {
   /** How the summary names it. */
   readonly label: string
   readonly evidence: string
@@ -13,7 +13,7 @@ export interface VerdictException {
 }
 
 /** If several entries apply to a step, the summary counts it for the first one. */
-export const STEP_EXCEPTIONS = {
+export const STEP_EXEMPTIONS = {
   unchecked: {
     label: 'not checked',
     evidence: 'The step has `checked: false`, or is a broken record that the trial has added.',
@@ -159,14 +159,14 @@ export const STEP_EXCEPTIONS = {
     limit: 'The URL and body, or the key, are the same in each attempt.',
     beyond: '`handled-twice`',
   },
-} as const satisfies Record<string, VerdictException>
+} as const satisfies Record<string, VerdictExemption>
 
-export type StepException = keyof typeof STEP_EXCEPTIONS
+export type StepExemption = keyof typeof STEP_EXEMPTIONS
 
 const IDS_ARE_CHECKED = '`never-handled`; `handled-twice`'
 
 /** The reasons for which the state comparison leaves out a column or a sink. A pass lists each use as not checked. */
-export const VALUE_EXCEPTIONS = {
+export const VALUE_EXEMPTIONS = {
   varies: {
     label: 'different in runs without faults',
     evidence: 'Two runs without faults disagree, as on random keys.',
@@ -226,10 +226,10 @@ export const VALUE_EXCEPTIONS = {
     limit: 'It does not show that a step was handled.',
     beyond: '`never-handled`',
   },
-} as const satisfies Record<string, VerdictException>
+} as const satisfies Record<string, VerdictExemption>
 
 /** These apply to a whole sink or trial. */
-export const GENERAL_EXCEPTIONS = {
+export const GENERAL_EXEMPTIONS = {
   bookkeeping: {
     label: 'bookkeeping',
     evidence: 'The sink has the role `bookkeeping`.',
@@ -274,10 +274,10 @@ export const GENERAL_EXCEPTIONS = {
     limit: 'One of your programs writes that topic.',
     beyond: 'the topic is listed as not checked',
   },
-} as const satisfies Record<string, VerdictException>
+} as const satisfies Record<string, VerdictExemption>
 
 /** These apply to the calls of an `api`, and to the check of recovery. */
-export const CALL_EXCEPTIONS = {
+export const CALL_EXEMPTIONS = {
   'failed-call': {
     label: 'failed',
     evidence: 'The call got an error or no response, or its `outcome` says that it failed.',
@@ -304,10 +304,10 @@ export const CALL_EXCEPTIONS = {
     limit: 'A step that the run without faults accepts is accepted by some instance. No other refusal goes on.',
     beyond: '`no-progress`; the risk `lastingRefusals`',
   },
-} as const satisfies Record<string, VerdictException>
+} as const satisfies Record<string, VerdictExemption>
 
 /**
- * Limits on damage that an exception allows. Without its limit, the damage is a risk. With it, a larger amount in one
+ * Limits on damage that an exemption allows. Without its limit, the damage is a risk. With it, a larger amount in one
  * trial is a failure.
  */
 export interface DamageLimits {

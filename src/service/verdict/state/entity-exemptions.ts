@@ -11,19 +11,19 @@ import { areWritesAttributed, queuesOf, isDoneBefore } from '../../baseline/comm
 import { entityStepsIn } from '../../observation/entity-effects.ts'
 import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
 import { inputFields } from '../../observation/rows.ts'
-import type { EntityException, StateUnknown } from '../comparison.ts'
+import type { EntityExemption, StateUnknown } from '../comparison.ts'
 import { changedValues, type RowDifference, rowsOf } from './row-differences.ts'
 import { type ComparedRuns, differenceKey } from './state-uncertainty.ts'
 
-interface GrantedException {
-  readonly exception: EntityException
+interface GrantedExemption {
+  readonly exemption: EntityExemption
   readonly steps: readonly ObservedStep[]
 }
 
 /** Returns a function that excuses a difference which would otherwise leave the trial unknown for the given reason. */
-export function entityExceptionFinder(
+export function entityExemptionFinder(
   runs: ComparedRuns,
-): (one: RowDifference, reason?: StateUnknown) => GrantedException | undefined {
+): (one: RowDifference, reason?: StateUnknown) => GrantedExemption | undefined {
   const { trial, selection, inOtherOrders, withOtherSteps, differences } = runs
   if (areWritesAttributed(trial)) return () => undefined
   const stepsIn = entityStepsIn(selection.possible)
@@ -38,13 +38,13 @@ export function entityExceptionFinder(
     const sameDifferenceIn = (all: typeof ofOrders) => all.map(found => found.get(differenceKey(difference)))
     if (reason === 'order-unknown' && lastSteps.length > 1) {
       const isPermitted = sameDifferenceIn(ofOrders).includes(undefined) || isWrittenByOneOf(mayBeLast, difference)
-      return isPermitted ? { exception: 'racing-steps', steps } : undefined
+      return isPermitted ? { exemption: 'racing-steps', steps } : undefined
     }
     const failed = steps.filter(({ id }) => selection.optional.has(id))
     if (reason !== 'indeterminate-step' || failed.length === 0) return undefined
     const others = sameDifferenceIn(ofSelections)
     const isPermitted = others.includes(undefined) || isReachableWithFailedSteps(difference, others, failed)
-    return isPermitted ? { exception: 'incomplete-entity', steps } : undefined
+    return isPermitted ? { exemption: 'incomplete-entity', steps } : undefined
   }
 }
 

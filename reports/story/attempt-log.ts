@@ -1,5 +1,5 @@
 /**
- * Builds a log of a service's operations, which are its database statements, Kafka sends and HTTP calls. Each has its
+ * Builds a log of a service's attempts, which are its database statements, Kafka sends and HTTP calls. Each has its
  * transaction, its effect and the deliveries of inputs that it may belong to. Stories, causes and the comparison of two
  * runs all read this log.
  */
@@ -22,9 +22,9 @@ interface Transaction {
   readonly queries: readonly Query[]
 }
 
-/** An attempt, together with what the rest of the run reveals about it. */
-export interface ServiceOperation extends Attempt {
-  /** The sink and the template. It is the same whenever this operation is executed, for whichever record. */
+/** An attempt, together with its transaction, effect and deliveries, which only the rest of the run reveals. */
+export interface ServiceAttempt extends Attempt {
+  /** The sink and the template. It is the same whenever this attempt is executed, for whichever record. */
   readonly signature: string
   /**
    * The sink and the verb. It is the same for two INSERTs into a table, even if they have different numbers of rows.
@@ -32,7 +32,7 @@ export interface ServiceOperation extends Attempt {
   readonly writeKind: string
   /** `unknown` means that the process never learned whether the write took effect. */
   readonly effect: 'done' | 'none' | 'unknown'
-  /** Whether the operation or its transaction got an error or no response. */
+  /** Whether the attempt or its transaction got an error or no response. */
   readonly isInterrupted: boolean
   /** A phrase that says why the effect is not `done`. */
   readonly outcome: string | undefined
@@ -46,36 +46,36 @@ export interface ServiceOperation extends Attempt {
 
 export interface ServiceLog {
   readonly deliveries: readonly InputDelivery[]
-  /** The operations in chronological order. */
-  readonly operations: readonly ServiceOperation[]
+  /** The attempts in chronological order. */
+  readonly attempts: readonly ServiceAttempt[]
 }
 
-/** Returns the input for which the operation was made, or undefined if the trace does not show exactly one. */
-export const soleInputOf = ({ deliveries }: ServiceOperation): ServiceInput | undefined =>
+/** Returns the input for which the attempt was made, or undefined if the trace does not show exactly one. */
+export const soleInputOf = ({ deliveries }: ServiceAttempt): ServiceInput | undefined =>
   deliveries.length === 1 ? deliveries[0]!.input : undefined
 
-export const mayBelongTo = ({ deliveries }: ServiceOperation, input: ServiceInput): boolean =>
+export const mayBelongTo = ({ deliveries }: ServiceAttempt, input: ServiceInput): boolean =>
   deliveries.some(delivery => delivery.input === input)
 
-export const mayHaveWritten = ({ isWrite, effect }: ServiceOperation): boolean => isWrite && effect !== 'none'
+export const mayHaveWritten = ({ isWrite, effect }: ServiceAttempt): boolean => isWrite && effect !== 'none'
 
 const cache = new WeakMap<ObservedRun['timeline'], ServiceLog>()
 
 /**
  * Builds the log once for each timeline. Later calls return that log, whatever their `isSerial`.
- * @param isSerial whether the run processes one record at a time, even if it commits their offsets later
+ * `isSerial` says that the run processes one record at a time, even if it commits their offsets later
  */
-export function operationLog(run: ObservedRun, isSerial = false): ServiceLog {
+export function attemptLog(run: ObservedRun, { isSerial = false } = {}): ServiceLog {
   const { timeline, trace } = run
   if (cache.has(timeline)) return cache.get(timeline)!
-  const attempts = attemptsIn(timeline, trace)
-  const queries = attempts.flatMap(({ query }) => query ?? [])
+  const tracedAttempts = attemptsIn(timeline, trace)
+  const queries = tracedAttempts.flatMap(({ query }) => query ?? [])
   const transactions = transactionsOf(queries)
   const deliveries = deliveriesIn(run)
   const byProcess = groupBy(deliveries, ({ start }) => processOf(start))
   const effectOfAttempt = effectFinder(queries, run)
   const indicesWithIds = new Set<number>()
-  const all = attempts.map((attempt): ServiceOperation => {
+  const all = tracedAttempts.map((attempt): ServiceAttempt => {
     const transaction = attempt.query && transactions.get(attempt.query)
     const statements = transaction?.queries ?? (attempt.query === undefined ? [] : [attempt.query])
     // An id in any statement of a transaction identifies the record of all its statements.
@@ -93,14 +93,14 @@ export function operationLog(run: ObservedRun, isSerial = false): ServiceLog {
       deliveries: ids.length === 0 ? open : deliveriesWith(ids, open, earlier),
     }
   })
-  const operations = attributeSerially(all, ({ index }) => indicesWithIds.has(index))
-  return cache.set(timeline, { deliveries, operations }).get(timeline)!
+  const attempts = attributeSerially(all, ({ index }) => indicesWithIds.has(index))
+  return cache.set(timeline, { deliveries, attempts }).get(timeline)!
 }
 
 /**
- * Finds the deliveries for an operation with these ids. `open` has the deliveries in progress, and `earlier` all that
- * have begun, because an operation may still run after its record's offset was committed. A record may contain an
- * earlier record's id. If payment 18 names order 17, an operation with the id 17 belongs to the payment while that is
+ * Finds the deliveries for an attempt with these ids. `open` has the deliveries in progress, and `earlier` all that
+ * have begun, because an attempt may still run after its record's offset was committed. A record may contain an
+ * earlier record's id. If payment 18 names order 17, an attempt with the id 17 belongs to the payment while that is
  * being handled.
  */
 function deliveriesWith(
@@ -142,7 +142,7 @@ function effectFinder(queries: readonly Query[], { timeline, trace }: ObservedRu
   return (
     attempt: Attempt,
     statements: readonly Query[],
-  ): Pick<ServiceOperation, 'effect' | 'outcome' | 'settledIndex'> => {
+  ): Pick<ServiceAttempt, 'effect' | 'outcome' | 'settledIndex'> => {
     const { query, kind, isWrite, index, end, error } = attempt
     if (query !== undefined && isWrite) {
       // Statements outside the transaction are needed only to work out what a power failure lost.

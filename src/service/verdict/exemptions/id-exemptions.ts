@@ -1,12 +1,12 @@
 /**
- * Finds the exceptions to the id check of a trial. A step (input record or request) may seem lost or repeated for a
+ * Finds the exemptions to the id check of a trial. A step (input record or request) may seem lost or repeated for a
  * harmless reason: a filter, an overwritten row, a batch, or work that is only late. Runs without faults, or a longer
  * run of the trial, show whether such a reason applies.
  *
  * For example, every order of the baseline is in the topic `shipments`, but three orders of a trial are not.
  * 1. Order 7 is a download, and is missing there in a run without faults too. The topic is `notExpected` for it.
  * 2. Order 8 arrives when the trial is repeated with a longer wait. It is `late`.
- * 3. Order 9 arrives only without faults. It gets no exception, so the id check reports it.
+ * 3. Order 9 arrives only without faults. It gets no exemption, so the id check reports it.
  */
 import { invariant } from '../../../base/assert.ts'
 import { groupBy } from '../../../base/group-by.ts'
@@ -25,28 +25,28 @@ import { filteredContents } from '../../observation/steps-without-effect.ts'
 import { isStored } from '../../side-effects.ts'
 import { findCachedTopics, withCachedTopics } from './cached-topics.ts'
 import { type CheckedStep, checkIds, lacksResult } from '../ids/check-ids.ts'
-import type { IdExceptions } from '../comparison.ts'
+import type { IdExemptions } from '../comparison.ts'
 import { signatureOf } from '../state/row-differences.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { stepsWithoutId } from './steps-without-id.ts'
 import { ordersFor } from '../../baseline/commit-order.ts'
 import { isOnlyMentioned } from './guessed-dead-letters.ts'
 import { withoutOversizedSteps } from './large-records.ts'
-import { confirmExceptions } from './confirm-exceptions.ts'
+import { confirmExemptions } from './confirm-exemptions.ts'
 import { findIgnoredSteps } from './ignored-steps.ts'
 
 /** Tries the harmless reasons one after the other. Each looks only at the steps that still lack a result. */
-export async function findIdExceptions(
+export async function findIdExemptions(
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
   definition: ResolvedService,
-): Promise<IdExceptions> {
+): Promise<IdExemptions> {
   const { trial } = references
   invariant(trial.gotInput, 'only a service that got input can be excused for a step')
   const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
   const lacking = steps.filter(lacksResult)
-  let exceptions: IdExceptions = {}
+  let exemptions: IdExemptions = {}
   if (sinks.areDeclared) {
     references.cachedTopics = await findCachedTopics(steps, references, sinks, definition.allowed)
     const cached = references.cachedTopics.map(({ topic }) => topic)
@@ -54,22 +54,22 @@ export async function findIdExceptions(
       cached.length === 0
         ? steps
         : checkIds(trial, { baseline, exceptions: withCachedTopics({}, steps, cached, baseline) }, sinks)
-    const serial = await exceptionsFromSerialRuns(unexplained.filter(lacksResult), references, baseline, sinks)
-    exceptions = withCachedTopics(
+    const serial = await exemptionsFromSerialRuns(unexplained.filter(lacksResult), references, baseline, sinks)
+    exemptions = withCachedTopics(
       { ...serial, copies: await allowedCopiesOf(unexplained, references, sinks) },
       steps,
       cached,
       baseline,
     )
   } else if (lacking.some(({ results }) => results.size > 0))
-    exceptions = await exceptionsFromConcurrentRuns(lacking, references, baseline, sinks)
-  exceptions = withoutOversizedSteps(await withBatchedTopics(exceptions, references, baseline, sinks), trial)
+    exemptions = await exemptionsFromConcurrentRuns(lacking, references, baseline, sinks)
+  exemptions = withoutOversizedSteps(await withBatchedTopics(exemptions, references, baseline, sinks), trial)
   if (!sinks.areDeclared && trial.realTime)
-    exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
-  const checked = checkIds(trial, { baseline, exceptions }, sinks)
-  exceptions = { ...exceptions, ...(await findIgnoredSteps(checked, references, sinks)) }
-  exceptions = await confirmExceptions(exceptions, references, baseline, sinks, definition)
-  return withLateWork(exceptions, references, baseline, sinks)
+    exemptions = await withBatchedResults(exemptions, references, baseline, sinks)
+  const checkedSteps = checkIds(trial, { baseline, exceptions: exemptions }, sinks)
+  exemptions = { ...exemptions, ...(await findIgnoredSteps(checkedSteps, references, sinks)) }
+  exemptions = await confirmExemptions(exemptions, references, baseline, sinks, definition)
+  return withLateWork(exemptions, references, baseline, sinks)
 }
 
 /**
@@ -77,15 +77,17 @@ export async function findIdExceptions(
  * a worker that waits for a lease to expire, may only be late.
  */
 async function withLateWork(
-  exceptions: IdExceptions,
+  exemptions: IdExemptions,
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
-): Promise<IdExceptions> {
-  const stillLacking = checkIds(references.trial, { baseline, exceptions }, sinks).filter(lacksResult)
+): Promise<IdExemptions> {
+  const stillLacking = checkIds(references.trial, { baseline, exceptions: exemptions }, sinks).filter(lacksResult)
   const longer = stillLacking.length === 0 ? undefined : await references.longer()
-  if (longer === undefined) return exceptions
-  const afterWaiting = new Map(checkIds(longer, { baseline, exceptions }, sinks).map(step => [step.id, step]))
+  if (longer === undefined) return exemptions
+  const afterWaiting = new Map(
+    checkIds(longer, { baseline, exceptions: exemptions }, sinks).map(step => [step.id, step]),
+  )
   const late = stillLacking.flatMap(({ id, missed }) => {
     const step = afterWaiting.get(id)
     if (step === undefined || !step.isRequired || step.outcome === 'dead-lettered') return []
@@ -99,7 +101,7 @@ async function withLateWork(
     if (step?.outcome !== 'dead-lettered') return []
     return [[id, { sink: step.deadLetters[0]!, isMention: isOnlyMentioned(step, sinks) }] as const]
   })
-  const withLate = { ...exceptions, late: Object.fromEntries(late) }
+  const withLate = { ...exemptions, late: Object.fromEntries(late) }
   return deadLetters.length === 0 ? withLate : { ...withLate, lateDeadLetters: Object.fromEntries(deadLetters) }
 }
 
@@ -109,18 +111,18 @@ async function withLateWork(
  * @returns undefined if there are none
  */
 export async function withLateDeadLettersWithoutId(
-  exceptions: IdExceptions,
+  exemptions: IdExemptions,
   references: TrialReferences,
   sinks: Sinks,
 ) {
-  const { withoutId = [], lateDeadLetters } = exceptions
+  const { withoutId = [], lateDeadLetters } = exemptions
   const longer = references.trial.steps.some(({ isUnnamed }) => isUnnamed) ? await references.longer() : undefined
   const dead = (longer ? locateSteps(longer, sinks) : []).flatMap(({ id, isUnnamed, deadLetters: [sink] }) =>
     isUnnamed && sink !== undefined && withoutId.includes(id) ? [[id, { sink, isMention: false }] as const] : [],
   )
   if (dead.length === 0) return undefined
   const all = { ...lateDeadLetters, ...Object.fromEntries(dead) }
-  return { ...exceptions, lateDeadLetters: all, withoutId: withoutId.filter(id => !(id in all)) }
+  return { ...exemptions, lateDeadLetters: all, withoutId: withoutId.filter(id => !(id in all)) }
 }
 
 /**
@@ -141,31 +143,31 @@ function missedSinksIn(
 }
 
 /**
- * Adds exceptions for intermediate topics (those that the service also reads) that get only the latest value of each
+ * Adds exemptions for intermediate topics (those that the service also reads) that get only the latest value of each
  * key in a batch, as a changelog may. The topic must have fewer ids when all steps come at once without faults.
  *
  * For example, order 7 has the key A in such a topic without faults, and is missing there in the trial.
  * 1. After it got order 7, the service wrote another record with the key A. The topic is `notExpected` for order 7.
  * 2. It only wrote records with other keys or none. One may stand for the whole batch, so order 7 is `uncertain`.
- * 3. It wrote nothing there afterwards. Order 7 gets no exception.
+ * 3. It wrote nothing there afterwards. Order 7 gets no exemption.
  */
 async function withBatchedTopics(
-  exceptions: IdExceptions,
+  exemptions: IdExemptions,
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
-): Promise<IdExceptions> {
+): Promise<IdExemptions> {
   const { trial } = references
-  const suspects = checkIds(trial, { baseline, exceptions }, sinks).filter(
+  const suspects = checkIds(trial, { baseline, exceptions: exemptions }, sinks).filter(
     step => lacksResult(step) && step.hasResult && step.missed.every(sink => isRequiredTopic(sink, baseline)),
   )
-  if (suspects.length === 0) return exceptions
+  if (suspects.length === 0) return exemptions
   const missedTopicsIn = (run: RunObservation) => Object.values(missedSinksIn(run, baseline, sinks)).flat()
   const quick = await references.quick()
   const [serial, atOnce] = [missedTopicsIn(quick), missedTopicsIn((await references.atOnce()) ?? quick)]
   const isBatched = (topic: string): boolean =>
     atOnce.filter(sink => sink === topic).length > serial.filter(sink => sink === topic).length
-  const notExpected = { ...exceptions.notExpected }
+  const notExpected = { ...exemptions.notExpected }
   const [expectedKeys, writtenKeys] = [keysIn(quick, sinks), keysIn(trial, sinks)]
   const uncertain: Record<number, readonly string[]> = {}
   for (const step of suspects) {
@@ -178,7 +180,7 @@ async function withBatchedTopics(
       return keys.length === 0 || keys.some(key => key === null || !laterKeys.includes(key))
     })
   }
-  return { ...exceptions, notExpected, uncertain }
+  return { ...exemptions, notExpected, uncertain }
 }
 
 /** Returns the writes to the sink since the service first got the step. */
@@ -192,16 +194,16 @@ function keysIn(run: RunObservation, sinks: Sinks): (id: number, topic: string) 
 }
 
 /**
- * Adds exceptions for batched results of real processes. There, a sink is not required if a step has missed it before
+ * Adds exemptions for batched results of real processes. There, a sink is not required if a step has missed it before
  * any fault. Such an absence is explained if steps also miss the sink in a run in which they all come at once, and a
  * later write follows, as with one checkpoint for each batch.
  */
 async function withBatchedResults(
-  exceptions: IdExceptions,
+  exemptions: IdExemptions,
   references: TrialReferences,
   { reachedByAll, required }: ServiceBaseline,
   sinks: Sinks,
-): Promise<IdExceptions> {
+): Promise<IdExemptions> {
   const { trial } = references
   const isOptional = (sink: string): boolean =>
     !trial.intermediate.has(sink) && !required.some(one => one.sink === sink)
@@ -215,24 +217,24 @@ async function withBatchedResults(
       )
   const absences = absencesIn(trial).filter(({ step, sink }) => writesAfter(step, sink, trial).length > 0)
   const atOnce = absences.length === 0 ? undefined : await references.atOnce()
-  if (atOnce === undefined) return exceptions
+  if (atOnce === undefined) return exemptions
   const batched = new Set(absencesIn(atOnce).map(({ sink }) => sink))
-  const notExpected = { ...exceptions.notExpected }
+  const notExpected = { ...exemptions.notExpected }
   for (const { step, sink } of absences)
     if (batched.has(sink)) notExpected[step.id] = [...(notExpected[step.id] ?? []), sink]
-  return { ...exceptions, notExpected }
+  return { ...exemptions, notExpected }
 }
 
 /**
- * Finds the exceptions for a definition without `sinks`. It cannot declare a sink that gets one id for each batch, so
+ * Finds the exemptions for a definition without `sinks`. It cannot declare a sink that gets one id for each batch, so
  * runs with concurrent input decide which sinks are required.
  */
-async function exceptionsFromConcurrentRuns(
+async function exemptionsFromConcurrentRuns(
   lacking: readonly CheckedStep[],
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
-): Promise<IdExceptions> {
+): Promise<IdExemptions> {
   const { runs, trial } = references
   // If a condition has added batches, the trial without faults would have them too, and lose the same records.
   const faultFree = trial.hasAddedBatches ? undefined : runs.withoutFaults?.()
@@ -249,26 +251,26 @@ async function exceptionsFromConcurrentRuns(
 }
 
 /**
- * Finds the exceptions for a definition with `sinks`. It first tries the reference run that trials with the same input
+ * Finds the exemptions for a definition with `sinks`. It first tries the reference run that trials with the same input
  * share, because a run in this trial's own order serves no other trial.
  */
-async function exceptionsFromSerialRuns(
+async function exemptionsFromSerialRuns(
   lacking: readonly CheckedStep[],
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
-): Promise<IdExceptions> {
+): Promise<IdExemptions> {
   if (lacking.length === 0) return {}
   if (references.shared === undefined && references.runs.plannedIds !== undefined) {
-    const exceptions = await exceptionsFromRun('shared', lacking, references, baseline, sinks)
-    const stillLacking = checkIds(references.trial, { baseline, exceptions }, sinks).filter(lacksResult)
-    if (stillLacking.length === 0) return exceptions
-    // A step that the baseline ignores gets its exception later, whatever the order is.
+    const exemptions = await exemptionsFromRun('shared', lacking, references, baseline, sinks)
+    const stillLacking = checkIds(references.trial, { baseline, exceptions: exemptions }, sinks).filter(lacksResult)
+    if (stillLacking.length === 0) return exemptions
+    // A step that the baseline ignores gets its exemption later, whatever the order is.
     const filtered = filteredContents(await references.runs.baseline(), sinks)
     if (stillLacking.every(step => step.mayBeFiltered && !step.hasResult && filtered.get(contentOfStep(step))))
-      return exceptions
+      return exemptions
   }
-  return exceptionsFromRun('own', lacking, references, baseline, sinks)
+  return exemptionsFromRun('own', lacking, references, baseline, sinks)
 }
 
 /**
@@ -276,13 +278,13 @@ async function exceptionsFromSerialRuns(
  * overwritten or expired, or if the step only makes writes without its id.
  * @param which whether to use the reference run that trials share, or runs in this trial's own order
  */
-async function exceptionsFromRun(
+async function exemptionsFromRun(
   which: 'shared' | 'own',
   lacking: readonly CheckedStep[],
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
-): Promise<IdExceptions> {
+): Promise<IdExemptions> {
   const quick = await (which === 'shared' ? references.cheapest() : references.quick())
   const written = writtenSinks(references.trial)
   const hasWritten = (id: number, sink: string): boolean => written.get(id)?.some(one => isSameSink(one, sink)) === true
@@ -347,7 +349,7 @@ async function allowedCopiesOf(steps: readonly CheckedStep[], references: TrialR
     const idsInRows = rows.flatMap(({ ids }) => ids)
     if (new Set(idsInRows).size === idsInRows.length) continue
     const pair = [rowsIn(await references.runs.baseline()), rowsIn(await references.runs.repeatedBaseline())] as const
-    const model = learnModel(sinks.of(sink), [pair], rows, false)
+    const model = learnModel(sinks.of(sink), [pair], rows, { isBatched: false })
     const distinctIn = (all: typeof rows) => {
       const signed = comparedRows(model, all).flatMap(row => row.ids.map(id => ({ id, signature: signatureOf(row) })))
       const byId = groupBy(signed, ({ id }) => id)
