@@ -14,9 +14,8 @@ import { Source } from './syntax.ts'
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const FOLDERS = ['observation', 'baseline', 'verdict', 'variants'].map(name => `src/service/${name}`)
 const TESTS = ['test/service/verdict', 'test/service/variants']
-const COPIED = 'src checkers workloads reports compat scripts test package.json tsconfig.json vitest.config.ts'.split(
-  ' ',
-)
+const COPIED =
+  'bin src checkers workloads reports compat scripts test package.json tsconfig.json vitest.config.ts'.split(' ')
 /** A mutant that never ends counts as killed. */
 const MAX_TESTS_MS = 900_000
 const switchOn = (
@@ -43,7 +42,7 @@ const sites = [...sources.values()].flatMap(source => sitesOf(source, { has: () 
 const tree = mkdtempSync(join(tmpdir(), 'mutate-verdict-'))
 
 function testsPass(): boolean {
-  const flags = ['--mode=mutation', '--project=short', '--bail=1', '--maxWorkers=1']
+  const flags = ['--mode=mutation', '--project=short', '--project=long', '--bail=1', '--maxWorkers=1']
   const args = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', ...flags, ...options.tests]
   return spawnSync(process.execPath, args, { cwd: tree, stdio: 'ignore', timeout: MAX_TESTS_MS }).status === 0
 }
