@@ -35,6 +35,12 @@ it.each<[string, Model, readonly Delivery[], string]>([
   ['only the trial makes it, and gets no token', registering(9), DOWN, 'wrong-state'],
   ['it fetches a token for each record', { ...EACH_TIME, baseline: ISSUES }, TWICE, 'nothing'],
   ['it fetches no token for each record', EACH_TIME, TWICE, 'handled-twice'],
+  [
+    'each process logs in with a word of the input',
+    { ...registering(0, 'ada'), baseline: ISSUES },
+    faultAtRecord2('restart'),
+    'nothing',
+  ],
   ['it returns a token, but has input', { ...registering(0, 'ada'), baseline: ISSUES }, DOWN, 'handled-twice'],
 ])(
   'a repeated call without an id passes only if it belongs to a process: %s',

@@ -26,8 +26,8 @@ const hasId = ({ ids, unnamed = [] }: StateRow): boolean => ids.length + unnamed
 const asWords = (text: string): string => ` ${(unescape(text).match(/[\p{L}\p{N}]+/gu) ?? []).join(' ')} `
 
 /**
- * Whether the calls to a sink belong to processes. They must hold no value of the input. Unless they fetch a token, a
- * run without faults must make exactly one, during its first step.
+ * Whether the calls to a sink belong to processes. Calls that fetch a token and hold no value of the input always do.
+ * Of other calls, a run without faults must make exactly one, during its first step.
  * @param rowsIn returns the calls that a run has made to the sink
  */
 export function isPerProcessCall(rowsIn: (run: RunObservation) => readonly StateRow[], runs: Runs): boolean {
@@ -42,13 +42,16 @@ export function isPerProcessCall(rowsIn: (run: RunObservation) => readonly State
     const isInput = (cell: string): boolean => values.has(cell) || input.some(words => asWords(cell).includes(words))
     return all.some(row => hasId(row) || [...row.cells.values()].some(isInput))
   }
-  // Any endpoint may return the token too, so one that gets values of the input still does the work of records.
-  if (all.length > 0 && all.every(row => issuers.includes(row.source.sink))) return !hasInput()
+  // Any endpoint may return the token too, so one that gets values of the input may still do the work of records.
+  const isIssuer = all.length > 0 && all.every(row => issuers.includes(row.source.sink))
+  if (isIssuer && !hasInput()) return true
   if (baselineCalls.length !== 1 || rowsIn(expected).length !== 1 || calls.length === 0) return false
   const { process, sink, time = Infinity } = baselineCalls[0]!.source
-  if (process === undefined || !isOfFirstStep(time, baseline) || hasInput()) return false
+  if (process === undefined || !isOfFirstStep(time, baseline)) return false
+  // A login may have a word of the input, such as a tenant or a scope. It is then allowed once for each process.
+  if (isIssuer ? all.some(hasId) : hasInput()) return false
   // A process logs in again whenever its credential is refused or has expired.
-  if (baseline.logins?.includes(sink) === true) return true
+  if (!isIssuer && baseline.logins?.includes(sink) === true) return true
   // Otherwise each process may make the call once, and once more for each response that a fault has lost.
   const lost = actual.lostResponses?.filter(one => one.sink === sink) ?? []
   return [...groupBy(calls, ({ source }) => source.process)].every(
