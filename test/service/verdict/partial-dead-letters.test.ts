@@ -39,9 +39,13 @@ const inTransactions = (transactionOf: (id: number) => readonly number[]): Model
   },
 })
 
-it('a lost row is not put down to dead letters whose transactions have written theirs', async () => {
+it.each([
+  { 3: BEFORE, 7: AFTER, 8: AFTER, 11: 'loss' },
+  { 1: AFTER, 7: BEFORE, 10: 'loss' },
+  { 1: AFTER, 10: 'loss' },
+])('a lost row is not put down to dead letters whose transactions have written theirs: %j', async faults => {
   const model = inTransactions(id => [id])
-  expect(await outcomeOf(model, withFaults({ 3: BEFORE, 7: AFTER, 8: AFTER, 11: 'loss' }))).not.toBe('valid')
+  expect(await outcomeOf(model, withFaults(faults as Record<number, string>))).not.toBe('valid')
 })
 
 it.each<[string, (id: number) => readonly number[]]>([

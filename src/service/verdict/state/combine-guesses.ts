@@ -22,6 +22,17 @@ export function areWritersKnown(sink: string, { steps, writes }: RunObservation,
 }
 
 /**
+ * Whether a reference run lacks a step whose change of the sink the trial certainly has, because it made only that one.
+ * Such a run is no explanation: with equal rows, the row that it lacks could stand for a lost row of another step.
+ */
+export function omitsKnownWriter(run: RunObservation, sink: string, trial: RunObservation, sinks: Sinks): boolean {
+  if (!areWritersKnown(sink, trial, sinks)) return false
+  const changes = trial.writes.filter(write => write.hasChanged && isSameSink(sinks.endpointOf(write.sink), sink))
+  const omitted = trial.steps.filter(({ id }) => !run.steps.some(step => step.id === id))
+  return omitted.some(({ id }) => changes.filter(write => idsOf(write).includes(id)).length === 1)
+}
+
+/**
  * @param first the reference run with the first guess
  * @returns a reference run in which the sink has no difference from the trial, if the search finds one
  */

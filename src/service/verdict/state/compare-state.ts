@@ -24,7 +24,7 @@ import { isFailedRun, otherSelections, type TrialReferences } from '../trial-ref
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { learnPositions, quickWithTrialOffsets, withTrialOffsets } from './stored-positions.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
-import { areWritersKnown, combineGuesses } from './combine-guesses.ts'
+import { areWritersKnown, combineGuesses, omitsKnownWriter } from './combine-guesses.ts'
 import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
 import { isPerProcessCall } from './process-calls.ts'
 
@@ -276,8 +276,9 @@ class StateComparison implements ComparedState {
    */
   private unexplained(sink: string): readonly RowDifference[] {
     const found = this.differencesFrom(this.expected, sink)
-    const others = found.length === 0 ? [] : [...this.inOtherOrders, ...this.withOtherSteps]
-    const all = [found, ...others.map(run => this.differencesFrom(run, sink))]
+    if (found.length === 0) return []
+    const withOtherSteps = [...this.withOtherSteps].filter(run => !omitsKnownWriter(run, sink, this.actual, this.sinks))
+    const all = [found, ...[...this.inOtherOrders, ...withOtherSteps].map(run => this.differencesFrom(run, sink))]
     if (all.some(({ length }) => length === 0)) return []
     return all.find(differences => differences.every(({ laterMs }) => laterMs !== undefined)) ?? found
   }
