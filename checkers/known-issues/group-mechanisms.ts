@@ -122,7 +122,7 @@ function offlineCoordinators(): Detectors {
     'replica-offline': (event, node) => void offline.set(node, [...(offline.get(node) ?? []), keyOf(event)]),
     'process-stopped': (_event, node) => void offline.delete(node),
     'coordinator-read': onlyIf(
-      (event, node) => event.topic === '__transaction_state' && offline.get(node)?.includes(keyOf(event)) === true,
+      (event, node) => isNextEnd(event) && offline.get(node)?.includes(keyOf(event)) === true,
       event => ({
         issue: 'deposed-coordinator-answers',
         keys: [keyOf(event)],
@@ -131,6 +131,16 @@ function offlineCoordinators(): Detectors {
       }),
     ),
   }
+}
+
+/**
+ * With transaction version 2, the decision has given the producer the current epoch. Until the completion is written,
+ * Kafka accepts only the epoch before it (`isValidEpoch` in TransactionCoordinator#endTransaction).
+ */
+function isNextEnd({ fencedEnd: end }: ObservationOf<'coordinator-read'>): boolean {
+  return (
+    end?.clientVersion === 2 && end.hasCurrentEpoch && (end.state === 'PrepareCommit' || end.state === 'PrepareAbort')
+  )
 }
 
 function offsetsByName(registrations: PartitionRegistrations): NonNullable<Detectors['client-offset-by-name']> {

@@ -332,8 +332,11 @@ const issues = [
     mechanism:
       'A group coordinator responds to OffsetFetch from memory, without checking that it still leads its partition. ' +
       'If it does not know its successor yet, the response lacks commits that the successor has acknowledged. A ' +
-      'transaction coordinator rejects producers in the same way, also after its log directory has failed.',
-    notes: '`requireStable` does not help if nothing is pending.',
+      'transaction coordinator rejects producers in the same way.',
+    notes:
+      '`requireStable` does not help if nothing is pending. A second cause needs transaction version 2, but no ' +
+      'successor: a coordinator whose log directory has failed cannot write the completion of a transaction, and ' +
+      'rejects the next EndTxn with PRODUCER_FENCED. This cause was not reproduced on real brokers.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupCoordinatorService.java',
     methods: ['GroupCoordinatorService#fetchOffsets', 'TransactionCoordinator'],
     plans: [

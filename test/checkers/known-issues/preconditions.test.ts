@@ -40,6 +40,8 @@ const leads = (leaderEpoch: number, isr = [1, 2]): Observation =>
 const follows: Observation = { kind: 'became-follower', ...WHERE, leaderEpoch: 1, leader: 2, logEndOffset: 0 }
 const TRANSACTIONS = { ...WHERE, topic: '__transaction_state' }
 const offline = { kind: 'replica-offline', ...TRANSACTIONS } as const
+const NEXT_END = { clientVersion: 2, state: 'PrepareCommit', hasCurrentEpoch: true } as const
+const rejects = { kind: 'coordinator-read', ...TRANSACTIONS, coordinatorEpoch: 0 } as const
 const resigned: Run = [applied(1), registration({ leaderEpoch: 1, leader: 2 }), follows, applied(2)]
 const controlled: Observation = {
   kind: 'control-request',
@@ -178,7 +180,7 @@ const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...ot
   ],
   [
     'deposed-coordinator-answers',
-    { kind: 'coordinator-read', ...TRANSACTIONS, coordinatorEpoch: 0 },
+    { ...rejects, fencedEnd: NEXT_END },
     [offline],
     [onBroker2(offline)],
     [{ ...offline, partition: TRANSACTIONS.partition + 1 }],
@@ -299,4 +301,18 @@ it.each(NAMED)('$issue is detected only with its precondition', ({ issue, claim,
     return recorded.seen.list.some(mechanism => mechanism.issue === issue)
   }
   expect([real, ...others].map(isDetected)).toEqual([true, ...others.map(() => false)])
+})
+
+it.each([
+  ['the next EndTxn in PrepareAbort', { ...NEXT_END, state: 'PrepareAbort' }, true],
+  ['an EndTxn in Ongoing', { ...NEXT_END, state: 'Ongoing' }, false],
+  ['an EndTxn in CompleteCommit', { ...NEXT_END, state: 'CompleteCommit' }, false],
+  ['an EndTxn of version 1', { ...NEXT_END, clientVersion: 0 }, false],
+  ['an EndTxn with another epoch', { ...NEXT_END, hasCurrentEpoch: false }, false],
+  ['another request, or with another error', undefined, false],
+] as const)('a coordinator with an offline log rejects %s', (_, fencedEnd, isKnown) => {
+  const recorded = new Recorded()
+  recorded.see(offline)
+  recorded.see({ ...rejects, ...(fencedEnd && { fencedEnd }) })
+  expect(recorded.seen.list.map(({ issue }) => issue)).toEqual(isKnown ? ['deposed-coordinator-answers'] : [])
 })

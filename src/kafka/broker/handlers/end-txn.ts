@@ -17,15 +17,11 @@ export function* handleEndTxn(context: BrokerContext, request: RpcRequest<'EndTx
   if (dropsLateEnd(context.env, transactionalId, request)) return request.close()
   const clientVersion = request.apiVersion >= EPOCH_BUMP_VERSION ? 2 : 0
   const { transactions } = context
-  const ended = yield* transactions.endTransaction(transactionalId, {
-    producerId,
-    producerEpoch,
-    commit: committed,
-    isFromClient: true,
-    clientVersion,
-  })
+  const end = { producerId, producerEpoch, commit: committed, isFromClient: true, clientVersion }
+  const ended = yield* transactions.endTransaction(transactionalId, end)
+  const errorCode = yield* transactions.states.confirmed(transactionalId, ended.errorCode, end)
   request.respond({
-    errorCode: forVersion(yield* transactions.states.confirmed(transactionalId, ended.errorCode), request.apiVersion),
+    errorCode: forVersion(errorCode, request.apiVersion),
     producerId: ended.producerId,
     producerEpoch: ended.producerEpoch,
   })

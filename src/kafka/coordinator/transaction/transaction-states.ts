@@ -12,6 +12,7 @@ import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { coordinatorError } from '../coordinator-errors.ts'
 import { TRANSACTION_TOPIC } from '../internal-topics.ts'
+import type { EndRequest } from './end-transaction.ts'
 import { loadTransactions, type LoadedTransactions } from './load-transactions.ts'
 import { LAST_EPOCH, TransactionMetadata } from './transaction-metadata.ts'
 import type { TransactionFields } from './transaction-metadata.ts'
@@ -140,7 +141,7 @@ export class TransactionStates {
    * the coordinator: a known issue. The fix deposed-coordinator-answers corrects it: the coordinator first writes
    * a tombstone for the empty id, which no producer uses, and returns the error only if that record is acknowledged.
    */
-  *confirmed(transactionalId: string, errorCode: number): Task<number> {
+  *confirmed(transactionalId: string, errorCode: number, end?: EndRequest): Task<number> {
     if (errorCode !== ErrorCode.INVALID_PRODUCER_ID_MAPPING && errorCode !== ErrorCode.PRODUCER_FENCED) return errorCode
     const partition = this.partitionFor(transactionalId)
     const led = this.led.get(partition)
@@ -149,11 +150,21 @@ export class TransactionStates {
       return (yield* this.writer.writeTombstones(partition, [''])).status === ErrorCode.NONE
         ? errorCode
         : ErrorCode.NOT_COORDINATOR
+    const found = this.lookUp(transactionalId)
+    const fields = typeof found === 'object' && errorCode === ErrorCode.PRODUCER_FENCED && found.metadata.fields
     this.env.observe({
       kind: 'coordinator-read',
       topic: TRANSACTION_TOPIC,
       partition,
       coordinatorEpoch: led.coordinatorEpoch,
+      ...(end &&
+        fields && {
+          fencedEnd: {
+            clientVersion: end.clientVersion,
+            state: fields.state,
+            hasCurrentEpoch: end.producerEpoch === fields.producerEpoch,
+          },
+        }),
     })
     return errorCode
   }

@@ -34,6 +34,8 @@ export type CoordinatorObservation =
       readonly kind: 'coordinator-read'
       /** The request is a heartbeat of a group member. */
       readonly isHeartbeat?: true
+      /** The request is an EndTxn, and gets PRODUCER_FENCED. `state`: that of the transaction at the coordinator. */
+      readonly fencedEnd?: { readonly clientVersion: number; readonly state: string; readonly hasCurrentEpoch: boolean }
       readonly topic: string
       readonly partition: number
       readonly coordinatorEpoch: number
