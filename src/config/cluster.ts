@@ -181,8 +181,8 @@ export interface ServerConfig {
   /** Brokers time their heartbeats as before KAFKA-19294. Only in plans of the released version; absent: false. */
   readonly backsOffHeartbeats?: boolean
   /**
-   * Whether a heartbeat times out in the controller's queue, and a read fails at a damaged batch length, as they always
-   * do in Kafka. Absent: false, because these errors would change how older plans run.
+   * Whether a heartbeat times out in the controller's queue, and a damaged batch length fails a read or a follower's
+   * append, as always in Kafka. Absent: false, because these errors would change how older plans run.
    */
   readonly exactErrors?: boolean
   readonly eligibleLeaderReplicasEnable: boolean

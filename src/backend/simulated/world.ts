@@ -130,6 +130,10 @@ export class World implements WorldPort {
     return this.fixes.has('served-beyond-crc')
   }
 
+  get checksLengths(): boolean {
+    return this.cluster.server.exactErrors === true
+  }
+
   get now(): number {
     return this.simulation.now
   }

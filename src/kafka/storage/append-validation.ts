@@ -27,6 +27,7 @@ import {
   readRecords,
   rebuildBatch,
   recordCountOf,
+  SMALLEST_BATCH,
   timestampTypeOf,
 } from '../protocol/records/record-batch.ts'
 import { DecodeError } from '../protocol/wire.ts'
@@ -34,6 +35,8 @@ import { NO_PRODUCER_ID } from './batch-header.ts'
 import { RecordValidationError } from './record-validation-error.ts'
 
 const NO_TIMESTAMP = -1
+/** Where the length field of a batch ends (Records.LOG_OVERHEAD). */
+const LENGTH_END = 12
 const WITHOUT_KEY = 'Compacted topic cannot accept message without key'
 
 /**
@@ -149,13 +152,15 @@ export function validateOwnRecords(bytes: Uint8Array, config: TopicConfig): numb
 /**
  * Validates fetched batches; returns the positions of the batches that the follower may append. Stops at the first
  * batch with an epoch above `maxEpoch`: after a leader change, the response to an older fetch may contain such batches
- * (KAFKA-18723).
+ * (KAFKA-18723). `checksLengths`: see `ServerConfig.exactErrors`.
  * @throws ApiError CORRUPT_MESSAGE, INVALID_RECORD when offsets do not increase
  */
-export function validateReplicatedRecords(bytes: Uint8Array, maxEpoch: number): number[] {
+export function validateReplicatedRecords(bytes: Uint8Array, maxEpoch: number, checksLengths: boolean): number[] {
+  const whole = batchPositions(bytes)
+  if (checksLengths) checkNextLength(bytes, whole.at(-1))
   const positions: number[] = []
   let lastOffset = -1
-  for (const at of batchPositions(bytes)) {
+  for (const at of whole) {
     if (leaderEpochOf(bytes, at) > maxEpoch) break
     checkIntact(bytes, at)
     if (lastOffsetOf(bytes, at) <= lastOffset) throw invalid(`offset ${lastOffsetOf(bytes, at)} after ${lastOffset}`)
@@ -163,6 +168,16 @@ export function validateReplicatedRecords(bytes: Uint8Array, maxEpoch: number): 
     positions.push(at)
   }
   return positions
+}
+
+/**
+ * Kafka iterates over all batches before it appends any, even over those that it skips, and throws at a length that is
+ * too small (ByteBufferLogInputStream#nextBatchSize). `last`: the position of the last whole batch.
+ */
+function checkNextLength(bytes: Uint8Array, last: number | undefined): void {
+  const at = last === undefined ? 0 : last + batchSizeOf(bytes, last)
+  if (at + LENGTH_END <= bytes.length && batchSizeOf(bytes, at) < SMALLEST_BATCH)
+    throw new ApiError(ErrorCode.CORRUPT_MESSAGE, `the length of the batch at byte ${at} is too small`)
 }
 
 function checkIntact(bytes: Uint8Array, at: number): void {

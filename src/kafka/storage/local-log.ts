@@ -32,10 +32,10 @@ export class LocalLog {
   private end: number
   /** All records below this offset are durable. */
   private durableEnd: number
+  readonly checksLengths: boolean
   private readonly env: Env
   private readonly directory: string
   private readonly config: () => TopicConfig
-  private readonly checksLengths: boolean
   /**
    * Number of truncations; `abandon` counts as one, too. A flush compares it before and after, so that it does not
    * advance the recovery point across a truncation.

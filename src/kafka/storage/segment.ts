@@ -15,6 +15,7 @@ import {
   lastOffsetOf,
   leaderEpochOf,
   maxTimestampOf,
+  SMALLEST_BATCH,
 } from '../protocol/records/record-batch.ts'
 import { type AbortedTransaction, AbortIndex } from './abort-index.ts'
 import {
@@ -34,8 +35,6 @@ import type { TimestampOffset } from './time-index.ts'
 const SUFFIXES = [LOG_SUFFIX, OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, ABORT_INDEX_SUFFIX]
 /** Indexes store offsets relative to the base offset, in 4 bytes. */
 export const MAX_RELATIVE_OFFSET = 0x7fffffff
-/** The offset and the length of a batch, and the smallest record of any format (LegacyRecord.RECORD_OVERHEAD_V0). */
-const SMALLEST_BATCH = 12 + 14
 
 /** The cleaner leaves the active segment alone, so `max.compaction.lag.ms` also limits its age (LogConfig). */
 function maxSegmentMs({ cleanupPolicy, segmentMs, maxCompactionLagMs }: TopicConfig): number {

@@ -28,8 +28,8 @@ const replaced = (durationUs: Micros): string => `the disk is replaced after ${d
 
 const fields = { target: isTarget, pick: isCount, durationUs: isCount }
 /**
- * `inLength`: the bit is the sign of the length of the partition's newest batch. No CRC covers it, but a broker with
- * `exactErrors` notices it, so it is within the budget.
+ * `inLength`: the bit is the sign of the length of the partition's newest batch. No CRC covers it, so it is within the
+ * budget only with `exactErrors`, with which brokers notice it.
  */
 const bitFlipFields = { ...fields, covered: isFlag, inLength: isOptional(isFlag) }
 
@@ -37,7 +37,8 @@ export const bitFlip = defineFault('bit-flip', bitFlipFields, {
   family: 'disk',
   needs: ['process', 'disks'],
   summary:
-    'one bit of a stored batch changes, until the disk is replaced; what the CRC does not cover only beyond the budget',
+    'one bit of a stored batch changes, until the disk is replaced; what the CRC does not cover, ' +
+    'except a negative length, only beyond the budget',
   describe: ({ covered, inLength, durationUs }, { target }) => {
     const where = inLength === true ? 'in the length of a batch' : `${covered ? 'under a' : 'outside any'} CRC`
     return `a bit flips on the disk of ${target} ${where}; ${replaced(durationUs)}`
@@ -47,13 +48,15 @@ export const bitFlip = defineFault('bit-flip', bitFlipFields, {
   weight: 1,
   draw: sources => ({ target: sources.broker(), covered: fc.boolean(), pick, durationUs: sources.outageUs() }),
 
-  inject: (context, action) =>
-    damageDisk(context, action, action.covered || action.inLength === true, ({ bytes, batches, batch, layout }) => {
+  inject: (context, action) => {
+    const isNoticed = action.inLength === true ? context.world.checksLengths : action.covered
+    return damageDisk(context, action, isNoticed, ({ bytes, batches, batch, layout }) => {
       if (action.inLength === true) return flipped(bytes, batches.at(-1)!.start + layout.lengthAt, SIGN_BIT)
       const [from, to] = action.covered ? [layout.coveredFrom, batch.end - batch.start] : layout.uncovered
       const position = batch.start + from + below(mix(action.pick, 2) >>> 0, to - from)
       return flipped(bytes, position, mix(action.pick, 3) & 7)
-    }),
+    })
+  },
   cost: () => ONE_LOSS,
 })
 

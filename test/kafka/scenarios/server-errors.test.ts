@@ -1,7 +1,12 @@
 /** Tests the rare errors that servers return to each other: each has its real cause, and the cluster gets over it. */
 import { describe, expect, it } from 'vitest'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
+import type { ProduceRequest, ProduceResponse } from '../../../src/kafka/protocol/generated/types.ts'
 import type { Fault } from '../../../src/nemesis/fault.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
+import type { Exchange, Wiretap } from '../../../src/simulator/api/exchange.ts'
+import type { Observer } from '../../../src/simulator/api/observation.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
@@ -17,8 +22,8 @@ const QUIET: Plan = {
 }
 const EXACT: Plan = { ...QUIET, cluster: { ...QUIET.cluster, server: { ...QUIET.cluster.server, exactErrors: true } } }
 
-function marksOf(plan: Plan): TrialResult['marks'] {
-  const { verdict, drained, skippedFaults, marks } = runPlan(plan, findWorkload(plan.workload)!, {})
+function marksOf(plan: Plan, observers: readonly Observer[] = []): TrialResult['marks'] {
+  const { verdict, drained, skippedFaults, marks } = runPlan(plan, findWorkload(plan.workload)!, { observers })
   expect({ verdict, drained, skippedFaults }).toEqual({ verdict: 'valid', drained: true, skippedFaults: [] })
   return marks
 }
@@ -83,9 +88,37 @@ it('a leader returns CORRUPT_MESSAGE for a damaged batch length, and its followe
   expect(marks['follower-fetch-corrupt']).toBeGreaterThanOrEqual(plan.topics[0]!.replicationFactor)
 })
 
+it.each([false, true])('without exactErrors, a damaged batch length is beyond the budget (covered: %s)', covered => {
+  const plan = withOnly('a damaged batch length', 'produce-consume', 2)
+  const flip = plan.faults[1]!
+  const faults = [plan.faults[0]!, { ...flip, action: { ...flip.action, covered } }]
+  const cluster = { ...plan.cluster, server: { ...plan.cluster.server, exactErrors: false } }
+  const { skippedFaults } = runPlan({ ...plan, cluster, faults }, findWorkload(plan.workload)!, {})
+  expect(skippedFaults).toMatchObject([{ id: flip.id }])
+})
+
 it('a coordinator whose metadata lacks a new partition returns UNKNOWN_TOPIC_OR_PARTITION to its leader', () => {
-  const marks = marksOf(withOnly('a coordinator without a new partition', 'bank', 1))
+  /** By the bytes of each batch of the producer that writes to the new partitions: the results of its attempts. */
+  const attempts = new Map<string, number[]>()
+  const wiretap: Wiretap = {
+    follows: apiKey => apiKey === ApiKey.Produce,
+    hear(stage, exchange) {
+      const { request, response } = exchange as Exchange<ProduceRequest, ProduceResponse>
+      if (stage !== 'delivered' || request.transactionalId !== 'side-app') return
+      for (const { index, errorCode } of response!.responses[0]!.partitionResponses) {
+        const batch = request.topicData[0]!.partitionData.find(sent => sent.index === index)!.records!.join()
+        attempts.set(batch, [...(attempts.get(batch) ?? []), errorCode])
+      }
+    },
+  }
+  const plan = withOnly('a coordinator without a new partition', 'bank', 1)
+  const marks = marksOf(plan, [{ wiretap, wants: () => false, observe() {} }])
   expect(marks['add-partitions-unknown-partition']).toBeGreaterThan(0)
+  expect(marks['add-partitions-not-attempted']).toBeGreaterThan(0)
+  // The leader passes both errors on. Only the first is retriable, so the batch of the old partition is not sent again.
+  const results = [...attempts.values()].map(codes => [...new Set(codes)])
+  expect(results).toContainEqual([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.NONE])
+  expect([...attempts.values()]).toContainEqual([ErrorCode.OPERATION_NOT_ATTEMPTED])
 })
 
 it('a leader whose disk fails at a marker returns KAFKA_STORAGE_ERROR, and the coordinator retries', () => {

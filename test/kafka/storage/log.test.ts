@@ -115,6 +115,22 @@ describe('Log append and read', () => {
     expect(stale.logEndOffset).toBe(0)
   })
 
+  it.each([
+    { exactErrors: true, length: -1, maxEpoch: 1, error: ErrorCode.CORRUPT_MESSAGE, end: 0 },
+    { exactErrors: true, length: 13, maxEpoch: 0, error: ErrorCode.CORRUPT_MESSAGE, end: 0 },
+    { exactErrors: true, length: 10_000, maxEpoch: 1, error: undefined, end: 2 },
+    { exactErrors: false, length: -1, maxEpoch: 1, error: undefined, end: 2 },
+  ])('follows up to $end if a later batch has the length $length (exactErrors: $exactErrors)', one => {
+    const leader = openLog(new FakeEnv())
+    fill(leader, 1)
+    fill(leader, 2, 1, 1)
+    const fetched = Buffer.from(leader.read(0, 10_000, 3, true))
+    fetched.writeInt32BE(one.length, batchPositions(fetched)[2]! + 8)
+    const follower = openLog(new FakeEnv(), { server: { exactErrors: one.exactErrors } })
+    expect(errorCode(() => follower.appendAsFollower(fetched, one.maxEpoch))).toBe(one.error)
+    expect(follower.logEndOffset).toBe(one.end)
+  })
+
   it('indexes a follower like its leader, however many batches a fetch returns', () => {
     const config = { indexIntervalBytes: 60 }
     const leader = openLog(new FakeEnv(), { config })

@@ -8,7 +8,7 @@ import type { FetchResponsePartitionData } from '../../protocol/generated/types.
 import { baseOffsetOf, isWholeBatchAt, lastOffsetOf } from '../../protocol/records/record-batch.ts'
 import { validateReplicatedRecords } from '../../storage/append-validation.ts'
 import type { ReplicaFetchState } from './fetch-state.ts'
-import type { HostedLog } from './partition-host.ts'
+import type { HostedLog, PartitionHost } from './partition-host.ts'
 
 export interface FetchedAppend {
   /** Offset of the next fetch. */
@@ -23,7 +23,7 @@ export function appendFetched(env: Env, state: ReplicaFetchState, data: FetchRes
   const { records } = data
   observeUncheckedRecords(env, state, data.logStartOffset)
   if (records !== null && records.length > 0) {
-    makeRoomForCutBatch(env, log, records, state.leaderEpoch)
+    makeRoomForCutBatch(partition.host, log, records, state.leaderEpoch)
     log.appendAsFollower(records, state.leaderEpoch)
   }
   const previous = log.highWatermark
@@ -64,7 +64,7 @@ function observeUncheckedRecords(env: Env, state: ReplicaFetchState, leaderStart
  * (Partition#appendRecordsToFollowerOrFutureReplica).
  */
 export function makeRoomForCutBatch(
-  env: Env,
+  { env, server }: Pick<PartitionHost, 'env' | 'server'>,
   log: Pick<HostedLog, 'logStartOffset' | 'logEndOffset' | 'truncateFullyAndStartAt'>,
   records: Uint8Array,
   maxEpoch: number,
@@ -73,6 +73,6 @@ export function makeRoomForCutBatch(
   const end = log.logEndOffset
   const isCut = end === log.logStartOffset && baseOffsetOf(records, 0) < end && lastOffsetOf(records, 0) >= end
   // Kafka validates first. If the append failed after the truncation, the log would end before the fetch offset.
-  if (isCut && validateReplicatedRecords(records, maxEpoch).length > 0)
+  if (isCut && validateReplicatedRecords(records, maxEpoch, server.exactErrors === true).length > 0)
     log.truncateFullyAndStartAt(baseOffsetOf(records, 0))
 }

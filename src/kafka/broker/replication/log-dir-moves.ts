@@ -155,7 +155,7 @@ export class LogDirMoves {
     if (isBehind) {
       // `true`: read at least one batch, even if it is larger than the limit.
       const records = log.read(copy.logEndOffset, this.server.replicaFetchMaxBytes, log.logEndOffset, true)
-      makeRoomForCutBatch(this.env, copy, records, partition.leaderEpoch)
+      makeRoomForCutBatch(partition.host, copy, records, partition.leaderEpoch)
       copy.appendAsFollower(records, partition.leaderEpoch)
     }
     copy.updateHighWatermark(log.highWatermark)

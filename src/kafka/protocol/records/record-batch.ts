@@ -120,6 +120,9 @@ export function isWholeBatchAt(b: Uint8Array, p: number, end = b.length): boolea
   return size >= HEADER_SIZE && p + size <= end
 }
 
+/** The offset and the length of a batch, and the smallest record of any format (LegacyRecord.RECORD_OVERHEAD_V0). */
+export const SMALLEST_BATCH = 12 + 14
+
 export function computeCrc(b: Uint8Array, p: number): number {
   return crc32c(b, p + 21, p + batchSizeOf(b, p))
 }
