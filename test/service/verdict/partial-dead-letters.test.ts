@@ -54,3 +54,26 @@ it.each<[string, (id: number) => readonly number[]]>([
 ])('dead letters may lack their row if each transaction has %s', async (_, transactionOf) => {
   expect(await outcomeOf(inTransactions(transactionOf), withFaults(DEAD_LETTERS))).toBe('valid')
 })
+
+it.each<[string, Model['handle']]>([
+  [
+    'a send whose transaction was aborted',
+    ({ id, fault }, world) => {
+      if (fault === undefined) return world.send('out', { id, sequence: world.memory.push(id) })
+      world.wrote('topic out', { id })
+      world.send('failed', { id })
+    },
+  ],
+  [
+    'the first of two writes to a total',
+    ({ id, n, fault }, world) => {
+      world.transaction = id
+      world.put('orders', { key: id })
+      world.add('accounts', 'ada', 0)
+      if (fault !== undefined) return world.send('failed', { id })
+      world.add('accounts', 'ada', 10 + n)
+    },
+  ],
+])('a correct service passes if a dead letter has made only %s', async (_, handle) => {
+  expect(await outcomeOf({ ...LEDGER, handle }, withFaults({ 5: 'fails' }))).toBe('valid')
+})

@@ -7,6 +7,14 @@ const REGISTRY_SINK = `POST ${REGISTRY}`
 const ISSUES = { tokenIssuers: [REGISTRY_SINK] }
 const keyed = (key: string, body: string): Model => ({ ...registering(0, body), step: () => ({ key }) })
 const EACH_TIME: Model = { handle: (one, world) => (world.call(REGISTRY, { name: 'billing' }), claims(one, world)) }
+const FORGETS_USER: Model = {
+  value: '{"customer":"ada"}',
+  baseline: ISSUES,
+  handle(one, world) {
+    if (one.n === 0 || one.fault) world.call(REGISTRY, { name: one.fault ? 'undefined' : 'ada' })
+    claims(one, world)
+  },
+}
 
 it.each<[string, Model, readonly Delivery[], string]>([
   ['only a later record causes it', registering(1), faultAtRecord2('restart'), 'handled-twice'],
@@ -41,6 +49,7 @@ it.each<[string, Model, readonly Delivery[], string]>([
     faultAtRecord2('restart'),
     'nothing',
   ],
+  ['a later login has other input', FORGETS_USER, faultAtRecord2('restart'), 'wrong-state'],
   ['it returns a token, but has input', { ...registering(0, 'ada'), baseline: ISSUES }, DOWN, 'handled-twice'],
 ])(
   'a repeated call without an id passes only if it belongs to a process: %s',

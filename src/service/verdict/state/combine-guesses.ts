@@ -5,32 +5,9 @@
  * reference run gets all three, and has two rows more than the trial. Leaving out record 2 removes one difference, so
  * it stays out. Leaving out record 5 adds one, so it stays in. Leaving out record 8 too gives the state of the trial.
  */
-import { isSameSink } from '../../../base/sink-name.ts'
-import { areWritesAttributed, idsOf } from '../../baseline/commit-order.ts'
-import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import { isFailedRun, type TrialReferences, uncertainSteps, withOppositeGuess } from '../trial-references.ts'
-
-/**
- * Whether each change of the sink names its one step. Nothing is then left to guess, and a selection that contradicts
- * the writes could only hide a lost or repeated row of another step.
- */
-export function areWritersKnown(sink: string, { steps, writes }: RunObservation, sinks: Sinks): boolean {
-  const changes = writes.filter(write => write.hasChanged && isSameSink(sinks.endpointOf(write.sink), sink))
-  return areWritesAttributed({ steps, writes: changes }) && changes.every(write => idsOf(write).length <= 1)
-}
-
-/**
- * Whether a reference run lacks a step whose change of the sink the trial certainly has, because it made only that one.
- * Such a run is no explanation: with equal rows, the row that it lacks could stand for a lost row of another step.
- */
-export function omitsKnownWriter(run: RunObservation, sink: string, trial: RunObservation, sinks: Sinks): boolean {
-  if (!areWritersKnown(sink, trial, sinks)) return false
-  const changes = trial.writes.filter(write => write.hasChanged && isSameSink(sinks.endpointOf(write.sink), sink))
-  const omitted = trial.steps.filter(({ id }) => !run.steps.some(step => step.id === id))
-  return omitted.some(({ id }) => changes.filter(write => idsOf(write).includes(id)).length === 1)
-}
 
 /**
  * @param first the reference run with the first guess

@@ -24,7 +24,8 @@ import { isFailedRun, otherSelections, type TrialReferences } from '../trial-ref
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { learnPositions, quickWithTrialOffsets, withTrialOffsets } from './stored-positions.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
-import { areWritersKnown, combineGuesses, omitsKnownWriter } from './combine-guesses.ts'
+import { combineGuesses } from './combine-guesses.ts'
+import { omitsKnownWriter } from './known-writers.ts'
 import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
 import { isPerProcessCall } from './process-calls.ts'
 
@@ -162,7 +163,6 @@ class StateComparison implements ComparedState {
     for (const steps of otherSelections(selection, trial, [...suspects.keys()]))
       if (this.suspects().size > 0) this.withOtherSteps.add(await runWith(steps))
     for (const sink of this.suspects().keys()) {
-      if (areWritersKnown(sink, trial, this.sinks)) continue
       const countDifferences = (run: RunObservation): number => this.differencesFrom(run, sink).length
       const run = await combineGuesses(this.references, this.expected, runWith, countDifferences)
       if (run !== undefined) this.withOtherSteps.add(run)
@@ -277,7 +277,7 @@ class StateComparison implements ComparedState {
   private unexplained(sink: string): readonly RowDifference[] {
     const found = this.differencesFrom(this.expected, sink)
     if (found.length === 0) return []
-    const withOtherSteps = [...this.withOtherSteps].filter(run => !omitsKnownWriter(run, sink, this.actual, this.sinks))
+    const withOtherSteps = [...this.withOtherSteps].filter(run => !omitsKnownWriter(run, sink, this, this.sinks))
     const all = [found, ...[...this.inOtherOrders, ...withOtherSteps].map(run => this.differencesFrom(run, sink))]
     if (all.some(({ length }) => length === 0)) return []
     return all.find(differences => differences.every(({ laterMs }) => laterMs !== undefined)) ?? found

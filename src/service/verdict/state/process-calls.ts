@@ -25,6 +25,14 @@ const hasId = ({ ids, unnamed = [] }: StateRow): boolean => ids.length + unnamed
 /** Reduces a text to its words, because a value of the input may be escaped inside a path or a longer text. */
 const asWords = (text: string): string => ` ${(unescape(text).match(/[\p{L}\p{N}]+/gu) ?? []).join(' ')} `
 
+/** Returns, for each call, its values that contain a value of the trial's input. */
+function inputOfCalls(calls: readonly StateRow[], { steps }: RunObservation): readonly (readonly string[])[] {
+  const values = new Set(steps.flatMap(inputValuesOf))
+  const input = [...values].map(asWords).filter(words => words.trim() !== '')
+  const isInput = (cell: string): boolean => values.has(cell) || input.some(words => asWords(cell).includes(words))
+  return calls.map(({ cells }) => [...cells.values()].filter(isInput))
+}
+
 /**
  * Whether the calls to a sink belong to processes. Calls that fetch a token and hold no value of the input always do.
  * Of other calls, a run without faults must make exactly one, during its first step.
@@ -36,20 +44,16 @@ export function isPerProcessCall(rowsIn: (run: RunObservation) => readonly State
   // A service may fetch a token as often as it likes, and may renew it at an endpoint that only this trial needs.
   const issuers = [baseline, actual].flatMap(run => run.tokenIssuers ?? [])
   const all = [...baselineCalls, ...calls]
-  const hasInput = (): boolean => {
-    const values = new Set(actual.steps.flatMap(inputValuesOf))
-    const input = [...values].map(asWords).filter(words => words.trim() !== '')
-    const isInput = (cell: string): boolean => values.has(cell) || input.some(words => asWords(cell).includes(words))
-    return all.some(row => hasId(row) || [...row.cells.values()].some(isInput))
-  }
+  const hasInput = (): boolean => all.some(hasId) || inputOfCalls(all, actual).some(({ length }) => length > 0)
   // Any endpoint may return the token too, so one that gets values of the input may still do the work of records.
   const isIssuer = all.length > 0 && all.every(row => issuers.includes(row.source.sink))
   if (isIssuer && !hasInput()) return true
   if (baselineCalls.length !== 1 || rowsIn(expected).length !== 1 || calls.length === 0) return false
   const { process, sink, time = Infinity } = baselineCalls[0]!.source
   if (process === undefined || !isOfFirstStep(time, baseline)) return false
-  // A login may have a word of the input, such as a tenant or a scope. It is then allowed once for each process.
-  if (isIssuer ? all.some(hasId) : hasInput()) return false
+  // A login may have a word of the input, such as a tenant or a scope. Each process may then make that same call.
+  const isSameLogin = isIssuer && !all.some(hasId) && new Set(inputOfCalls(all, actual).map(String)).size === 1
+  if (!isSameLogin && hasInput()) return false
   // A process logs in again whenever its credential is refused or has expired.
   if (!isIssuer && baseline.logins?.includes(sink) === true) return true
   // Otherwise each process may make the call once, and once more for each response that a fault has lost.
