@@ -14,7 +14,7 @@ import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG, type ConsumerConfig } from '../../src/config/client.ts'
 import type { DrainContext, DrainResult } from '../contract.ts'
 import { describeAtLast } from './metadata-operations.ts'
-import { UNCONFIRMED_DELETIONS } from './partition-operations.ts'
+import { CONFIRMED_DELETIONS, UNCONFIRMED_DELETIONS } from './partition-operations.ts'
 import { readReplicas } from './read-replicas.ts'
 import type { NameOf } from './records.ts'
 import { RecordedPolls } from './recorded-polls.ts'
@@ -36,12 +36,17 @@ const commonConfig = ({ clients, bootstrapServers }: DrainContext) => ({
 })
 
 /**
- * Leaves out the records that an unconfirmed `DeleteRecords` has deleted by now. Such a request can take effect after
- * the drain, when the replica that had accepted it becomes leader again.
+ * Leaves out the records that `DeleteRecords` has deleted by now, although the drain has read them. An unconfirmed
+ * request can take effect after the drain, when the replica that had accepted it becomes leader again. And the records
+ * of a confirmed one come back if a broker crashes before it has checkpointed its log start offset.
  */
 export function* withoutDeleted(context: DrainContext, records: readonly ConsumerRecord[]): Task<ConsumerRecord[]> {
   const deletions = UNCONFIRMED_DELETIONS.in(context.outside)
-  let kept = [...records]
+  const confirmed = CONFIRMED_DELETIONS.in(context.outside)
+  let kept = records.filter(
+    ({ topic, partition, offset }) =>
+      !confirmed.some(one => one.topic === topic && one.partition === partition && offset < one.before),
+  )
   if (deletions.size === 0) return kept
   const admin = new Admin(context.env, { ...DEFAULT_ADMIN_CONFIG, ...commonConfig(context) })
   for (const { topic, partition, before } of deletions) {

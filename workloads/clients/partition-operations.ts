@@ -107,6 +107,12 @@ export const UNCONFIRMED_DELETIONS = new OutsideKey(
   () => new Set<Extract<PlanOperation, { f: 'delete-records' }>>(),
 )
 
+/** The `DeleteRecords` requests that have succeeded, each with the offset before which it has deleted the records. */
+export const CONFIRMED_DELETIONS = new OutsideKey(
+  'confirmed deletions',
+  (): { readonly topic: string; readonly partition: number; readonly before: number }[] => [],
+)
+
 export function* runPartitionOperation(context: ClientContext, admin: Admin, operation: PlanOperation): Task<void> {
   const { recorder } = context
   switch (operation.f) {
@@ -121,7 +127,10 @@ export function* runPartitionOperation(context: ClientContext, admin: Admin, ope
       const invoked = recorder.invoke('delete-records', { topic, partition, before })
       const unconfirmed = UNCONFIRMED_DELETIONS.of(context.outside).add(operation)
       const [result] = yield* admin.deleteRecords([{ topic, partition, beforeOffset: before }])
-      if (result?.ok === true) unconfirmed.delete(operation)
+      if (result?.ok === true) {
+        unconfirmed.delete(operation)
+        CONFIRMED_DELETIONS.of(context.outside).push({ topic, partition, before: before < 0 ? result.value : before })
+      }
       finish(invoked, result)
       return
     }

@@ -261,6 +261,11 @@ const CORRECTIONS: Corrections = {
   ],
   '701697b0': [
     {
+      anomaly: 'undelivered-record',
+      concerns: ({ operations }) => operations.some(({ f }) => f === 'delete-records'),
+      rule: 'a share group need not deliver a deleted record that comes back after a crash',
+    },
+    {
       concerns: isUsers,
       rule: 'as in Node, a closed socket can connect again, cloned dates are equal, and invalid arguments throw',
     },
