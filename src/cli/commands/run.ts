@@ -108,7 +108,10 @@ export function defineRun(command: Command): void {
   command.registeredArguments[0]!.description =
     'what to run, or all; default: the workloads of the config file, or else those that ship'
   withServiceFlags(withGenerateFlags(command))
-    .option('--rounds <N>', 'experiments for a command; default: each fault at each injection point, and a few pairs')
+    .option(
+      '--rounds <N>',
+      'experiments for a command, besides conditions; default: each fault at each injection point, and a few pairs',
+    )
     .option('--seeds <N>', 'number of simulated trials; without it, a service gets its whole schedule', '100')
     .option('--seed <SEED>', 'base seed: any text, or @git for the commit of this folder; default: random, and printed')
     .option('--time <TIME>', 'start no more trials or experiments after this time, such as 10m; running ones finish')

@@ -336,7 +336,8 @@ function input({ observed }: Symptoms): readonly Advice[] {
         ? {
             field: 'samples',
             text:
-              `Give the feed ${topic} a record that it accepts, in place of \`value\`. ` +
+              `If the service's output shows no error of its own, give the feed ${topic} a record that it accepts, ` +
+              `in place of \`value\`. ` +
               `\`kcat -C -J -e -c 20\` saves some:`,
             line: "samples: './SAMPLE.json',",
             flag: `--record ${topic}=FILE`,
