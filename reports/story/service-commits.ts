@@ -131,7 +131,10 @@ export function commitText(
   if (data.transactionalId === null && isStored)
     return `commits ${offsetText}, and gets no response: ${record} counts as done`
   if (data.transactionalId === null) return `asks to commit ${offsetText}, and gets no response`
-  return `asks to commit ${offsetText} in a transaction, ${isAborted ? 'but it is aborted' : 'and never learns how it ends'}`
+  return (
+    `asks to commit ${offsetText} in a transaction, ` +
+    `${isAborted ? 'but it is aborted' : 'and never learns how it ends'}`
+  )
 }
 
 /** Returns -1 if the commit does not include this partition. */

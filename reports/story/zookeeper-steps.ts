@@ -34,6 +34,7 @@ export function lastIsrMemberStorySteps(
     event.time > shrunkAt && event.time < time && event.code === 'zk-session-expired' && event.fields.host === host
   const expiry = events.findLastIndex(isExpiry)
   if (expiry < 0) return [shrunk]
-  const text = `The ZooKeeper session of ${host} expires. As the last member it stays in the ISR, so no other is elected.`
+  const text =
+    `The ZooKeeper session of ${host} expires. As the last member it stays in the ISR, so no other ` + `is elected.`
   return [shrunk, step('session-expired', text, events[expiry]!.time, expiry)]
 }

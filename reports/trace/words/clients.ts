@@ -35,7 +35,8 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'retry',
     weight: 2,
     text:
-      `gives a batch for ${partitionNameOf(event)} a new sequence, ${event.toSequence} in epoch ${event.toEpoch} instead of ` +
+      `gives a batch for ${partitionNameOf(event)} a new sequence, ${event.toSequence} in epoch ` +
+      `${event.toEpoch} instead of ` +
       `${event.fromSequence} in ${event.fromEpoch}: if the broker already has it, it is stored twice`,
     label: label(`renumbers ${partitionNameOf(event)}`, 'renumbers a batch'),
   }),
@@ -46,7 +47,8 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'transaction',
     weight: 2,
     text:
-      `gives up a record for ${partitionNameOf(event)} while its transaction ends, and keeps its epoch: the record may ` +
+      `gives up a record for ${partitionNameOf(event)} while its transaction ends, and keeps its ` +
+      `epoch: the record may ` +
       'become part of the next transaction',
     label: 'keeps its epoch',
   }),
@@ -55,7 +57,8 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'committed-offset',
     weight: 1,
     text:
-      `commits ${offsets.map(one => `offset ${one.offset} of ${partitionNameOf(one)}`).join(', ') || 'nothing'} for group ` +
+      `commits ` +
+      `${offsets.map(one => `offset ${one.offset} of ${partitionNameOf(one)}`).join(', ') || 'nothing'} for group ` +
       shown(groupId),
     label: 'commit succeeds',
     about: [groupId, ...offsets.map(partitionNameOf)],
@@ -103,7 +106,8 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'polled',
     weight: event.reason === 'initial' ? 1 : 2,
     text:
-      `${event.from < 0 ? 'begins' : `goes from offset ${event.from}`} to read ${partitionNameOf(event)} at offset ${event.to}` +
+      `${event.from < 0 ? 'begins' : `goes from offset ${event.from}`} to read ` +
+      `${partitionNameOf(event)} at offset ${event.to}` +
       RESET_BECAUSE[event.reason],
     label: label(`reads from ${event.to}`, 'resets its position'),
   }),
@@ -119,7 +123,8 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     kind: 'polled',
     weight: 2,
     text:
-      `continues to read ${partitionNameOf(event)} at ${event.position}, although the leader does not know epoch ${event.epoch} ` +
+      `continues to read ${partitionNameOf(event)} at ${event.position}, although the leader does not ` +
+      `know epoch ${event.epoch} ` +
       'of that position: records in between may be missing',
     label: 'ignores an unknown epoch',
   }),

@@ -113,7 +113,8 @@ export const CONTROLLER_WORDS: WordsFor<ControllerObservation> = {
     kind: 'isr',
     weight: 2,
     text:
-      `clears the ELR of ${partitionNameOf(event)} although its ISR is too small to commit records: no replica outside the ` +
+      `clears the ELR of ${partitionNameOf(event)} although its ISR is too small to commit records: ` +
+      `no replica outside the ` +
       'ISR may be elected any more',
     label: label(`clears ELR ${partitionNameOf(event)}`, 'clears the ELR'),
   }),
@@ -171,7 +172,9 @@ function registered(event: Of<'partition-registered'>, names: Names): Described 
   return {
     kind: 'isr',
     weight: event.partitionEpoch === 0 || isInternal(event.topic) ? 0 : 1,
-    text: `registers ${place}: ${leading} in epoch ${leaderEpoch}, ISR ${isr.length === 0 ? 'empty' : hosts(isr, names)}${eligible}`,
+    text:
+      `registers ${place}: ${leading} in epoch ${leaderEpoch}, ISR ` +
+      `${isr.length === 0 ? 'empty' : hosts(isr, names)}${eligible}`,
     label: label(`ISR ${hosts(isr, names)}`, `ISR of ${count(isr.length, 'broker')}`),
   }
 }

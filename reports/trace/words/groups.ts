@@ -88,7 +88,9 @@ export const GROUP_WORDS: WordsFor<GroupObservation> = {
   'offsets-removed': ({ groupId, reason, partitions }) => ({
     kind: 'committed-offset',
     weight: 2,
-    text: `removes what group ${shown(groupId)} had committed for ${partitionList(partitions)}, ${REMOVED_BECAUSE[reason]}`,
+    text:
+      `removes what group ${shown(groupId)} had committed for ${partitionList(partitions)}, ` +
+      `${REMOVED_BECAUSE[reason]}`,
     label: label(`forgets offsets of ${shown(groupId)}`, 'forgets offsets'),
     about: [groupId, ...partitions.map(partitionNameOf)],
   }),

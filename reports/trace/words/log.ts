@@ -109,7 +109,8 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'truncated',
     weight: 2,
     text:
-      `keeps ${partitionNameOf(event)} up to ${event.offset}, the log start of its leader, which no longer knows where ` +
+      `keeps ${partitionNameOf(event)} up to ${event.offset}, the log start of its leader, which no ` +
+      `longer knows where ` +
       'the logs diverge below that',
     label: label(`keeps up to ${event.offset}`, 'truncates too little'),
   }),
@@ -117,7 +118,8 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `takes offset ${event.offset} of ${partitionNameOf(event)} for the start of leader epoch ${event.leaderEpoch}, which ` +
+      `takes offset ${event.offset} of ${partitionNameOf(event)} for the start of leader epoch ` +
+      `${event.leaderEpoch}, which ` +
       `may have begun at ${event.earliest}: compaction has removed the batches between`,
     label: label(`epoch ${event.leaderEpoch} starts late`, 'epoch starts too late'),
   }),
@@ -133,7 +135,8 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `compacts a damaged batch of ${partitionNameOf(event)} at offset ${event.baseOffset}, and gives its records a correct ` +
+      `compacts a damaged batch of ${partitionNameOf(event)} at offset ${event.baseOffset}, and gives ` +
+      `its records a correct ` +
       'CRC',
     label: 'hides damage of a batch',
   }),
@@ -148,7 +151,9 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
   'transactions-not-replayed': event => ({
     kind: 'note',
     weight: 2,
-    text: `has no producers left in ${partitionNameOf(event)}, and skips its transactions from offset ${event.offset} on`,
+    text:
+      `has no producers left in ${partitionNameOf(event)}, and skips its transactions from offset ` +
+      `${event.offset} on`,
     label: 'skips transactions',
   }),
   'damaged-beyond-crc': event => ({

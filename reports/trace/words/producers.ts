@@ -8,13 +8,15 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
   'producer-state': event =>
     unlisted(
       () =>
-        `knows ${count(event.producers.length, 'producer')} of ${partitionNameOf(event)}, whose log ends at ${event.endOffset}`,
+        `knows ${count(event.producers.length, 'producer')} of ${partitionNameOf(event)}, whose log ` +
+        `ends at ${event.endOffset}`,
     ),
   'transaction-opened': (event, names) => ({
     kind: 'transaction',
     weight: isInternal(event.topic) ? 0 : 1,
     text:
-      `gets the first record of a transaction of ${names.producer(event.producerId)} in ${partitionNameOf(event)}, at offset ` +
+      `gets the first record of a transaction of ${names.producer(event.producerId)} in ` +
+      `${partitionNameOf(event)}, at offset ` +
       `${event.firstOffset}`,
     label: label(`transaction from ${event.firstOffset}`, 'transaction begins'),
   }),
@@ -26,7 +28,8 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
       kind: 'transaction',
       weight: isInternal(event.topic) ? 0 : 1,
       text:
-        `writes ${event.commit ? 'a' : 'an'} ${done} marker of ${names.producer(event.producerId)} to ${partitionNameOf(event)} at offset ${event.offset}: ` +
+        `writes ${event.commit ? 'a' : 'an'} ${done} marker of ${names.producer(event.producerId)} to ` +
+        `${partitionNameOf(event)} at offset ${event.offset}: ` +
         what,
       label: label(`${done} marker at ${event.offset}`, `${done} marker`),
     }
@@ -35,7 +38,8 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'transaction',
     weight: 2,
     text:
-      `asks to abort the transaction of ${names.producer(event.producerId)} that hangs in ${partitionNameOf(event)} from ` +
+      `asks to abort the transaction of ${names.producer(event.producerId)} that hangs in ` +
+      `${partitionNameOf(event)} from ` +
       `offset ${event.firstOffset} on, because its marker was lost`,
     label: label('aborts hanging transaction', 'aborts a transaction'),
   }),
@@ -60,7 +64,8 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'appended',
     weight: 2,
     text:
-      `knows nothing of ${names.producer(event.producerId)} in ${partitionNameOf(event)}, and so accepts a first batch with ` +
+      `knows nothing of ${names.producer(event.producerId)} in ${partitionNameOf(event)}, and so ` +
+      `accepts a first batch with ` +
       `sequence ${event.firstSequence}: earlier ones may be missing`,
     label: label(`accepts sequence ${event.firstSequence}`, 'accepts any sequence'),
   }),
@@ -68,7 +73,8 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `remembers only the last batch of ${names.producer(event.producerId)} in ${partitionNameOf(event)} since its restart, ` +
+      `remembers only the last batch of ${names.producer(event.producerId)} in ` +
+      `${partitionNameOf(event)} since its restart, ` +
       'and so does not recognise an older one that comes again',
     label: 'knows only last batch',
   }),
@@ -76,7 +82,8 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `forgets the sequences of ${names.producer(event.producerId)} in ${partitionNameOf(event)}, because retention has ` +
+      `forgets the sequences of ${names.producer(event.producerId)} in ${partitionNameOf(event)}, ` +
+      `because retention has ` +
       'removed its batches: a repeated batch would count as new',
     label: 'forgets a producer',
   }),
@@ -92,7 +99,8 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `does not learn epoch ${event.producerEpoch} of ${names.producer(event.producerId)} in ${partitionNameOf(event)} from ` +
+      `does not learn epoch ${event.producerEpoch} of ${names.producer(event.producerId)} in ` +
+      `${partitionNameOf(event)} from ` +
       'an emptied marker batch, and so does not fence an older epoch',
     label: 'misses a producer epoch',
   }),

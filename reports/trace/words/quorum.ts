@@ -54,7 +54,9 @@ export const QUORUM_WORDS: WordsFor<QuorumObservation> = {
   'raft-voters': ({ voters, previous }, names) => ({
     kind: 'quorum',
     weight: 2,
-    text: `changes the voters of the metadata quorum from ${voterHosts(previous, names)} to ${voterHosts(voters, names)}`,
+    text:
+      `changes the voters of the metadata quorum from ${voterHosts(previous, names)} to ` +
+      `${voterHosts(voters, names)}`,
     label: label(`quorum of ${voters.length} voters`, 'changes the voters'),
   }),
   'raft-epochs-lost': ({ startOffset, endOffset }) => ({
@@ -106,7 +108,9 @@ function role({ role: name, epoch, leaderId, votedFor, isVoter }: Of<'raft-role'
       return {
         kind: 'quorum',
         weight: 0,
-        text: `knows no leader of the metadata quorum in epoch ${epoch}${votedFor < 0 ? '' : `, and votes for ${names.host(votedFor)}`}`,
+        text:
+          `knows no leader of the metadata quorum in epoch ` +
+          `${epoch}${votedFor < 0 ? '' : `, and votes for ${names.host(votedFor)}`}`,
         label: votedFor < 0 ? 'no quorum leader known' : label(`votes for ${names.host(votedFor)}`, 'votes'),
       }
   }

@@ -112,7 +112,8 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'isr',
     weight: 2,
     text:
-      `drops its pending ISR ${hosts(event.proposed, names)} of ${partitionNameOf(event)}, because it applies metadata that ` +
+      `drops its pending ISR ${hosts(event.proposed, names)} of ${partitionNameOf(event)}, because it ` +
+      `applies metadata that ` +
       'it already knows',
     label: 'drops its pending ISR',
   }),
@@ -128,7 +129,8 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'isr',
     weight: 1,
     text:
-      `proposes ${names.host(event.brokerId)} for the ISR of ${partitionNameOf(event)} without a broker epoch, because its ` +
+      `proposes ${names.host(event.brokerId)} for the ISR of ${partitionNameOf(event)} without a ` +
+      `broker epoch, because its ` +
       `fetch at offset ${event.offset} had none`,
     label: 'no broker epoch',
   }),
@@ -136,7 +138,8 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'isr',
     weight: 2,
     text:
-      `lets ${names.host(event.brokerId)} join the ISR of ${partitionNameOf(event)}, although that replica still has records ` +
+      `lets ${names.host(event.brokerId)} join the ISR of ${partitionNameOf(event)}, although that ` +
+      `replica still has records ` +
       `from ${event.logStartOffset} on, deleted here up to ${event.leaderStart}`,
     label: 'ISR + deleted records',
   }),
@@ -151,7 +154,8 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'watermark',
     weight: 2,
     text:
-      `leaves the high watermark of ${partitionNameOf(event)} at ${event.offset}, although the ISR has later records: Kafka ` +
+      `leaves the high watermark of ${partitionNameOf(event)} at ${event.offset}, although the ISR ` +
+      `has later records: Kafka ` +
       'checks again only with the next write, fetch or ISR change',
     label: label(`watermark stays at ${event.offset}`, 'watermark stays'),
   }),
@@ -166,7 +170,8 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     weight: 2,
     text:
       `refuses a read of ${partitionNameOf(event)} at offset ${event.offset}` +
-      `${event.epoch < 0 ? '' : ` of epoch ${event.epoch}`}: its own log, in epoch ${event.leaderEpoch}, does not reach that`,
+      `${event.epoch < 0 ? '' : ` of epoch ${event.epoch}`}: its own log, in epoch ` +
+      `${event.leaderEpoch}, does not reach that`,
     label: label(`no offset ${event.offset} here`, 'read beyond its log'),
   }),
   'offset-for-timestamp': event => ({
@@ -182,7 +187,8 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'note',
     weight: 2,
     text:
-      `finds no offset of ${partitionNameOf(event)} for a timestamp, because it does not search after a segment whose match ` +
+      `finds no offset of ${partitionNameOf(event)} for a timestamp, because it does not search after ` +
+      `a segment whose match ` +
       'is deleted',
     label: 'misses a timestamp',
   }),
@@ -191,7 +197,8 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'group',
     weight: 2,
     text:
-      `gives up offset ${event.offset} of ${partitionNameOf(event)} for share group ${shown(event.groupId)}: its deliveries ` +
+      `gives up offset ${event.offset} of ${partitionNameOf(event)} for share group ` +
+      `${shown(event.groupId)}: its deliveries ` +
       'count as failed, although no client has responded to them',
     label: label(`gives up offset ${event.offset}`, 'gives up a record'),
   }),
@@ -205,7 +212,8 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
     kind: 'group',
     weight: 2,
     text:
-      `forgets what share group ${shown(event.groupId)} has acknowledged in ${partitionNameOf(event)}, because a late copy ` +
+      `forgets what share group ${shown(event.groupId)} has acknowledged in ` +
+      `${partitionNameOf(event)}, because a late copy ` +
       'of a request initializes the state again',
     label: 'empties a share state',
   }),

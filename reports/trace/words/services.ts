@@ -77,7 +77,9 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
   'service-stored': event => ({
     kind: 'call',
     weight: 0,
-    text: `learns that its records are stored at ${offsetsText(event.firstOffset, event.lastOffset)} of ${partitionNameOf(event)}`,
+    text:
+      `learns that its records are stored at ${offsetsText(event.firstOffset, event.lastOffset)} of ` +
+      `${partitionNameOf(event)}`,
     label: 'send is confirmed',
   }),
   'service-called': ({ method, url, body, status = 200, isRefused }) => ({
@@ -99,7 +101,9 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
   'service-requested': ({ id, method, path, body }) => ({
     kind: 'call',
     weight: 1,
-    text: `gets request ${id}: ${method} ${shownWithin(path, LONGEST_LINE)}${body === '' ? '' : ` with ${shown(body)}`}`,
+    text:
+      `gets request ${id}: ${method} ` +
+      `${shownWithin(path, LONGEST_LINE)}${body === '' ? '' : ` with ${shown(body)}`}`,
     label: label(`gets ${method} ${path}`, 'gets a request'),
     about: [],
   }),
@@ -128,7 +132,8 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     kind: 'call',
     weight: 0,
     text:
-      `asks to commit ${offsets.map(one => `offset ${one.offset} of ${partitionNameOf(one)}`).join(', ') || 'nothing'} for ` +
+      `asks to commit ` +
+      `${offsets.map(one => `offset ${one.offset} of ${partitionNameOf(one)}`).join(', ') || 'nothing'} for ` +
       `group ${shown(groupId)}${transactionalId === null ? '' : ' in its transaction'}`,
     label: offsets.length === 1 ? label(`asks to commit ${offsets[0]!.offset}`) : commitLabel(offsets),
     about: [groupId, ...offsets.map(partitionNameOf)],

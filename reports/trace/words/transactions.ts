@@ -80,7 +80,9 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
   'late-init-taken': ({ transactionalId }) => ({
     kind: 'transaction',
     weight: 2,
-    text: `takes a delayed InitProducerId for a newer instance of ${shown(transactionalId)}, and fences the running one`,
+    text:
+      `takes a delayed InitProducerId for a newer instance of ${shown(transactionalId)}, and fences ` +
+      `the running one`,
     label: label(`fences ${shown(transactionalId)}`, 'fences a producer'),
   }),
   'late-add-taken': ({ transactionalId }) => ({

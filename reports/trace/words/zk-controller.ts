@@ -45,7 +45,8 @@ export const ZK_CONTROLLER_WORDS: WordsFor<ZkControllerObservation> = {
     kind: 'isr',
     weight: 2,
     text:
-      `lets ${names.host(event.brokerId)} join the ISR of ${partitionNameOf(event)}, although it caught up in broker epoch ` +
+      `lets ${names.host(event.brokerId)} join the ISR of ${partitionNameOf(event)}, although it ` +
+      `caught up in broker epoch ` +
       `${event.brokerEpoch} and has registered again since, with epoch ${event.registeredEpoch}`,
     label: 'stale replica joins ISR',
   }),
@@ -53,21 +54,25 @@ export const ZK_CONTROLLER_WORDS: WordsFor<ZkControllerObservation> = {
     kind: 'isr',
     weight: 2,
     text:
-      `commits records of ${partitionNameOf(event)} without ${names.host(event.brokerId)}, which a reassignment has removed ` +
+      `commits records of ${partitionNameOf(event)} without ${names.host(event.brokerId)}, which a ` +
+      `reassignment has removed ` +
       'from the replicas but not yet from the ISR',
     label: 'commits without ISR member',
   }),
   'unclean-replica-trusted': (event, names) => ({
     kind: 'isr',
     weight: 2,
-    text: `keeps ${names.host(event.brokerId)} in the ISR of ${partitionNameOf(event)}, although it has restarted uncleanly`,
+    text:
+      `keeps ${names.host(event.brokerId)} in the ISR of ${partitionNameOf(event)}, although it has ` +
+      `restarted uncleanly`,
     label: 'trusts unclean replica',
   }),
   'isr-change-met-own-write': (event, names) => ({
     kind: 'isr',
     weight: 2,
     text:
-      `refuses ${names.host(event.brokerId)} an ISR change of ${partitionNameOf(event)}: the version of the znode was ` +
+      `refuses ${names.host(event.brokerId)} an ISR change of ${partitionNameOf(event)}: the version ` +
+      `of the znode was ` +
       'raised by its own write, whose response was lost',
     label: 'meets its own write',
   }),
@@ -80,7 +85,9 @@ export const ZK_CONTROLLER_WORDS: WordsFor<ZkControllerObservation> = {
   'partition-creation-met-own-write': event => ({
     kind: 'elected',
     weight: 2,
-    text: `leaves ${partitionNameOf(event)} without a leader: the znode exists, from its own write whose response was lost`,
+    text:
+      `leaves ${partitionNameOf(event)} without a leader: the znode exists, from its own write whose ` +
+      `response was lost`,
     label: 'meets its own write',
   }),
 }

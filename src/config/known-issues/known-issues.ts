@@ -899,8 +899,8 @@ const issues = [
     notes:
       'One crash or one pause is enough. In `__consumer_offsets`, a removed KIP-848 member returns with its old ' +
       'epoch and partitions, which then have two owners. A member also returns if a lagging replica becomes the ' +
-      'coordinator, and its cleaner removes a tombstone while it loads the log, after it has read the value. That rare ' +
-      'case is not attributed to this issue, so it fails a trial with `coordinator-state-mismatch`.',
+      'coordinator, and its cleaner removes a tombstone while it loads the log, after it has read the value. That ' +
+      'rare case is not attributed to this issue, so it fails a trial with `coordinator-state-mismatch`.',
     link: 'https://www.redpanda.com/blog/kafka-log-compaction-bug-fix-streaming',
     methods: ['Cleaner#cleanInto', 'ProducerAppendInfo#appendEndTxnMarker', 'ConsumerGroup#addPartitionEpochs'],
     plans: [

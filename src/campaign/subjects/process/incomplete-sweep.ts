@@ -86,7 +86,8 @@ export function whyMostFaultsMissed(
   const missed = triesByFault.flatMap(([name, tries]) => (tries.some(({ isInjected }) => isInjected) ? [] : name))
   if (2 * missed.length <= triesByFault.length) return []
   return [
-    `${missed.length} of ${count(triesByFault.length, 'fault')} never reached their injection point, such as '${missed[0]}'`,
+    `${missed.length} of ${count(triesByFault.length, 'fault')} never reached their injection ` +
+      `point, such as '${missed[0]}'`,
   ]
 }
 

@@ -117,7 +117,8 @@ export async function reportConfirmed(
   stage: ConfirmationStage,
 ): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
   const { run, finding, experiments, instances, failed, runs, firstReport } = confirmed
-  const howOften = `With ${count(instances, 'real process', 'real processes')}, ${describeRepetitions(confirmed, stage)}.`
+  const howOften =
+    `With ${count(instances, 'real process', 'real processes')}, ` + `${describeRepetitions(confirmed, stage)}.`
   const repeated = reproductionOf(confirmed, finding.anomaly, howOften, workload, options)
   const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
   const home = homeOf(workload, options.configFile)
