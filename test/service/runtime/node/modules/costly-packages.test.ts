@@ -27,10 +27,11 @@ it('allocates the buffer of bson once, and no bytes of one incarnation reach the
     'first.js': `print(${serialize}({ text: 'x'.repeat(1000) }).length)`,
     'second.js': `print(${serialize}({ a: null, b: [0, ''], c: {}, d: new Date(0) }).toString('hex'))`,
   })
+  const host = new Host()
+  // An earlier test file of this worker may have allocated the buffer, so only the second incarnation is counted.
+  expect(await host.run(join(folder, 'first.js'))).toEqual(byNode(folder, 'first.js'))
   const alloc = vi.spyOn(Buffer, 'alloc')
   onTestFinished(() => alloc.mockRestore())
-  const host = new Host()
-  for (const entry of ['first.js', 'second.js'])
-    expect(await host.run(join(folder, entry))).toEqual(byNode(folder, entry))
-  expect(alloc.mock.calls.filter(([size]) => size > 2 ** 24)).toHaveLength(1)
+  expect(await host.run(join(folder, 'second.js'))).toEqual(byNode(folder, 'second.js'))
+  expect(alloc.mock.calls.filter(([size]) => size > 2 ** 24)).toEqual([])
 })
