@@ -183,7 +183,7 @@ export interface CheckResult {
   readonly isReferenceStuck?: true
   /** Only of users' services and workloads; absent: none. */
   readonly notes?: readonly Note[]
-  /** Only of services: damage that an exception has allowed, and for which the definition states no limit. */
+  /** Only of services: damage that an exemption has allowed, and for which the definition states no limit. */
   readonly risks?: readonly AllowedDamage[]
 }
 
@@ -241,9 +241,9 @@ export interface SinkCounts {
   readonly unchecked?: readonly string[]
   /** Topics that a service has subscribed to, and that got no record; absent: none. */
   readonly unfed?: readonly string[]
-  /** All steps that were sent, by the exception that they needed. The calls of an API are not among them. */
+  /** All steps that were sent, by the exemption that they needed. The calls of an API are not among them. */
   readonly steps?: { readonly [Account in StepExemption | 'checked' | 'unexcused']?: number }
-  /** The steps with the exception `filtered`, by their sample or else their topic; absent: none. */
+  /** The steps with the exemption `filtered`, by their sample or else their topic; absent: none. */
   readonly filtered?: Readonly<Record<string, number>>
   /** The equal copies that topics with at-least-once delivery have accepted; absent: none. */
   readonly copies?: number

@@ -63,7 +63,7 @@ const cache = new WeakMap<ObservedRun['timeline'], ServiceLog>()
 
 /**
  * Builds the log once for each timeline. Later calls return that log, whatever their `isSerial`.
- * `isSerial` says that the run processes one record at a time, even if it commits their offsets later
+ * `isSerial` says that the run processes one record at a time, even if it commits their offsets later.
  */
 export function attemptLog(run: ObservedRun, { isSerial = false } = {}): ServiceLog {
   const { timeline, trace } = run

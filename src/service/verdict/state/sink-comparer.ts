@@ -295,7 +295,7 @@ export class SinkComparer {
     return (this.runs.baseline.rowHistory?.changes.get(sink)?.updates.size ?? 0) > 0
   }
 
-  /** Whether the database or the service generates the keys of a table, as the new rows of the baseline show. */
+  /** Whether the database, and not the service, generates the keys of a table, as the baseline's new rows show. */
   private readonly hasGeneratedKeys = (table: string): boolean => {
     const { trial, baseline } = this.runs
     const sink = this.sinksIn([baseline]).find(one => isSameSink(one, table)) ?? table
