@@ -5,21 +5,21 @@ import { appendStoryStep, isAborted, leaderAppends } from '../story/leader-appen
 import { stepAt } from '../story/story.ts'
 import { attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
-import { type Detector, recordFields, type Scene } from './scene.ts'
+import { type Detector, recordFields, type DetectorContext } from './detector.ts'
 
 const READ_UNCOMMITTED = 0
 
-export const abortedRead: Detector = scene => {
-  const { finding, timeline, nameOf } = scene
+export const abortedRead: Detector = context => {
+  const { finding, timeline, nameOf } = context
   if (finding.anomaly !== 'handled-uncommitted') return []
   const [id] = reportedIds(finding)
   const appends = leaderAppends(timeline)
-  return attemptLog(scene).deliveries.flatMap(({ input, record, start: { index, event } }) => {
+  return attemptLog(context).deliveries.flatMap(({ input, record, start: { index, event } }) => {
     if (input.id !== id || record === undefined) return []
     const append = appends.findLast(
       one => one.partition === record.partition && one.offset === record.offset && one.batch.from <= event.time,
     )
-    if (append === undefined || !isAborted(append, timeline) || !readsUncommitted(event.host, scene)) return []
+    if (append === undefined || !isAborted(append, timeline) || !readsUncommitted(event.host, context)) return []
     const text =
       `${nameOf(event.host)} fetches with isolation.level=read_uncommitted, and gets ${input.name}, whose ` +
       'transaction is aborted.'
@@ -29,7 +29,7 @@ export const abortedRead: Detector = scene => {
 }
 
 /** With read_committed a broker sends aborted records too, and a client that delivers them has a bug of its own. */
-function readsUncommitted(host: string, { timeline: { messages, hosts }, trace }: Scene): boolean {
+function readsUncommitted(host: string, { timeline: { messages, hosts }, trace }: DetectorContext): boolean {
   const { length, api, apis, from, row } = messages
   const request = apis.indexOf('Fetch') * 2
   const levels = new Set<number>()

@@ -5,7 +5,7 @@ import { findSubject, matchScore, namesInText } from '../story/find-subject.ts'
 import { reportedIds, userText } from '../story/finding-fields.ts'
 import { isLost, type AppendedRecord, leaderAppends, topicOf } from '../story/leader-appends.ts'
 import { clientActivity } from '../story/observed-events.ts'
-import type { Scene } from './scene.ts'
+import type { DetectorContext } from './detector.ts'
 
 export interface InQuestion {
   /** The name of the record in the report, such as `record 17`. */
@@ -15,8 +15,8 @@ export interface InQuestion {
 }
 
 /** Returns undefined if the finding names no record that a leader has appended. */
-export function appendsInQuestion(scene: Scene): InQuestion | undefined {
-  const { finding, timeline } = scene
+export function appendsInQuestion(context: DetectorContext): InQuestion | undefined {
+  const { finding, timeline } = context
   const all = leaderAppends(timeline)
   const [id] = reportedIds(finding)
   if (id !== undefined)
@@ -28,14 +28,14 @@ export function appendsInQuestion(scene: Scene): InQuestion | undefined {
   const there = all.filter(({ partition, offset }) => partition === given?.key && offset === given.offset)
   for (const name of namesInText(userText(finding), timeline)) {
     const fitting = bestFits(name, all)
-    // The offset in `finding.records` takes precedence, because a word of the title may match another record by chance.
+    // The offset in `finding.records` takes precedence, because a word of the title may happen to match another record.
     if (given === undefined ? fitting.length > 0 : fitting.some(one => there.includes(one)))
       return named(`record ${name}`, fitting)
   }
   // Checks read the final log, so if several records have had this offset, the finding means the one that survived.
   const meant = there.find(one => !isLost(one, timeline)) ?? there.at(-1)
   if (meant === undefined) return undefined
-  const name = findSubject(finding, clientActivity(timeline, scene.trace).writes, timeline)?.name ?? 'the record'
+  const name = findSubject(finding, clientActivity(timeline, context.trace).writes, timeline)?.name ?? 'the record'
   return named(
     name,
     all.filter(one => one.text === meant.text && topicOf(one) === topicOf(meant)),

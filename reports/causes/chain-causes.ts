@@ -3,7 +3,7 @@ import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'
 import { chainOf, isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
 import { effectsOf, isAcknowledged, isRequest } from '../chain/effects.ts'
-import { operationSteps } from '../chain/operation-steps.ts'
+import { suiteChainStorySteps } from '../chain/operation-steps.ts'
 import { pendingRequests } from '../chain/pending.ts'
 import { lateStartOf } from '../chain/positions.ts'
 import { isAddedByTrial, operationOf } from '../chain/suite-question.ts'
@@ -14,8 +14,8 @@ import type { AskControl } from './controls.ts'
 import { isHarmSeen } from './seen-harm.ts'
 import { type RecheckedRun, isGoneAfter } from './predictions.ts'
 import { readTooEarly, sameRead, staleCopy } from './read-shapes.ts'
-import { acknowledgedInVain, returnedEarly } from './return-shapes.ts'
-import { faultsDuring, type FoundCause } from './scene.ts'
+import { acknowledgedButLost, returnedEarly } from './return-shapes.ts'
+import { faultsDuring, type FoundCause } from './detector.ts'
 import {
   beganAfterRecord,
   beginsAtEnd,
@@ -32,7 +32,7 @@ type Run = RecheckedRun & { readonly control?: AskControl | undefined }
 
 /** Those that need the least inference come first. */
 const SHAPES: readonly Shape[] = [
-  acknowledgedInVain,
+  acknowledgedButLost,
   storedTwice,
   failedButApplied,
   beganAfterRecord,
@@ -53,7 +53,9 @@ export function chainCauses(question: FindingQuestion, run: Run): FoundCause[] {
     ? causeOfStall(question, run)
     : (confirmedSuspicion(question, run) ?? onlyHarm(question, run))
   if (found === undefined) return []
-  return [{ cause: found.cause, steps: operationSteps(chainOf(question, run, found.trails), run, found.decisive) }]
+  return [
+    { cause: found.cause, steps: suiteChainStorySteps(chainOf(question, run, found.trails), run, found.decisive) },
+  ]
 }
 
 function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | undefined {
@@ -120,17 +122,17 @@ function causeOfStall(
   const own = stuck.links.flatMap(link => (isDirect(link) && isRequest(link.effect) ? link.effect : []))
   const pending = pendingRequests(begin, run)
   const last = own.at(-1)
-  if (last?.work !== undefined && last.kind !== 'send' && pending.includes(last)) {
+  if (last?.attempt !== undefined && last.kind !== 'send' && pending.includes(last)) {
     // A statement that no fault has hit may be waiting for a lock. A timeout would hide why that is held.
-    const isHit = last.work.isInjected || faultsDuring(last.event.time, last.event.time, run.timeline).length > 0
+    const isHit = last.attempt.isInjected || faultsDuring(last.event.time, last.event.time, run.timeline).length > 0
     const others = effectsOf(run)
       .filter(isRequest)
-      .filter(one => one.work?.query?.end?.data.isOpen === true)
-    if (!isHit || others.some(({ work }) => work!.outcome === 'never commits it')) return undefined
+      .filter(one => one.attempt?.query?.end?.data.isOpen === true)
+    if (!isHit || others.some(({ attempt }) => attempt!.outcome === 'never commits it')) return undefined
     const waited = duration(run.timeline.end - last.event.time)
-    const text = `The ${attemptText(last.work)} of ${name} has had no response for ${waited}.`
+    const text = `The ${attemptText(last.attempt)} of ${name} has had no response for ${waited}.`
     return found(
-      causeOf('never-returns', text, { operation: last.kind, text: last.work.detail }, last.event.source),
+      causeOf('never-returns', text, { operation: last.kind, text: last.attempt.detail }, last.event.source),
       last.index,
     )
   }

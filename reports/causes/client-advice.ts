@@ -2,7 +2,7 @@
 import { adviceFor, type ClientName, clientNamed, GOALS_OF_CAUSES } from '../../checkers/catalogue/client-settings.ts'
 import { type Cause, MISTAKES } from '../../checkers/catalogue/mistakes.ts'
 import { observedEvents } from '../story/observed-events.ts'
-import type { Scene } from './scene.ts'
+import type { DetectorContext } from './detector.ts'
 
 /**
  * The frameworks that catch the error of a handler and skip its record, each with its client and its own log line.
@@ -13,16 +13,16 @@ const FRAMEWORKS = [
   { name: 'FastStream', client: 'aiokafka', logs: /File ".*[/\\]faststream[/\\]/ },
 ] as const
 
-export function withClientAdvice(found: Cause, scene: Scene): Cause {
-  const cause = withFramework(found, scene)
+export function withClientAdvice(found: Cause, context: DetectorContext): Cause {
+  const cause = withFramework(found, context)
   const possible = GOALS_OF_CAUSES[cause.code]
   // The settings belong to the usual fix, and would contradict one that the run has called for.
   if (possible === undefined || (cause.code === 'begins-at-end' && cause.fix !== MISTAKES[cause.code].fix)) return cause
-  const client = clientOf(scene)
-  const advised = client ?? presumedClient(scene)
+  const client = clientOf(context)
+  const advised = client ?? presumedClient(context)
   if (advised === undefined) return cause
-  const isAboutSend = scene.attempts.some(
-    ({ kind, sink }) => kind === 'send' && (sink === cause.evidence.place || scene.told?.isReportedSink(sink)),
+  const isAboutSend = context.attempts.some(
+    ({ kind, sink }) => kind === 'send' && (sink === cause.evidence.place || context.activity?.isReportedSink(sink)),
   )
   // The Java client and Spring commit only between two handlers, so it is enough that the handler awaits its send.
   const needsOnlySend = isAboutSend && cause.code === 'write-not-awaited' && client === "Kafka's Java client"
@@ -39,19 +39,20 @@ export function withClientAdvice(found: Cause, scene: Scene): Cause {
   }
 }
 
-function withFramework(cause: Cause, { timeline, trace, told, isReal }: Scene): Cause {
+function withFramework(cause: Cause, { timeline, trace, activity, isReal }: DetectorContext): Cause {
   if (cause.code !== 'swallowed-error' || isReal !== true) return cause
-  const since = told?.reads[0]?.index ?? 0
+  const since = activity?.reads[0]?.index ?? 0
   const lines = observedEvents('service-wrote', 'note', timeline, trace).filter(({ index }) => index > since)
   const framework = FRAMEWORKS.find(({ logs }) => lines.some(({ data }) => logs.test(data.line)))?.name
   return framework === undefined ? cause : { ...cause, evidence: { ...cause.evidence, framework } }
 }
 
 /** Presumes kafkajs in the simulation, because the other client that runs there sends its name to the brokers. */
-export const presumedClient = ({ isReal }: Scene): ClientName | undefined => (isReal === true ? undefined : 'kafkajs')
+export const presumedClient = ({ isReal }: DetectorContext): ClientName | undefined =>
+  isReal === true ? undefined : 'kafkajs'
 
 /** Returns undefined if the client library is unknown, or if the programs of the service use different ones. */
-function clientOf({ timeline, trace }: Scene): ClientName | undefined {
+function clientOf({ timeline, trace }: DetectorContext): ClientName | undefined {
   return clientNamed([
     ...observedEvents('service-names-client', 'note', timeline, trace).map(({ data }) => data.name),
     ...observedEvents('client-rebalance', 'group', timeline, trace).map(({ data }) => data.memberId),

@@ -7,7 +7,7 @@ import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 export type Control =
   /** The crash and all later faults are left out. */
   | { readonly kind: 'without-crash'; readonly crash: number; readonly keptFaults: readonly number[] }
-  /** Only this record and the earlier steps of its entity are sent, without faults, to new processes. */
+  /** Only this record and the earlier inputs of its entity are sent, without faults, to new processes. */
   | { readonly kind: 'record-alone'; readonly id: number }
   /** The service gets the good records of its baseline instead of the trial's input, without faults. */
   | { readonly kind: 'other-records' }

@@ -19,16 +19,16 @@ export const quoted = (text: string): string => `\`${shownWithin(text.replace(/\
 /** Returns a phrase such as `the UPDATE of table stock (main.js:11)`. */
 export function nameOfWrite(write: ServiceAttempt): string {
   const { kind, detail, query, event } = write
-  const places = sinksWritten(write)
+  const sinks = sinksWritten(write)
   const ofStatement =
-    query && (places.length > 1 ? `write to ${places.join(' and ')}` : `${verbOf(query.data)} of ${places[0]}`)
+    query && (sinks.length > 1 ? `write to ${sinks.join(' and ')}` : `${verbOf(query.data)} of ${sinks[0]}`)
   return `the ${ofStatement ?? `${kind} ${detail}`}${event.source ? ` (${event.source})` : ''}`
 }
 
 /** Formats a result for a sentence, and removes PostgreSQL's command tag `SELECT 1` before a single row. */
-export function shownResult(work: ServiceAttempt): string {
-  const result = resultOf(work).replace(/^SELECT 1 /, '')
-  return result === 'SELECT 0' ? 'no row' : work.result === undefined || work.error ? result : quoted(result)
+export function shownResult(attempt: ServiceAttempt): string {
+  const result = resultOf(attempt).replace(/^SELECT 1 /, '')
+  return result === 'SELECT 0' ? 'no row' : attempt.result === undefined || attempt.error ? result : quoted(result)
 }
 
 export function differenceText(difference: FirstDifference, log: ServiceLog): string {
@@ -69,7 +69,7 @@ export const writesLike = ({ write, input: { id } }: FirstDifference, { attempts
   )
 
 /** Finds an attempt at the missing write that had no effect, if the run has one. */
-export const vainWrite = (difference: FirstDifference, log: ServiceLog): ServiceAttempt | undefined =>
+export const ineffectiveWrite = (difference: FirstDifference, log: ServiceLog): ServiceAttempt | undefined =>
   difference.kind === 'missing' ? writesLike(difference, log).findLast(one => !mayHaveWritten(one)) : undefined
 
 /** Whether the attempt precedes the redelivery that lacks the write. Its failure then does not explain the loss. */
@@ -95,9 +95,9 @@ function effectText(difference: FirstDifference, log: ServiceLog): string {
   const { kind, write, counterpart, reason, overwritten } = difference
   const there = reason?.reference === undefined ? `in ${REFERENCE}` : 'there'
   const [name, other] = [nameOfWrite(write), overwritten && (soleInputOf(overwritten)?.name ?? 'another record')]
-  const vain = vainWrite(difference, log)
-  if (vain && !isBeforeRedelivery(vain, difference)) return `${name} had no effect, unlike ${there}.`
-  if (vain && reason === undefined) return notRepeatedText(vain, difference, log)
+  const ineffective = ineffectiveWrite(difference, log)
+  if (ineffective && !isBeforeRedelivery(ineffective, difference)) return `${name} had no effect, unlike ${there}.`
+  if (ineffective && reason === undefined) return notRepeatedText(ineffective, difference, log)
   // A request that a fault dropped leaves no event. We say that the service chose to skip the write only if it had
   // received a different result before.
   if (kind === 'missing' && reason === undefined) return `${name} is missing. The service makes it ${there}.`
@@ -117,9 +117,9 @@ function effectText(difference: FirstDifference, log: ServiceLog): string {
 function changedValues(write: ServiceAttempt, other: ServiceAttempt): readonly [string, string] {
   const texts = [write, other].map(({ contents }) => contents.join(', '))
   const [own = [], usual = []] = texts.map(tokensOf)
-  const places = [...own.keys()].filter(at => own[at] !== usual[at])
-  if (own.length !== usual.length || places.length > MAX_VALUES) return [quoted(texts[0]!), quoted(texts[1]!)]
-  return [places.map(at => quoted(own[at]!)).join(', '), places.map(at => quoted(usual[at]!)).join(', ')]
+  const indices = [...own.keys()].filter(at => own[at] !== usual[at])
+  if (own.length !== usual.length || indices.length > MAX_VALUES) return [quoted(texts[0]!), quoted(texts[1]!)]
+  return [indices.map(at => quoted(own[at]!)).join(', '), indices.map(at => quoted(usual[at]!)).join(', ')]
 }
 
 /**

@@ -11,39 +11,39 @@ import { copiesOf } from '../story/stored-copies.ts'
 import { stepAt } from '../story/story.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { claim } from './proofs.ts'
-import type { Detector, FoundCause, Scene } from './scene.ts'
+import type { Detector, FoundCause, DetectorContext } from './detector.ts'
 
 type Drop = TracedEvent<'service-records-dropped'>
 
-export const droppedByClient: Detector = scene => {
-  const { finding, told, timeline, trace } = scene
+export const droppedByClient: Detector = context => {
+  const { finding, activity, timeline, trace } = context
   // A user's own check does not say what is missing, so the record must have no side effect at all.
   const isLoss = isUserAnomaly(finding)
-    ? told !== undefined && isWriteMissing(told, scene)
+    ? activity !== undefined && isWriteMissing(activity, context)
     : reportsMissingResult(finding)
   if (!isLoss) return []
   for (const drop of observedEvents('service-records-dropped', 'failed', timeline, trace).toReversed()) {
     const id = drop.data.ids.find(one => isAboutId(finding, one))
-    if (id !== undefined && explainsLoss(drop, String(id), scene)) return [causeFor(drop, id, scene)]
+    if (id !== undefined && explainsLoss(drop, String(id), context)) return [causeFor(drop, id, context)]
   }
   return []
 }
 
-function explainsLoss(drop: Drop, id: string, scene: Scene): boolean {
+function explainsLoss(drop: Drop, id: string, context: DetectorContext): boolean {
   const { topic } = drop.data
   const sink = sinkName('topic', topic)
-  const { missed } = serviceEvidence(scene.finding)
+  const { missed } = serviceEvidence(context.finding)
   if (missed?.some(one => isSameSink(one, sink)) === false) return false
   // A request that has failed may have been stored all the same.
-  const isStored = copiesOf(id, { partition: '', offset: -1 }, scene.timeline).some(
+  const isStored = copiesOf(id, { partition: '', offset: -1 }, context.timeline).some(
     ({ partition, outcome }) => outcome === 'stored' && partition.slice(0, partition.lastIndexOf('-')) === topic,
   )
-  const isSentAgain = scene.attempts.some(one => one.index > drop.index && one.sink === sink && one.ids.includes(id))
-  return !isStored && !isSentAgain && !isInFailedTransaction(drop, scene)
+  const isSentAgain = context.attempts.some(one => one.index > drop.index && one.sink === sink && one.ids.includes(id))
+  return !isStored && !isSentAgain && !isInFailedTransaction(drop, context)
 }
 
 /** If the transaction did not commit, the record would be missing even if the client had sent it. */
-function isInFailedTransaction(drop: Drop, { timeline, trace }: Scene): boolean {
+function isInFailedTransaction(drop: Drop, { timeline, trace }: DetectorContext): boolean {
   const phases = observedEvents('client-transaction', 'transaction', timeline, trace).filter(one =>
     isSameProcess(one, drop),
   )
@@ -53,7 +53,7 @@ function isInFailedTransaction(drop: Drop, { timeline, trace }: Scene): boolean 
   )
 }
 
-function causeFor(drop: Drop, id: number, { attempts, nameOf }: Scene): FoundCause {
+function causeFor(drop: Drop, id: number, { attempts, nameOf }: DetectorContext): FoundCause {
   const { software, topic } = drop.data
   const who = nameOf(drop.event.host)
   const send = attempts.findLast(

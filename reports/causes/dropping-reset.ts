@@ -4,10 +4,10 @@ import type { Attempt } from '../story/attempts.ts'
 import { resetsBetween } from '../story/service-failures.ts'
 import { type Query, restOfTransaction } from '../story/service-queries.ts'
 import type { EventOfProcess } from '../story/observed-events.ts'
-import type { Scene } from './scene.ts'
+import type { DetectorContext } from './detector.ts'
 
 interface CommittedRecord {
-  readonly told: { readonly queries: readonly Query[] }
+  readonly activity: { readonly queries: readonly Query[] }
   readonly read: EventOfProcess
   readonly commit: Pick<EventOfProcess, 'event'>
   readonly writes: readonly Attempt[]
@@ -18,13 +18,13 @@ interface CommittedRecord {
  * transaction of its last one. A database rolls back such a transaction without any statement.
  */
 export function droppingReset(
-  { told, read, commit, writes }: CommittedRecord,
-  { timeline }: Scene,
+  { activity, read, commit, writes }: CommittedRecord,
+  { timeline }: DetectorContext,
 ): FaultSpan | undefined {
   if (writes.length === 0) return resetsBetween(read, commit, timeline)[0]
   const { query } = writes.at(-1)!
-  const answer = query && restOfTransaction(query, told.queries).at(-1)?.end
-  if (answer?.data.isOpen !== true) return undefined
+  const response = query && restOfTransaction(query, activity.queries).at(-1)?.end
+  if (response?.data.isOpen !== true) return undefined
   const databases = new Set(timeline.events.flatMap(({ code, host }) => (code === 'database-statement' ? host : [])))
-  return resetsBetween(answer, commit, timeline).find(({ involved = [] }) => involved.some(one => databases.has(one)))
+  return resetsBetween(response, commit, timeline).find(({ involved = [] }) => involved.some(one => databases.has(one)))
 }

@@ -7,7 +7,7 @@ import { stepAt } from '../story/story.ts'
 import { isSameProcess } from '../story/observed-events.ts'
 import { failsInNewProcess } from './controls.ts'
 import { claim } from './proofs.ts'
-import type { Detector } from './scene.ts'
+import type { Detector } from './detector.ts'
 
 const UNAUTHORIZED = 'status 401'
 const MIN_REFUSALS = 3
@@ -21,8 +21,8 @@ function loginIn(calls: readonly Attempt[]): Attempt | undefined {
   return new Set(likely.map(({ sink }) => sink)).size === 1 ? likely.at(-1) : undefined
 }
 
-export const expiredCredential: Detector = scene => {
-  const { finding, attempts, nameOf } = scene
+export const expiredCredential: Detector = context => {
+  const { finding, attempts, nameOf } = context
   const last = attempts.findLast(({ error }) => error === UNAUTHORIZED)
   if (finding.anomaly !== 'no-progress' || last === undefined) return []
   const calls = attempts.filter(one => one.kind === 'call' && isSameProcess(one, last))
@@ -34,7 +34,7 @@ export const expiredCredential: Detector = scene => {
   // A credential that is wrong for this record would be refused in a new process too.
   const [first, id] = [refused[0]!, refused[0]!.ids[0]]
   const hasWorked = calls.some(one => one.sink === last.sink && hasSucceeded(one))
-  if ((id === undefined ? undefined : failsInNewProcess(Number(id), scene.control)) ?? !hasWorked) return []
+  if ((id === undefined ? undefined : failsInNewProcess(Number(id), context.control)) ?? !hasWorked) return []
 
   const who = nameOf(last.event.host)
   const age = duration(first.event.time - login.event.time)

@@ -10,52 +10,53 @@ import { accessStoryStep } from '../story/state-steps.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { mayHaveWritten, attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
-import { type Detector, type FoundCause, recordFields, type Scene } from './scene.ts'
-import { endOf, fieldsOf, NEVER_US, type Stand, standsText } from './stands.ts'
+import { type Detector, type FoundCause, recordFields, type DetectorContext } from './detector.ts'
+import { endOf, fieldsOf, NEVER_US, type StuckRecord, stuckText } from './stuck-records.ts'
 
 /** The offset with which a client seeks to the end of a partition. */
 const LATEST = -1
 
-export function neverResumed(stand: Stand, scene: Scene): FoundCause[] {
-  const { timeline, trace, attempts, nameOf } = scene
+export function neverResumed(stuck: StuckRecord, context: DetectorContext): FoundCause[] {
+  const { timeline, trace, attempts, nameOf } = context
   const owner = observedEvents('client-rebalance', 'group', timeline, trace).findLast(
     one =>
       one.data.change === 'assigned' &&
-      one.data.partitions.some(({ topic, partition }) => partitionName(topic, partition) === stand.partition) &&
-      endOf(one, scene) - one.event.time > NEVER_US,
+      one.data.partitions.some(({ topic, partition }) => partitionName(topic, partition) === stuck.partition) &&
+      endOf(one, context) - one.event.time > NEVER_US,
   )
   if (owner === undefined) return []
-  const pause = fetchControlCalls(scene).findLast(
+  const pause = fetchControlCalls(context).findLast(
     one =>
       one.data.call !== 'seek' &&
       one.data.groupId === owner.data.groupId &&
       isSameProcess(one, owner) &&
-      appliesTo(one, stand.partition),
+      appliesTo(one, stuck.partition),
   )
   if (pause?.data.call !== 'pause') return []
-  const end = endOf(pause, scene)
+  const end = endOf(pause, context)
   // A process is right to stay paused while it still works on its records, or waits for a response.
   const last = attempts.findLast(one => isSameProcess(one, pause) && (one.ids.length > 0 || !hasSucceeded(one)))
   if (end - Math.max(pause.event.time, last?.event.time ?? 0) < NEVER_US || (last && last.end === undefined)) return []
-  const rebalance = owner.index > pause.index ? clientStoryStep(owner, scene) : undefined
+  const rebalance = owner.index > pause.index ? clientStoryStep(owner, context) : undefined
   const text =
-    `${standsText(stand)}: ${nameOf(pause.event.host)} called \`pause\`, and no \`resume\` followed in ` +
+    `${stuckText(stuck)}: ${nameOf(pause.event.host)} called \`pause\`, and no \`resume\` followed in ` +
     `${duration(end - pause.event.time)}.${rebalance ? ' The pause outlasted a rebalance.' : ''}`
-  const cause = causeOf('never-resumed', text, fieldsOf(stand), pause.data)
-  return [claim(cause, clientStoryStep(pause, scene, ', and never resumes it'), rebalance)]
+  const cause = causeOf('never-resumed', text, fieldsOf(stuck), pause.data)
+  return [claim(cause, clientStoryStep(pause, context, ', and never resumes it'), rebalance)]
 }
 
-export const seeksBack: Detector = scene => {
-  const { finding, told, nameOf } = scene
+export const seeksBack: Detector = context => {
+  const { finding, activity, nameOf } = context
   const { limit, amount = 0 } = builtInEvidence(finding)
-  if (told === undefined || !(reportsDuplicate(finding) || limit === 'rewoundOffsets' || limit === 'copies')) return []
-  const { partition, offset } = told.record
+  if (activity === undefined || !(reportsDuplicate(finding) || limit === 'rewoundOffsets' || limit === 'copies'))
+    return []
+  const { partition, offset } = activity.record
   const least = offset + (limit === 'rewoundOffsets' ? amount : 1)
-  const commits = confirmedCommits(scene).filter(one => one.partition === partition)
-  const writes = attemptLog(scene).attempts.filter(
-    one => mayHaveWritten(one) && one.ids.includes(told.id) && told.isReportedSink(one.sink),
+  const commits = confirmedCommits(context).filter(one => one.partition === partition)
+  const writes = attemptLog(context).attempts.filter(
+    one => mayHaveWritten(one) && one.ids.includes(activity.id) && activity.isReportedSink(one.sink),
   )
-  for (const seek of fetchControlCalls(scene)) {
+  for (const seek of fetchControlCalls(context)) {
     const { data } = seek
     if (data.call !== 'seek' || data.offset === LATEST || data.offset > offset || !appliesTo(seek, partition)) continue
     const commit = commits.findLast(
@@ -67,10 +68,10 @@ export const seeksBack: Detector = scene => {
     const text =
       `The group had committed offset ${commit.offset} of ${partition}. Then ${nameOf(seek.event.host)} called ` +
       `\`seek\` with offset ${data.offset}, which lies before that.`
-    const evidence = { ...recordFields(told), committed: commit.offset, seekOffset: data.offset }
-    const repeated = again === undefined ? [] : [writes[0]!, again].map(one => accessStoryStep(one, scene))
+    const evidence = { ...recordFields(activity), committed: commit.offset, seekOffset: data.offset }
+    const repeated = again === undefined ? [] : [writes[0]!, again].map(one => accessStoryStep(one, context))
     const cause = causeOf('seeks-back', text, evidence, data)
-    return [claim(cause, clientStoryStep(seek, scene), clientStoryStep(commit, scene), ...repeated)]
+    return [claim(cause, clientStoryStep(seek, context), clientStoryStep(commit, context), ...repeated)]
   }
   return []
 }

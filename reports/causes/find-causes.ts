@@ -30,15 +30,15 @@ import { racingDeliveries } from './races.ts'
 import { passedByCursor } from './relays.ts'
 import { repeatedByKafka } from './repeated-by-kafka.ts'
 import { repeatedWork } from './repeated-work.ts'
-import type { Detector, FoundCause, Scene } from './scene.ts'
-import { holdsForScripts, scriptScene } from './script-scene.ts'
+import type { Detector, FoundCause, DetectorContext } from './detector.ts'
+import { holdsForScripts, scriptContext } from './script-context.ts'
 import { isConfirmed } from './service-predictions.ts'
 import { slowHandler } from './slow-handler.ts'
 import { staleView } from './stale-view.ts'
 import { staleWrite } from './stale-write.ts'
 import { storeUpdatedTwice } from './state-store.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
-import { beyondLimit } from './told-by-account.ts'
+import { beyondLimit } from './account-causes.ts'
 import {
   beganAtEnd,
   callWithoutTimeout,
@@ -48,7 +48,7 @@ import {
   oldTimestamp,
   repeatedInput,
   overtakingStep,
-} from './told-by-finding.ts'
+} from './finding-causes.ts'
 import { uncommittedOutput } from './uncommitted-output.ts'
 import { unreadResult } from './unread-topics.ts'
 import { markedWithoutSend } from './unsent-rows.ts'
@@ -86,8 +86,8 @@ const DETECTORS: readonly Detector[] = [
 
 /** @param arrange lets a test run the detectors in another order */
 export function findCauses(
-  run: ServiceRun & Pick<Scene, 'difference' | 'control'>,
-  textOf: Scene['textOf'],
+  run: ServiceRun & Pick<DetectorContext, 'difference' | 'control'>,
+  textOf: DetectorContext['textOf'],
   arrange = (detectors: readonly Detector[]) => detectors,
 ): readonly FoundCause[] {
   const { finding, timeline, trace } = run
@@ -98,7 +98,7 @@ export function findCauses(
   if (finding.historyChecker !== undefined && finding.records === undefined) return given
   const ofCalls = callEvidenceOf(finding)
   if (ofCalls !== undefined) return [...staleView(ofCalls, run), ...given].slice(0, 1)
-  const ofScripts = given.length === 0 ? scriptScene(run) : undefined
+  const ofScripts = given.length === 0 ? scriptContext(run) : undefined
   if (ofScripts !== undefined) {
     const found = arrange([lostWork, repeatedWork]).flatMap(detect => detect(ofScripts))
     return chooseClaims(found, false).filter(({ cause }) => holdsForScripts(cause, ofScripts))
@@ -109,41 +109,41 @@ export function findCauses(
   const subject = finding.anomaly === 'no-progress' ? undefined : findSubject(finding, [], timeline)
   const record = subject?.record ?? undefined
   const own = record === undefined ? [] : reads.filter(read => containsRecord(read, record))
-  const told = own.length === 0 ? undefined : recordActivity(subject!, record!, own, run)
-  const scene: Scene = { ...run, told, reads, attempts: attemptLog(run).attempts, textOf }
+  const activity = own.length === 0 ? undefined : recordActivity(subject!, record!, own, run)
+  const context: DetectorContext = { ...run, activity, reads, attempts: attemptLog(run).attempts, textOf }
   // The protocol traffic shows that the client library is at fault. The detectors would blame the application.
   if (given.some(({ cause }) => isOfClientRule(cause))) {
     // A consumer that is configured to begin at the end, or is told to seek, shows no bug of its library.
-    const [start] = given.some(({ cause }) => cause.code === 'client-skips') ? beganAtEnd(scene) : seeksBack(scene)
-    return start === undefined ? given : [{ ...start, cause: withClientAdvice(start.cause, scene) }]
+    const [start] = given.some(({ cause }) => cause.code === 'client-skips') ? beganAtEnd(context) : seeksBack(context)
+    return start === undefined ? given : [{ ...start, cause: withClientAdvice(start.cause, context) }]
   }
   // Two runs without faults have proved this cause, so no detector need guess one from the trace.
-  if (serviceEvidence(finding).overtaken !== undefined) return overtakingStep(scene)
+  if (serviceEvidence(finding).overtaken !== undefined) return overtakingStep(context)
   // These findings state their own cause.
-  const stated = [...outputWithoutKey(scene), ...commitsStopped(scene), ...beyondLimit(scene)]
+  const stated = [...outputWithoutKey(context), ...commitsStopped(context), ...beyondLimit(context)]
   if (stated.length > 0) return stated
   const state = stateEvidenceOf(finding)
   // Wrong state has its own detectors. The general ones follow a record id, and would miss writes that lack it.
   const named =
     state === undefined
       ? DETECTORS
-      : [() => stateCauses(state, scene), storeUpdatedTwice, repeatedWrite, overtakenWrite, uncommittedOutput]
-  const claims = arrange(named).flatMap(detect => detect(scene).filter(({ cause }) => isConfirmed(cause, scene)))
+      : [() => stateCauses(state, context), storeUpdatedTwice, repeatedWrite, overtakenWrite, uncommittedOutput]
+  const claims = arrange(named).flatMap(detect => detect(context).filter(({ cause }) => isConfirmed(cause, context)))
   // Several mistakes end in a stale write, so it is the cause only if it explains all the other claims.
-  const stale = claims.every(({ cause }) => refines('stale-write', cause.code)) ? staleWrite(scene) : []
+  const stale = claims.every(({ cause }) => refines('stale-write', cause.code)) ? staleWrite(context) : []
   const chosen = chooseClaims([...claims, ...stale], finding.anomaly === 'no-progress').map(one =>
-    unlessOvertaken(one, scene),
+    unlessOvertaken(one, context),
   )
   // A cause that the checker has named, such as a wrong client setting, is the root of what the detectors find.
   if (given.length > 0) return [{ ...given[0]!, steps: chosen.flatMap(({ steps }) => steps) }]
   if (chosen.length === 0) {
-    const replaced = overwritten(scene)
-    return replaced.length > 0 ? replaced : firstDifferenceCause(scene)
+    const replaced = overwritten(context)
+    return replaced.length > 0 ? replaced : firstDifferenceCause(context)
   }
   // Add the stall's evidence only now. It names a partition, which `chooseClaims` would take for the claim's own.
   const { stall } = serviceEvidence(finding)
   return chosen.map(({ cause, steps }) => ({
-    cause: withClientAdvice({ ...cause, evidence: { ...stall, ...cause.evidence } }, scene),
+    cause: withClientAdvice({ ...cause, evidence: { ...stall, ...cause.evidence } }, context),
     steps,
   }))
 }

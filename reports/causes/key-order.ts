@@ -7,15 +7,15 @@ import { type Attempt, attemptText } from '../story/attempts.ts'
 import { reportsReordering, reportedIds, userText } from '../story/finding-fields.ts'
 import { stepAt } from '../story/story.ts'
 import { idsIn, isSameProcess } from '../story/observed-events.ts'
-import { decisive, type Detector, idAt, type Scene } from './scene.ts'
+import { decisive, type Detector, idAt, type DetectorContext } from './detector.ts'
 
 const TOGETHER_US = 50_000
 
-export const keyInParallel: Detector = scene => {
-  const { finding, attempts, nameOf } = scene
+export const keyInParallel: Detector = context => {
+  const { finding, attempts, nameOf } = context
   if (!reportsReordering(finding)) return []
   const [ofEarlier = [], [later] = []] = [...reportedIds(finding), ...idsIn(userText(finding))]
-    .map(id => deliveriesOf(id, scene))
+    .map(id => deliveriesOf(id, context))
     .filter(deliveries => deliveries.length > 0)
     .sort(([a], [b]) => a!.offset - b!.offset)
   // Another process may have had the earlier record before.
@@ -47,7 +47,7 @@ export const keyInParallel: Detector = scene => {
   return [{ cause: causeOf('key-in-parallel', text, evidence, overtaking.event), steps }]
 }
 
-function deliveriesOf(id: string, { reads, timeline }: Scene) {
+function deliveriesOf(id: string, { reads, timeline }: DetectorContext) {
   return reads.flatMap(read =>
     read.data.partitions.flatMap(({ topic, partition: index, firstOffset, lastOffset }) => {
       const partition = partitionName(topic, index)

@@ -7,10 +7,10 @@ import { stepAt } from '../story/story.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import { claim } from './proofs.ts'
-import type { FoundCause, Scene } from './scene.ts'
+import type { FoundCause, DetectorContext } from './detector.ts'
 
 /** Lists the times when a process of the service started to read this partition without using a committed offset. */
-function startsIn(partition: string, { timeline, trace }: Scene) {
+function startsIn(partition: string, { timeline, trace }: DetectorContext) {
   const unasked = observedEvents('service-begins-at-end', 'note', timeline, trace)
     .filter(({ data }) => data.partition === partition)
     .map(fact => ({ ...fact, beganAt: fact.data.offset, why: 'without asking for the committed offset' }))
@@ -20,10 +20,13 @@ function startsIn(partition: string, { timeline, trace }: Scene) {
   return [...unasked, ...resets].filter(({ event }) => !isHarness(event.host))
 }
 
-export function lateStart(record: { id: number; partition: string; offset: number }, scene: Scene): FoundCause[] {
+export function lateStart(
+  record: { id: number; partition: string; offset: number },
+  context: DetectorContext,
+): FoundCause[] {
   const { id, partition, offset } = record
-  const { reads, timeline, trace } = scene
-  const starts = startsIn(partition, scene)
+  const { reads, timeline, trace } = context
+  const starts = startsIn(partition, context)
   const own = reads.filter(read => containsRecord(read, record))
   const start = starts.find(({ beganAt, index }) => beganAt > offset && own.every(read => read.index < index))
   if (start === undefined || own.some(read => commitAfter(read, record, timeline, trace) !== undefined)) return []
@@ -36,7 +39,7 @@ export function lateStart(record: { id: number; partition: string; offset: numbe
   if (hasOtherReader) return []
   const { beganAt, why, index, event } = start
   const text = (verb: string): string =>
-    `${scene.nameOf(event.host)} ${verb} to read ${partition} at offset ${beganAt}, after record ${id}, ${why}.`
+    `${context.nameOf(event.host)} ${verb} to read ${partition} at offset ${beganAt}, after record ${id}, ${why}.`
   return [
     claim(
       causeOf('begins-at-end', text('began'), { id, partition, offset, beganAt }, event.source),

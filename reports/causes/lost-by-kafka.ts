@@ -19,7 +19,7 @@ import { lostRecordStorySteps } from '../story/lost-record.ts'
 import { markAsKafkaSteps, stepAt, type StoryStep } from '../story/story.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
-import type { Detector, FoundCause, Scene } from './scene.ts'
+import type { Detector, FoundCause, DetectorContext } from './detector.ts'
 
 interface Loss {
   readonly name: string
@@ -32,19 +32,19 @@ interface Loss {
   readonly source: string | null
 }
 
-export const lostByKafka: Detector = scene => {
-  const { anomaly, isBuiltIn } = scene.finding
+export const lostByKafka: Detector = context => {
+  const { anomaly, isBuiltIn } = context.finding
   if (isBuiltIn === true ? anomaly !== 'never-handled' : anomaly === 'no-progress') return []
-  const { name = '', topics = [] } = appendsInQuestion(scene) ?? {}
-  for (const append of topics.flatMap(appends => missedAmong(appends, scene))) {
-    const found = explained(name, append, scene)
+  const { name = '', topics = [] } = appendsInQuestion(context) ?? {}
+  for (const append of topics.flatMap(appends => missedAmong(appends, context))) {
+    const found = explained(name, append, context)
     if (found.length > 0) return found
   }
   return []
 }
 
 /** Returns the lost appends to one topic, provided that their loss could explain the finding. */
-function missedAmong(appends: readonly AppendedRecord[], { finding, timeline }: Scene): AppendedRecord[] {
+function missedAmong(appends: readonly AppendedRecord[], { finding, timeline }: DetectorContext): AppendedRecord[] {
   const lost = appends.filter(one => isLost(one, timeline))
   const { missed } = builtInEvidence(finding)
   const sink = sinkName('topic', topicOf(appends[0]!))
@@ -52,17 +52,17 @@ function missedAmong(appends: readonly AppendedRecord[], { finding, timeline }: 
   return isMissed ? lost.filter(one => !isAborted(one, timeline)) : []
 }
 
-function explained(name: string, append: AppendedRecord, scene: Scene): FoundCause[] {
-  const { timeline, trace } = scene
+function explained(name: string, append: AppendedRecord, context: DetectorContext): FoundCause[] {
+  const { timeline, trace } = context
   const { partition: key, offset, batch } = append
   const send = sendsOfBatch(batch.crc, timeline, trace).find(
     ({ acks, acknowledged }) => acks === 0 || acknowledged?.firstOffset === batch.firstOffset,
   )
   if (send === undefined) return []
   const elections = lostRecordStorySteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
-  const confirmed = confirmationStep(name, send, scene)
+  const confirmed = confirmationStep(name, send, context)
   const election = elections.find(step => step.code === 'elected')
-  const causes = causesOf({ name, append, send, election, source: confirmed?.source ?? null }, scene)
+  const causes = causesOf({ name, append, send, election, source: confirmed?.source ?? null }, context)
   const end = lastCopyStoryStep(append, `That was the last copy of ${name}.`, timeline)
   // The loss is final once no replica has the record and a leader without it has been elected.
   const ends = [...elections.filter(({ code, time }) => code !== end.code || time !== end.time), end]
@@ -77,7 +77,7 @@ function explained(name: string, append: AppendedRecord, scene: Scene): FoundCau
 }
 
 /** Returns undefined if the record was sent by the trial itself rather than by the user's code. */
-function confirmationStep(name: string, send: BatchSend, { timeline: { events }, nameOf }: Scene) {
+function confirmationStep(name: string, send: BatchSend, { timeline: { events }, nameOf }: DetectorContext) {
   const { client, acks, acknowledged, sentAt } = send
   const index = eventsAt(events, acknowledged?.time ?? sentAt).find(at => {
     const { host, code, fields } = events[at]!
@@ -89,8 +89,8 @@ function confirmationStep(name: string, send: BatchSend, { timeline: { events },
   return index === undefined ? undefined : stepAt({ code: 'acknowledged' }, text, index, events[index]!)
 }
 
-function causesOf({ name, append, send, election, source }: Loss, scene: Scene): Cause[] {
-  const { timeline, nameOf } = scene
+function causesOf({ name, append, send, election, source }: Loss, context: DetectorContext): Cause[] {
+  const { timeline, nameOf } = context
   const { partition, offset, host } = append
   const { acks, client } = send
   const causes: Cause[] = []
@@ -102,7 +102,7 @@ function causesOf({ name, append, send, election, source }: Loss, scene: Scene):
       `${election.leader} became the leader of ${partition} without it, and the record was removed.`
     const setting = { name: 'acks', value: String(acks), standard: 'all' }
     const cause = causeOf('acknowledged-unreplicated', text, { acks, partition, offset, setting }, source)
-    causes.push(withProducerAdvice(cause, 'acks', send, scene))
+    causes.push(withProducerAdvice(cause, 'acks', send, context))
   }
   const elected = timeline.events[election?.event ?? -1]
   if (elected?.code === 'leader-elected' && elected.fields.reason === 'unclean') {

@@ -2,12 +2,12 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { untimedStep } from '../story/story.ts'
 import { observedEvents, requestTimes } from '../story/observed-events.ts'
-import { type FoundCause, type Scene } from './scene.ts'
+import { type FoundCause, type DetectorContext } from './detector.ts'
 
 /** No client backs off for this long, so a consumer that stays silent for longer has stopped. */
 const SILENCE_US = 30_000_000
 
-export function gaveUpOnCoordinator({ timeline, trace, nameOf }: Scene): FoundCause[] {
+export function gaveUpOnCoordinator({ timeline, trace, nameOf }: DetectorContext): FoundCause[] {
   for (const { event, data } of observedEvents('service-joins', 'call', timeline, trace).toReversed()) {
     const time = requestTimes(event.host, /^FindCoordinator$/, timeline).at(-1)
     if (time === undefined || requestTimes(event.host, /./, timeline).at(-1) !== time) continue

@@ -1,6 +1,6 @@
 /** Says why a lock that two operations took has not kept them apart. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
-import { isAcknowledged, momentOf, type UserRequest } from '../chain/effects.ts'
+import { isAcknowledged, executionIndexOf, type UserRequest } from '../chain/effects.ts'
 import type { Trail } from '../chain/trails.ts'
 import { directRequests, lineOf } from './suspicion.ts'
 
@@ -36,7 +36,9 @@ export function lostLock(
   one: Guarded,
   other: Guarded,
 ): (Pick<Cause, 'text' | 'fix'> & { at: UserRequest }) | undefined {
-  const holds = [holdOf(one) ?? [], holdOf(other) ?? []].flat().sort((a, b) => momentOf(a.take) - momentOf(b.take))
+  const holds = [holdOf(one) ?? [], holdOf(other) ?? []]
+    .flat()
+    .sort((a, b) => executionIndexOf(a.take) - executionIndexOf(b.take))
   const [first, second] = holds
   if (first === undefined || second === undefined || lockOf(first.take) !== lockOf(second.take)) return undefined
   const [refused, alsoRefused] = holds.filter(({ take }) => !isAcknowledged(take) || REFUSED.test(take.got))
@@ -47,7 +49,7 @@ export function lostLock(
     return { text: `${refused.name} went on although it had not got its lock.`, fix, at: refused.take }
   }
   const { release, write } = first
-  if (release !== undefined && momentOf(release) < (second.take.ran ?? second.take.ended!)) {
+  if (release !== undefined && executionIndexOf(release) < (second.take.ran ?? second.take.ended!)) {
     if (release.index > write.settled) return undefined
     const text = `${first.name} released its lock before its write${lineOf(write)} had ended.`
     return { text, fix: 'Await the work, and its commit, before the lock is released.', at: release }

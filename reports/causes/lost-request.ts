@@ -9,9 +9,9 @@ import { type Attempt, hasSucceeded, attemptText, withTransactionEnd } from '../
 import { attemptLog } from '../story/attempt-log.ts'
 import { goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
-import { attemptStep, claim, endStep } from './proofs.ts'
+import { attemptStoryStep, claim, endStoryStep } from './proofs.ts'
 import { isRelayed } from './relays.ts'
-import { type Detector, faultsDuring, type FoundCause, type Scene } from './scene.ts'
+import { type Detector, faultsDuring, type FoundCause, type DetectorContext } from './detector.ts'
 
 interface LostRequest {
   readonly request: TracedEvent<'service-requested'>
@@ -24,8 +24,8 @@ interface LostRequest {
   readonly isEarly: boolean | undefined
 }
 
-export const lostRequest: Detector = scene => {
-  const { finding, timeline, trace, attempts } = scene
+export const lostRequest: Detector = context => {
+  const { finding, timeline, trace, attempts } = context
   const { missed, copies } = serviceEvidence(finding)
   if (isForwardedRecord(finding)) return []
   const request = observedEvents('service-requested', 'call', timeline, trace).find(({ data }) =>
@@ -53,39 +53,39 @@ export const lostRequest: Detector = scene => {
   }
   // The write succeeded, so it was lost later, by Kafka or in a rollback.
   if (lost.wanted.some(hasSucceeded)) return []
-  return lost.done.length > 0 ? halfWritten(lost, missed, scene) : acceptedTooEarly(lost, scene)
+  return lost.done.length > 0 ? halfWritten(lost, missed, context) : acceptedTooEarly(lost, context)
 }
 
 /** A process that ends this soon after its first write may have been about to make the second. */
 const SOON_US = 1_000_000
 
-function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, scene: Scene): FoundCause[] {
+function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, context: DetectorContext): FoundCause[] {
   const { request, wanted, done } = lost
   const { id } = request.data
-  const { attempts: logged } = attemptLog(scene)
+  const { attempts: logged } = attemptLog(context)
   const first = done.find(({ index }) => logged.some(one => one.index === index && one.effect !== 'none'))
-  if (first === undefined || missed === undefined || isRelayed(String(id), scene)) return []
+  if (first === undefined || missed === undefined || isRelayed(String(id), context)) return []
   const failed = wanted.findLast(one => one.error !== undefined)
-  const end = endOfProcess(request, scene)
-  const isInWork = !observedEvents('service-responded', 'call', scene.timeline, scene.trace).some(
+  const end = endOfProcess(request, context)
+  const isInProgress = !observedEvents('service-responded', 'call', context.timeline, context.trace).some(
     ({ data }) => data.id === id,
   )
-  const isCut = end !== undefined && (wanted.length > 0 || isInWork || end.event.time - first.event.time < SOON_US)
+  const isCut = end !== undefined && (wanted.length > 0 || isInProgress || end.event.time - first.event.time < SOON_US)
   if (failed === undefined && !isCut) return []
   const text =
-    `${scene.nameOf(request.event.host)} wrote request ${id} to ${first.sink}, and ` +
+    `${context.nameOf(request.event.host)} wrote request ${id} to ${first.sink}, and ` +
     `${failed ? `got ${failed.error} from` : `${end!.text} before it had reached`} ${missed.join(' and ')}. ` +
     'Nothing makes the two writes one.'
   const cause = causeOf('dual-write', text, { id, written: first.sink, missed: [...missed] }, first.event)
-  const decisive = failed ? attemptStep(failed, scene) : endStep(end!, `request ${id}`, scene)
-  return [claim(cause, decisive, attemptStep(first, scene))]
+  const decisive = failed ? attemptStoryStep(failed, context) : endStoryStep(end!, `request ${id}`, context)
+  return [claim(cause, decisive, attemptStoryStep(first, context))]
 }
 
-function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, scene: Scene): FoundCause[] {
+function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, context: DetectorContext): FoundCause[] {
   if (response === undefined) return []
   const { id, status, source } = response.data
   const evidence = { id, status }
-  const who = scene.nameOf(request.event.host)
+  const who = context.nameOf(request.event.host)
   const responded = `${who} responded to request ${id} with ${status}`
   const step = stepAt(
     { code: 'request' },
@@ -96,19 +96,19 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, s
   // The work may have failed at a lookup, before its first write.
   const isCutOff = (one: Attempt): boolean =>
     isEarly === true && one.ids.includes(String(id)) && one.index > response.index && !hasSucceeded(one)
-  const last = (wanted.length > 0 ? wanted : scene.attempts.filter(isCutOff)).findLast(one =>
+  const last = (wanted.length > 0 ? wanted : context.attempts.filter(isCutOff)).findLast(one =>
     isSameProcess(one, request),
   )
-  const write = last && attemptStep(last, scene)
-  const end = endOfProcess(request, scene)
-  const told = { id: String(id), isReportedSink: (place: string) => place === (last?.sink ?? place) }
-  const accepted = { told, read: request, commit: response, end }
+  const write = last && attemptStoryStep(last, context)
+  const end = endOfProcess(request, context)
+  const input = { id: String(id), isReportedSink: (sink: string) => sink === (last?.sink ?? sink) }
+  const accepted = { activity: input, read: request, commit: response, end }
   if (last?.error !== undefined && last.end!.index < response.index) {
-    if (end !== undefined && writesWithoutCrash(accepted, scene)?.length) {
+    if (end !== undefined && writesWithoutCrash(accepted, context)?.length) {
       const text =
         `${responded} before its ${attemptText(last)} had succeeded. Then it ${end.text}. In a control run without ` +
         'that fault, a retry succeeded.'
-      const ended = endStep(end, `request ${id}`, scene)
+      const ended = endStoryStep(end, `request ${id}`, context)
       return [claim(causeOf('response-before-write', text, evidence, source), step, write, ended)]
     }
     const text = `${responded}, although its ${attemptText(last)} had got ${last.error}.`
@@ -117,18 +117,18 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, s
   }
   const isPending =
     last === undefined
-      ? end !== undefined && (isEarly ?? goesOnWithoutCrash(accepted, scene) ?? true)
+      ? end !== undefined && (isEarly ?? goesOnWithoutCrash(accepted, context) ?? true)
       : last.index > response.index ||
         last.end !== undefined ||
         isEarly === true ||
         // If there was a fault in between, the write may have failed with its connection before the response was sent.
-        faultsDuring(last.event.time, response.event.time - 1, scene.timeline).length === 0
+        faultsDuring(last.event.time, response.event.time - 1, context.timeline).length === 0
   if (!isPending) return []
-  const ended = last?.error === undefined ? end && endStep(end, `request ${id}`, scene) : undefined
-  const dropped = ended && droppedAtSigterm(end!, responded, evidence, scene)
+  const ended = last?.error === undefined ? end && endStoryStep(end, `request ${id}`, context) : undefined
+  const dropped = ended && droppedAtSigterm(end!, responded, evidence, context)
   if (dropped) return [claim(dropped, ended, step, write)]
   const ending = last?.error === undefined ? (end ? ` Then it ${end.text}.` : '') : ` It then got ${last.error}.`
-  const work = last === undefined ? 'it had written anything' : `its ${attemptText(last)} had succeeded`
-  const cause = causeOf('response-before-write', `${responded} before ${work}.${ending}`, evidence, source)
+  const writeText = last === undefined ? 'it had written anything' : `its ${attemptText(last)} had succeeded`
+  const cause = causeOf('response-before-write', `${responded} before ${writeText}.${ending}`, evidence, source)
   return [claim(cause, step, write, ended)]
 }

@@ -3,10 +3,10 @@ import type { FaultSpan } from '../trace/timeline/timeline.ts'
 import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 import { type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 import type { ProcessEnd } from './process-ends.ts'
-import type { Scene } from './scene.ts'
+import type { DetectorContext } from './detector.ts'
 
 interface AcknowledgedInput {
-  readonly told: { readonly id: string; readonly isReportedSink: (place: string) => boolean }
+  readonly activity: { readonly id: string; readonly isReportedSink: (sink: string) => boolean }
   readonly read: EventOfProcess
   /** The offset commit, response or marker with which the process has declared the input done. */
   readonly commit: Pick<EventOfProcess, 'event'>
@@ -14,7 +14,7 @@ interface AcknowledgedInput {
 }
 
 /** Returns the last fault that hit the process between its read and its end, unless the process ended by itself. */
-export function crashOf({ read, end }: AcknowledgedInput, { timeline }: Scene): FaultSpan | undefined {
+export function crashOf({ read, end }: AcknowledgedInput, { timeline }: DetectorContext): FaultSpan | undefined {
   if (end === undefined || (end.data.how === 'halt' && end.signal === undefined)) return undefined
   const { time, host } = (end.signal ?? end).event
   return timeline.faults.findLast(
@@ -24,21 +24,26 @@ export function crashOf({ read, end }: AcknowledgedInput, { timeline }: Scene): 
 }
 
 /** Returns the process's writes to the sinks in question that end after the commit, if it does not crash. */
-function laterWrites(delivery: AcknowledgedInput, scene: Scene): readonly Attempt[] | undefined {
-  const { told, read, commit } = delivery
-  const crash = crashOf(delivery, scene)
+function laterWrites(delivery: AcknowledgedInput, context: DetectorContext): readonly Attempt[] | undefined {
+  const { activity, read, commit } = delivery
+  const crash = crashOf(delivery, context)
   if (crash === undefined) return undefined
-  const keptFaults = scene.timeline.faults.flatMap(({ id, from }) => (id !== crash.id && from <= crash.from ? id : []))
-  return scene
+  const keptFaults = context.timeline.faults.flatMap(({ id, from }) =>
+    id !== crash.id && from <= crash.from ? id : [],
+  )
+  return context
     .control?.({ kind: 'without-crash', crash: crash.id, keptFaults })
-    ?.attempts.filter(one => one.isWrite && told.isReportedSink(one.sink) && isSameProcess(one, read))
+    ?.attempts.filter(one => one.isWrite && activity.isReportedSink(one.sink) && isSameProcess(one, read))
     .filter(one => (one.end ?? one).event.time >= commit.event.time)
 }
 
 /** Returns the writes that the process completes for the input if it does not crash. Undefined means unknown. */
-export const writesWithoutCrash = (delivery: AcknowledgedInput, scene: Scene): readonly Attempt[] | undefined =>
-  laterWrites(delivery, scene)?.filter(one => one.ids.includes(delivery.told.id) && hasSucceeded(one))
+export const writesWithoutCrash = (
+  delivery: AcknowledgedInput,
+  context: DetectorContext,
+): readonly Attempt[] | undefined =>
+  laterWrites(delivery, context)?.filter(one => one.ids.includes(delivery.activity.id) && hasSucceeded(one))
 
 /** Whether only the crash kept the process from beginning a write, which need not contain the input's id. */
-export const goesOnWithoutCrash = (delivery: AcknowledgedInput, scene: Scene): boolean | undefined =>
-  laterWrites(delivery, scene)?.some(({ ids }) => ids.length === 0 || ids.includes(delivery.told.id))
+export const goesOnWithoutCrash = (delivery: AcknowledgedInput, context: DetectorContext): boolean | undefined =>
+  laterWrites(delivery, context)?.some(({ ids }) => ids.length === 0 || ids.includes(delivery.activity.id))

@@ -7,14 +7,14 @@ import type { Trail } from '../chain/trails.ts'
 import { isInSink } from '../story/row-match.ts'
 import { accessStoryStep } from '../story/state-steps.ts'
 import { claim } from './proofs.ts'
-import type { Detector } from './scene.ts'
+import type { Detector } from './detector.ts'
 
 /**
  * The first successful write of the input to the sink, with the statement that had returned its row to the writer.
  * @param isFirstTry whether to use the first attempt's statement instead, which may have failed
  */
-function relayed({ links }: Trail, place: string, isFirstTry: boolean) {
-  const writes = links.filter(({ effect }) => isWrite(effect) && isInSink(effect.work?.sink ?? '', place))
+function relayed({ links }: Trail, sink: string, isFirstTry: boolean) {
+  const writes = links.filter(({ effect }) => isWrite(effect) && isInSink(effect.attempt?.sink ?? '', sink))
   const done = writes.find(({ effect }) => (effect as UserRequest).outcome === 'done')
   const link = isFirstTry ? writes[0] : done
   const { effect: read, write: stored } = link?.after ?? {}
@@ -25,27 +25,27 @@ function relayed({ links }: Trail, place: string, isFirstTry: boolean) {
 
 const RETRY_FIX = 'While a row waits for its retry, select no later row of its key.'
 
-export const overtakenRow: Detector = scene => {
-  const order = evidenceFor('out-of-order', scene.finding)
+export const overtakenRow: Detector = context => {
+  const order = evidenceFor('out-of-order', context.finding)
   if (order === undefined) return []
-  const { id, later, place } = order
-  const trails = inputTrails([String(id), String(later.id)], scene)
-  const [first, second] = trails.map((trail, at) => relayed(trail, place, at === 0))
+  const { id, later, place: sink } = order
+  const trails = inputTrails([String(id), String(later.id)], context)
+  const [first, second] = trails.map((trail, at) => relayed(trail, sink, at === 0))
   if (first === undefined || second === undefined) return []
   // The rows were stored in the right order, and the earlier one was taken, but not yet written. A statement runs at
   // some time between its request and its response, so the one that was sent first need not have run first.
   const isInOrder = first.stored.settled <= second.stored.settled && first.read.index < second.read.ended!
   const isPassed = second.read.index < first.write.settled && !second.read.got.includes(String(id))
   if (!isInOrder || !isPassed || first.read.shape !== second.read.shape) return []
-  const [one, other] = [first, second].map(({ read }) => scene.nameOf(read.event.host))
+  const [one, other] = [first, second].map(({ read }) => context.nameOf(read.event.host))
   const { error, ended = Infinity } = first.tried
   const hasFailed = error !== undefined && ended < second.read.index
-  const state = hasFailed ? `its write to ${place} had got ${error}` : `had not finished its write to ${place}`
+  const state = hasFailed ? `its write to ${sink} had got ${error}` : `had not finished its write to ${sink}`
   const text =
     `${one} had taken the row of ${id}, and ${state}. The same statement in ${other} passed that row, and returned ` +
     `the later row of ${later.id}, which was then written first.`
-  const cause = causeOf('row-overtaken', text, { id, laterId: later.id, place }, second.read.event)
-  const stepOf = ({ work }: UserRequest) => accessStoryStep(work!, scene)
+  const cause = causeOf('row-overtaken', text, { id, laterId: later.id, place: sink }, second.read.event)
+  const stepOf = ({ attempt }: UserRequest) => accessStoryStep(attempt!, context)
   const others = [...new Set([first.read, first.tried, second.write, first.write])].map(stepOf)
   return [claim(hasFailed ? { ...cause, fix: RETRY_FIX } : cause, stepOf(second.read), ...others)]
 }

@@ -7,12 +7,12 @@ import { findReplacement, isRemoval, type Replacement } from '../story/target-hi
 import { isSameProcess } from '../story/observed-events.ts'
 import { type ServiceAttempt, soleInputOf } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
-import type { Detector, Scene } from './scene.ts'
+import type { Detector, DetectorContext } from './detector.ts'
 import { hasValue } from '../story/row-match.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
 
 /** Says how the two writes came about. */
-function relationOf({ correct, replacing }: Replacement, { finding, timeline }: Scene) {
+function relationOf({ correct, replacing }: Replacement, { finding, timeline }: DetectorContext) {
   const partition = correct.deliveries[0]?.record?.partition
   const [first, second] = [
     correct.deliveries[0],
@@ -39,39 +39,40 @@ function relationOf({ correct, replacing }: Replacement, { finding, timeline }: 
   return isOlder ? 'older-record' : undefined
 }
 
-function nameOfWrite({ query, kind, template, event }: ServiceAttempt, { nameOf }: Scene): string {
+function nameOfWrite({ query, kind, template, event }: ServiceAttempt, { nameOf }: DetectorContext): string {
   return `${query ? verbOf(query.data) : kind === 'call' ? template : kind} of ${nameOf(event.host)}`
 }
 
-export const overwritten: Detector = scene => {
-  const found = findReplacement(scene)
+export const overwritten: Detector = context => {
+  const found = findReplacement(context)
   if (found === undefined) return []
   const { target, correct, replacing } = found
-  const relation = relationOf(found, scene)
-  const { id, place = correct.sink } = serviceEvidence(scene.finding)
+  const relation = relationOf(found, context)
+  const { id, place: sink = correct.sink } = serviceEvidence(context.finding)
   const text =
-    `The ${nameOfWrite(correct, scene)}${correct.event.source ? ` (${correct.event.source})` : ''} left ${target} as ` +
-    `expected. A later ${nameOfWrite(replacing, scene)}${relation === 'same-batch' ? ', for the same batch,' : ''} ` +
+    `The ${nameOfWrite(correct, context)}${correct.event.source ? ` (${correct.event.source})` : ''} ` +
+    `left ${target} as expected. A later ${nameOfWrite(replacing, context)}` +
+    `${relation === 'same-batch' ? ', for the same batch,' : ''} ` +
     `${isRemoval(replacing) ? 'removed' : isRemoval(correct) ? 'restored' : 'replaced'} it.`
   const evidence = {
     ...(id !== undefined && { id }),
-    place,
+    place: sink,
     target,
     relation: relation ?? null,
     isSameProcess: isSameProcess(correct, replacing),
   }
   const cause = causeOf('overwritten', text, evidence, replacing.event)
   const own = correct.deliveries.find(({ input }) => input.id === String(id)) ?? correct.deliveries.at(-1)
-  const deliveries = [own, replacing.deliveries[0]].flatMap(one => (one ? deliveryStorySteps(one, scene) : []))
+  const deliveries = [own, replacing.deliveries[0]].flatMap(one => (one ? deliveryStorySteps(one, context) : []))
   // A response that differs from the reference run shows why the service has computed another value.
-  const read = scene.difference?.write.index === replacing.index ? scene.difference.reason?.attempt : undefined
+  const read = context.difference?.write.index === replacing.index ? context.difference.reason?.attempt : undefined
   return [
     claim(
       cause,
-      accessStoryStep(replacing, scene),
-      accessStoryStep(correct, scene),
-      read && accessStoryStep(read, scene),
-      ...(replacing.index < correct.index ? transactionEndStorySteps(replacing, scene) : []),
+      accessStoryStep(replacing, context),
+      accessStoryStep(correct, context),
+      read && accessStoryStep(read, context),
+      ...(replacing.index < correct.index ? transactionEndStorySteps(replacing, context) : []),
       ...deliveries.filter(({ code }) => code !== 'committed' && code !== 'commit-requested'),
     ),
   ]

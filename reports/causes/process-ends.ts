@@ -13,12 +13,12 @@ export interface ProcessEnd extends TracedEvent<'process-stopped'> {
 }
 
 /** Finds the end of the process that performed `act`. Returns undefined if it ran until the end of the trial. */
-export function endOfProcess(act: EventOfProcess, run: ServiceRun): ProcessEnd | undefined {
+export function endOfProcess(observed: EventOfProcess, run: ServiceRun): ProcessEnd | undefined {
   const end = observedEvents('process-stopped', 'stopped', run.timeline, run.trace).find(
-    ({ index, event }) => index > act.index && event.host === act.event.host,
+    ({ index, event }) => index > observed.index && event.host === observed.event.host,
   )
   const signal = observedEvents('service-signalled', 'note', run.timeline, run.trace).find(one =>
-    isSameProcess(one, act),
+    isSameProcess(one, observed),
   )
   if (end === undefined || (signal === undefined && isEndOfTrial(end.index, run))) return undefined
   return {

@@ -25,7 +25,7 @@ export interface ProgramAtFault {
 
 type Hosts = Readonly<Record<string, { readonly program?: string }>>
 
-interface Work extends Attempt {
+interface ProgramAttempt extends Attempt {
   readonly program: string
 }
 
@@ -44,7 +44,7 @@ export function programAtFault(run: ServiceRun, hosts: Hosts = {}): ProgramAtFau
   const isOfCode = finding.isBuiltIn === true && finding.known === undefined && finding.guarantee === null
   if (programs.size < 2 || !isOfCode || finding.status !== 'bad') return undefined
   const system = new SystemRun(run, hosts)
-  const { id, place, missed, failedPrograms = [], unread = [] } = serviceEvidence(finding)
+  const { id, place: sink, missed, failedPrograms = [], unread = [] } = serviceEvidence(finding)
   const state = stateEvidenceOf(finding)
   if (state !== undefined) return ofWrongState(state, system)
   if (finding.anomaly === 'no-progress') {
@@ -55,17 +55,17 @@ export function programAtFault(run: ServiceRun, hosts: Hosts = {}): ProgramAtFau
     return name === undefined ? undefined : { name, text: `${name} does not read on in ${topic}.` }
   }
   if (id === undefined) return undefined
-  if (place === undefined) return finding.anomaly === 'never-handled' ? system.lossOf(String(id), missed) : undefined
-  const name = system.writerOf(place, String(id))
-  return name === undefined ? undefined : { name, text: `${name} has written ${id} to ${place} too often.` }
+  if (sink === undefined) return finding.anomaly === 'never-handled' ? system.lossOf(String(id), missed) : undefined
+  const name = system.writerOf(sink, String(id))
+  return name === undefined ? undefined : { name, text: `${name} has written ${id} to ${sink} too often.` }
 }
 
 /** The program that writes a wrong value may have got wrong input, so writing it is no evidence by itself. */
 function ofWrongState(state: StateEvidence, system: SystemRun): ProgramAtFault | undefined {
-  const { place, writers, difference, shortTopics = [] } = state
-  const writer = system.writerOf(place)
+  const { place: sink, writers, difference, shortTopics = [] } = state
+  const writer = system.writerOf(sink)
   // A value is also wrong if a record never came that would have changed it.
-  const lost = writers.flatMap(({ id }) => system.lossOf(String(id), [place]) ?? [])
+  const lost = writers.flatMap(({ id }) => system.lossOf(String(id), [sink]) ?? [])
   const upstream = lost.find(({ name }) => name !== writer)
   if (upstream !== undefined) return { name: upstream.name, text: upstream.text }
   if (writer === undefined) return undefined
@@ -88,7 +88,7 @@ function ofWrongState(state: StateEvidence, system: SystemRun): ProgramAtFault |
   if (difference === 'missing' || leading.length > 0) return undefined
   if (lost[0] !== undefined) return { name: writer, text: lost[0].text }
   if (system.dependsOnOthers(writer)) return undefined
-  return { name: writer, text: `${writer} alone writes ${place}, and gets no input from another program.` }
+  return { name: writer, text: `${writer} alone writes ${sink}, and gets no input from another program.` }
 }
 
 class SystemRun {
@@ -98,14 +98,14 @@ class SystemRun {
   /**
    * The sends, statements and calls of all programs. Generated UUIDs are resolved to the ids of their input records.
    */
-  private readonly work: readonly Work[]
+  private readonly attempts: readonly ProgramAttempt[]
   private readonly reads: readonly { readonly program: string; readonly topic: string }[]
 
   constructor(run: ServiceRun, hosts: Hosts) {
     const { timeline, trace } = run
     this.run = run
     this.hosts = hosts
-    this.work = attemptsIn(timeline, trace).flatMap(attempt => {
+    this.attempts = attemptsIn(timeline, trace).flatMap(attempt => {
       const program = hosts[attempt.event.host]?.program
       const ids = attempt.contents.flatMap(text =>
         this.generated.follow(
@@ -131,7 +131,7 @@ class SystemRun {
     const [programs, topics] = [new Set([program]), new Set<string>()]
     for (const reader of programs) {
       for (const read of this.reads) if (read.program === reader) topics.add(read.topic)
-      for (const send of this.work) if (send.kind === 'send' && topics.has(send.sink)) programs.add(send.program)
+      for (const send of this.attempts) if (send.kind === 'send' && topics.has(send.sink)) programs.add(send.program)
     }
     return topics
   }
@@ -140,9 +140,9 @@ class SystemRun {
   dependsOnOthers(program: string): boolean {
     const topics = this.inputsOf(program)
     const used = new Set(
-      this.work.flatMap(one => (one.program === program && one.kind === 'statement' ? one.sink : [])),
+      this.attempts.flatMap(one => (one.program === program && one.kind === 'statement' ? one.sink : [])),
     )
-    return this.work.some(one => {
+    return this.attempts.some(one => {
       if (one.kind === 'call') {
         const callee = calleeOf(one.sink)
         return (
@@ -156,20 +156,20 @@ class SystemRun {
 
   /** Returns the program that writes to this sink, or undefined if there is not exactly one. */
   writerOf(sink: string, id?: string): string | undefined {
-    const writes = this.work.filter(one => one.isWrite && isSameSink(sink, one.sink))
+    const writes = this.attempts.filter(one => one.isWrite && isSameSink(sink, one.sink))
     return only(writes.filter(({ ids }) => id === undefined || ids.includes(id)).map(({ program }) => program))
   }
 
   /** @param missed the sinks that lack the record, or undefined if it has reached no sink at all */
   lossOf(id: string, missed: readonly string[] | undefined): ProgramAtFault | undefined {
-    const own = this.work.filter(({ ids }) => ids.includes(id))
-    const isLacking = (write: Work): boolean =>
+    const own = this.attempts.filter(({ ids }) => ids.includes(id))
+    const isLacking = (write: ProgramAttempt): boolean =>
       missed === undefined
         ? write.kind !== 'send' || this.readersOf(write.sink).length === 0
         : missed.some(sink => isSameSink(sink, write.sink))
-    const isDone = ({ program, template }: Work): boolean =>
+    const isDone = ({ program, template }: ProgramAttempt): boolean =>
       own.some(one => one.program === program && one.template === template && hasSucceeded(one))
-    const usual = this.work.filter(one => one.isWrite && hasSucceeded(one) && one.ids.length > 0 && isLacking(one))
+    const usual = this.attempts.filter(one => one.isWrite && hasSucceeded(one) && one.ids.length > 0 && isLacking(one))
     let lacking = usual.find(one => !isDone(one))
     for (let input = lacking && this.inputOf(lacking); input !== undefined; input = this.inputOf(lacking)) {
       const record = this.recordIn(input.sink, id)
@@ -182,13 +182,13 @@ class SystemRun {
   }
 
   /** Finds the send or HTTP call that delivered the record to the program that made this write. */
-  private inputOf(write: Work): Work | undefined {
-    const leadsThere = ({ kind, sink }: Work): boolean =>
+  private inputOf(write: ProgramAttempt): ProgramAttempt | undefined {
+    const leadsThere = ({ kind, sink }: ProgramAttempt): boolean =>
       kind === 'send'
         ? this.readersOf(sink).includes(write.program)
         : kind === 'call' && calleeOf(sink) === write.program
     // Only the first write to each sink counts, because later ones are duplicates.
-    const before = this.work.filter(one => one.index < write.index && one.ids.includes(write.ids[0]!))
+    const before = this.attempts.filter(one => one.index < write.index && one.ids.includes(write.ids[0]!))
     return before.findLast(one => leadsThere(one) && before.find(({ sink }) => sink === one.sink) === one)
   }
 
@@ -200,8 +200,8 @@ class SystemRun {
 
   private handedOver(
     id: string,
-    lacking: Work,
-    input: Work,
+    lacking: ProgramAttempt,
+    input: ProgramAttempt,
     record: ReturnType<SystemRun['recordIn']>,
   ): ProgramAtFault {
     const { finding } = this.run
@@ -218,7 +218,11 @@ class SystemRun {
    * Blames the first program of the chain, but only if it is known to have received the record. Calls between real
    * processes are not traced, so the chain may be incomplete.
    */
-  private atStart(id: string, { program: name, sink }: Work, own: readonly Work[]): ProgramAtFault | undefined {
+  private atStart(
+    id: string,
+    { program: name, sink }: ProgramAttempt,
+    own: readonly ProgramAttempt[],
+  ): ProgramAtFault | undefined {
     const { finding, timeline, trace } = this.run
     const { topic } = serviceEvidence(finding)
     const request = observedEvents('service-requested', 'call', timeline, trace).find(

@@ -11,7 +11,7 @@ import { accessStoryStep } from '../story/state-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
 import type { EventOfProcess } from '../story/observed-events.ts'
 import { attemptLog } from '../story/attempt-log.ts'
-import type { FoundCause, Scene } from './scene.ts'
+import type { FoundCause, DetectorContext } from './detector.ts'
 
 /** @param decisive the step at which the mistake takes effect */
 export const claim = (cause: Cause, decisive: StoryStep, ...others: (StoryStep | undefined)[]): FoundCause => ({
@@ -26,44 +26,49 @@ export const claim = (cause: Cause, decisive: StoryStep, ...others: (StoryStep |
  * Returns whether the run records lines of the service's source code, which a run of real processes does not. Only then
  * does an event without a line mean that a library acted by itself.
  */
-export const hasLines = ({ attempts, reads }: Scene): boolean =>
+export const hasLines = ({ attempts, reads }: DetectorContext): boolean =>
   [...attempts, ...reads].some(({ event }) => event.source !== null)
 
-export function lineOf({ event, source }: StoryStep, { timeline }: Scene): OfLine {
+export function lineOf({ event, source }: StoryStep, { timeline }: DetectorContext): OfLine {
   const traced = timeline.events[event ?? -1]
   return traced?.source === source ? traced : { source }
 }
 
-export const isAutomatic = ({ data }: ServiceCommit, scene: Scene): boolean => data.source === null && hasLines(scene)
+export const isAutomatic = ({ data }: ServiceCommit, context: DetectorContext): boolean =>
+  data.source === null && hasLines(context)
 
-export function attemptStep(attempt: Attempt, scene: Scene): StoryStep {
+export function attemptStoryStep(attempt: Attempt, context: DetectorContext): StoryStep {
   const { index, event, sink, ids, error } = attempt
-  const work = attemptLog(scene).attempts.find(one => one.index === index && one.sink === sink)
-  if (work !== undefined) return accessStoryStep(work, scene)
+  const logged = attemptLog(context).attempts.find(one => one.index === index && one.sink === sink)
+  if (logged !== undefined) return accessStoryStep(logged, context)
   // The requests of a workload's scripts are not in the log.
   const but = error === undefined ? '' : `, but gets ${error}`
-  const text = `${scene.nameOf(event.host)} writes for record ${listed(ids)}${but}: ${attempt.detail}.`
+  const text = `${context.nameOf(event.host)} writes for record ${listed(ids)}${but}: ${attempt.detail}.`
   return stepAt({ code: 'written' }, text, index, event)
 }
 
-export function commitStep(
+export function commitStoryStep(
   commit: ServiceCommit,
-  told: Pick<RecordActivity, 'name' | 'record'>,
-  scene: Scene,
+  activity: Pick<RecordActivity, 'name' | 'record'>,
+  context: DetectorContext,
 ): StoryStep {
-  const how = isAutomatic(commit, scene) ? ' automatically' : ''
-  const place = `offset ${commit.offset} of ${told.record.partition}${how}`
-  const text = `${scene.nameOf(commit.event.host)} ${commitText(commit, place, told.name)}.`
-  return stepAt(commitFact(commit, told.record, true), text, commit.index, commit.event)
+  const how = isAutomatic(commit, context) ? ' automatically' : ''
+  const offsetText = `offset ${commit.offset} of ${activity.record.partition}${how}`
+  const text = `${context.nameOf(commit.event.host)} ${commitText(commit, offsetText, activity.name)}.`
+  return stepAt(commitFact(commit, activity.record, true), text, commit.index, commit.event)
 }
 
-export function faultStep({ id }: FaultSpan, { timeline: { events } }: Scene): StoryStep {
+export function faultStoryStep({ id }: FaultSpan, { timeline: { events } }: DetectorContext): StoryStep {
   const index = events.findIndex(event => faultBegunIn(event) === id)
   return stepAt({ code: 'event' }, `Fault: ${events[index]!.text}.`, index, events[index]!)
 }
 
 /** @param name the name of the record or request that was being processed when the process ended */
-export function endStep({ index, event }: EventOfProcess, name: string, { nameOf, trace }: Scene): StoryStep {
+export function endStoryStep(
+  { index, event }: EventOfProcess,
+  name: string,
+  { nameOf, trace }: DetectorContext,
+): StoryStep {
   const text = `${nameOf(event.host)} ${howEnded(event, trace)} before the work for ${name} is done.`
   return stepAt({ code: 'process-ended' }, text, index, event)
 }

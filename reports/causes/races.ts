@@ -11,7 +11,7 @@ import { setsActualValue } from '../story/row-match.ts'
 import { holdsLock, isInsert, valuesIn } from '../story/service-queries.ts'
 import { accessStoryStep } from '../story/state-steps.ts'
 import { isSameProcess } from '../story/observed-events.ts'
-import { decisive, type Detector, type FoundCause, type Scene } from './scene.ts'
+import { decisive, type Detector, type FoundCause, type DetectorContext } from './detector.ts'
 
 const MAX_OVERWRITTEN = 4
 
@@ -47,14 +47,14 @@ const overlap = (one: ReadThenWrite, other: ReadThenWrite): boolean =>
   one.read.index < other.write.settledIndex &&
   other.read.index < one.write.settledIndex
 
-function handlerOf(write: ServiceAttempt, { nameOf }: Scene): string {
+function handlerOf(write: ServiceAttempt, { nameOf }: DetectorContext): string {
   const writer = soleInputOf(write)
   return `${nameOf(write.event.host)}${writer === undefined ? '' : ` for ${writer.name}`}`
 }
 
-const stepsUpTo = (earlier: readonly ServiceAttempt[], last: ServiceAttempt, scene: Scene) => [
-  ...earlier.map(one => accessStoryStep(one, scene)),
-  decisive(accessStoryStep(last, scene)),
+const stepsUpTo = (earlier: readonly ServiceAttempt[], last: ServiceAttempt, context: DetectorContext) => [
+  ...earlier.map(one => accessStoryStep(one, context)),
+  decisive(accessStoryStep(last, context)),
 ]
 
 const idsOf = (...writes: ServiceAttempt[]): number[] => writes.flatMap(one => soleInputOf(one)?.id ?? []).map(Number)
@@ -73,8 +73,8 @@ function returnsWrongValue({ query, contents }: ServiceAttempt, { values }: Stat
   return !/^\s*select\s[^*]*\sfrom\s/.test(text) || values.some(isSelected)
 }
 
-export function lostUpdate({ evidence, accesses }: RowActivity, scene: Scene): FoundCause | undefined {
-  const { place, difference, drift } = evidence
+export function lostUpdate({ evidence, accesses }: RowActivity, context: DetectorContext): FoundCause | undefined {
+  const { place: sink, difference, drift } = evidence
   if (difference !== 'changed' || drift === 'surplus') return undefined
   const done = accesses.filter(({ isWrite, effect }) => isWrite && effect === 'done')
   const overwriting = new Set(
@@ -90,27 +90,27 @@ export function lostUpdate({ evidence, accesses }: RowActivity, scene: Scene): F
     const other = pairs.find(one => overlap(one, pair) && isOverwritten(one.write))
     if (other === undefined || holdsLock(read.query!) || !returnsWrongValue(read, evidence)) continue
     const text =
-      `${handlerOf(other.write, scene)} and ${handlerOf(write, scene)} read the same value from ${place} before ` +
+      `${handlerOf(other.write, context)} and ${handlerOf(write, context)} read the same value from ${sink} before ` +
       'either had committed its write. The second write then overwrote the first.'
     return {
-      cause: causeOf('lost-update', text, { place, ids: idsOf(other.write, write) }, read.event),
-      steps: stepsUpTo([other.read, read, other.write], write, scene),
+      cause: causeOf('lost-update', text, { place: sink, ids: idsOf(other.write, write) }, read.event),
+      steps: stepsUpTo([other.read, read, other.write], write, context),
     }
   }
   return undefined
 }
 
-const inputOf = ({ record, start: { data } }: InputDelivery, { timeline }: Scene): string =>
+const inputOf = ({ record, start: { data } }: InputDelivery, { timeline }: DetectorContext): string =>
   'body' in data ? `${data.path} ${data.body}` : (timeline.partitions[record!.partition]?.records[record!.offset] ?? '')
 
 /** A process that read a row once went on writing it from memory, although another process had changed it since. */
-export function staleCache({ evidence, accesses }: RowActivity, scene: Scene): FoundCause | undefined {
-  const { place, difference, drift } = evidence
+export function staleCache({ evidence, accesses }: RowActivity, context: DetectorContext): FoundCause | undefined {
+  const { place: sink, difference, drift } = evidence
   const changes = accesses.filter(({ isWrite, effect }) => isWrite && effect === 'done')
   const last = changes.at(-1)
   if (difference !== 'changed' || drift === 'surplus' || !last || !setsActualValue(last, evidence)) return undefined
   // A value that is part of the input need not have come from a cache.
-  if (setsActualValue({ ...last, contents: last.deliveries.map(one => inputOf(one, scene)) }, evidence))
+  if (setsActualValue({ ...last, contents: last.deliveries.map(one => inputOf(one, context)) }, evidence))
     return undefined
   const own = accesses.filter(one => isSameProcess(one, last))
   const read = own.findLast(({ isWrite, index }) => !isWrite && index < last.index)
@@ -128,13 +128,13 @@ export function staleCache({ evidence, accesses }: RowActivity, scene: Scene): F
   const kept = own.findLast(one => changes.includes(one) && one.index > read.index && one.index < other.index)
   if (!isForNewRecords || kept?.template !== write.template || write.template !== last.template) return undefined
   const overwritten = changes.filter(one => one.index > kept.index && one.index < write.index)
-  const [who, whose] = [scene.nameOf(write.event.host), scene.nameOf(other.event.host)]
+  const [who, whose] = [context.nameOf(write.event.host), context.nameOf(other.event.host)]
   const text =
-    `${who} read a row of ${place}, and wrote it. Then ${whose} changed that row. ${who} did not read it again, ` +
+    `${who} read a row of ${sink}, and wrote it. Then ${whose} changed that row. ${who} did not read it again, ` +
     'and its next write overwrote that change.'
   return {
-    cause: causeOf('stale-cache', text, { place, ids: idsOf(other, write) }, write.event),
-    steps: stepsUpTo([read, kept, ...overwritten.slice(-MAX_OVERWRITTEN)], write, scene),
+    cause: causeOf('stale-cache', text, { place: sink, ids: idsOf(other, write) }, write.event),
+    steps: stepsUpTo([read, kept, ...overwritten.slice(-MAX_OVERWRITTEN)], write, context),
   }
 }
 
@@ -144,9 +144,9 @@ export function staleCache({ evidence, accesses }: RowActivity, scene: Scene): F
  */
 export function checkThenInsert(
   { evidence, accesses, sinkAccesses }: RowActivity,
-  scene: Scene,
+  context: DetectorContext,
 ): FoundCause | undefined {
-  const { place, difference } = evidence
+  const { place: sink, difference } = evidence
   if (difference !== 'repeated' && difference !== 'unexpected') return undefined
   const pairs = readsThenWrites(sinkAccesses, looksFor).filter(({ write }) => mayHaveWritten(write))
   for (const second of pairs) {
@@ -165,12 +165,12 @@ export function checkThenInsert(
     )
     if (first === undefined) continue
     const text =
-      `${handlerOf(first.write, scene)} and ${handlerOf(second.write, scene)} looked for the same row in ${place} ` +
+      `${handlerOf(first.write, context)} and ${handlerOf(second.write, context)} looked for the same row in ${sink} ` +
       'before either had committed it. Then both inserted it.'
-    const fields = { place, ids: idsOf(first.write, second.write) }
+    const fields = { place: sink, ids: idsOf(first.write, second.write) }
     return {
       cause: causeOf('check-then-insert', text, fields, second.read.event),
-      steps: stepsUpTo([first.read, second.read, first.write], second.write, scene),
+      steps: stepsUpTo([first.read, second.read, first.write], second.write, context),
     }
   }
   return undefined
@@ -184,12 +184,12 @@ function looksFor(read: ServiceAttempt, { query }: ServiceAttempt): boolean {
 }
 
 /** Detects a race between two deliveries of one record. Its finding names a duplicate id instead of a row. */
-export const racingDeliveries: Detector = scene => {
-  const { finding } = scene
-  const { id, place } = serviceEvidence(finding)
-  if (finding.isBuiltIn !== true || !reportsDuplicate(finding) || id === undefined || place === undefined) return []
+export const racingDeliveries: Detector = context => {
+  const { finding } = context
+  const { id, place: sink } = serviceEvidence(finding)
+  if (finding.isBuiltIn !== true || !reportsDuplicate(finding) || id === undefined || sink === undefined) return []
   const row = { '': String(id) }
-  const evidence: StateEvidence = { place, difference: 'repeated', row, values: [], writers: [], diff: [] }
-  const found = checkThenInsert(rowActivity(evidence, attemptLog(scene)), scene)
+  const evidence: StateEvidence = { place: sink, difference: 'repeated', row, values: [], writers: [], diff: [] }
+  const found = checkThenInsert(rowActivity(evidence, attemptLog(context)), context)
   return found === undefined ? [] : [found]
 }

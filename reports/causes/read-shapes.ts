@@ -3,7 +3,7 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import { isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
-import { effectsOf, isAcknowledged, isLate, isRequest, momentOf, type UserRequest } from '../chain/effects.ts'
+import { effectsOf, isAcknowledged, isLate, isRequest, executionIndexOf, type UserRequest } from '../chain/effects.ts'
 import { fetchesOf, storedRecords } from '../chain/positions.ts'
 import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
 import { holds, isDirect, isStoredFor, type Trail } from '../chain/trails.ts'
@@ -16,11 +16,11 @@ import { clientOf, directRequests, directWrites, isOk, lineOf, type Shape, type 
 const isRead = (request: UserRequest): boolean => request.writes.length === 0 && isAcknowledged(request)
 const returns = ({ got }: UserRequest, value: FindingQuestion['value']): boolean =>
   value !== undefined && hasValues(rowsIn(got).join(' '), value)
-const isUnchanged = ({ work }: UserRequest): boolean => work?.query !== undefined && changesNothing(work.query)
+const isUnchanged = ({ attempt }: UserRequest): boolean => attempt?.query !== undefined && changesNothing(attempt.query)
 
 /** An insert, a send or a change such as `n = n + 1` overwrites nothing. */
-function addsUp({ kind, work }: UserRequest): boolean {
-  const change = work?.query?.data
+function addsUp({ kind, attempt }: UserRequest): boolean {
+  const change = attempt?.query?.data
   return kind === 'send' || (change !== undefined && (isInsert(change) || isRelativeChange(change)))
 }
 
@@ -30,12 +30,12 @@ function isOfSameRow(one: UserRequest, other: UserRequest): boolean {
   return hasValues(more!, fewer)
 }
 
-function selectorOf({ given, work }: UserRequest): string {
-  if (work?.query !== undefined && work.query.data.place === undefined)
+function selectorOf({ given, attempt }: UserRequest): string {
+  if (attempt?.query !== undefined && attempt.query.data.place === undefined)
     return /\bWHERE\b(.*?)(?:\bAND\b|\bRETURNING\b|$)/is.exec(given)?.[1] ?? ''
   // A command names its key or collection first. The filter for a document follows.
   const [, target = '', filter = ''] = /^\S+ (\S+)( \{[^,}]*)?/.exec(given) ?? []
-  return work?.query?.data.place?.startsWith('collection') === true ? target + filter : target
+  return attempt?.query?.data.place?.startsWith('collection') === true ? target + filter : target
 }
 
 /** Pairs each read of an operation with the write that rests on it. One statement may be both. */
@@ -43,13 +43,13 @@ function readsThenWrites(trail: Trail, { value }: FindingQuestion, run: SuiteRun
   const own = trail.links.flatMap(({ effect, after }) => (isRequest(effect) && after === undefined ? effect : []))
   const name = `${trail.origin.name} of ${clientOf(trail, run)}`
   // A statement such as `UPDATE … RETURNING` takes the value itself. If its response is late, its commit may not be.
-  const taking = own.find(one => one.work?.query && one.outcome === 'done' && returns(one, value))
+  const taking = own.find(one => one.attempt?.query && one.outcome === 'done' && returns(one, value))
   if (taking !== undefined && own.every(one => one.index >= taking.index || !taking.writes.some(one.reads)))
     return isLate(taking, run.timeline) ? [] : [{ trail, name, read: taking, write: taking }]
   return own.filter(isRead).flatMap(read => {
     const later = own.filter(({ index }) => index > read.index)
     // A write that follows a second read of the same state, or one with a lock, rests on that read.
-    const again = later.find(one => one.given === read.given || (one.work?.query && holdsLock(one.work.query)))
+    const again = later.find(one => one.given === read.given || (one.attempt?.query && holdsLock(one.attempt.query)))
     const writes = later.filter(
       one =>
         one.index < (again?.index ?? Infinity) &&
@@ -78,13 +78,13 @@ export const sameRead: Shape = (question, run) => {
       one =>
         one.trail !== second.trail &&
         one.write.outcome === 'done' &&
-        (momentOf(one.write) < momentOf(write) || isUnchanged(write)) &&
+        (executionIndexOf(one.write) < executionIndexOf(write) || isUnchanged(write)) &&
         read.index < one.write.settled &&
         (isSameItem(one.read) ||
           (one.read.given === read.given &&
-            (read === write || one.read.got === read.got || (read.ran ?? read.ended!) < momentOf(one.write)))),
+            (read === write || one.read.got === read.got || (read.ran ?? read.ended!) < executionIndexOf(one.write)))),
     )
-    if (first === undefined || (read.work?.query !== undefined && holdsLock(read.work.query))) return []
+    if (first === undefined || (read.attempt?.query !== undefined && holdsLock(read.attempt.query))) return []
     const reported = [first, second].filter(({ trail }) => readers.includes(trail))
     const overwrites = !addsUp(write) && isOfSameRow(first.write, write)
     const isUpdate = overwrites && !readers.includes(first.trail) && (isOfUser || second.trail.origin.values.length > 0)
@@ -92,15 +92,15 @@ export const sameRead: Shape = (question, run) => {
     if (!overwrites && reported.length === 0 && !isOfUser) return []
     if (isUnchanged(write) && reported.length < 2) return []
     if (!isUpdate && read !== write && read.got !== first.read.got && !isSameItem(first.read)) return []
-    const [place] = write.writes
+    const [sink] = write.writes
     const race = isUpdate
-      ? `${second.name} read ${place} before the write of ${first.name} had taken effect, and then ` +
+      ? `${second.name} read ${sink} before the write of ${first.name} had taken effect, and then ` +
         `overwrote that write${lineOf(write)}.`
-      : `${first.name} and ${second.name} read the same state of ${place} before either write had taken effect. ` +
+      : `${first.name} and ${second.name} read the same state of ${sink} before either write had taken effect. ` +
         `Both acted on it${read === write ? '' : lineOf(write)}.${remarkOn(second)}`
     const lock = lostLock(first, second)
-    const evidence = { place: place!, operations: [first, second].map(one => operationOf(one.trail).invoked.index) }
-    const isInserted = reported.length === 0 && write.work?.query !== undefined && isInsert(write.work.query.data)
+    const evidence = { place: sink!, operations: [first, second].map(one => operationOf(one.trail).invoked.index) }
+    const isInserted = reported.length === 0 && write.attempt?.query !== undefined && isInsert(write.attempt.query.data)
     const code = isUpdate ? 'lost-update' : isInserted && !/\{/.test(read.got) ? 'check-then-insert' : 'check-then-act'
     const at = lock?.at ?? read
     const text = (lock ? `${lock.text} ${race}` : race).replaceAll(lineOf(at), '')
@@ -128,7 +128,7 @@ export const sameRead: Shape = (question, run) => {
 }
 
 function remarkOn({ name, read, write }: Guarded): string {
-  const isUnlocked = read !== write && read.work?.query?.data.place === undefined && accessOf(read.given).locks
+  const isUnlocked = read !== write && read.attempt?.query?.data.place === undefined && accessOf(read.given).locks
   return (
     (isUnlocked ? ' The lock of the read ended with its statement, because no transaction was open.' : '') +
     (isUnchanged(write) ? ` The write of ${name} changed nothing, but the operation went on.` : '')
@@ -160,7 +160,7 @@ function copyOf(reader: Trail, write: UserRequest, run: SuiteRun) {
   const fill = requests.findLast(
     one =>
       one.outcome === 'done' &&
-      momentOf(one) < momentOf(hit) &&
+      executionIndexOf(one) < executionIndexOf(hit) &&
       one.writes.some(hit.reads) &&
       hasValues(one.given, key),
   )
@@ -182,7 +182,7 @@ export const staleCopy: Shape = ({ writers, readers, trails }, run) =>
       )
       if (write === undefined || write.settled > reader.origin.since) return []
       const { read, fill } = copyOf(reader, write, run)!
-      if (momentOf(read) > momentOf(write)) return []
+      if (executionIndexOf(read) > executionIndexOf(write)) return []
       const removal = fill && directWrites(writer).findLast(one => isAcknowledged(one) && one.writes.some(fill.reads))
       const how =
         fill === undefined
@@ -194,7 +194,7 @@ export const staleCopy: Shape = ({ writers, readers, trails }, run) =>
           ? ''
           : removal === undefined
             ? ` ${writer.origin.name} did not invalidate that copy.`
-            : momentOf(removal) < momentOf(fill)
+            : executionIndexOf(removal) < executionIndexOf(fill)
               ? ` The copy was stored${lineOf(fill)} only after its invalidation${lineOf(removal)}.`
               : undefined
       if (why === undefined) return []

@@ -11,7 +11,7 @@ import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { quoted } from './difference-text.ts'
 import { claim } from './proofs.ts'
-import type { Detector, Scene } from './scene.ts'
+import type { Detector, DetectorContext } from './detector.ts'
 
 /** A relay may claim rows with UPDATE or DELETE ... RETURNING. Unlike a handler's write, these contain no record id. */
 const takesRows = ({ isWrite, query, ids }: ServiceAttempt): boolean =>
@@ -21,18 +21,18 @@ const takesRows = ({ isWrite, query, ids }: ServiceAttempt): boolean =>
 export const isRelayOf = (write: ServiceAttempt, read: ServiceAttempt): boolean =>
   takesRows(read) &&
   idsFound(read).some(id => !read.ids.includes(id)) &&
-  sinksWritten(write).some(place => touchesSink(read, place))
+  sinksWritten(write).some(sink => touchesSink(read, sink))
 
 /**
  * Whether a row for this record is in an outbox. Then the rest of its work is up to the relay.
  * @param delivery only rows of the consumers of its topics count, since the record may itself come from an outbox
  */
-export function isRelayed(id: string, scene: Scene, delivery?: TracedEvent<'client-polled'>): boolean {
-  const { attempts } = attemptLog(scene)
-  const reads = [...attempts, ...(scene.difference?.comparison.reference.attempts ?? [])]
+export function isRelayed(id: string, context: DetectorContext, delivery?: TracedEvent<'client-polled'>): boolean {
+  const { attempts } = attemptLog(context)
+  const reads = [...attempts, ...(context.difference?.comparison.reference.attempts ?? [])]
   const rows = attempts.filter(one => one.isWrite && one.effect === 'done' && one.ids.includes(id))
   const topics = new Set(delivery?.data.partitions.map(({ topic }) => topic))
-  const polls = scene.reads.filter(({ data }) => data.partitions.some(({ topic }) => topics.has(topic)))
+  const polls = context.reads.filter(({ data }) => data.partitions.some(({ topic }) => topics.has(topic)))
   const own = rows.filter(row => polls.length === 0 || polls.some(({ event }) => event.host === row.event.host))
   return own.some(row => reads.some(read => isRelayOf(row, read)))
 }
@@ -41,21 +41,21 @@ export function isRelayed(id: string, scene: Scene, delivery?: TracedEvent<'clie
  * Returns the ids that a relay has read. The trace keeps only the first rows of a result, so the rest are inferred from
  * what the relay forwards before its next read.
  */
-function idsTaken(read: ServiceAttempt, works: readonly ServiceAttempt[]): readonly string[] {
+function idsTaken(read: ServiceAttempt, attempts: readonly ServiceAttempt[]): readonly string[] {
   const shown = idsFound(read)
-  const after = works.filter(one => one.index > read.settledIndex && isSameProcess(one, read))
+  const after = attempts.filter(one => one.index > read.settledIndex && isSameProcess(one, read))
   const until = after.find(({ signature }) => signature === read.signature)?.index ?? Infinity
   const passed = after.filter(one => one.index < until && one.isWrite && one.query === undefined)
-  const places = new Set(passed.filter(({ ids }) => ids.some(id => shown.includes(id))).map(({ sink }) => sink))
-  return [...shown, ...passed.filter(({ sink }) => places.has(sink)).flatMap(({ ids }) => ids)]
+  const sinks = new Set(passed.filter(({ ids }) => ids.some(id => shown.includes(id))).map(({ sink }) => sink))
+  return [...shown, ...passed.filter(({ sink }) => sinks.has(sink)).flatMap(({ ids }) => ids)]
 }
 
 /**
  * Returns the most frequent source line of a statement. An execution that waited for a pooled connection is wrongly
  * attributed to the line that released the connection.
  */
-export function usualLine({ signature }: ServiceAttempt, works: readonly ServiceAttempt[]): OfLine {
-  const events = works.flatMap(one => (one.signature === signature ? one.event : []))
+export function usualLine({ signature }: ServiceAttempt, attempts: readonly ServiceAttempt[]): OfLine {
+  const events = attempts.flatMap(one => (one.signature === signature ? one.event : []))
   return [...groupBy(events, ({ source }) => source).values()].sort((a, b) => b.length - a.length)[0]![0]!
 }
 
@@ -66,14 +66,14 @@ const mayHide = (write: ServiceAttempt, row: ServiceAttempt): boolean =>
   write.writeKind !== row.writeKind && write.settledIndex > row.settledIndex && touchesSink(write, row.sink)
 
 /** Detects a relay that read a later row while this one was uncommitted, and so moved its cursor past this row. */
-export const passedByCursor: Detector = scene => {
-  const [id] = reportedIds(scene.finding)
-  const { attempts } = attemptLog(scene)
+export const passedByCursor: Detector = context => {
+  const [id] = reportedIds(context.finding)
+  const { attempts } = attemptLog(context)
   if (
     id === undefined ||
-    !reportsMissingResult(scene.finding) ||
+    !reportsMissingResult(context.finding) ||
     attempts.some(one => takesRows(one) && idsFound(one).includes(id)) ||
-    removalOf(id, scene, scene.difference?.comparison.reference) !== undefined
+    removalOf(id, context, context.difference?.comparison.reference) !== undefined
   )
     return []
   const rows = attempts.filter(one => one.query !== undefined && one.isWrite && one.effect !== 'none')
@@ -104,9 +104,9 @@ export const passedByCursor: Detector = scene => {
         `${quoted(next[0]!.contents[0]!)}, and never got the row.`
       const line = usualLine(read, attempts)
       const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.sink }, line)
-      const readStep = (one: ServiceAttempt) => ({ ...accessStoryStep(one, scene), source: line.source })
-      const others = [accessStoryStep(row, scene), accessStoryStep(later, scene), readStep(next[0]!)]
-      return [claim(cause, readStep(read), ...others, ...transactionEndStorySteps(row, scene))]
+      const readStoryStep = (one: ServiceAttempt) => ({ ...accessStoryStep(one, context), source: line.source })
+      const others = [accessStoryStep(row, context), accessStoryStep(later, context), readStoryStep(next[0]!)]
+      return [claim(cause, readStoryStep(read), ...others, ...transactionEndStorySteps(row, context))]
     }
   return []
 }

@@ -24,15 +24,15 @@ import { isHarness } from '../story/host-names.ts'
 import { observedEvents, idsIn, type ClientActivity, clientActivity } from '../story/observed-events.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
-import { type Detector, faultsDuring, type FoundCause, type Scene } from './scene.ts'
+import { type Detector, faultsDuring, type FoundCause, type DetectorContext } from './detector.ts'
 
 type Copies = readonly [first: AppendedRecord, second: AppendedRecord]
 type Sends = readonly [first: BatchSend, retry: BatchSend]
 
-export const repeatedByKafka: Detector = scene => {
-  const { finding, timeline, trace } = scene
+export const repeatedByKafka: Detector = context => {
+  const { finding, timeline, trace } = context
   if (finding.isBuiltIn === true ? finding.anomaly !== 'handled-twice' : finding.anomaly === 'no-progress') return []
-  const { name = '', topics = [] } = appendsInQuestion(scene) ?? {}
+  const { name = '', topics = [] } = appendsInQuestion(context) ?? {}
   const all = clientActivity(timeline, trace)
   const facts = { ...all, polls: all.polls.filter(({ event }) => !isHarness(event.host)) }
   const claims = topics.flatMap(appends => {
@@ -41,15 +41,15 @@ export const repeatedByKafka: Detector = scene => {
     if (finding.isBuiltIn !== true && kept.some(({ text }) => text !== kept[0]!.text)) return []
     return kept.flatMap((first, at) => {
       const second = kept.slice(at + 1).find(({ text, batch }) => text === first.text && batch !== first.batch)
-      if (second === undefined || !isFound([first, second], facts, scene)) return []
-      return [resentByClient, retriedWithoutIdempotence].flatMap(prove => prove(name, [first, second], facts, scene))
+      if (second === undefined || !isFound([first, second], facts, context)) return []
+      return [resentByClient, retriedWithoutIdempotence].flatMap(prove => prove(name, [first, second], facts, context))
     })
   })
   return claims.filter(({ cause }, at) => claims.findIndex(one => one.cause.code === cause.code) === at)
 }
 
-function resentByClient(name: string, copies: Copies, facts: ClientActivity, scene: Scene): FoundCause[] {
-  const { timeline, trace, nameOf } = scene
+function resentByClient(name: string, copies: Copies, facts: ClientActivity, context: DetectorContext): FoundCause[] {
+  const { timeline, trace, nameOf } = context
   const [first, second] = copies
   const resent = observedEvents('service-records-resent', 'retry', timeline, trace).find(({ data, event }) =>
     copies.every(
@@ -71,23 +71,26 @@ function resentByClient(name: string, copies: Copies, facts: ClientActivity, sce
     `This is a bug of ${software}, not of your code. It retried a send for several partitions, and included ${name}, ` +
     `whose first request succeeded.${why}`
   const evidence = {
-    ...placesOf(copies),
+    ...offsetFields(copies),
     client: 'kafkajs',
     software,
     ...(producerId >= 0 && { producerId, producerEpoch, sequences }),
   }
   const twice = `${nameOf(resent.event.host)} has acknowledgements for both copies of ${name}, within one send().`
-  const source = timeline.events[sendEvent(sendsOfBatch(second.batch.crc, timeline, trace)[0], scene) ?? -1]?.source
+  const source = timeline.events[sendEvent(sendsOfBatch(second.batch.crc, timeline, trace)[0], context) ?? -1]?.source
   const steps = [stepAt({ code: 'retried' }, twice, resent.index, resent.event)]
   const cause = causeOf('client-repeats-records', text, evidence, source)
-  return [{ cause, steps: withCopies(steps, name, copies, facts, scene) }]
+  return [{ cause, steps: withCopies(steps, name, copies, facts, context) }]
 }
 
-const placesOf = ([first, second]: Copies) => ({ partition: second.partition, offsets: [first.offset, second.offset] })
+const offsetFields = ([first, second]: Copies) => ({
+  partition: second.partition,
+  offsets: [first.offset, second.offset],
+})
 
 /** Returns undefined if the second copy comes from a new send, which idempotence would not have deduplicated. */
-function retryOf([first, second]: Copies, scene: Scene): Sends | undefined {
-  const { timeline, trace } = scene
+function retryOf([first, second]: Copies, context: DetectorContext): Sends | undefined {
+  const { timeline, trace } = context
   const sends = sendsOfBatch(first.batch.crc, timeline, trace)
   const isSameBytes = first.batch.crc === second.batch.crc
   const send = sends.findLast(({ sentAt }) => sentAt <= first.batch.from)
@@ -96,27 +99,27 @@ function retryOf([first, second]: Copies, scene: Scene): Sends | undefined {
   )
   if (send === undefined || retry?.client !== send.client || send.acks === 0) return undefined
   // For a real process, the trace shows a response as delivered even if an injected connection reset dropped it.
-  const isUnanswered = ({ acknowledged, client }: BatchSend): boolean =>
+  const lacksResponse = ({ acknowledged, client }: BatchSend): boolean =>
     acknowledged === undefined ||
-    (scene.isReal === true &&
+    (context.isReal === true &&
       faultsDuring(acknowledged.time, retry.sentAt, timeline).some(
         ({ kind, involved = [] }) => kind === 'break' && involved.includes(client) && involved.includes(first.host),
       ))
   // A delayed request may arrive after its retry, so any request with the same bytes may be the unacknowledged one.
-  const unanswered = (isSameBytes ? sends : [send]).find(one => one !== retry && isUnanswered(one))
-  if (unanswered === undefined) return undefined
-  return isSameBytes || isEncodedAnew([send, retry], first, scene) ? [unanswered, retry] : undefined
+  const withoutResponse = (isSameBytes ? sends : [send]).find(one => one !== retry && lacksResponse(one))
+  if (withoutResponse === undefined) return undefined
+  return isSameBytes || isEncodedAnew([send, retry], first, context) ? [withoutResponse, retry] : undefined
 }
 
 /**
  * kafkajs gives a retry new timestamps, so its bytes differ. It is the same send if it comes from the same line of the
  * same process, which has not got its input again in between.
  */
-function isEncodedAnew(sends: Sends, { text }: AppendedRecord, scene: Scene): boolean {
-  const { told, timeline } = scene
-  const [send, retry] = sends.map(one => timeline.events[sendEvent(one, scene) ?? -1])
+function isEncodedAnew(sends: Sends, { text }: AppendedRecord, context: DetectorContext): boolean {
+  const { activity, timeline } = context
+  const [send, retry] = sends.map(one => timeline.events[sendEvent(one, context) ?? -1])
   if (send === undefined || retry === undefined || send.time >= retry.time || idsIn(text).length === 0) return false
-  const isReadAgain = told?.reads.some(({ event }) => isBetween(event, sends)) === true
+  const isReadAgain = activity?.reads.some(({ event }) => isBetween(event, sends)) === true
   return send.incarnation === retry.incarnation && send.source === retry.source && !isReadAgain
 }
 
@@ -124,12 +127,16 @@ const isBetween = ({ host, time }: TimelineEvent, [send, retry]: Sends): boolean
   host === send.client && time > send.sentAt && time <= retry.sentAt
 
 /** Undefined if the producer does not belong to a service. */
-const sendEvent = (send: BatchSend | undefined, { timeline: { events } }: Scene): number | undefined =>
+const sendEvent = (send: BatchSend | undefined, { timeline: { events } }: DetectorContext): number | undefined =>
   send &&
   eventsAt(events, send.sentAt).find(at => events[at]!.host === send.client && events[at]!.code === 'service-sent')
 
 /** Returns whether the finding is about the second copy itself, or about a side effect of consuming it. */
-function isFound(copies: Copies, { polls, writes }: ClientActivity, { finding, timeline, attempts }: Scene): boolean {
+function isFound(
+  copies: Copies,
+  { polls, writes }: ClientActivity,
+  { finding, timeline, attempts }: DetectorContext,
+): boolean {
   const topic = topicOf(copies[1])
   const { records = [], isBuiltIn } = finding
   const isListed = (copy: AppendedRecord): boolean =>
@@ -155,9 +162,9 @@ function withCopies(
   name: string,
   copies: Copies,
   { polls }: ClientActivity,
-  scene: Scene,
+  context: DetectorContext,
 ) {
-  const { timeline, nameOf } = scene
+  const { timeline, nameOf } = context
   const [first, second] = copies
   const again = appendStoryStep(second, `${name} again`, timeline)
   const reads = copies.flatMap((copy, nth): StoryStep[] => {
@@ -169,29 +176,34 @@ function withCopies(
   return markAsKafkaSteps([appendStoryStep(first, name, timeline), ...steps, again, ...reads], again)
 }
 
-function retriedWithoutIdempotence(name: string, copies: Copies, facts: ClientActivity, scene: Scene): FoundCause[] {
+function retriedWithoutIdempotence(
+  name: string,
+  copies: Copies,
+  facts: ClientActivity,
+  context: DetectorContext,
+): FoundCause[] {
   const [first, second] = copies
-  const sends = copies.every(({ batch }) => batch.producerId < 0) ? retryOf(copies, scene) : undefined
+  const sends = copies.every(({ batch }) => batch.producerId < 0) ? retryOf(copies, context) : undefined
   if (sends === undefined) return []
   const [send, retry] = sends
-  const retried = retryStep(name, sends, scene)
+  const retried = retryStep(name, sends, context)
   const steps = [
-    ...randomFaultStorySteps([send.client, first.host], send.sentAt, second.batch.from, scene.timeline),
+    ...randomFaultStorySteps([send.client, first.host], send.sentAt, second.batch.from, context.timeline),
     ...(retried === undefined ? [] : [retried]),
   ]
   const text =
-    `${scene.nameOf(send.client)} got no acknowledgement for ${name}, although ${first.host} had appended it, and ` +
+    `${context.nameOf(send.client)} got no acknowledgement for ${name}, although ${first.host} had appended it, and ` +
     'sent it again. Without idempotence, a broker cannot tell a retry from a new batch.'
   const setting = { name: 'enable.idempotence', value: 'false', standard: 'true' }
-  const cause = causeOf('retry-without-idempotence', text, { ...placesOf(copies), setting }, retried?.source)
-  const advised = withProducerAdvice(cause, 'idempotence', retry, scene)
-  return [{ cause: advised, steps: withCopies(steps, name, copies, facts, scene) }]
+  const cause = causeOf('retry-without-idempotence', text, { ...offsetFields(copies), setting }, retried?.source)
+  const advised = withProducerAdvice(cause, 'idempotence', retry, context)
+  return [{ cause: advised, steps: withCopies(steps, name, copies, facts, context) }]
 }
 
-function retryStep(name: string, sends: Sends, scene: Scene): StoryStep | undefined {
-  const { events } = scene.timeline
+function retryStep(name: string, sends: Sends, context: DetectorContext): StoryStep | undefined {
+  const { events } = context.timeline
   const index =
-    sendEvent(sends[1], scene) ?? events.findIndex(event => event.code === 'client-retry' && isBetween(event, sends))
-  const text = `${scene.nameOf(sends[1].client)} has no acknowledgement for ${name}, and retries it.`
+    sendEvent(sends[1], context) ?? events.findIndex(event => event.code === 'client-retry' && isBetween(event, sends))
+  const text = `${context.nameOf(sends[1].client)} has no acknowledgement for ${name}, and retries it.`
   return index < 0 ? undefined : stepAt({ code: 'retried' }, text, index, events[index]!)
 }

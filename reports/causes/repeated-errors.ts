@@ -15,8 +15,16 @@ import { containsRecord, type PartitionOffset } from '../story/find-subject.ts'
 import { stepAt } from '../story/story.ts'
 import { type EventOfProcess, observedEvents, idsIn, isSameProcess } from '../story/observed-events.ts'
 import { type ControlRun, failsInNewProcess, hasCommitted, hasWritten } from './controls.ts'
-import { faultsDuring, type FoundCause, idAt, recordBefore, type Scene } from './scene.ts'
-import { decisiveAt, fieldsOf, hasStoppedAt, isNamedBy, readStep, type Stand, standsText } from './stands.ts'
+import { faultsDuring, type FoundCause, idAt, recordBefore, type DetectorContext } from './detector.ts'
+import {
+  decisiveAt,
+  fieldsOf,
+  hasStoppedAt,
+  isNamedBy,
+  readStoryStep,
+  type StuckRecord,
+  stuckText,
+} from './stuck-records.ts'
 import type { Failure } from './thrown-errors.ts'
 
 type Setback = Pick<EventOfProcess, 'index' | 'event'>
@@ -35,30 +43,36 @@ const OF_DATA = [
 ]
 
 /** @param failures all failures of the run, in chronological order */
-export function repeatedErrors(stands: readonly Stand[], failures: readonly Failure[], scene: Scene): FoundCause[] {
-  const found = stands.flatMap(one => errorsAt([one], failuresAt(one, stands, failures, scene), failures, scene))
-  const fetched = stands.filter(({ reads }) => reads.length > 0)
+export function repeatedErrors(
+  stuckRecords: readonly StuckRecord[],
+  failures: readonly Failure[],
+  context: DetectorContext,
+): FoundCause[] {
+  const found = stuckRecords.flatMap(one =>
+    errorsAt([one], failuresAt(one, stuckRecords, failures, context), failures, context),
+  )
+  const fetched = stuckRecords.filter(({ reads }) => reads.length > 0)
   if (found.length > 0 || fetched.length < 2) return found
   // If a process has fetched several stuck partitions, an error that names no record may belong to any of them.
-  const shared = failures.filter(one => fetched.some(stand => followsFetch(one, stand, scene)))
-  return errorsAt(fetched, shared, failures, scene)
+  const shared = failures.filter(one => fetched.some(stuck => followsFetch(one, stuck, context)))
+  return errorsAt(fetched, shared, failures, context)
 }
 
 /** @param own the failures at these records. If there are several records, only control runs can prove a cause. */
 function errorsAt(
-  stands: readonly Stand[],
+  stuckRecords: readonly StuckRecord[],
   own: readonly Failure[],
   failures: readonly Failure[],
-  scene: Scene,
+  context: DetectorContext,
 ): FoundCause[] {
-  const [stand, isShared] = [stands[0]!, stands.length > 1]
+  const [stuck, isShared] = [stuckRecords[0]!, stuckRecords.length > 1]
   // Take the last error, because earlier ones may be temporary effects of a fault.
   const last = own.findLast(({ how }) => how === 'throws') ?? own.at(-1)
   if (last === undefined) return []
   const isAlike = ({ error }: Failure): boolean => shapeOf(error) === shapeOf(last.error)
   const same = own.filter(one => isAlike(one) && one.source === last.source)
   // kafkajs retries after most errors, but stops its consumer after a TypeError or a SyntaxError.
-  const hasStopped = last.how !== 'logs' && hasStoppedAt(last, scene)
+  const hasStopped = last.how !== 'logs' && hasStoppedAt(last, context)
   if (same.length < 2 && !hasStopped) return []
 
   const claim = (code: CauseCode, at: Failure, setback?: Setback): FoundCause => {
@@ -66,48 +80,48 @@ function errorsAt(
     const then = hasStopped
       ? 'Its consumer stops, and the process goes on without it'
       : `It never gets past the ${isShared ? 'records' : 'record'}`
-    const before = setback && stepAt({ code: 'event' }, sentence(setback.event, scene), setback.index, setback.event)
-    const text = `${listed(stands.map(standsText))}: there the service ${does}${times}. ${then}.`
-    const step = decisiveAt(`${scene.nameOf(at.event.host)} ${does}. ${then}.`, at)
+    const before = setback && stepAt({ code: 'event' }, sentence(setback.event, context), setback.index, setback.event)
+    const text = `${listed(stuckRecords.map(stuckText))}: there the service ${does}${times}. ${then}.`
+    const step = decisiveAt(`${context.nameOf(at.event.host)} ${does}. ${then}.`, at)
     return {
-      cause: causeOf(code, text, { ...(!isShared && fieldsOf(stand)), error: at.error, times: same.length }, at.source),
-      steps: [...(before ? [before] : []), ...readStep(stand, at, scene), { ...step, source: at.source }],
+      cause: causeOf(code, text, { ...(!isShared && fieldsOf(stuck)), error: at.error, times: same.length }, at.source),
+      steps: [...(before ? [before] : []), ...readStoryStep(stuck, at, context), { ...step, source: at.source }],
     }
   }
 
-  const isBroken = scene.inputs?.some(
-    ({ record, ...input }) => input.isBroken && record?.partition === stand.partition && record.offset === stand.offset,
+  const isBroken = context.inputs?.some(
+    ({ record, ...input }) => input.isBroken && record?.partition === stuck.partition && record.offset === stuck.offset,
   )
   // Errors that stopped when their fault ended do not explain why the partition is still stuck.
-  const lasts = !hasStopped && scene.timeline.end - last.event.time < last.event.time - same[0]!.event.time
+  const lasts = !hasStopped && context.timeline.end - last.event.time < last.event.time - same[0]!.event.time
   const isOfRecord = (failure: Failure): boolean => {
-    const since = healthyAt(stand, failure, scene)
-    const refusal = databaseError(stand, failure, scene) ?? ''
+    const since = healthyAt(stuck, failure, context)
+    const refusal = databaseError(stuck, failure, context) ?? ''
     if (lasts && OF_DATA.some(codes => codes.test(refusal))) return true
     if (!isBroken && OF_SESSION.test(refusal)) return false
-    if (setbacksOf(failure, since, scene).length > 0) return false
-    const faults = faultsDuring(since, failure.event.time, scene.timeline).filter(
+    if (setbacksOf(failure, since, context).length > 0) return false
+    const faults = faultsDuring(since, failure.event.time, context.timeline).filter(
       ({ from, to }) => (to ?? from) > since,
     )
     return faults.length === 0 || (lasts && isBroken === true)
   }
   // An error that mostly occurs after other records is not caused by this record.
-  const alike = failures.filter(one => isAlike(one) && one.place === undefined)
-  const isPeculiar = isNamedBy(last, stand) || same.length * 2 > alike.length
+  const alike = failures.filter(one => isAlike(one) && one.record === undefined)
+  const isPeculiar = isNamedBy(last, stuck) || same.length * 2 > alike.length
   // A logged error counts only if it first appeared after the record was read, and has recurred ever since.
-  if (last.how === 'logs' && (!lasts || alike[0]!.index < (stand.reads[0]?.index ?? Infinity))) return []
+  if (last.how === 'logs' && (!lasts || alike[0]!.index < (stuck.reads[0]?.index ?? Infinity))) return []
   const proof = isPeculiar ? same.find(isOfRecord) : undefined
   if (proof !== undefined) {
-    const mayBeRecord = isBroken === true || (passesOtherRecords(scene) ?? alike.every(one => same.includes(one)))
-    const records = fewestFetched(stands, same)
-    return recordOrBatch(claim('poison-record', proof), stands, proof, { records, mayBeRecord }, scene)
+    const mayBeRecord = isBroken === true || (passesOtherRecords(context) ?? alike.every(one => same.includes(one)))
+    const records = fewestFetched(stuckRecords, same)
+    return recordOrBatch(claim('poison-record', proof), stuckRecords, proof, { records, mayBeRecord }, context)
   }
 
   // A malformed record would fail with a working connection too.
   if (!lasts || isBroken || isShared) return []
   const first = same.find(one => isSameProcess(one, last))!
-  const setbacks = setbacksOf(first, healthyAt(stand, first, scene), scene)
-  const lost = setbacks.filter(setback => isNeverRestored(setback, last, scene))
+  const setbacks = setbacksOf(first, healthyAt(stuck, first, context), context)
+  const lost = setbacks.filter(setback => isNeverRestored(setback, last, context))
   return [
     ...lost.slice(0, 1).map(setback => claim('connection-not-restored', first, setback)),
     ...setbacks.slice(0, 1).map(setback => claim('error-repeats', first, setback)),
@@ -118,7 +132,7 @@ function errorsAt(
  * If every record fails, as with a wrong URL, a dead-letter topic would get the whole input. Returns undefined if
  * neither the trial nor a control run shows whether the service gets past other records.
  */
-function passesOtherRecords({ trace, control }: Scene): boolean | undefined {
+function passesOtherRecords({ trace, control }: DetectorContext): boolean | undefined {
   if (hasCommitted(trace)) return true
   const run = control?.({ kind: 'other-records' })
   return run && (run.hasStalled ? run.hasCommitted : true)
@@ -128,9 +142,9 @@ function passesOtherRecords({ trace, control }: Scene): boolean | undefined {
  * Tests what a poison record predicts: it also fails in a new process. If the process has gone bad instead, as when its
  * token has expired, a dead-letter topic would get all further input.
  */
-function isDueToRecord(stand: Stand, proof: Failure, scene: Scene): boolean {
-  const { inputs = [], attempts, control } = scene
-  const { partition, offset, id } = stand
+function isDueToRecord(stuck: StuckRecord, proof: Failure, context: DetectorContext): boolean {
+  const { inputs = [], attempts, control } = context
+  const { partition, offset, id } = stuck
   if (inputs.some(({ isBroken, record }) => isBroken && record?.partition === partition && record.offset === offset))
     return true
   const fails = id === undefined ? undefined : failsInNewProcess(Number(id), control)
@@ -152,32 +166,32 @@ function isDueToRecord(stand: Stand, proof: Failure, scene: Scene): boolean {
  */
 function recordOrBatch(
   poison: FoundCause,
-  stands: readonly Stand[],
+  stuckRecords: readonly StuckRecord[],
   proof: Failure,
   { records, mayBeRecord }: { readonly records: number; readonly mayBeRecord: boolean },
-  scene: Scene,
+  context: DetectorContext,
 ): FoundCause[] {
-  const stand = stands[0]!
-  if (stands.length === 1 && (records === 1 || isSingledOut(stand, proof, scene)))
-    return mayBeRecord && isDueToRecord(stand, proof, scene) ? [poison] : []
+  const stuck = stuckRecords[0]!
+  if (stuckRecords.length === 1 && (records === 1 || isSingledOut(stuck, proof, context)))
+    return mayBeRecord && isDueToRecord(stuck, proof, context) ? [poison] : []
   const failsAlone = (id: number, { partition, offset }: PartitionOffset): FoundCause[] => {
     const text = `${poison.cause.text} In a control run, record ${id} failed alone.`
     const evidence = { ...poison.cause.evidence, id, partition, offset }
     return [{ ...poison, cause: causeOf('poison-record', text, evidence, proof.source) }]
   }
-  const alone = (id: number): ControlRun | undefined => scene.control?.({ kind: 'record-alone', id })
-  const first = stand.id === undefined ? undefined : alone(Number(stand.id))
-  if (first?.hasStalled === true) return mayBeRecord ? failsAlone(Number(stand.id), stand) : []
-  if (first === undefined || !hasWritten(first, Number(stand.id))) return []
+  const alone = (id: number): ControlRun | undefined => context.control?.({ kind: 'record-alone', id })
+  const first = stuck.id === undefined ? undefined : alone(Number(stuck.id))
+  if (first?.hasStalled === true) return mayBeRecord ? failsAlone(Number(stuck.id), stuck) : []
+  if (first === undefined || !hasWritten(first, Number(stuck.id))) return []
   // The first record is good, but a later record of its batch may be bad.
-  const spread = scene.control?.({ kind: 'spread-input' })
-  if (spread === undefined || !hasWritten(spread, Number(stand.id))) return []
+  const spread = context.control?.({ kind: 'spread-input' })
+  if (spread === undefined || !hasWritten(spread, Number(stuck.id))) return []
   if (spread.hasStalled) {
     const isFetched = (record: PartitionOffset): boolean =>
-      stands.some(
+      stuckRecords.some(
         ({ partition, reads }) => partition === record.partition && reads.some(read => containsRecord(read, record)),
       )
-    const suspect = scene.inputs?.find(({ id, record }) => record && isFetched(record) && !hasWritten(spread, id))
+    const suspect = context.inputs?.find(({ id, record }) => record && isFetched(record) && !hasWritten(spread, id))
     return suspect && alone(suspect.id)?.hasStalled === true ? failsAlone(suspect.id, suspect.record!) : []
   }
   const text =
@@ -187,9 +201,9 @@ function recordOrBatch(
 }
 
 /** Returns the number of records in the smallest fetch after which the service failed. */
-function fewestFetched(stands: readonly Stand[], failures: readonly Failure[]): number {
+function fewestFetched(stuckRecords: readonly StuckRecord[], failures: readonly Failure[]): number {
   const sizes = failures.flatMap(failure => {
-    const latest = stands
+    const latest = stuckRecords
       .flatMap(({ reads }) => reads.findLast(one => one.index < failure.index && isSameProcess(one, failure)) ?? [])
       .map(({ data }) => data.partitions.reduce((sum, one) => sum + one.lastOffset - one.firstOffset + 1, 0))
     return latest.length === 0 ? [] : Math.max(...latest)
@@ -198,63 +212,73 @@ function fewestFetched(stands: readonly Stand[], failures: readonly Failure[]): 
 }
 
 /** Whether the run itself shows that a single record fails, and not its whole batch. */
-function isSingledOut(stand: Stand, failure: Failure, { inputs = [], attempts }: Scene): boolean {
-  if (isNamedBy(failure, stand) && (failure.place !== undefined || new Set(idsIn(failure.error)).size === 1))
+function isSingledOut(stuck: StuckRecord, failure: Failure, { inputs = [], attempts }: DetectorContext): boolean {
+  if (isNamedBy(failure, stuck) && (failure.record !== undefined || new Set(idsIn(failure.error)).size === 1))
     return true
   if (
     inputs.some(
-      ({ isBroken, record }) => isBroken && record?.partition === stand.partition && record.offset >= stand.offset,
+      ({ isBroken, record }) => isBroken && record?.partition === stuck.partition && record.offset >= stuck.offset,
     )
   )
     return true
   return attempts.some(
-    ({ ids, error, isInjected }) => ids.length === 1 && ids[0] === stand.id && error !== undefined && !isInjected,
+    ({ ids, error, isInjected }) => ids.length === 1 && ids[0] === stuck.id && error !== undefined && !isInjected,
   )
 }
 
-function failuresAt(stand: Stand, stands: readonly Stand[], failures: readonly Failure[], scene: Scene): Failure[] {
+function failuresAt(
+  stuck: StuckRecord,
+  stuckRecords: readonly StuckRecord[],
+  failures: readonly Failure[],
+  context: DetectorContext,
+): Failure[] {
   /** A failure that names no record is attributed to this one if the preceding fetch returned no other stuck record. */
   const follows = (failure: Failure): boolean =>
-    stands.every(other => followsFetch(failure, other, scene) === (other === stand))
-  return failures.filter(failure => isNamedBy(failure, stand) || follows(failure))
+    stuckRecords.every(other => followsFetch(failure, other, context) === (other === stuck))
+  return failures.filter(failure => isNamedBy(failure, stuck) || follows(failure))
 }
 
 /** Whether the failure names no record, and the preceding fetch of its process returned this one. */
-function followsFetch(failure: Failure, stand: Stand, { reads }: Scene): boolean {
-  if (failure.place !== undefined || idsIn(failure.error).length > 0) return false
+function followsFetch(failure: Failure, stuck: StuckRecord, { reads }: DetectorContext): boolean {
+  if (failure.record !== undefined || idsIn(failure.error).length > 0) return false
   const read = reads.findLast(one => one.index < failure.index && isSameProcess(one, failure))
-  return read !== undefined && stand.reads.includes(read)
+  return read !== undefined && stuck.reads.includes(read)
 }
 
-const isNeverRestored = ({ index, event }: Setback, failure: Failure, { attempts }: Scene): boolean =>
+const isNeverRestored = ({ index, event }: Setback, failure: Failure, { attempts }: DetectorContext): boolean =>
   closesConnection(event, failure) &&
   !attempts.some(one => one.kind === 'statement' && one.index > index && one.end && isSameProcess(one, failure))
 
-const sentence = ({ kind, host, text }: TimelineEvent, { nameOf }: Scene): string =>
+const sentence = ({ kind, host, text }: TimelineEvent, { nameOf }: DetectorContext): string =>
   kind === 'fault' ? text : `${nameOf(host)} ${text.replace(/\.$/, '')}.`
 
 /**
  * Returns when the process was last known to be healthy: at its write for the previous record, or else at its start.
  */
-function healthyAt({ partition, offset }: Stand, failure: Failure, { timeline, trace, attempts }: Scene): number {
+function healthyAt(
+  { partition, offset }: StuckRecord,
+  failure: Failure,
+  { timeline, trace, attempts }: DetectorContext,
+): number {
   const id = idAt(partition, recordBefore(partition, offset, timeline), timeline) ?? ''
-  const isOwn = (act: EventOfProcess): boolean => act.index < failure.index && isSameProcess(act, failure)
+  const isOwn = (observed: EventOfProcess): boolean =>
+    observed.index < failure.index && isSameProcess(observed, failure)
   const write = attempts.find(one => isOwn(one) && one.isWrite && one.ids.includes(id) && hasSucceeded(one))
   return (write ?? observedEvents('process-started', 'started', timeline, trace).find(isOwn))?.event.time ?? 0
 }
 
 /** The error with which the database itself has refused the latest statement with the record's id. */
-function databaseError(stand: Stand, failure: Failure, { attempts }: Scene): string | undefined {
+function databaseError(stuck: StuckRecord, failure: Failure, { attempts }: DetectorContext): string | undefined {
   const latest = attempts.findLast(
-    one => one.index < failure.index && isSameProcess(one, failure) && hasName(one.contents.join(' '), stand.id ?? ''),
+    one => one.index < failure.index && isSameProcess(one, failure) && hasName(one.contents.join(' '), stuck.id ?? ''),
   )
-  const read = stand.reads.findLast(one => one.index < failure.index && isSameProcess(one, failure))
+  const read = stuck.reads.findLast(one => one.index < failure.index && isSameProcess(one, failure))
   if (latest?.kind !== 'statement' || latest.isInjected || latest.index < (read?.index ?? Infinity)) return undefined
   return latest.error
 }
 
 /** The injected errors, refused requests and failed connections of a process between a time and its failure. */
-function setbacksOf(failure: Failure, since: number, { timeline }: Scene): Setback[] {
+function setbacksOf(failure: Failure, since: number, { timeline }: DetectorContext): Setback[] {
   const isSetback = (event: TimelineEvent): boolean => {
     if (closesConnection(event, failure)) return true
     if (event.code === 'dependency-failed') return event.fields.client === failure.event.host

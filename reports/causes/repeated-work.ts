@@ -19,8 +19,15 @@ import { type TracedEvent, observedEvents, isSameProcess } from '../story/observ
 import { type Attempt, attemptText } from '../story/attempts.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
-import { decisive, type Detector, type FoundCause, recordBefore, recordFields, type Scene } from './scene.ts'
-import { accountCause, accountSteps } from './told-by-account.ts'
+import {
+  decisive,
+  type Detector,
+  type FoundCause,
+  recordBefore,
+  recordFields,
+  type DetectorContext,
+} from './detector.ts'
+import { accountCause, accountStorySteps } from './account-causes.ts'
 import { IDEMPOTENCY_HEADER } from '../../src/base/idempotency-header.ts'
 
 const SAME_KEY =
@@ -30,42 +37,49 @@ const COPIES =
   "the topic with `delivery: 'at-least-once'`. Otherwise commit the record and the offset in one Kafka transaction " +
   '(`sendOffsets`, or `exactly_once_v2` in Kafka Streams).'
 
-export const repeatedWork: Detector = scene => {
-  const { told, finding } = scene
+export const repeatedWork: Detector = context => {
+  const { activity, finding } = context
   if (!reportsDuplicate(finding)) return []
-  if (told === undefined) return retriedWrite(scene)
-  const done = told.writes.filter(({ isDone }) => isDone)
+  if (activity === undefined) return retriedWrite(context)
+  const done = activity.writes.filter(({ isDone }) => isDone)
   const second = done.find((write, nth) => done.slice(0, nth).some(earlier => isSameWrite(earlier, write)))
   if (second === undefined) return []
   const first = done.find(write => isSameWrite(write, second))!
-  return [offByOne(told, scene), deliveredAgain(told, first, second, scene), ...retriedWrite(scene)].filter(
-    found => found !== undefined,
-  )
+  return [
+    offByOne(activity, context),
+    deliveredAgain(activity, first, second, context),
+    ...retriedWrite(context),
+  ].filter(found => found !== undefined)
 }
 
-const writeStep = (write: ServiceWrite, again: string, { name }: RecordActivity, { nameOf }: Scene): StoryStep =>
+const writeStep = (
+  write: ServiceWrite,
+  again: string,
+  { name }: RecordActivity,
+  { nameOf }: DetectorContext,
+): StoryStep =>
   stepAt({ code: 'written' }, `${nameOf(write.event.host)} ${write.text(name, again)}.`, write.index, write.event)
 
-function readStep(
+function readStoryStep(
   { index, event }: TracedEvent<'client-polled'>,
   again: string,
-  told: RecordActivity,
-  scene: Scene,
+  activity: RecordActivity,
+  context: DetectorContext,
 ): StoryStep {
-  const { partition, offset } = told.record
-  const text = `${scene.nameOf(event.host)} reads ${told.name}${again}, at offset ${offset} of ${partition}.`
+  const { partition, offset } = activity.record
+  const text = `${context.nameOf(event.host)} reads ${activity.name}${again}, at offset ${offset} of ${partition}.`
   return stepAt({ code: 'polled', isRepeat: again !== '' }, text, index, event)
 }
 
-function offByOne(told: RecordActivity, scene: Scene): FoundCause | undefined {
-  const { partition, offset } = told.record
-  const asked = requestedCommits(scene.timeline, scene.trace)
+function offByOne(activity: RecordActivity, context: DetectorContext): FoundCause | undefined {
+  const { partition, offset } = activity.record
+  const asked = requestedCommits(context.timeline, context.trace)
   const commits = new OwnOffsetCommits()
-  for (const { data } of [...scene.reads, ...asked].sort((a, b) => a.index - b.index)) {
+  for (const { data } of [...context.reads, ...asked].sort((a, b) => a.index - b.index)) {
     if (data.kind === 'client-polled')
       for (const span of data.partitions) {
         const name = partitionName(span.topic, span.partition)
-        const last = recordBefore(name, span.lastOffset + 1, scene.timeline)
+        const last = recordBefore(name, span.lastOffset + 1, context.timeline)
         if (last >= span.firstOffset) commits.fetched(name, span.firstOffset, last)
       }
     else for (const at of data.offsets) commits.commits(data.groupId, partitionName(at.topic, at.partition), at.offset)
@@ -78,16 +92,16 @@ function offByOne(told: RecordActivity, scene: Scene): FoundCause | undefined {
   // A single commit proves the mistake if it follows the processing of that same record.
   const commit =
     own.find(one =>
-      scene.attempts.some(w => w.ids.includes(told.id) && w.index < one.index && isSameProcess(w, one)),
+      context.attempts.some(w => w.ids.includes(activity.id) && w.index < one.index && isSameProcess(w, one)),
     ) ?? (commits.isHabitOf(group) ? own[0] : undefined)
   if (commit === undefined) return undefined
-  const who = scene.nameOf(commit.event.host)
+  const who = context.nameOf(commit.event.host)
   const text =
-    `For ${told.name}, at offset ${offset} of ${partition}, ${who} committed ${offset} instead of ${offset + 1}. ` +
+    `For ${activity.name}, at offset ${offset} of ${partition}, ${who} committed ${offset} instead of ${offset + 1}. ` +
     'So the last record of each partition never counts as done.'
-  const step = `${who} asks to commit offset ${offset} of ${partition}, which is that of ${told.name} itself.`
+  const step = `${who} asks to commit offset ${offset} of ${partition}, which is that of ${activity.name} itself.`
   return {
-    cause: causeOf('commit-off-by-one', text, { ...recordFields(told), group, committed: offset }, commit.data),
+    cause: causeOf('commit-off-by-one', text, { ...recordFields(activity), group, committed: offset }, commit.data),
     steps: [decisive(stepAt({ code: 'cause' }, step, commit.index, commit.event))],
   }
 }
@@ -96,58 +110,58 @@ const readBefore = (write: ServiceWrite, { reads }: RecordActivity): TracedEvent
   reads.findLast(({ index, event }) => index < write.index && event.host === write.event.host)
 
 function deliveredAgain(
-  told: RecordActivity,
+  activity: RecordActivity,
   first: ServiceWrite,
   second: ServiceWrite,
-  scene: Scene,
+  context: DetectorContext,
 ): FoundCause | undefined {
-  const { timeline, trace, nameOf, attempts } = scene
-  const [read, again] = [readBefore(first, told), readBefore(second, told)]
+  const { timeline, trace, nameOf, attempts } = context
+  const [read, again] = [readBefore(first, activity), readBefore(second, activity)]
   if (read === undefined || again === undefined || read === again) return undefined
-  const commit = commitAfter(read, told.record, timeline, trace, again.index)
-  const { account, onlyBaselineCommits = false } = serviceEvidence(scene.finding)
+  const commit = commitAfter(read, activity.record, timeline, trace, again.index)
+  const { account, onlyBaselineCommits = false } = serviceEvidence(context.finding)
   // The offset was committed, so something else must have rewound the consumer, such as a seek.
   if (commit?.isConfirmed === true && account === undefined) return undefined
   // A paused process reads the record first, but writes it last.
   const isOvertaken = again.index < read.index
-  const outside = commitOutsideTransaction(again, told, scene)
+  const outside = commitOutsideTransaction(again, activity, context)
   const steps = [
-    readStep(read, isOvertaken ? ' again' : '', told, scene),
-    writeStep(first, '', told, scene),
-    readStep(again, isOvertaken ? '' : ' again', told, scene),
-    decisive(writeStep(second, ' again', told, scene)),
+    readStoryStep(read, isOvertaken ? ' again' : '', activity, context),
+    writeStep(first, '', activity, context),
+    readStoryStep(again, isOvertaken ? '' : ' again', activity, context),
+    decisive(writeStep(second, ' again', activity, context)),
     ...outside,
   ]
   if (account !== undefined) {
-    const own = accountSteps(account, scene)
+    const own = accountStorySteps(account, context)
     const others = own.length === 0 ? steps : steps.map(({ isDecisive: _, ...step }) => step)
-    return { cause: accountCause(account, recordFields(told)), steps: [...others, ...own] }
+    return { cause: accountCause(account, recordFields(activity)), steps: [...others, ...own] }
   }
   if (commit?.error !== undefined) {
-    const asks = commitText(commit, `offset ${commit.offset} of ${told.record.partition}`, told.name)
+    const asks = commitText(commit, `offset ${commit.offset} of ${activity.record.partition}`, activity.name)
     const text = `${nameOf(commit.event.host)} ${asks}.`
-    steps.push(stepAt(commitFact(commit, told.record), text, commit.index, commit.event))
+    steps.push(stepAt(commitFact(commit, activity.record), text, commit.index, commit.event))
   }
   // A service that seeks may keep its offsets in its database.
-  const seeks = fetchControlCalls(scene).some(({ data }) => data.call === 'seek')
+  const seeks = fetchControlCalls(context).some(({ data }) => data.call === 'seek')
   if (!onlyBaselineCommits && !seeks && requestedCommits(timeline, trace).length === 0) {
     const { host } = (isOvertaken ? read : again).event
-    const text = `No process ever asked to commit an offset, so ${nameOf(host)} read ${told.name} again.`
-    return { cause: causeOf('never-commits', text, recordFields(told)), steps }
+    const text = `No process ever asked to commit an offset, so ${nameOf(host)} read ${activity.name} again.`
+    return { cause: causeOf('never-commits', text, recordFields(activity)), steps }
   }
   const why = commit?.error === undefined ? 'before its offset was committed' : `but its commit got ${commit.error}`
   const text = isOvertaken
-    ? `${nameOf(again.event.host)} was still processing ${told.name} when Kafka delivered it again, to ` +
+    ? `${nameOf(again.event.host)} was still processing ${activity.name} when Kafka delivered it again, to ` +
       `${nameOf(read.event.host)}. Both wrote it to ${first.sink}.`
-    : `${nameOf(read.event.host)} wrote ${told.name} to ${first.sink}, ${why}. Kafka delivered the record again, ` +
+    : `${nameOf(read.event.host)} wrote ${activity.name} to ${first.sink}, ${why}. Kafka delivered the record again, ` +
       `and ${nameOf(again.event.host)} repeated the write.`
   const headers = changedHeaders(first, second, attempts)
   const differ = headers.length === 0 ? '' : ` The two calls have different values in ${headers.join(' and ')}.`
-  const evidence = { ...recordFields(told), place: first.sink, ...(headers.length > 0 && { headers }) }
+  const evidence = { ...recordFields(activity), place: first.sink, ...(headers.length > 0 && { headers }) }
   const line = outside[0]?.source ? ` (${outside[0].source})` : ''
   const apart = outside.length === 0 ? '' : ` Its commit of the offset${line} is not part of its Kafka transaction.`
   const cause = causeOf('not-idempotent', text + differ + apart, evidence, second.event)
-  if (serviceEvidence(scene.finding).areCopies) return { cause: { ...cause, fix: COPIES }, steps }
+  if (serviceEvidence(context.finding).areCopies) return { cause: { ...cause, fix: COPIES }, steps }
   return { cause: headers.length === 0 ? cause : { ...cause, fix: SAME_KEY }, steps }
 }
 
@@ -155,9 +169,9 @@ function deliveredAgain(
 function commitOutsideTransaction(
   read: TracedEvent<'client-polled'>,
   { record }: RecordActivity,
-  scene: Scene,
+  context: DetectorContext,
 ): StoryStep[] {
-  const { timeline, trace, nameOf } = scene
+  const { timeline, trace, nameOf } = context
   const commit = commitAfter(read, record, timeline, trace)
   const hasTransactions = observedEvents('client-transaction', 'transaction', timeline, trace).some(one =>
     isSameProcess(one, read),
@@ -179,11 +193,11 @@ function changedHeaders(first: ServiceWrite, second: ServiceWrite, attempts: rea
 }
 
 /** Detects a write that may have taken effect without a successful response, and was repeated within one delivery. */
-function retriedWrite(scene: Scene): FoundCause[] {
-  const { told, finding, nameOf } = scene
-  const { id = told?.id, place } = serviceEvidence(finding)
-  const isInQuestion = told?.isReportedSink ?? ((sink: string) => isSameSink(sink, place ?? ''))
-  const writes = attemptLog(scene).attempts.filter(
+function retriedWrite(context: DetectorContext): FoundCause[] {
+  const { activity, finding, nameOf } = context
+  const { id = activity?.id, place: reportedSink } = serviceEvidence(finding)
+  const isInQuestion = activity?.isReportedSink ?? ((sink: string) => isSameSink(sink, reportedSink ?? ''))
+  const writes = attemptLog(context).attempts.filter(
     one => mayHaveWritten(one) && one.ids.includes(String(id)) && isInQuestion(one.sink),
   )
   const deliveryOf = ({ deliveries }: ServiceAttempt) => deliveries.find(({ input }) => input.id === String(id))
@@ -196,5 +210,5 @@ function retriedWrite(scene: Scene): FoundCause[] {
     `The ${attemptText(first!)} for ${delivery.input.name} took effect, but ${nameOf(event.host)} got ` +
     `${error ?? 'no response'}. It was repeated.`
   const cause = causeOf('retried-write', text, { id: Number(id), ...delivery.record, place: first!.sink, error }, event)
-  return [claim(cause, accessStoryStep(second!, scene), accessStoryStep(first!, scene))]
+  return [claim(cause, accessStoryStep(second!, context), accessStoryStep(first!, context))]
 }

@@ -11,14 +11,14 @@ import { changesNothing, isDelete, isInsert } from '../story/service-queries.ts'
 import { about, clientOf, decidingWrites, directWrites, isOk, type Shape, type Suspicion } from './suspicion.ts'
 
 /** An operation reported success, although none of its writes took effect, or the broker lost its record. */
-export const acknowledgedInVain: Shape = (question, run) =>
+export const acknowledgedButLost: Shape = (question, run) =>
   question.writers.filter(isOk).flatMap((trail): Suspicion[] => {
     const writes = directWrites(trail)
     // An earlier attempt may have succeeded.
     const last = decidingWrites(trail, question).findLast(write =>
       writes.every(other => other.outcome !== 'done' || !isSameSink(other.writes[0]!, write.writes[0]!)),
     )
-    const cause = last && whyInVain(last, trail, question.trails, run)
+    const cause = last && whyLost(last, trail, question.trails, run)
     if (cause === undefined) return []
     const { invoked, completed } = operationOf(trail)
     // An operation with a result of its own may have reported that it did nothing.
@@ -27,9 +27,9 @@ export const acknowledgedInVain: Shape = (question, run) =>
     return [{ cause, trails: [trail], decisive: last!.index, corrections, harmed }]
   })
 
-function whyInVain(write: UserRequest, trail: Trail, trails: readonly Trail[], run: SuiteRun): Cause | undefined {
+function whyLost(write: UserRequest, trail: Trail, trails: readonly Trail[], run: SuiteRun): Cause | undefined {
   const { name } = trail.origin
-  const { send, work, error, ended, writes } = write
+  const { send, attempt, error, ended, writes } = write
   const { until } = operationOf(trail)
   if (isMistakenForDuplicate(write)) {
     const text =
@@ -55,9 +55,9 @@ function whyInVain(write: UserRequest, trail: Trail, trails: readonly Trail[], r
     const text = `The write of ${name} to ${writes[0]} got ${error}, but the operation returned ok.`
     return about('swallowed-error', text, trail, write, 'Throw the error, or retry until the write has succeeded.')
   }
-  if (work?.query !== undefined && changesNothing(work.query)) {
+  if (attempt?.query !== undefined && changesNothing(attempt.query)) {
     // The row is there already, or gone already, which is what the statement was to achieve.
-    if (isInsert(work.query.data) || isDelete(work.query.data)) return undefined
+    if (isInsert(attempt.query.data) || isDelete(attempt.query.data)) return undefined
     const text = `The write of ${name} to ${writes[0]} changed nothing, but the operation returned ok.`
     return about('unchecked-write', text, trail, write)
   }

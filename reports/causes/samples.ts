@@ -4,7 +4,7 @@ import { requestedCommits } from '../story/requested-commits.ts'
 import type { Attempt } from '../story/attempts.ts'
 import type { RecordActivity } from '../story/service-run.ts'
 import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
-import { inputAt, type Scene } from './scene.ts'
+import { inputAt, type DetectorContext } from './detector.ts'
 
 /** The order of the write and the offset commit for another record, which shows how the service normally behaves. */
 export interface Sample {
@@ -23,14 +23,14 @@ export const isWanted = ({ isWrite, sink }: Attempt, { isReportedSink }: RecordA
   isWrite && isReportedSink(sink)
 
 /** Samples the other records whose first write succeeded. */
-export function samplesBeside(told: RecordActivity, scene: Scene): Sample[] {
-  const { reads, attempts, timeline, trace } = scene
+export function samplesBeside(activity: RecordActivity, context: DetectorContext): Sample[] {
+  const { reads, attempts, timeline, trace } = context
   const commits = requestedCommits(timeline, trace)
   return reads.flatMap(read =>
     read.data.partitions.flatMap(({ topic, partition, firstOffset, lastOffset }) =>
       Array.from({ length: lastOffset - firstOffset + 1 }, (_, nth) => firstOffset + nth).flatMap(offset => {
-        const id = inputAt(partitionName(topic, partition), offset, scene)
-        const own = attempts.filter(one => id !== told.id && one.ids.includes(id ?? '') && isWanted(one, told))
+        const id = inputAt(partitionName(topic, partition), offset, context)
+        const own = attempts.filter(one => id !== activity.id && one.ids.includes(id ?? '') && isWanted(one, activity))
         const [write] = own
         if (write?.end === undefined || write.error !== undefined) return []
         if (write.index < read.index || !isSameProcess(write, read)) return []

@@ -10,7 +10,7 @@ import {
   isLate,
   isWrite,
   mayHaveWritten,
-  momentOf,
+  executionIndexOf,
   type UserRequest,
 } from '../chain/effects.ts'
 import { shown } from '../chain/operations.ts'
@@ -90,10 +90,10 @@ const ADDING_COMMAND = /^\w*(?:INCR|DECR|PUSH|APPEND|XADD|insert)|\$(?:inc|push)
 
 /** Whether a write certainly took effect, and nothing that the trace does not show can have ignored it as a copy. */
 function addsUp(write: UserRequest, { links }: Trail): boolean {
-  const { work, outcome, ran, given } = write
-  if (write.kind === 'call') return isAcknowledged(write) && !/idempot/i.test(`${work!.headers} ${given}`)
+  const { attempt, outcome, ran, given } = write
+  if (write.kind === 'call') return isAcknowledged(write) && !/idempot/i.test(`${attempt!.headers} ${given}`)
   if (write.kind === 'statement')
-    return (outcome === 'done' || ran !== undefined) && (!work?.query?.data.place || ADDING_COMMAND.test(given))
+    return (outcome === 'done' || ran !== undefined) && (!attempt?.query?.data.place || ADDING_COMMAND.test(given))
   const fetches = links.filter(link => link.write?.effect === write)
   const isStored = (fetch: TrailLink): boolean =>
     links.some(({ after, effect }) => after === fetch && isDone(effect) && !isAssignment(effect))
@@ -106,17 +106,17 @@ const isDone = (effect: Effect): effect is UserRequest => isWrite(effect) && eff
 export const deliveredTwice: Shape = ({ writers, readers }, run) =>
   writers.flatMap(trail => {
     const { links } = trail
-    const worksOf = (link: TrailLink): UserRequest[] =>
+    const writesAfter = (link: TrailLink): UserRequest[] =>
       links.flatMap(({ after, effect }) => (after === link && mayHaveWritten(effect) ? effect : []))
     const fetches = links.filter(({ effect }) => effect.kind === 'fetch')
     return fetches.flatMap((second): Suspicion[] => {
-      const own = worksOf(second)
+      const own = writesAfter(second)
       // Two consumer groups get the same record, but each does its own work with it.
       const twinIn = (fetch: TrailLink, { writes }: UserRequest) =>
-        worksOf(fetch).find(one => isSameSink(one.writes[0]!, writes[0]!))
+        writesAfter(fetch).find(one => isSameSink(one.writes[0]!, writes[0]!))
       const earlier = fetches.filter(one => one.effect.index < second.effect.index && one.write === second.write)
       const repeated = own.filter(write => earlier.some(one => twinIn(one, write)))
-      const work = repeated.find(write => !isUnread(write, trail, run)) ?? repeated[0] ?? own[0]
+      const handlerWrite = repeated.find(write => !isUnread(write, trail, run)) ?? repeated[0] ?? own[0]
       const isOfReader = readers.some(
         reader => isInProcessOf(reader, second.effect) && second.effect.index < operationOf(reader).until,
       )
@@ -125,20 +125,22 @@ export const deliveredTwice: Shape = ({ writers, readers }, run) =>
         isOfReader &&
         isSameProcess(first.effect, second.effect) &&
         !readers.some(reader => readsWholeLog(reader, second))
-      const first = earlier.find(one => (work ? twinIn(one, work) : isInMemory(one) && worksOf(one).length === 0))
+      const first = earlier.find(one =>
+        handlerWrite ? twinIn(one, handlerWrite) : isInMemory(one) && writesAfter(one).length === 0,
+      )
       if (first === undefined) return []
-      const done = work === undefined ? 'applied' : `written to ${work.writes[0]}`
+      const done = handlerWrite === undefined ? 'applied' : `written to ${handlerWrite.writes[0]}`
       const text = `The record of ${trail.origin.name} was delivered and ${done} twice.`
-      const { index, event } = work ?? second.effect
+      const { index, event } = handlerWrite ?? second.effect
       const cause = causeOf('not-idempotent', text, { operation: operationOf(trail).invoked.index }, event.source)
       const corrections = [{ kind: 'repeated', trail } as const]
-      const writes = [work && twinIn(first, work), work]
+      const writes = [handlerWrite && twinIn(first, handlerWrite), handlerWrite]
       const added = writes.filter(
         (one): one is UserRequest => !!one && isWrite(one) && !isAssignment(one) && addsUp(one, trail),
       )
       const [, harmed] = added
       // A reader that asks no server has its result from the records themselves.
-      const isAside = work !== undefined && !isOfReader && isUnread(work, trail, run)
+      const isAside = handlerWrite !== undefined && !isOfReader && isUnread(handlerWrite, trail, run)
       return [{ cause, trails: [trail], decisive: index, corrections, showsDuplicate: true, harmed, isAside }]
     })
   })
@@ -251,9 +253,13 @@ export const finishedUndone: Shape = ({ writers, readers }, run) =>
     const last = handled.findLast(one => isOfQueue(one) && one.outcome === 'done')
     const results = handled.filter(one => !isOfQueue(one) && isReadBy(readers, one))
     const result = results.find(({ outcome }) => outcome === 'done') ?? results.at(-1)
-    if (last?.work?.query === undefined || (result?.outcome === 'done' && momentOf(result) < momentOf(last))) return []
+    if (
+      last?.attempt?.query === undefined ||
+      (result?.outcome === 'done' && executionIndexOf(result) < executionIndexOf(last))
+    )
+      return []
     // The statement that takes a job may only lease it, and the lease may still have been running at the last read.
-    const { data } = last.work.query
+    const { data } = last.attempt.query
     if (last === taken.effect && !isDelete(data) && !verbOf(data).includes('POP')) return []
     const stop = observedEvents('process-stopped', 'stopped', run.timeline, run.trace).find(one =>
       isSameProcess(one, last),
@@ -296,7 +302,7 @@ export const halfDone: Shape = ({ writers, trails }) =>
     const next = whole[0]?.findIndex(({ shape }) => shape === done.shape) ?? -1
     const missing = next < 0 ? undefined : whole[0]!.slice(next + 1).find(isMissing)
     // A lock that is left behind may expire.
-    if (missing === undefined || (missing.work?.query && releases(missing, writes))) return []
+    if (missing === undefined || (missing.attempt?.query && releases(missing, writes))) return []
     const text =
       `${trail.origin.name} was interrupted between two writes. Its write to ${done.writes[0]}${lineOf(done)} took ` +
       `effect, but its write to ${missing.writes[0]} did not.`

@@ -6,8 +6,8 @@ import { duration } from '../../src/base/words.ts'
 import { valueAt } from '../trace/timeline/track.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
 import { type TracedEvent, observedEvents, isSameProcess, requestTimes } from '../story/observed-events.ts'
-import { type Detector, type FoundCause, recordBefore, type Scene } from './scene.ts'
-import { decisiveAt } from './stands.ts'
+import { type Detector, type FoundCause, recordBefore, type DetectorContext } from './detector.ts'
+import { decisiveAt } from './stuck-records.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
 
 /** Requests that renew a session. */
@@ -15,17 +15,17 @@ const RENEWING = /^(?:Heartbeat|OffsetCommit|JoinGroup|SyncGroup|LeaveGroup)$/
 /** Faults that make a handler slow, and leave its process free to send heartbeats. */
 const SLOWING = /^http-error$/
 
-export const slowHandler: Detector = scene => {
-  const { finding, told, timeline, trace } = scene
+export const slowHandler: Detector = context => {
+  const { finding, activity, timeline, trace } = context
   const isStall = finding.anomaly === 'no-progress'
-  if (!isStall && !(told !== undefined && told.reads.length > 1 && reportsDuplicate(finding))) return []
+  if (!isStall && !(activity !== undefined && activity.reads.length > 1 && reportsDuplicate(finding))) return []
   const refusals = observedEvents('service-refused', 'retry', timeline, trace).filter(
     ({ data }) => data.error === 'UNKNOWN_MEMBER_ID',
   )
-  const found = refusals.flatMap(refusal => silenceBefore(refusal, told?.reads ?? scene.reads, scene) ?? [])
+  const found = refusals.flatMap(refusal => silenceBefore(refusal, activity?.reads ?? context.reads, context) ?? [])
   if (!isStall || found.length === 0) return found.slice(0, 1)
   // One expired session does not explain a stall. Either sessions expire repeatedly, or the consumer has stopped.
-  const stalls = stuckPartitions(scene)
+  const stalls = stuckPartitions(context)
   // kafkajs sends no heartbeats while it waits to retry a handler that has thrown for another reason.
   const isRetrying = ({ cause, steps }: FoundCause): boolean =>
     cause.code === 'error-repeats' && !steps.some(({ event }) => refusals.some(({ index }) => index === event))
@@ -36,7 +36,7 @@ export const slowHandler: Detector = scene => {
 function silenceBefore(
   refusal: TracedEvent<'service-refused'>,
   reads: readonly TracedEvent<'client-polled'>[],
-  { timeline, trace, nameOf, attempts }: Scene,
+  { timeline, trace, nameOf, attempts }: DetectorContext,
 ): FoundCause | undefined {
   const { host, time } = refusal.event
   const join = observedEvents('service-joins', 'call', timeline, trace).findLast(

@@ -4,7 +4,7 @@ import type { CallEvidence } from '../../checkers/evidence/of-services.ts'
 import { readableEndAt, positionsAt, responseTo } from '../story/api-call-steps.ts'
 import type { ServiceRun } from '../story/service-run.ts'
 import { stepAt } from '../story/story.ts'
-import { decisive, type FoundCause } from './scene.ts'
+import { decisive, type FoundCause } from './detector.ts'
 
 export function staleView({ impossible, against }: CallEvidence, run: ServiceRun): readonly FoundCause[] {
   const response = responseTo(impossible.id, run)

@@ -10,22 +10,22 @@ import { stepAt, type StoryStep } from '../story/story.ts'
 import { isSameProcess } from '../story/observed-events.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
-import type { Detector, Scene } from './scene.ts'
+import type { Detector, DetectorContext } from './detector.ts'
 
-export const staleWrite: Detector = scene => {
-  const { finding, nameOf } = scene
+export const staleWrite: Detector = context => {
+  const { finding, nameOf } = context
   const state = stateEvidenceOf(finding)
   if (state?.difference !== 'changed') return []
-  const log = attemptLog(scene)
+  const log = attemptLog(context)
   const writes = rowActivity(state, log).accesses.filter(mayHaveWritten)
   // A write that was still pending when the last one began may have taken effect after it. The row's value decides.
   const last = writes.findLast(one => one.settledIndex >= writes.at(-1)!.index && setsActualValue(one, state))
   if (last === undefined) return []
   const changes = attributedByValues(
     writes.filter(({ signature }) => signature === last.signature),
-    scene,
+    context,
   )
-  // The first delivery has the record's place in the input, also if it has gone through a retry topic since.
+  // The first delivery has the record's original partition and offset, also if it has been in a retry topic since.
   const firstDelivery = (write: ServiceAttempt) => log.deliveries.find(({ input }) => input === soleInputOf(write))
   const stale = changes.find(({ index }) => index === last.index)!
   const own = firstDelivery(stale)
@@ -44,7 +44,7 @@ export const staleWrite: Detector = scene => {
     one.signature !== stale.signature && one.effect === 'done' && !setsActualValue(one, state)
   if (writes.some(one => one.index > newer.index && isOtherChange(one))) return []
   // A comparison of versions would not repair a value that the service has computed, such as a total.
-  if (!setsActualValue({ ...stale, contents: [contentOf(own, scene)] }, state)) return []
+  if (!setsActualValue({ ...stale, contents: [contentOf(own, context)] }, state)) return []
   const text =
     `${nameOf(newer.event.host)} wrote ${other.input.name}, from offset ${other.record.offset} of ${partition}, to ` +
     `${state.place}. Then ${nameOf(stale.event.host)} overwrote it with the older ${own.input.name}, from offset ` +
@@ -52,10 +52,10 @@ export const staleWrite: Detector = scene => {
   const ids = { id: Number(own.input.id), laterId: Number(other.input.id) }
   const cause = causeOf('stale-write', text, { ...ids, partition, offset, place: state.place }, stale.event)
   const reads = [...new Set([own, ...stale.deliveries, ...newer.deliveries])].map(
-    one => deliveryStorySteps(one, scene)[0],
+    one => deliveryStorySteps(one, context)[0],
   )
-  const completion = stale.index < newer.index ? completionStep(stale, scene) : undefined
-  return [claim(cause, accessStoryStep(stale, scene), accessStoryStep(newer, scene), completion, ...reads)]
+  const completion = stale.index < newer.index ? completionStep(stale, context) : undefined
+  return [claim(cause, accessStoryStep(stale, context), accessStoryStep(newer, context), completion, ...reads)]
 }
 
 /** A database executes the statements of one connection in order, also if they are committed together. */
@@ -66,12 +66,12 @@ const followsOnConnection = (later: ServiceAttempt, earlier: ServiceAttempt): bo
   isSameProcess(later, earlier)
 
 /** A story shows a write when it is sent, so a delayed write needs a second step after the write that it replaced. */
-function completionStep(write: ServiceAttempt, { timeline, nameOf }: Scene): StoryStep {
+function completionStep(write: ServiceAttempt, { timeline, nameOf }: DetectorContext): StoryStep {
   const text = `The write of ${nameOf(write.event.host)} for ${soleInputOf(write)!.name} completes only now.`
   return stepAt({ code: 'cause' }, text, write.settledIndex, timeline.events[write.settledIndex]!)
 }
 
-const contentOf = ({ record }: InputDelivery, { timeline }: Scene): string =>
+const contentOf = ({ record }: InputDelivery, { timeline }: DetectorContext): string =>
   (record && timeline.partitions[record.partition]?.records[record.offset]) ?? ''
 
 const valuesOf = (text: string): ReadonlySet<string> => new Set(tokensOf(text.replace(/[:=]/g, ' ')))
@@ -80,12 +80,12 @@ const valuesOf = (text: string): ReadonlySet<string> => new Set(tokensOf(text.re
  * Attributes the executions of one statement to single records of their batches. Updates of one entity often have no
  * record id, so a write belongs to the only record that has all the values which the write shares with the batch.
  */
-function attributedByValues(writes: readonly ServiceAttempt[], scene: Scene): ServiceAttempt[] {
+function attributedByValues(writes: readonly ServiceAttempt[], context: DetectorContext): ServiceAttempt[] {
   const written = writes.map(({ contents }) => valuesOf(contents.join(' ')))
   // A constant of the statement may equal a value of some record by coincidence.
   const constants = new Set([...written[0]!].filter(value => written.every(values => values.has(value))))
   return writes.map((write, nth) => {
-    const inputs = write.deliveries.map(one => valuesOf(contentOf(one, scene)))
+    const inputs = write.deliveries.map(one => valuesOf(contentOf(one, context)))
     const copied = [...written[nth]!].filter(value => !constants.has(value) && inputs.some(one => one.has(value)))
     const deliveries = write.deliveries.filter((_, at) => copied.every(value => inputs[at]!.has(value)))
     return deliveries.length === 1 ? { ...write, deliveries } : write

@@ -11,7 +11,7 @@ import type { InputDelivery } from '../story/deliveries.ts'
 import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type ServiceAttempt, type ServiceLog, attemptLog } from '../story/attempt-log.ts'
-import { decisive, type Detector, type Scene } from './scene.ts'
+import { decisive, type Detector, type DetectorContext } from './detector.ts'
 
 /** A record that has reached a store a second time. */
 interface Reprocessing {
@@ -24,9 +24,11 @@ interface Reprocessing {
 }
 
 /** The sinks of the run that are changelogs of Kafka Streams. */
-export function changelogsIn(scene: Scene): readonly string[] {
-  const groups = observedEvents('service-joins', 'call', scene.timeline, scene.trace).map(({ data }) => data.groupId)
-  const topics = new Set(attemptLog(scene).attempts.flatMap(({ kind, sink }) => (kind === 'send' ? sink : [])))
+export function changelogsIn(context: DetectorContext): readonly string[] {
+  const groups = observedEvents('service-joins', 'call', context.timeline, context.trace).map(
+    ({ data }) => data.groupId,
+  )
+  const topics = new Set(attemptLog(context).attempts.flatMap(({ kind, sink }) => (kind === 'send' ? sink : [])))
   return [...topics].filter(sink => isChangelog(parseSink(sink).name, groups))
 }
 
@@ -83,18 +85,18 @@ export function hasGrown(values: readonly ChangedValue[]): boolean {
   return growth.some(amount => amount > 0) && !growth.some(amount => amount < 0)
 }
 
-const hasTransactions = ({ timeline, trace }: Scene): boolean =>
+const hasTransactions = ({ timeline, trace }: DetectorContext): boolean =>
   observedEvents('client-transaction', 'transaction', timeline, trace).length > 0
 
-export const storeUpdatedTwice: Detector = scene => {
-  const { finding, timeline, nameOf, isReal } = scene
-  const { place, difference, row, values } = stateEvidenceOf(finding)!
-  if (isReal !== true || difference !== 'changed' || !hasGrown(values) || hasTransactions(scene)) return []
-  if (parseSink(place).kind !== 'topic') return []
+export const storeUpdatedTwice: Detector = context => {
+  const { finding, timeline, nameOf, isReal } = context
+  const { place: sink, difference, row, values } = stateEvidenceOf(finding)!
+  if (isReal !== true || difference !== 'changed' || !hasGrown(values) || hasTransactions(context)) return []
+  if (parseSink(sink).kind !== 'topic') return []
   const textOf = ({ record }: InputDelivery): string =>
     (record && timeline.partitions[record.partition]?.records[record.offset]) ?? ''
   const hasKey = (text: string): boolean => row['key'] === undefined || text.startsWith(`${row['key']}: `)
-  const found = findReprocessing(attemptLog(scene), changelogsIn(scene), textOf, hasKey)
+  const found = findReprocessing(attemptLog(context), changelogsIn(context), textOf, hasKey)
   if (found === undefined) return []
   const { deliveries, sends, update } = found
   const [{ input, record }] = deliveries
@@ -106,10 +108,10 @@ export const storeUpdatedTwice: Detector = scene => {
       : `Kafka delivered ${input.name} twice, and each delivery sent it to ${sends[0].sink}, outside a ` +
         `transaction. ${nameOf(update.event.host)} read the second copy too, and updated its state store.`
   const steps = [
-    ...deliveries.flatMap(one => deliveryStorySteps(one, scene)),
-    accessStoryStep(sends[0], scene),
-    decisive(accessStoryStep(sends[1], scene)),
-    ...(sends[1] === update ? [] : [accessStoryStep(update, scene)]),
+    ...deliveries.flatMap(one => deliveryStorySteps(one, context)),
+    accessStoryStep(sends[0], context),
+    decisive(accessStoryStep(sends[1], context)),
+    ...(sends[1] === update ? [] : [accessStoryStep(update, context)]),
   ]
-  return [{ cause: causeOf('store-updated-twice', text, { id: Number(input.id), ...record, place }), steps }]
+  return [{ cause: causeOf('store-updated-twice', text, { id: Number(input.id), ...record, place: sink }), steps }]
 }

@@ -21,53 +21,55 @@ import { neverResumed } from './fetch-controls.ts'
 import { lateStart } from './late-start.ts'
 import { gaveUpOnCoordinator } from './lost-coordinator.ts'
 import { repeatedErrors } from './repeated-errors.ts'
-import { type Detector, faultsDuring, type FoundCause, type Scene } from './scene.ts'
-import { decisiveAt, endOf, fieldsOf, NEVER_US, readStep, SHUTDOWN_US, silentSince } from './stands.ts'
-import { type Stand, standOf, standsText } from './stands.ts'
+import { type Detector, faultsDuring, type FoundCause, type DetectorContext } from './detector.ts'
+import { decisiveAt, endOf, fieldsOf, NEVER_US, readStoryStep, SHUTDOWN_US, silentSince } from './stuck-records.ts'
+import { type StuckRecord, stuckRecordOf, stuckText } from './stuck-records.ts'
 import { type Failure, failuresIn } from './thrown-errors.ts'
 import { differingSubscriptions, topicOf, unreadFeed } from './unread-topics.ts'
 
-export const stuckPartitions: Detector = scene => {
-  if (scene.finding.anomaly !== 'no-progress') return []
-  const { unread = [], stall } = serviceEvidence(scene.finding)
-  const failures = failuresIn(scene)
-  const found = [...failingProcess(failures, scene), ...(stall === undefined ? [] : refusedStep(stall, scene))]
+export const stuckPartitions: Detector = context => {
+  if (context.finding.anomaly !== 'no-progress') return []
+  const { unread = [], stall } = serviceEvidence(context.finding)
+  const failures = failuresIn(context)
+  const found = [...failingProcess(failures, context), ...(stall === undefined ? [] : refusedStep(stall, context))]
   // A dead-lettered record does not block its partition.
-  if (stall?.refusal === undefined) found.push(...ofPartitions(unread, failures, scene))
+  if (stall?.refusal === undefined) found.push(...ofPartitions(unread, failures, context))
   return found
 }
 
 function ofPartitions(
-  unread: readonly Pick<Stand, 'partition' | 'offset'>[],
+  unread: readonly Pick<StuckRecord, 'partition' | 'offset'>[],
   failures: readonly Failure[],
-  scene: Scene,
+  context: DetectorContext,
 ): FoundCause[] {
-  const { stall } = serviceEvidence(scene.finding)
+  const { stall } = serviceEvidence(context.finding)
   const topics = new Set(unread.map(({ partition }) => topicOf(partition)))
-  const stands = unread.map(({ partition, offset }) => standOf(partition, offset, failures, scene))
-  const unfetched = stands.flatMap(({ partition, reads }) => (reads.length === 0 ? partition : []))
+  const stuckRecords = unread.map(({ partition, offset }) => stuckRecordOf(partition, offset, failures, context))
+  const unfetched = stuckRecords.flatMap(({ partition, reads }) => (reads.length === 0 ? partition : []))
   return [
-    ...[...topics].flatMap(topic => unreadFeed(topic, scene) ?? []),
-    ...(stall === undefined ? [] : unread.flatMap(place => lateStart({ id: stall.id, ...place }, scene))),
-    ...repeatedErrors(stands, failures, scene),
-    ...stands.flatMap(stand => waitsAt(stand, stands, failures, scene)),
-    ...stands.flatMap(stand => neverResumed(stand, scene)),
-    ...stoppedConsumer(failures, scene),
-    ...(stall?.evidence === 'stopped-fetching' && unfetched.length === stands.length ? [notFetching(stands[0]!)] : []),
-    ...gaveUpOnCoordinator(scene),
-    ...differingSubscriptions(unfetched, scene),
-    ...stands.map(stand => standing(stand, stall, scene)),
+    ...[...topics].flatMap(topic => unreadFeed(topic, context) ?? []),
+    ...(stall === undefined ? [] : unread.flatMap(position => lateStart({ id: stall.id, ...position }, context))),
+    ...repeatedErrors(stuckRecords, failures, context),
+    ...stuckRecords.flatMap(stuck => waitsAt(stuck, stuckRecords, failures, context)),
+    ...stuckRecords.flatMap(stuck => neverResumed(stuck, context)),
+    ...stoppedConsumer(failures, context),
+    ...(stall?.evidence === 'stopped-fetching' && unfetched.length === stuckRecords.length
+      ? [notFetching(stuckRecords[0]!)]
+      : []),
+    ...gaveUpOnCoordinator(context),
+    ...differingSubscriptions(unfetched, context),
+    ...stuckRecords.map(stuck => unexplainedStall(stuck, stall, context)),
   ]
 }
 
 /** Blames the consumer. The record was never fetched, so no handler can be blocked on it. */
-function notFetching(stand: Stand): FoundCause {
-  const text = `${standsText(stand)}. The process runs, but its consumer sends no fetch or heartbeat.`
+function notFetching(stuck: StuckRecord): FoundCause {
+  const text = `${stuckText(stuck)}. The process runs, but its consumer sends no fetch or heartbeat.`
   const step = { ...untimedStep({ code: 'cause' }, text), isDecisive: true } as const
-  return { cause: causeOf('consumer-stopped', text, fieldsOf(stand)), steps: [step] }
+  return { cause: causeOf('consumer-stopped', text, fieldsOf(stuck)), steps: [step] }
 }
 
-function standing(stand: Stand, stall: Stall | undefined, scene: Scene): FoundCause {
+function unexplainedStall(stuck: StuckRecord, stall: Stall | undefined, context: DetectorContext): FoundCause {
   const point =
     stall?.lastPoint === undefined ? '' : ` The last injection point of ${stall.id} was '${stall.lastPoint}'.`
   const error = stall?.error === undefined ? '' : ` The service has had this error ${stall.times} times: ${stall.error}`
@@ -75,18 +77,18 @@ function standing(stand: Stand, stall: Stall | undefined, scene: Scene): FoundCa
     stall?.evidence === 'repeats-batch'
       ? ' Its batch outlasts `max.poll.interval.ms` or the session each time. Take fewer records at once.'
       : ''
-  const [read] = stand.reads.slice(-1).flatMap(last => readStep(stand, last, scene))
-  const step = read ?? untimedStep({ code: 'cause' }, `${standsText(stand)}, which no instance fetches.`)
+  const [read] = stuck.reads.slice(-1).flatMap(last => readStoryStep(stuck, last, context))
+  const step = read ?? untimedStep({ code: 'cause' }, `${stuckText(stuck)}, which no instance fetches.`)
   return {
-    cause: causeOf('stuck-partition', `${standsText(stand)}.${batch}${point}${error}`, fieldsOf(stand)),
+    cause: causeOf('stuck-partition', `${stuckText(stuck)}.${batch}${point}${error}`, fieldsOf(stuck)),
     steps: [{ ...step, isDecisive: true }],
   }
 }
 
 /** Explains a stall in which the service keeps rejecting requests or dead-lettering records. */
-function refusedStep({ id, isRequest, refusal, waitedMs }: Stall, scene: Scene): FoundCause[] {
+function refusedStep({ id, isRequest, refusal, waitedMs }: Stall, context: DetectorContext): FoundCause[] {
   if (isRequest !== true && refusal === undefined) return []
-  const { timeline, trace, attempts, nameOf } = scene
+  const { timeline, trace, attempts, nameOf } = context
   const text =
     refusal === undefined
       ? `The service has refused request ${id}, or has not responded.`
@@ -95,46 +97,53 @@ function refusedStep({ id, isRequest, refusal, waitedMs }: Stall, scene: Scene):
   const exchange = (['service-requested', 'service-responded'] as const).flatMap(
     kind => observedEvents(kind, 'call', timeline, trace).findLast(({ data }) => data.id === id) ?? [],
   )
-  const acts = isRequest ? exchange : attempts.filter(({ ids, isWrite }) => isWrite && ids.includes(`${id}`)).slice(-1)
-  const steps = acts.map(({ index, event }) =>
+  const observations = isRequest
+    ? exchange
+    : attempts.filter(({ ids, isWrite }) => isWrite && ids.includes(`${id}`)).slice(-1)
+  const steps = observations.map(({ index, event }) =>
     stepAt({ code: 'cause' }, `${nameOf(event.host)} ${event.text}.`, index, event),
   )
   const decisive = { ...(steps.pop() ?? untimedStep({ code: 'cause' }, text)), isDecisive: true } as const
   return [{ cause: causeOf(isRequest ? 'server-unavailable' : 'error-repeats', text, {}), steps: [...steps, decisive] }]
 }
 
-function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Failure[], scene: Scene): FoundCause[] {
-  const attempts = attemptLog(scene).attempts
+function waitsAt(
+  stuck: StuckRecord,
+  stuckRecords: readonly StuckRecord[],
+  failures: readonly Failure[],
+  context: DetectorContext,
+): FoundCause[] {
+  const attempts = attemptLog(context).attempts
   const waiting = attempts.findLast(one => {
     if (one.end !== undefined || one.kind === 'send') return false
-    const read = scene.reads.findLast(other => other.index < one.index && isSameProcess(other, one))
+    const read = context.reads.findLast(other => other.index < one.index && isSameProcess(other, one))
     const isOwn =
       one.ids.length > 0
-        ? one.ids.includes(stand.id ?? '')
-        : stands.find(other => read !== undefined && other.reads.includes(read)) === stand
+        ? one.ids.includes(stuck.id ?? '')
+        : stuckRecords.find(other => read !== undefined && other.reads.includes(read)) === stuck
     if (!isOwn) return false
     const isLater = (other: EventOfProcess): boolean => other.index > one.index && isSameProcess(other, one)
-    // A process that had given up on this operation would have thrown, retried it or fetched the record again.
+    // A process that had given up on this attempt would have thrown, retried it or fetched the record again.
     const hasGoneOn =
       failures.some(other => other.how === 'throws' && isLater(other)) ||
       attempts.some(other => isLater(other) && other.detail === one.detail) ||
-      stand.reads.some(isLater)
-    return !hasGoneOn && endOf(one, scene) - one.event.time > NEVER_US
+      stuck.reads.some(isLater)
+    return !hasGoneOn && endOf(one, context) - one.event.time > NEVER_US
   })
   if (waiting === undefined) return []
-  const [who, waited] = [scene.nameOf(waiting.event.host), duration(endOf(waiting, scene) - waiting.event.time)]
-  const [holder, isLost] = [lockHolder(waiting, scene), mayBeLost(waiting, scene)]
+  const [who, waited] = [context.nameOf(waiting.event.host), duration(endOf(waiting, context) - waiting.event.time)]
+  const [holder, isLost] = [lockHolder(waiting, context), mayBeLost(waiting, context)]
   const why = holder
     ? ` Transaction ${holder.transaction!.number} has locks in that table, and is never ended.`
     : isLost
       ? ''
       : ' No fault has hit it, so it waits for something else, such as a lock.'
-  const text = `${standsText(stand)}: the ${attemptText(waiting)} of ${who} has had no response for ${waited}.${why}`
-  const evidence = { ...fieldsOf(stand), operation: waiting.kind, text: waiting.detail }
+  const text = `${stuckText(stuck)}: the ${attemptText(waiting)} of ${who} has had no response for ${waited}.${why}`
+  const evidence = { ...fieldsOf(stuck), operation: waiting.kind, text: waiting.detail }
   const step = decisiveAt(`${who} begins its ${attemptText(waiting)}, which never returns.`, waiting)
   const { fix: timeout, ...cause } = causeOf('never-returns', text, evidence, (holder ?? waiting).event)
   const fix = holder ? OPEN_TRANSACTION_FIX : isLost ? timeout : undefined
-  const steps = [...readStep(stand, waiting, scene), ...(holder ? [accessStoryStep(holder, scene)] : []), step]
+  const steps = [...readStoryStep(stuck, waiting, context), ...(holder ? [accessStoryStep(holder, context)] : []), step]
   return [{ cause: { ...cause, ...(fix !== undefined && { fix }) }, steps }]
 }
 
@@ -142,7 +151,7 @@ function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Fail
  * A timeout is the fix only if a fault may have dropped the request or its response. Otherwise it would hide why the
  * request waits. A connection may have been dead ever since its last response.
  */
-function mayBeLost(waiting: ServiceAttempt, { attempts, timeline }: Scene): boolean {
+function mayBeLost(waiting: ServiceAttempt, { attempts, timeline }: DetectorContext): boolean {
   if (waiting.isInjected) return true
   const { host, time } = waiting.event
   const connection = waiting.query?.data.connection
@@ -162,31 +171,31 @@ const OPEN_TRANSACTION_FIX =
   'own connection. A timeout would not release its locks.'
 
 /** Finds a write or a locking read of the same table, in a transaction that a running process has left open. */
-function lockHolder(waiting: ServiceAttempt, scene: Scene): ServiceAttempt | undefined {
+function lockHolder(waiting: ServiceAttempt, context: DetectorContext): ServiceAttempt | undefined {
   const isLeftOpen = ({ transaction }: ServiceAttempt): boolean =>
     transaction !== waiting.transaction && transaction?.queries.at(-1)!.end?.data.isOpen === true
   const { time } = waiting.event
-  if (waiting.isInjected || faultsDuring(time, time, scene.timeline).length > 0) return undefined
-  return attemptLog(scene).attempts.findLast(
+  if (waiting.isInjected || faultsDuring(time, time, context.timeline).length > 0) return undefined
+  return attemptLog(context).attempts.findLast(
     one =>
       one.index < waiting.index &&
       isLeftOpen(one) &&
-      endOf(one, scene) - time > NEVER_US &&
+      endOf(one, context) - time > NEVER_US &&
       (one.isWrite
         ? touchesSink(waiting, one.sink)
         : holdsLock(one.query!) && (one.signature === waiting.signature || touchesSink(one, waiting.sink))),
   )
 }
 
-function failingProcess(failures: readonly Failure[], scene: Scene): FoundCause[] {
-  const { failedPrograms = [], stall } = serviceEvidence(scene.finding)
+function failingProcess(failures: readonly Failure[], context: DetectorContext): FoundCause[] {
+  const { failedPrograms = [], stall } = serviceEvidence(context.finding)
   const ofFailed = ({ event }: EventOfProcess): boolean =>
     stall?.evidence === 'exits' ||
-    failedPrograms.some(name => scene.nameOf(event.host) === withProgram(event.host, name))
+    failedPrograms.some(name => context.nameOf(event.host) === withProgram(event.host, name))
   const end = failures.findLast(one => one.how === 'ends with' && ofFailed(one))
   if (end === undefined) return []
   const thrown = failures.findLast(one => one.how !== 'ends with' && one.index < end.index && isSameProcess(one, end))
-  const text = `${scene.nameOf(end.event.host)} ends with ${end.error}${thrown ? `, after ${thrown.error}` : ''}.`
+  const text = `${context.nameOf(end.event.host)} ends with ${end.error}${thrown ? `, after ${thrown.error}` : ''}.`
   const evidence = { end: end.error, error: thrown?.error ?? stall?.error ?? null }
   return [{ cause: causeOf('process-fails', text, evidence, thrown?.source), steps: [decisiveAt(text, end)] }]
 }
@@ -195,35 +204,35 @@ function failingProcess(failures: readonly Failure[], scene: Scene): FoundCause[
  * Detects a consumer that stopped sending requests right after an error, or left its group. Silence alone is not
  * enough, because its handler may still be waiting.
  */
-function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause[] {
-  const { timeline, trace } = scene
+function stoppedConsumer(failures: readonly Failure[], context: DetectorContext): FoundCause[] {
+  const { timeline, trace } = context
   const join = observedEvents('service-joins', 'call', timeline, trace).findLast(
-    one => silentSince(one, scene) !== undefined,
+    one => silentSince(one, context) !== undefined,
   )
   if (join === undefined) return []
-  const time = silentSince(join, scene)!
+  const time = silentSince(join, context)!
   const isThen = (one: EventOfProcess): boolean =>
     isSameProcess(one, join) && Math.abs(one.event.time - time) < SHUTDOWN_US
   const refused = observedEvents('service-refused', 'retry', timeline, trace)
     .filter(({ data }) => data.request.startsWith(COMMIT_REQUEST))
-    .map(({ data, ...act }) => ({ ...act, error: data.error, source: null }))
-  const logged = loggedErrors(scene).map(one => ({ ...one, source: null }))
+    .map(({ data, ...observed }) => ({ ...observed, error: data.error, source: null }))
+  const logged = loggedErrors(context).map(one => ({ ...one, source: null }))
   const signs = [...refused, ...logged, ...failures.filter(({ how }) => how === 'throws')].filter(isThen)
   const leaves = requestTimes(join.event.host, /^LeaveGroup$/, timeline)
   const hasLeft = leaves.includes(time)
   // Errors after the first LeaveGroup request come from the shutdown, so they did not cause it.
   const leftAt = leaves.find(at => at > join.event.time && at <= time) ?? Infinity
   // An error that is never logged, or whose stack lacks the user's code, shows only as a failed request.
-  const last = hasLeft ? scene.attempts.findLast(one => isThen(one) && one.event.time <= leftAt) : undefined
+  const last = hasLeft ? context.attempts.findLast(one => isThen(one) && one.event.time <= leftAt) : undefined
   const failed = last?.error === undefined ? undefined : { ...last, error: last.error, source: last.event.source }
   const sign = signs.findLast(one => one.event.time <= leftAt || one.source !== null) ?? signs[0] ?? failed
   // A consumer that has fetched again since the error is alive, and its handler waits.
-  const hasResumed = sign !== undefined && scene.reads.some(one => one.index > sign.index && isSameProcess(one, join))
+  const hasResumed = sign !== undefined && context.reads.some(one => one.index > sign.index && isSameProcess(one, join))
   // So is one whose handler has caught the error itself. A client that stops in the simulation says so, or leaves.
   const isFromKafkaClient =
-    scene.isReal === true || [...refused, ...logged.filter(one => one.isFromKafkaClient)].some(isThen)
+    context.isReal === true || [...refused, ...logged.filter(one => one.isFromKafkaClient)].some(isThen)
   if (!hasLeft && (sign === undefined || hasResumed || !isFromKafkaClient)) return []
-  const [who, after] = [scene.nameOf(join.event.host), sign === undefined ? '' : `, after ${sign.error}`]
+  const [who, after] = [context.nameOf(join.event.host), sign === undefined ? '' : `, after ${sign.error}`]
   const text = `The consumer of ${who} stopped for ever${after}. The process went on without it.`
   const stops = `The consumer of ${who} stops, and never fetches again${after}.`
   const step = sign

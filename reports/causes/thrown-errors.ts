@@ -7,7 +7,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
 import { loggedErrors } from '../story/service-failures.ts'
 import { observedEvents, type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
-import type { Scene } from './scene.ts'
+import type { DetectorContext } from './detector.ts'
 
 export interface Failure extends EventOfProcess {
   /** A text such as `SyntaxError: Unexpected token` or `exit code 1`. */
@@ -15,11 +15,11 @@ export interface Failure extends EventOfProcess {
   readonly how: 'throws' | 'logs' | 'ends with'
   readonly source: string | null
   /** The record, if the client has logged it with the error. */
-  readonly place: PartitionOffset | undefined
+  readonly record: PartitionOffset | undefined
 }
 
 /** Matches the line that kafkajs logs when a handler throws. */
-const PLACE = /Error when calling each\w+.*?"topic":"([^"]+)","partition":(\d+),"offset":"(\d+)"/
+const HANDLER_ERROR = /Error when calling each\w+.*?"topic":"([^"]+)","partition":(\d+),"offset":"(\d+)"/
 /** Matches the line in which the exception filter of NestJS logs an error that it then hides from kafkajs. */
 const FILTERED = /ExceptionsHandler\] +(.+)/
 /** Extracts the first line of the `stack`, `error` or `message` field from a log line of kafkajs. */
@@ -29,55 +29,62 @@ const JUST_BEFORE_US = 100_000
 
 const plain = (line: string): string => line.replace(/\p{Cc}\[[\d;]*m/gu, '')
 
-function placeIn(logged: string): PartitionOffset | undefined {
+function loggedRecord(logged: string): PartitionOffset | undefined {
   // For `eachBatch`, kafkajs logs the batch's first offset, which need not be that of the failing record.
-  const [line, topic, partition, offset] = PLACE.exec(logged) ?? []
+  const [line, topic, partition, offset] = HANDLER_ERROR.exec(logged) ?? []
   return line?.includes('eachMessage')
     ? { partition: partitionName(topic!, Number(partition)), offset: Number(offset) }
     : undefined
 }
 
 /** Returns the failures in chronological order. */
-export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
+export function failuresIn({ timeline, trace, attempts }: DetectorContext): Failure[] {
   const written = observedEvents('service-wrote', 'note', timeline, trace)
-  const lines = written.filter(({ data }) => PLACE.test(data.line))
-  const thrown = observedEvents('service-threw', 'note', timeline, trace).map(({ data, ...act }): Failure => {
+  const lines = written.filter(({ data }) => HANDLER_ERROR.test(data.line))
+  const thrown = observedEvents('service-threw', 'note', timeline, trace).map(({ data, ...observed }): Failure => {
     const logged = lines.find(
-      one => one.index > act.index && one.event.time === act.event.time && isSameProcess(one, act),
+      one => one.index > observed.index && one.event.time === observed.event.time && isSameProcess(one, observed),
     )
-    return { ...act, error: data.error, how: 'throws', source: data.source, place: placeIn(logged?.data.line ?? '') }
+    return {
+      ...observed,
+      error: data.error,
+      how: 'throws',
+      source: data.source,
+      record: loggedRecord(logged?.data.line ?? ''),
+    }
   })
   // NestJS passes kafkajs a plain object some time after the exception, and may never read the exception's stack. Such
   // failures are reconstructed from the log.
-  const unseen = lines.flatMap(({ data, ...act }, nth): Failure[] => {
-    const isBefore = (one: EventOfProcess): boolean => one.index < act.index && isSameProcess(one, act)
-    const since = lines.findLast((one, at) => at < nth && isSameProcess(one, act))?.index ?? -1
+  const unseen = lines.flatMap(({ data, ...observed }, nth): Failure[] => {
+    const isBefore = (one: EventOfProcess): boolean => one.index < observed.index && isSameProcess(one, observed)
+    const since = lines.findLast((one, at) => at < nth && isSameProcess(one, observed))?.index ?? -1
     const isJustBefore = (one: EventOfProcess): boolean =>
-      isBefore(one) && one.index > since && act.event.time - one.event.time < JUST_BEFORE_US
+      isBefore(one) && one.index > since && observed.event.time - one.event.time < JUST_BEFORE_US
     const exception = thrown.findLast(isJustBefore)
-    const place = placeIn(data.line)
-    if (place === undefined || exception?.place !== undefined) return []
-    const told = FILTERED.exec(
+    const record = loggedRecord(data.line)
+    if (record === undefined || exception?.record !== undefined) return []
+    const filtered = FILTERED.exec(
       plain(
         written.findLast(one => isJustBefore(one) && one.data.line.includes('ExceptionsHandler]'))?.data.line ?? '',
       ),
     )?.[1]
-    const error = exception?.error ?? told ?? MESSAGE.exec(data.line)?.[1]?.replace(/^Internal server error$/, HIDDEN)
+    const error =
+      exception?.error ?? filtered ?? MESSAGE.exec(data.line)?.[1]?.replace(/^Internal server error$/, HIDDEN)
     const source = exception?.source ?? attempts.findLast(isJustBefore)?.event.source ?? null
-    return error === undefined ? [] : [{ ...act, error, how: 'throws', source, place }]
+    return error === undefined ? [] : [{ ...observed, error, how: 'throws', source, record }]
   })
   const ends = observedEvents('process-stopped', 'stopped', timeline, trace)
     .filter(({ data }) => data.how === 'halt' && data.reason !== CLEAN_EXIT)
-    .map(({ data, ...act }): Failure => ({
-      ...act,
+    .map(({ data, ...observed }): Failure => ({
+      ...observed,
       error: data.reason,
       how: 'ends with',
       source: null,
-      place: undefined,
+      record: undefined,
     }))
   // Where exceptions cannot be observed, as in languages other than JavaScript, the log is the only evidence.
   const logged = loggedErrors({ timeline, trace })
     .filter(one => !one.isFromKafkaClient && ![...thrown, ...unseen].some(other => isSameProcess(one, other)))
-    .map((one): Failure => ({ ...one, how: 'logs', source: one.event.source, place: undefined }))
+    .map((one): Failure => ({ ...one, how: 'logs', source: one.event.source, record: undefined }))
   return [...thrown, ...unseen, ...logged, ...ends].sort((a, b) => a.index - b.index)
 }

@@ -11,26 +11,26 @@ import { stepAt, type StoryStep, untimedStep } from '../story/story.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
-import type { Detector, Scene } from './scene.ts'
+import type { Detector, DetectorContext } from './detector.ts'
 
 const EQUAL_REPEATS = {
   send: "Both ways can repeat an equal record, so declare the topic with `delivery: 'at-least-once'`.",
   call: 'Both ways can repeat the call, so give it an idempotency key from the stored row.',
 }
 
-export const uncommittedOutput: Detector = scene => {
-  const outputs = outputsInQuestion(scene)
+export const uncommittedOutput: Detector = context => {
+  const outputs = outputsInQuestion(context)
   for (const output of outputs) {
     const again = outputs.find(one => one.index > output.index && one.sink === output.sink)
     // The rollback of the last copy explains no duplicate.
     if (again === undefined && outputs.length > 1) continue
     // An idempotency key is enough for a call that is repeated with the same content.
     if (output.kind === 'call' && again?.contents.join() === output.contents.join()) continue
-    const write = attemptLog(scene).attempts.find(one => isOpenDuring(one, output) && isRolledBack(one, scene))
+    const write = attemptLog(context).attempts.find(one => isOpenDuring(one, output) && isRolledBack(one, context))
     if (write === undefined) continue
     const delivery = output.deliveries.find(one => write.deliveries.includes(one))!
     const text =
-      `${scene.nameOf(output.event.host)} made its ${attemptText(output)} for ${delivery.input.name} inside a ` +
+      `${context.nameOf(output.event.host)} made its ${attemptText(output)} for ${delivery.input.name} inside a ` +
       `database transaction that was never committed. Its write to ${write.sink} was rolled back, but the ` +
       'output stays.'
     const evidence = {
@@ -42,19 +42,21 @@ export const uncommittedOutput: Detector = scene => {
     const cause = causeOf('output-before-commit', text, evidence, output.event)
     const fix = `${cause.fix} ${output.kind === 'send' ? EQUAL_REPEATS.send : EQUAL_REPEATS.call}`
     const redelivery = again?.deliveries.find(({ input }) => input === delivery.input)
-    const reads = [...new Set([delivery, redelivery])].map(one => one && deliveryStorySteps(one, scene)[0])
-    const writes = [write, again].map(one => one && accessStoryStep(one, scene))
-    return [claim({ ...cause, fix }, accessStoryStep(output, scene), rollbackStep(write, scene), ...writes, ...reads)]
+    const reads = [...new Set([delivery, redelivery])].map(one => one && deliveryStorySteps(one, context)[0])
+    const writes = [write, again].map(one => one && accessStoryStep(one, context))
+    return [
+      claim({ ...cause, fix }, accessStoryStep(output, context), rollbackStep(write, context), ...writes, ...reads),
+    ]
   }
   return []
 }
 
 /** Returns the sends and calls that the finding reports as repeated, unexpected or different from a row. */
-function outputsInQuestion(scene: Scene): ServiceAttempt[] {
-  const { finding, told } = scene
-  const { id = told?.id, place, limit } = builtInEvidence(finding)
-  const outputs = attemptLog(scene).attempts.filter(
-    one => one.kind !== 'statement' && mayHaveWritten(one) && (place === undefined || touchesSink(one, place)),
+function outputsInQuestion(context: DetectorContext): ServiceAttempt[] {
+  const { finding, activity } = context
+  const { id = activity?.id, place: sink, limit } = builtInEvidence(finding)
+  const outputs = attemptLog(context).attempts.filter(
+    one => one.kind !== 'statement' && mayHaveWritten(one) && (sink === undefined || touchesSink(one, sink)),
   )
   const state = stateEvidenceOf(finding)
   if (state !== undefined) return state.difference === 'missing' ? [] : attemptsOnRow(outputs, state)
@@ -84,13 +86,13 @@ function isOpenDuring(write: ServiceAttempt, output: ServiceAttempt): boolean {
   return !output.ids.some(isFound) && (write.ids.length > 0 || output.ids.length === 0 || write.index < output.index)
 }
 
-function isRolledBack(write: ServiceAttempt, scene: Scene): boolean {
+function isRolledBack(write: ServiceAttempt, context: DetectorContext): boolean {
   const last = write.transaction!.queries.at(-1)!
   if (changesNothing(write.query!)) return false
   if (!isCommit(last)) return write.effect === 'none'
   if (last.end !== undefined) return last.end.data.error !== null || last.end.data.result.startsWith('ROLLBACK')
   // The COMMIT got no response. A simulated database reports its commits, and so shows whether this one arrived.
-  const { timeline, trace } = scene
+  const { timeline, trace } = context
   const commits = [...trace].flatMap(one =>
     one.type === 'observation' && one.event.kind === 'database-commit' && one.event.phase === 'durable'
       ? { time: one.time, client: one.event.client }
@@ -98,7 +100,7 @@ function isRolledBack(write: ServiceAttempt, scene: Scene): boolean {
   )
   const { host, time } = last.event
   const restart = timeline.events.find(one => one.time > time && one.host === host && one.kind === 'started')
-  const retry = attemptLog(scene).attempts.find(
+  const retry = attemptLog(context).attempts.find(
     one => one.index > last.index && one.signature === write.signature && one.ids.join() === write.ids.join(),
   )
   // A retry that finds the row shows that a delayed COMMIT has arrived after all.
@@ -107,7 +109,7 @@ function isRolledBack(write: ServiceAttempt, scene: Scene): boolean {
   return commits.length > 0 && !commits.some(one => one.client === host && one.time >= time && one.time < until)
 }
 
-function rollbackStep(write: ServiceAttempt, { timeline, trace, nameOf }: Scene): StoryStep {
+function rollbackStep(write: ServiceAttempt, { timeline, trace, nameOf }: DetectorContext): StoryStep {
   const { number, queries } = write.transaction!
   const [who, last] = [nameOf(write.event.host), queries.at(-1)!]
   const fact = { code: 'transaction-ended' } as const

@@ -7,7 +7,7 @@ import type { Timeline } from '../trace/timeline/timeline.ts'
 import { shownTime } from '../page/shown-time.ts'
 import { stepAt, type StoryStep, untimedStep } from '../story/story.ts'
 import { type TracedEvent, observedEvents } from '../story/observed-events.ts'
-import type { Detector, FoundCause, Scene } from './scene.ts'
+import type { Detector, FoundCause, DetectorContext } from './detector.ts'
 import { endsWithRestart } from './service-predictions.ts'
 
 interface Subscription {
@@ -23,7 +23,7 @@ const PATTERNS = /(?<=[=(,[:]\s*)\/((?=[^/\n]*[a-z]{3})(?:[^/\\\n]|\\.)+)\/[a-z]
 
 export const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
-function subscriptions({ timeline, trace }: Scene): Subscription[] {
+function subscriptions({ timeline, trace }: DetectorContext): Subscription[] {
   const joins = observedEvents('service-joins', 'call', timeline, trace)
   return Object.entries(timeline.groups).flatMap(([group, { members }]) => {
     const own = joins.filter(({ data }) => data.groupId === group)
@@ -39,13 +39,13 @@ function subscriptions({ timeline, trace }: Scene): Subscription[] {
 const createdAt = (topic: string, { partitions }: Timeline): number =>
   partitions[`${topic}-0`]?.registration[0]?.[0] ?? 0
 
-const isUnread = (topic: string, all: readonly Subscription[], { reads }: Scene): boolean =>
+const isUnread = (topic: string, all: readonly Subscription[], { reads }: DetectorContext): boolean =>
   all.every(({ topics }) => !topics.includes(topic)) &&
   reads.every(({ data }) => data.partitions.every(span => span.topic !== topic))
 
 /** @param unread the partitions whose next record the service has never fetched */
-export function differingSubscriptions(unread: readonly string[], scene: Scene): FoundCause[] {
-  const joins = observedEvents('service-joins', 'call', scene.timeline, scene.trace)
+export function differingSubscriptions(unread: readonly string[], context: DetectorContext): FoundCause[] {
+  const joins = observedEvents('service-joins', 'call', context.timeline, context.trace)
   for (const [group, own] of groupBy(joins, ({ data }) => data.groupId)) {
     const all = [...new Map(own.map(({ data: { topics = [] } }) => [topics.join(), topics])).values()]
     // The subscription of one member grows when its pattern matches a further topic.
@@ -56,13 +56,13 @@ export function differingSubscriptions(unread: readonly string[], scene: Scene):
     const text = `In group ${group}, one member subscribed to ${listed(first)}, and another to ${listed(second)}.`
     const cause = causeOf('subscriptions-differ', text, { group, topics: [...first], otherTopics: [...second] })
     const proof = [first, second].map(topics => own.find(({ data }) => (data.topics ?? []).join() === topics.join())!)
-    return [{ cause, steps: joinSteps(proof, scene) }]
+    return [{ cause, steps: joinSteps(proof, context) }]
   }
   return []
 }
 
 /** Returns a step for each join, and marks the last one as the decisive step. */
-const joinSteps = (joins: readonly TracedEvent<'service-joins'>[], { nameOf }: Scene): StoryStep[] =>
+const joinSteps = (joins: readonly TracedEvent<'service-joins'>[], { nameOf }: DetectorContext): StoryStep[] =>
   joins.map(({ index, event, data: { groupId, topics = [] } }) => {
     const text = `${nameOf(event.host)} joins group ${groupId}${topics.length > 0 ? ` for ${listed(topics)}` : ''}.`
     const isLast = joins.every(other => other.index <= index)
@@ -70,21 +70,21 @@ const joinSteps = (joins: readonly TracedEvent<'service-joins'>[], { nameOf }: S
   })
 
 /** Explains why no consumer reads a topic that the service's definition lists in `feeds`. */
-export function unreadFeed(topic: string, scene: Scene): FoundCause | undefined {
-  const all = subscriptions(scene)
+export function unreadFeed(topic: string, context: DetectorContext): FoundCause | undefined {
+  const all = subscriptions(context)
   const working = all.filter(({ topics }) => topics.length > 0)
-  if (working.length === 0 || !isUnread(topic, all, scene)) return undefined
-  const earlier = working.filter(({ join }) => join.event.time < createdAt(topic, scene.timeline))
+  if (working.length === 0 || !isUnread(topic, all, context)) return undefined
+  const earlier = working.filter(({ join }) => join.event.time < createdAt(topic, context.timeline))
   // A pattern finds the topic when it is matched again. A missing or misspelt name does not.
-  if (earlier.length > 0 && endsWithRestart(scene))
-    return younger(topic, earlier.find(one => matches(topic, one, scene)) ?? earlier[0]!, scene)
-  const joins = observedEvents('service-joins', 'call', scene.timeline, scene.trace)
+  if (earlier.length > 0 && endsWithRestart(context))
+    return younger(topic, earlier.find(one => matches(topic, one, context)) ?? earlier[0]!, context)
+  const joins = observedEvents('service-joins', 'call', context.timeline, context.trace)
   if (joins.some(({ data }) => data.topics?.includes(topic) === true)) return undefined
   const read = [...new Set(working.flatMap(({ topics }) => topics))]
   const text = `No member of any group subscribed to ${topic}. The services read only ${listed(read)}.`
   const steps = joinSteps(
     working.map(({ join }) => join),
-    scene,
+    context,
   )
   return { cause: causeOf('topic-not-subscribed', text, { topic, subscribed: read }), steps }
 }
@@ -93,15 +93,15 @@ export function unreadFeed(topic: string, scene: Scene): FoundCause | undefined 
  * Detects a record that one service wrote to a topic for another service, which never subscribed to it. A final output
  * topic has no consumers either, so a matching subscription pattern is required as evidence.
  */
-export const unreadResult: Detector = scene => {
-  const { told, finding, timeline } = scene
-  if (told === undefined || finding.anomaly !== 'never-handled') return []
-  const all = subscriptions(scene)
-  for (const { sink, isDone } of [...told.writes, ...told.otherWrites]) {
+export const unreadResult: Detector = context => {
+  const { activity, finding, timeline } = context
+  if (activity === undefined || finding.anomaly !== 'never-handled') return []
+  const all = subscriptions(context)
+  for (const { sink, isDone } of [...activity.writes, ...activity.otherWrites]) {
     const { kind, name: topic } = parseSink(sink)
-    if (!isDone || kind !== 'topic' || !isUnread(topic, all, scene)) continue
-    const reader = all.find(one => one.join.event.time < createdAt(topic, timeline) && matches(topic, one, scene))
-    if (reader !== undefined) return [younger(topic, reader, scene)]
+    if (!isDone || kind !== 'topic' || !isUnread(topic, all, context)) continue
+    const reader = all.find(one => one.join.event.time < createdAt(topic, timeline) && matches(topic, one, context))
+    if (reader !== undefined) return [younger(topic, reader, context)]
   }
   return []
 }
@@ -110,7 +110,7 @@ export const unreadResult: Detector = scene => {
  * Returns whether the source code has a pattern that matches both this topic and one that the group reads. Clients
  * resolve subscription patterns themselves, so their requests do not show them.
  */
-function matches(topic: string, { topics, hosts }: Subscription, { timeline, textOf }: Scene): boolean {
+function matches(topic: string, { topics, hosts }: Subscription, { timeline, textOf }: DetectorContext): boolean {
   const sources = timeline.events.flatMap(({ host, source }) => (hosts.has(host) && source !== null ? [source] : []))
   const files = new Set(sources.map(source => source.replace(/:\d+$/, '')))
   return [...files].some(file =>
@@ -126,15 +126,15 @@ function matches(topic: string, { topics, hosts }: Subscription, { timeline, tex
   )
 }
 
-function younger(topic: string, { group, topics, join }: Subscription, scene: Scene): FoundCause {
-  const time = createdAt(topic, scene.timeline)
+function younger(topic: string, { group, topics, join }: Subscription, context: DetectorContext): FoundCause {
+  const time = createdAt(topic, context.timeline)
   const text =
     `Topic ${topic} was created at ${shownTime(time)}, after group ${group} had subscribed to ${listed(topics)} at ` +
     `${shownTime(join.event.time)}. No member ever subscribed to it, so nobody reads it.`
   return {
     cause: causeOf('topic-after-subscription', text, { topic, group, subscribed: [...topics] }),
     steps: [
-      ...joinSteps([join], scene),
+      ...joinSteps([join], context),
       { ...untimedStep({ code: 'cause' }, `Topic ${topic} is created.`), time },
       untimedStep({ code: 'cause' }, `No member of group ${group} ever subscribes to ${topic}.`),
     ],

@@ -12,27 +12,27 @@ import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { quoted } from './difference-text.ts'
 import { type Outbox, outboxOf, runsOf } from './outbox.ts'
 import { endOfProcess } from './process-ends.ts'
-import { claim, endStep } from './proofs.ts'
+import { claim, endStoryStep } from './proofs.ts'
 import { usualLine } from './relays.ts'
-import type { Detector } from './scene.ts'
+import type { Detector } from './detector.ts'
 
 /** A statement with a list of ids is the same for a batch of any size. */
 const kindOf = ({ signature }: ServiceAttempt): string => signature.replace(/\?(?:\s*,\s*\?)+/g, '?')
 
 const textOf = ({ uncut, contents }: ServiceAttempt): string => uncut ?? contents[0]!
 
-const areAlike = (works: readonly ServiceAttempt[], keyOf: (work: ServiceAttempt) => string): boolean =>
-  new Set(works.map(keyOf)).size === 1
+const areAlike = (attempts: readonly ServiceAttempt[], keyOf: (attempt: ServiceAttempt) => string): boolean =>
+  new Set(attempts.map(keyOf)).size === 1
 
 /** Counts the sends to every sink, because a row need not contain an id. One call may hold several rows. */
-function countSent(works: readonly ServiceAttempt[], skipsRepeats: boolean): number {
-  const done = works.filter(one => one.isWrite && one.query === undefined && hasSucceeded(one))
+function countSent(attempts: readonly ServiceAttempt[], skipsRepeats: boolean): number {
+  const done = attempts.filter(one => one.isWrite && one.query === undefined && hasSucceeded(one))
   const records = done.flatMap(({ sink, contents }) => contents.map(content => `${sink} ${content}`))
   return Math.max(new Set(done.flatMap(({ ids }) => ids)).size, skipsRepeats ? new Set(records).size : records.length)
 }
 
 /**
- * Whether more rows were marked than sent, both with this mark and in the end. Rounds may overlap, so the balance is
+ * Whether more rows were marked than sent, both with this mark and in the end. Polls may overlap, so the balance is
  * that of a whole process.
  * @param isBlind whether the mark is always the same statement, as with `WHERE NOT sent`. It then also marks the rows
  * that other processes have sent, and marks a row once however often it was sent.
@@ -40,11 +40,11 @@ function countSent(works: readonly ServiceAttempt[], skipsRepeats: boolean): num
 function isSurplus(
   mark: ServiceAttempt,
   isBlind: boolean,
-  works: readonly ServiceAttempt[],
+  attempts: readonly ServiceAttempt[],
   { id, isRead, isChange }: Outbox,
 ): boolean {
-  const relays = new Set((isBlind ? works.filter(isRead) : [mark]).map(processOf))
-  const own = works.filter(one => relays.has(processOf(one)))
+  const relays = new Set((isBlind ? attempts.filter(isRead) : [mark]).map(processOf))
+  const own = attempts.filter(one => relays.has(processOf(one)))
   const exceeds = (marksUntil: number, sendsUntil: number): boolean => {
     const marks = own.filter(one => isChange(one) && one.ids.length === 0 && one.index <= marksUntil)
     const before = own.filter(({ index }) => index < sendsUntil)
@@ -62,17 +62,17 @@ function findMark(
   runs: readonly (readonly ServiceAttempt[])[],
 ): ServiceAttempt | undefined {
   const { id, row, isRead, isChange } = outbox
-  const [works, changes] = [runs[0]!, runs.flat().filter(isChange)]
+  const [attempts, changes] = [runs[0]!, runs.flat().filter(isChange)]
   // A cursor, a lease or a cleanup job can remove a row too, and the trace does not show which of them did.
   if (!areAlike(runs.flat().filter(isRead), textOf) || !areAlike(changes, kindOf)) return undefined
-  const reads = works.filter(isRead)
+  const reads = attempts.filter(isRead)
   const emptyAfter = ({ settledIndex }: ServiceAttempt): ServiceAttempt | undefined =>
     reads.find(read => read.index > settledIndex && hasSucceeded(read) && idsFound(read).length === 0)
   // The trace keeps only the first rows of a result, so a send may be the only sign that the row was read.
   const taken =
     reads.findLast(read => idsFound(read).includes(id)) ??
     (send && reads.findLast(read => read.index < send.index && isSameProcess(read, send)))
-  const marks = works.filter(one => isChange(one) && emptyAfter(one) !== undefined)
+  const marks = attempts.filter(one => isChange(one) && emptyAfter(one) !== undefined)
   // Without such a sign, the row went between its commit and the next empty read.
   const [from, until] = [(row.transaction?.queries.at(-1) ?? row).index, emptyAfter(row)?.index ?? -1]
   const inTime = marks.filter(mark =>
@@ -83,22 +83,22 @@ function findMark(
   const isBlind = areAlike(changes, textOf)
   return (
     inTime.find(mark => [...mark.ids, ...idsFound(mark)].includes(id)) ??
-    inTime.find(mark => mark.ids.length === 0 && isSurplus(mark, isBlind, works, outbox))
+    inTime.find(mark => mark.ids.length === 0 && isSurplus(mark, isBlind, attempts, outbox))
   )
 }
 
-export const markedWithoutSend: Detector = scene => {
-  const outbox = outboxOf(scene)
+export const markedWithoutSend: Detector = context => {
+  const outbox = outboxOf(context)
   if (outbox === undefined) return []
-  const [{ id, row, places, isRead }, { attempts }] = [outbox, attemptLog(scene)]
-  const sends = attempts.filter(one => one.isWrite && places.includes(one.sink) && one.ids.includes(id))
-  const mark = sends.some(hasSucceeded) ? undefined : findMark(outbox, sends.at(-1), runsOf(scene))
+  const [{ id, row, sinks, isRead }, { attempts }] = [outbox, attemptLog(context)]
+  const sends = attempts.filter(one => one.isWrite && sinks.includes(one.sink) && one.ids.includes(id))
+  const mark = sends.some(hasSucceeded) ? undefined : findMark(outbox, sends.at(-1), runsOf(context))
   if (mark === undefined) return []
   const name = row.deliveries.find(({ input }) => input.id === id)?.input.name ?? id
   const reads = attempts.filter(one => isRead(one) && isSameProcess(one, mark))
   const read = reads.findLast(({ index }) => index <= mark.index)
   const send = sends.findLast(one => isSameProcess(one, mark))
-  const end = read === reads.at(-1) ? endOfProcess(mark, scene) : undefined
+  const end = read === reads.at(-1) ? endOfProcess(mark, context) : undefined
   const how =
     send === undefined
       ? 'without having sent that row'
@@ -106,21 +106,21 @@ export const markedWithoutSend: Detector = scene => {
         ? `although its ${attemptText(send)} had got ${send.error}`
         : `before its ${attemptText(send)} had succeeded`
   const text =
-    `The row for ${name} was stored in ${mark.sink}. ${scene.nameOf(mark.event.host)} ran ` +
+    `The row for ${name} was stored in ${mark.sink}. ${context.nameOf(mark.event.host)} ran ` +
     `${quoted(mark.contents[0]!)} ${how}.${end ? ` Then it ${end.text}.` : ''} ` +
     'The relay never came back to the row.'
   const line = usualLine(mark, attempts)
   // A relay works for none of the records that its process happens to handle at that time.
-  const relayStep = (work: ServiceAttempt) => accessStoryStep({ ...work, deliveries: [] }, scene)
+  const relayStep = (attempt: ServiceAttempt) => accessStoryStep({ ...attempt, deliveries: [] }, context)
   return [
     claim(
       causeOf('marked-without-send', text, { id: Number(id), place: mark.sink }, line),
       { ...relayStep(mark), source: line.source },
       read && relayStep(read),
-      ...[row, send].map(one => one && accessStoryStep(one, scene)),
+      ...[row, send].map(one => one && accessStoryStep(one, context)),
       // The response to the COMMIT may arrive after a mark that has seen the row.
-      ...(row.settledIndex < mark.index ? transactionEndStorySteps(row, scene) : []),
-      end && endStep(end, name, scene),
+      ...(row.settledIndex < mark.index ? transactionEndStorySteps(row, context) : []),
+      end && endStoryStep(end, name, context),
     ),
   ]
 }

@@ -6,25 +6,25 @@ import { commitAfter } from '../story/service-commits.ts'
 import { isSameProcess } from '../story/observed-events.ts'
 import { endOfProcess } from './process-ends.ts'
 import { claim } from './proofs.ts'
-import { type Detector, recordFields } from './scene.ts'
-import { decisiveAt } from './stands.ts'
+import { type Detector, recordFields } from './detector.ts'
+import { decisiveAt } from './stuck-records.ts'
 
-export const waitingRecord: Detector = scene => {
-  const { finding, told, timeline, trace } = scene
-  const read = told?.reads.at(-1)
-  if (!reportsMissingResult(finding) || told === undefined || read === undefined) return []
-  const isBegun = scene.attempts.some(one => one.isWrite && one.index > read.index && one.ids.includes(told.id))
-  if (isBegun || endOfProcess(read, scene) || commitAfter(read, told.record, timeline, trace)) return []
-  const control = scene.control?.({ kind: 'further-record', id: Number(told.id), readAt: read.event.time })
-  const arrival = control?.inputs.find(({ id }) => !scene.inputs?.some(one => one.id === id))
+export const waitingRecord: Detector = context => {
+  const { finding, activity, timeline, trace } = context
+  const read = activity?.reads.at(-1)
+  if (!reportsMissingResult(finding) || activity === undefined || read === undefined) return []
+  const isBegun = context.attempts.some(one => one.isWrite && one.index > read.index && one.ids.includes(activity.id))
+  if (isBegun || endOfProcess(read, context) || commitAfter(read, activity.record, timeline, trace)) return []
+  const control = context.control?.({ kind: 'further-record', id: Number(activity.id), readAt: read.event.time })
+  const arrival = control?.inputs.find(({ id }) => !context.inputs?.some(one => one.id === id))
   const write = control?.attempts.find(
-    one => one.isWrite && one.ids.includes(told.id) && told.isReportedSink(one.sink) && hasSucceeded(one),
+    one => one.isWrite && one.ids.includes(activity.id) && activity.isReportedSink(one.sink) && hasSucceeded(one),
   )
   if (!arrival || !write || write.event.time < arrival.time || !isSameProcess(write, read)) return []
-  const who = scene.nameOf(read.event.host)
+  const who = context.nameOf(read.event.host)
   const text =
-    `${who} read ${told.name}, and neither wrote its result nor committed its offset. In a control run with one ` +
+    `${who} read ${activity.name}, and neither wrote its result nor committed its offset. In a control run with one ` +
     `more record, it made the ${attemptText(write)} only after that record had arrived.`
-  const step = decisiveAt(`${who} reads ${told.name}, and keeps it until another record arrives.`, read)
-  return [claim(causeOf('waits-for-next-record', text, recordFields(told), write.event), step)]
+  const step = decisiveAt(`${who} reads ${activity.name}, and keeps it until another record arrives.`, read)
+  return [claim(causeOf('waits-for-next-record', text, recordFields(activity), write.event), step)]
 }

@@ -21,18 +21,22 @@ import {
 } from '../story/state-steps.ts'
 import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { lostWork } from './lost-work.ts'
-import { metMark } from './met-mark.ts'
+import { markedBeforeWork } from './done-marker.ts'
 import { checkThenInsert, lostUpdate, staleCache } from './races.ts'
-import { decisive, type FoundCause, type Scene } from './scene.ts'
+import { decisive, type FoundCause, type DetectorContext } from './detector.ts'
 
-type WriterDetector = (writer: ServiceInput, row: RowActivity, scene: Scene) => FoundCause | FoundCause[] | undefined
+type WriterDetector = (
+  writer: ServiceInput,
+  row: RowActivity,
+  context: DetectorContext,
+) => FoundCause | FoundCause[] | undefined
 
-export function stateCauses(evidence: StateEvidence, scene: Scene): readonly FoundCause[] {
-  const row = rowActivity(evidence, attemptLog(scene))
+export function stateCauses(evidence: StateEvidence, context: DetectorContext): readonly FoundCause[] {
+  const row = rowActivity(evidence, attemptLog(context))
   const ofWriters = [usedFallback, appliedTwice, leftUnfinished, lostWrite].flatMap(detect =>
-    row.inputs.flatMap(writer => detect(writer, row, scene) ?? []),
+    row.inputs.flatMap(writer => detect(writer, row, context) ?? []),
   )
-  return [...[lostUpdate, staleCache, checkThenInsert].flatMap(detect => detect(row, scene) ?? []), ...ofWriters]
+  return [...[lostUpdate, staleCache, checkThenInsert].flatMap(detect => detect(row, context) ?? []), ...ofWriters]
 }
 
 const recordOf = (writer: ServiceInput, { deliveries }: RowActivity) =>
@@ -48,7 +52,7 @@ const deliveryOf = ({ deliveries }: ServiceAttempt, writer: ServiceInput): Input
   deliveries.find(one => one.input === writer)!
 
 /** Failures for other records, and errors that the baseline has too, explain nothing. */
-const failuresIn = ({ input, start, endIndex }: InputDelivery, { attempts, finding }: Scene): Attempt[] =>
+const failuresIn = ({ input, start, endIndex }: InputDelivery, { attempts, finding }: DetectorContext): Attempt[] =>
   attempts.filter(
     one =>
       one.index > start.index &&
@@ -60,22 +64,22 @@ const failuresIn = ({ input, start, endIndex }: InputDelivery, { attempts, findi
   )
 
 /** A lookup failed, and the next thing that the process wrote to the sink was the wrong value. */
-const usedFallback: WriterDetector = (writer, row, scene) => {
+const usedFallback: WriterDetector = (writer, row, context) => {
   const { evidence, accesses, sinkAccesses } = row
   const write = accesses.findLast(mayHaveWritten)
   if (write === undefined || soleInputOf(write) !== writer || !setsActualValue(write, evidence)) return undefined
   const delivery = deliveryOf(write, writer)
-  const failed = failuresIn(delivery, scene).findLast(
+  const failed = failuresIn(delivery, context).findLast(
     one => one.index < write.index && one.isInjected && !isInSink(one.sink, evidence.place),
   )
   if (failed === undefined) return undefined
   const isBetween = (one: Attempt): boolean =>
     one.index > failed.index && one.index < write.index && isSameProcess(one, write)
-  const isRetried = scene.attempts.some(one => isBetween(one) && one.detail === failed.detail && hasSucceeded(one))
+  const isRetried = context.attempts.some(one => isBetween(one) && one.detail === failed.detail && hasSucceeded(one))
   if (isRetried || sinkAccesses.some(one => one.isWrite && isBetween(one))) return undefined
   const { error = null } = failed
   const text =
-    `${scene.nameOf(write.event.host)} got ${error ?? 'no response'} from its ${attemptText(failed)}. ` +
+    `${context.nameOf(write.event.host)} got ${error ?? 'no response'} from its ${attemptText(failed)}. ` +
     `It did not try again, and wrote the differing value for ${writer.name} to ${evidence.place}.`
   return {
     cause: causeOf(
@@ -85,9 +89,9 @@ const usedFallback: WriterDetector = (writer, row, scene) => {
       (failed.event.source === null ? write : failed).event,
     ),
     steps: [
-      ...deliveryStorySteps(delivery, scene),
-      failedStoryStep(failed, scene),
-      decisive(accessStoryStep(write, scene)),
+      ...deliveryStorySteps(delivery, context),
+      failedStoryStep(failed, context),
+      decisive(accessStoryStep(write, context)),
     ],
   }
 }
@@ -117,29 +121,29 @@ function repetitions(
   return pairs.filter(pair => pair.every(({ effect }) => effect === 'done') || !isExplained(pair[0]))
 }
 
-const appliedTwice: WriterDetector = (writer, row, scene) => {
-  const { difference, drift, place } = row.evidence
+const appliedTwice: WriterDetector = (writer, row, context) => {
+  const { difference, drift, place: sink } = row.evidence
   if (difference !== 'repeated' && drift !== 'surplus') return undefined
   for (const [first, second] of repetitions(writer, row)) {
     const [delivery, again] = [deliveryOf(first, writer), deliveryOf(second, writer)]
     const isRetry = delivery === again
     // After a confirmed commit, something else must have rewound the consumer.
-    if (isRetry ? first.effect === 'done' : commitOf(delivery, scene)?.isConfirmed === true) continue
+    if (isRetry ? first.effect === 'done' : commitOf(delivery, context)?.isConfirmed === true) continue
     const name =
       soleInputOf(first) === writer || soleInputOf(second) === writer ? writer.name : `the batch with ${writer.name}`
     const text =
-      `${scene.nameOf(first.event.host)} wrote to ${place} for ${name}, but ` +
+      `${context.nameOf(first.event.host)} wrote to ${sink} for ${name}, but ` +
       (isRetry
         ? 'got no confirmation, and repeated the write.'
-        : `the offset was not committed. Kafka delivered the record again, and ${scene.nameOf(second.event.host)} ` +
+        : `the offset was not committed. Kafka delivered the record again, and ${context.nameOf(second.event.host)} ` +
           'repeated the write.')
     const code = difference !== 'repeated' ? 'applied-twice' : isRetry ? 'retried-write' : 'not-idempotent'
     return {
       cause: causeOf(code, text, fieldsOf(writer, row), second.event),
       steps: [
-        ...[...new Set([delivery, again])].flatMap(one => deliveryStorySteps(one, scene)),
-        accessStoryStep(first, scene),
-        decisive(accessStoryStep(second, scene)),
+        ...[...new Set([delivery, again])].flatMap(one => deliveryStorySteps(one, context)),
+        accessStoryStep(first, context),
+        decisive(accessStoryStep(second, context)),
       ],
     }
   }
@@ -147,7 +151,7 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
 }
 
 /** Detects an interrupted attempt that left a partial row, so that the last attempt found it and skipped a write. */
-const leftUnfinished: WriterDetector = (writer, { evidence, accesses, sinkAccesses, deliveries }, scene) => {
+const leftUnfinished: WriterDetector = (writer, { evidence, accesses, sinkAccesses, deliveries }, context) => {
   const last = deliveries.findLast(one => one.input === writer)
   if (evidence.difference !== 'changed' || last?.record === undefined) return undefined
   const done = new Set(
@@ -156,21 +160,25 @@ const leftUnfinished: WriterDetector = (writer, { evidence, accesses, sinkAccess
   const isLacking = (one: ServiceAttempt): boolean =>
     one.isWrite && isInSink(one.sink, evidence.place) && !done.has(one.signature)
   // If no further write is normally made, the first attempt was complete, and simply wrote a wrong value.
-  const usual = scene.difference?.comparison.attemptsFor(writer.id, { isReference: true }) ?? sinkAccesses
+  const usual = context.difference?.comparison.attemptsFor(writer.id, { isReference: true }) ?? sinkAccesses
   const isComparable = usual !== sinkAccesses || sinkAccesses.length > accesses.length
   if (isComparable && !usual.some(isLacking)) return undefined
-  const commit = commitOf(last, scene)
+  const commit = commitOf(last, context)
   if (commit === undefined) return undefined
-  const skipped = { told: { ...writer, record: last.record }, read: last.start as TracedEvent<'client-polled'>, commit }
-  return metMark(skipped, isLacking, scene)
+  const skipped = {
+    activity: { ...writer, record: last.record },
+    read: last.start as TracedEvent<'client-polled'>,
+    commit,
+  }
+  return markedBeforeWork(skipped, isLacking, context)
 }
 
 /**
  * A write to a row is lost for the same reasons as a whole record, so this tags it with the input's id for `lostWork`.
  */
-const lostWrite: WriterDetector = (writer, row, scene) => {
+const lostWrite: WriterDetector = (writer, row, context) => {
   const [{ id, name }, record] = [writer, recordOf(writer, row)]
-  const { place, difference, drift } = row.evidence
+  const { place: sink, difference, drift } = row.evidence
   if (record === undefined || drift === 'surplus' || (difference !== 'missing' && difference !== 'changed'))
     return undefined
   const writes = row.accesses.filter(one => one.isWrite && (mayBelongTo(one, writer) || one.deliveries.length === 0))
@@ -184,21 +192,21 @@ const lostWrite: WriterDetector = (writer, row, scene) => {
   const isSkipped =
     writes.length === 0 && (row.accesses.some(mayHaveWritten) ? drift === 'deficit' : difference === 'missing')
   if (failed.length === 0 && !isSkipped) return undefined
-  const attempts = scene.attempts.flatMap(one => {
-    if (!one.isWrite || !isInSink(one.sink, place)) return [one]
+  const attempts = context.attempts.flatMap(one => {
+    if (!one.isWrite || !isInSink(one.sink, sink)) return [one]
     if (failed.some(({ index }) => index === one.index)) return [{ ...one, ids: [id] }]
     return one.ids.includes(id) ? [] : [one]
   })
-  const finding = { ...scene.finding, anomaly: WRONG_STATE, evidence: { ...row.evidence, missed: [place] } }
-  const reads = scene.reads.filter(read => containsRecord(read, record))
-  const told = {
-    ...recordActivity({ id, name, row: null, record }, record, reads, { ...scene, finding }),
+  const finding = { ...context.finding, anomaly: WRONG_STATE, evidence: { ...row.evidence, missed: [sink] } }
+  const reads = context.reads.filter(read => containsRecord(read, record))
+  const activity = {
+    ...recordActivity({ id, name, row: null, record }, record, reads, { ...context, finding }),
     writes: [],
-    isReportedSink: (other: string) => isInSink(other, place),
+    isReportedSink: (other: string) => isInSink(other, sink),
   }
   const late = failed.filter(({ deliveries }) => deliveries.length === 0).slice(-1)
-  return lostWork({ ...scene, finding, attempts, told }).map(({ cause, steps }) => {
-    const around = [...inputAccessStorySteps(writer, row, scene), ...late.map(one => accessStoryStep(one, scene))]
+  return lostWork({ ...context, finding, attempts, activity }).map(({ cause, steps }) => {
+    const around = [...inputAccessStorySteps(writer, row, context), ...late.map(one => accessStoryStep(one, context))]
     return { cause, steps: [...steps, ...around.filter(({ event }) => !steps.some(one => one.event === event))] }
   })
 }

@@ -24,7 +24,7 @@ const MAX_STEPS = 18
  * @param ofOrigins the beginnings and ends of the operations or inputs
  * @param decisive the index of the event at which the mistake takes effect
  */
-export function chainSteps(chain: EffectChain, ofOrigins: readonly Clause[], run: ServiceRun, decisive?: number) {
+export function chainStorySteps(chain: EffectChain, ofOrigins: readonly Clause[], run: ServiceRun, decisive?: number) {
   const effects = [...effectClauses(chain, run), ...commitClauses(chain, run), ...startClauses(chain, run)]
   const own = [...ofOrigins, ...effects]
   const ends = endClauses(own, run)
@@ -103,10 +103,10 @@ function fetchClause(
   const sentence = (all: readonly ChosenLink[]): string => {
     const held = [...new Set(all.flatMap(link => link.offsets ?? []))].sort((a, b) => a - b)
     const where = held.length === 1 ? offsets(held[0]!, held[0]!) : `offsets ${listed(held.map(String))}`
-    const [who, place] = [run.nameOf(fetch.event.host), `${where} of ${fetch.partition}`]
+    const [who, offsetsText] = [run.nameOf(fetch.event.host), `${where} of ${fetch.partition}`]
     return links[0]!.trail?.origin.operation === undefined
-      ? `${who} reads ${originsText(all)}${earlier.length > 0 ? ' again' : ''}, at ${place}${times}.`
-      : `${who} fetches ${place}${isRepeat ? ' again' : ''}, with ${originsText(all)}${late}${times}.`
+      ? `${who} reads ${originsText(all)}${earlier.length > 0 ? ' again' : ''}, at ${offsetsText}${times}.`
+      : `${who} fetches ${offsetsText}${isRepeat ? ' again' : ''}, with ${originsText(all)}${late}${times}.`
   }
   const clause = clauseAt({ code: 'polled', isRepeat: earlier.length > 0 }, sentence(links), fetch)
   return {
@@ -150,7 +150,7 @@ function requestClauses(
   const but = isUnstored ? `, but ${request.error ? `gets ${request.error}` : 'no broker stores it'}` : ''
   const ran = chain.trails[0]?.origin.operation && run.timeline.events[request.ran ?? -1]
   const text = `${verb}${but}${times}.${ran ? serverText(request, ran) : ''}`
-  const names = trail === undefined ? (request.work?.deliveries ?? []).map(({ input }) => input.name) : []
+  const names = trail === undefined ? (request.attempt?.deliveries ?? []).map(({ input }) => input.name) : []
   const whose =
     names.length === 1
       ? `For ${names[0]}, `

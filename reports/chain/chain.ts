@@ -69,8 +69,8 @@ export function chainOf(
 const makerOf = (effect: Effect, { trails }: FindingQuestion): Trail | undefined =>
   trails.find(({ links }) => links.some(link => link.effect === effect && isDirect(link)))
 
-export const isInProcessOf = ({ origin: { operation } }: Trail, act: EventOfProcess): boolean =>
-  operation !== undefined && isSameProcess(operation.begin, act)
+export const isInProcessOf = ({ origin: { operation } }: Trail, observed: EventOfProcess): boolean =>
+  operation !== undefined && isSameProcess(operation.begin, observed)
 
 const overlap = (one: Origin, other: Origin): boolean =>
   one.since < (other.operation?.until ?? -1) && other.since < (one.operation?.until ?? -1)

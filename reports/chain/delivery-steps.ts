@@ -1,4 +1,4 @@
-/** Tells the chain of a service, with the beginning and the end of each delivery of its inputs. */
+/** Builds the story steps for the chain of a service, with the beginning and the end of each delivery of its inputs. */
 import { posix } from 'node:path'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { duration } from '../../src/base/words.ts'
@@ -13,7 +13,7 @@ import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-run.ts
 import { commitOf, transactionEndStorySteps } from '../story/state-steps.ts'
 import { type StoryStep, untimedStep } from '../story/story.ts'
 import { type EventOfProcess, observedEvents, idsIn, isSameProcess } from '../story/observed-events.ts'
-import { chainSteps } from './chain-steps.ts'
+import { chainStorySteps } from './chain-steps.ts'
 import type { EffectChain } from './chain.ts'
 import { type Clause, clauseAt } from './clause.ts'
 import { isAcknowledged, isRequest, isWrite } from './effects.ts'
@@ -24,7 +24,7 @@ const MAX_LINES = 2
 /** After an error that the service has swallowed, a later end of its process explains nothing. */
 const SOON_US = 1_000_000
 
-export function inputSteps(chain: EffectChain, run: ServiceRun): StoryStep[] {
+export function serviceChainStorySteps(chain: EffectChain, run: ServiceRun): StoryStep[] {
   const missing = chain.shown.filter(trail => lacksResult(trail, run))
   const clauses = [
     ...chain.shown.flatMap(trail => [
@@ -36,7 +36,7 @@ export function inputSteps(chain: EffectChain, run: ServiceRun): StoryStep[] {
     ...missing.flatMap(trail => endClauses(trail, chain, run)),
     ...visibilityClauses(chain, run),
   ]
-  const steps = chainSteps(chain, clauses, run).map(step =>
+  const steps = chainStorySteps(chain, clauses, run).map(step =>
     step.code === 'committed' && missing.length > 0 ? { ...step, leavesUndone: true as const } : step,
   )
   const where = sinksText(run)
@@ -57,15 +57,15 @@ const lacksResult = ({ links }: Trail, run: ServiceRun): boolean =>
   serviceEvidence(run.finding).overtaken === undefined &&
   !links.some(({ effect }) => isWrite(effect) && effect.outcome === 'done' && isInQuestion(effect, run))
 
-const eventClause = (code: 'request' | 'logged', act: EventOfProcess, { nameOf }: ServiceRun): Clause =>
-  clauseAt({ code }, `${nameOf(act.event.host)} ${act.event.text.replace(/\.$/, '')}.`, act)
+const eventClause = (code: 'request' | 'logged', observed: EventOfProcess, { nameOf }: ServiceRun): Clause =>
+  clauseAt({ code }, `${nameOf(observed.event.host)} ${observed.event.text.replace(/\.$/, '')}.`, observed)
 
 /** Shows an HTTP request of the trial, and the response to it. */
 const exchangeClauses = ({ origin }: Trail, run: ServiceRun): Clause[] =>
   (['service-requested', 'service-responded'] as const)
     .flatMap(kind => observedEvents(kind, 'call', run.timeline, run.trace))
     .filter(({ data }) => String(data.id) === origin.values[0])
-    .map(act => eventClause('request', act, run))
+    .map(observed => eventClause('request', observed, run))
 
 /** Shows the lines that name the input. A refused connection leaves no request, so a loss also has the first error. */
 function logClauses({ origin, links }: Trail, isMissing: boolean, run: ServiceRun): Clause[] {
@@ -83,14 +83,14 @@ function logClauses({ origin, links }: Trail, isMissing: boolean, run: ServiceRu
       isAfter(last, one, run) &&
       idsIn(one.data.line).length === 0,
   )
-  return [...named.slice(0, MAX_LINES), ...(error ? [error] : [])].map(act => eventClause('logged', act, run))
+  return [...named.slice(0, MAX_LINES), ...(error ? [error] : [])].map(observed => eventClause('logged', observed, run))
 }
 
 /** Whether the process acted during the delivery, or directly after it. */
-const isAfter = ({ start, endIndex }: InputDelivery, act: EventOfProcess, { timeline }: ServiceRun): boolean =>
-  act.index > start.index &&
-  isSameProcess(act, start) &&
-  act.event.time < (timeline.events[endIndex]?.time ?? Infinity) + SOON_US
+const isAfter = ({ start, endIndex }: InputDelivery, observed: EventOfProcess, { timeline }: ServiceRun): boolean =>
+  observed.index > start.index &&
+  isSameProcess(observed, start) &&
+  observed.event.time < (timeline.events[endIndex]?.time ?? Infinity) + SOON_US
 
 /** A process that is removed from its group while it runs goes on with records that another process now gets. */
 function removalClauses({ origin }: Trail, { links }: EffectChain, { timeline, trace, nameOf }: ServiceRun): Clause[] {
@@ -156,10 +156,10 @@ function endClauses({ origin, links }: Trail, chain: EffectChain, run: ServiceRu
 /** Shows the COMMIT of a write if another process has read its table in the meantime. */
 const visibilityClauses = ({ links }: EffectChain, run: ServiceRun): Clause[] =>
   links.flatMap(({ effect: write }) => {
-    if (!isWrite(write) || write.work === undefined) return []
+    if (!isWrite(write) || write.attempt === undefined) return []
     const isBetween = ({ effect }: (typeof links)[number]): boolean =>
       isRequest(effect) && !isSameProcess(effect, write) && effect.index > write.index && effect.index < write.settled
     return links.some(isBetween)
-      ? transactionEndStorySteps(write.work, run).map(step => ({ step, at: step.event! }))
+      ? transactionEndStorySteps(write.attempt, run).map(step => ({ step, at: step.event! }))
       : []
   })

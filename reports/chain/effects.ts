@@ -35,7 +35,7 @@ export interface UserRequest extends EventOfProcess {
   /** Whether it changed a sink. `unknown` means that the trace does not show it. */
   readonly outcome: 'done' | 'none' | 'unknown'
   /** Absent for the clients of `defineWorkload`, which call the trial's own producer and database. */
-  readonly work?: ServiceAttempt
+  readonly attempt?: ServiceAttempt
   readonly send?: Send
 }
 
@@ -54,18 +54,19 @@ export const isWrite = (effect: Effect): effect is UserRequest => isRequest(effe
 export const mayHaveWritten = (effect: Effect): effect is UserRequest => isWrite(effect) && effect.outcome !== 'none'
 export const isAcknowledged = ({ ended, error }: UserRequest): boolean => ended !== undefined && error === undefined
 /** Requests take effect in the order in which the server runs them, which may differ from the order of sending. */
-export const momentOf = ({ ran, index }: UserRequest): number => ran ?? index
+export const executionIndexOf = ({ ran, index }: UserRequest): number => ran ?? index
 /** A response usually takes milliseconds. After this time, the client may have given up. */
 export const LATE_US = 1_000_000
 export const isLate = ({ ended, event }: UserRequest, { events }: Timeline): boolean =>
   ended !== undefined && events[ended]!.time - event.time >= LATE_US
 /** Whether the write replaces a stored value. Unlike an insert, an increment or a send, it does not add up. */
-export function isAssignment({ kind, work }: UserRequest): boolean {
-  const statement = work?.query?.data
+export function isAssignment({ kind, attempt }: UserRequest): boolean {
+  const statement = attempt?.query?.data
   return kind === 'statement' && (statement === undefined || !(isInsert(statement) || isRelativeChange(statement)))
 }
 /** Whether it only begins or ends a transaction, or sets up a session. */
-export const isOfSession = ({ work }: UserRequest): boolean => work?.query !== undefined && isControl(work.query.data)
+export const isOfSession = ({ attempt }: UserRequest): boolean =>
+  attempt?.query !== undefined && isControl(attempt.query.data)
 
 const cache = new WeakMap<Timeline, readonly Effect[]>()
 
@@ -74,7 +75,7 @@ export function effectsOf(run: ObservedRun): readonly Effect[] {
   if (!cache.has(run.timeline)) {
     const others = attemptLog(run).attempts.filter(({ kind }) => kind !== 'send')
     const executions = executionsOf(others, run)
-    const requests = others.map(work => ({ ...ofWork(work), ran: executions.get(work) }))
+    const requests = others.map(attempt => ({ ...requestOf(attempt), ran: executions.get(attempt) }))
     const all = [...sendsIn(run), ...requests, ...rowAccessesIn(run), ...fetchesIn(run)]
     cache.set(
       run.timeline,
@@ -95,41 +96,41 @@ const keyOf = (host: string, sql: string): string => `${host} ${sql.replace(/\W/
 
 /** Pairs each statement that a server has run with the last equal one that its client was waiting for. */
 function executionsOf(
-  works: readonly ServiceAttempt[],
+  attempts: readonly ServiceAttempt[],
   { timeline, trace }: ObservedRun,
 ): ReadonlyMap<ServiceAttempt, number> {
-  const sent = groupBy(works, ({ event, contents }) => keyOf(event.host, contents[0] ?? ''))
+  const sent = groupBy(attempts, ({ event, contents }) => keyOf(event.host, contents[0] ?? ''))
   const executions = new Map<ServiceAttempt, number>()
   for (const { index, data } of observedEvents('database-statement', 'database', timeline, trace)) {
-    const isOpen = (work: ServiceAttempt) =>
-      work.index < index && index < (work.end?.index ?? Infinity) && !executions.has(work)
-    const work = sent.get(keyOf(data.client, data.sql))?.findLast(isOpen)
-    if (work !== undefined) executions.set(work, index)
+    const isOpen = (attempt: ServiceAttempt) =>
+      attempt.index < index && index < (attempt.end?.index ?? Infinity) && !executions.has(attempt)
+    const attempt = sent.get(keyOf(data.client, data.sql))?.findLast(isOpen)
+    if (attempt !== undefined) executions.set(attempt, index)
   }
   return executions
 }
 
-function ofWork(work: ServiceAttempt): UserRequest {
-  const { index, event, incarnation, kind, query, sink, error, settledIndex } = work
-  const writes = !work.isWrite ? [] : query === undefined ? [hostOf(sink)] : sinksOf(query.data)
+function requestOf(attempt: ServiceAttempt): UserRequest {
+  const { index, event, incarnation, kind, query, sink, error, settledIndex } = attempt
+  const writes = !attempt.isWrite ? [] : query === undefined ? [hostOf(sink)] : sinksOf(query.data)
   return {
     index,
     event,
     incarnation,
     kind,
-    shape: `${event.source} ${work.signature}`,
-    given: work.uncut ?? work.contents.join(' '),
-    got: query?.end?.data.uncut ?? work.result ?? '',
+    shape: `${event.source} ${attempt.signature}`,
+    given: attempt.uncut ?? attempt.contents.join(' '),
+    got: query?.end?.data.uncut ?? attempt.result ?? '',
     writes,
     reads: other =>
       query === undefined
         ? hostOf(sink) === other
         : readsFrom(query.data, other) || writes.some(own => isSameSink(own, other)),
-    ended: work.end?.index,
+    ended: attempt.end?.index,
     settled: settledIndex,
     error,
-    outcome: work.isWrite ? work.effect : 'none',
-    work,
+    outcome: attempt.isWrite ? attempt.effect : 'none',
+    attempt,
   }
 }
 
@@ -184,9 +185,9 @@ function rowAccessesIn({ timeline, trace }: ObservedRun): UserRequest[] {
 const fetchesIn = ({ timeline, trace }: ObservedRun): Fetch[] =>
   observedEvents('client-polled', 'polled', timeline, trace)
     .filter(({ event }) => !isHarness(event.host))
-    .flatMap(({ data, ...act }) =>
+    .flatMap(({ data, ...observed }) =>
       data.partitions.map(({ topic, partition, firstOffset, lastOffset }): Fetch => ({
-        ...act,
+        ...observed,
         kind: 'fetch',
         partition: partitionName(topic, partition),
         firstOffset,

@@ -30,10 +30,10 @@ export function faultClauses(
       operation?.completed?.type === 'info' ? { ...operation.begin.event, until: operation.end!.event.time } : [],
     ),
   ]
-  const told = clauses.flatMap(({ step }) => events[step.event ?? -1] ?? [])
+  const storyEvents = clauses.flatMap(({ step }) => events[step.event ?? -1] ?? [])
   const touches = ({ hosts, involved = [], from, to }: FaultSpan): boolean => {
     const clients = [...hosts, ...involved].filter(host => host.startsWith('client'))
-    const own = told.filter(({ host }) => hosts.includes(host) && clients.includes(host))
+    const own = storyEvents.filter(({ host }) => hosts.includes(host) && clients.includes(host))
     return (
       (own.some(({ time }) => time <= from) && own.some(({ time }) => time >= from)) ||
       troubles.some(
@@ -56,10 +56,10 @@ export function faultClauses(
 /** Shows the end of each process that has acted in the story, if the story goes on after it. */
 export function endClauses(clauses: readonly Clause[], run: ServiceRun): Clause[] {
   const { timeline, trace, nameOf } = run
-  const acts = clauses
+  const observations = clauses
     .flatMap(({ step }) => timeline.events[step.event ?? -1] ?? [])
     .map(event => ({ event, incarnation: event.incarnation }))
-  const processes = new Set(acts.map(processOf))
+  const processes = new Set(observations.map(processOf))
   const last = Math.max(...clauses.map(({ at }) => at))
   return observedEvents('process-stopped', 'stopped', timeline, trace).flatMap(stop => {
     const { host, time } = stop.event

@@ -1,4 +1,4 @@
-/** Tells the chain of a property suite, with the invocations and the results of its operations. */
+/** Builds the story steps for the chain of a property suite, with the invocations and the results of its operations. */
 import { isDeepStrictEqual } from 'node:util'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import { duration, listed } from '../../src/base/words.ts'
@@ -7,9 +7,9 @@ import { attemptText } from '../story/attempts.ts'
 import { checkerStorySteps } from '../story/checker-steps.ts'
 import { type StoryStep, untimedStep } from '../story/story.ts'
 import type { EffectChain } from './chain.ts'
-import { chainSteps } from './chain-steps.ts'
+import { chainStorySteps } from './chain-steps.ts'
 import { type Clause, clauseAt, withSentence } from './clause.ts'
-import { momentOf, type UserRequest } from './effects.ts'
+import { executionIndexOf, type UserRequest } from './effects.ts'
 import { shown } from './operations.ts'
 import { pendingRequests } from './pending.ts'
 import { isAddedByTrial, isAt, operationOf, type SuiteRun } from './suite-question.ts'
@@ -18,7 +18,7 @@ import { isDirect, type Trail } from './trails.ts'
 const MAX_STATES = 3
 
 /** @param decisive the index of the event at which the mistake takes effect. By default it is the wrong result. */
-export function operationSteps(chain: EffectChain, run: SuiteRun, decisive?: number): StoryStep[] {
+export function suiteChainStorySteps(chain: EffectChain, run: SuiteRun, decisive?: number): StoryStep[] {
   const finding = withCycleRetold(run.finding, invocation => run.history[invocation]?.node)
   const given = checkerStorySteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, run)
   // The steps of a cycle name the transactions to which its explanation refers, and a user's checker has its own words.
@@ -35,7 +35,7 @@ export function operationSteps(chain: EffectChain, run: SuiteRun, decisive?: num
     return operationClauses(trail, { text: own?.text, remark }, chain, run)
   })
   const last = reader && (operationOf(reader).end ?? operationOf(reader).begin)
-  const steps = chainSteps(chain, clauses, run, decisive ?? last?.index)
+  const steps = chainStorySteps(chain, clauses, run, decisive ?? last?.index)
   return [...steps, ...(reader === undefined ? remarks : []), ...(chain.isStall ? waitSteps(reader, run) : [])]
 }
 
@@ -60,7 +60,7 @@ function operationClauses(
     : ''
   const remark = words.remark && ` ${words.remark}`
   const ofOperation = ({ step, at }: Clause): Clause => ({ step: { ...step, operation: invoked.index }, at, trail })
-  const [first, last] = momentsOf(trail, chain, run)
+  const [first, last] = storyPositionsOf(trail, chain, run)
   const begins = { ...ofOperation(clauseAt({ code: 'invoked' }, `${who} begins ${name}${added}.`, begin)), at: first }
   if (end === undefined) {
     if (!chain.named.includes(trail) || chain.isStall) return [begins]
@@ -88,10 +88,14 @@ function operationClauses(
 }
 
 /**
- * Returns where the story tells the beginning and the end of an operation. They join its first and last request,
+ * Returns the positions in the story of an operation's beginning and end. They join its first and last request,
  * unless that would change their order with a fault, or the real-time order of two operations.
  */
-function momentsOf(trail: Trail, { links, shown: trails }: EffectChain, { timeline }: SuiteRun): [number, number] {
+function storyPositionsOf(
+  trail: Trail,
+  { links, shown: trails }: EffectChain,
+  { timeline }: SuiteRun,
+): [number, number] {
   const { begin, until } = operationOf(trail)
   const own = links.flatMap(link =>
     link.trail === trail && isDirect(link) && link.effect.index < until ? (link.effect as UserRequest) : [],
@@ -100,8 +104,8 @@ function momentsOf(trail: Trail, { links, shown: trails }: EffectChain, { timeli
     timeline.events.slice(from, to).some(({ kind }) => kind === 'fault')
   const mayMove = (from: number, to: number, others: readonly number[]): boolean =>
     to < Infinity && !hasFault(from, to) && !others.some(index => index > from && index < to)
-  const first = Math.min(...own.map(momentOf))
-  const done = own.length === 0 ? until : Math.max(...own.map(momentOf), own.at(-1)!.send?.action?.index ?? 0)
+  const first = Math.min(...own.map(executionIndexOf))
+  const done = own.length === 0 ? until : Math.max(...own.map(executionIndexOf), own.at(-1)!.send?.action?.index ?? 0)
   return [
     mayMove(
       begin.index,
@@ -141,10 +145,11 @@ function waitSteps(stuck: Trail | undefined, run: SuiteRun): StoryStep[] {
   const who = run.nameOf(begin.event.host)
   const pending = pendingRequests(begin, run).at(-1)
   const waited = pending && duration(run.timeline.end - pending.event.time)
+  const request = pending?.attempt ? attemptText(pending.attempt) : pending?.kind
   const state =
     pending === undefined
       ? `${who} has no send, statement or call in progress`
-      : `${who} has waited ${waited} for the response to its ${pending.work ? attemptText(pending.work) : pending.kind}`
+      : `${who} has waited ${waited} for the response to its ${request}`
   const step = untimedStep({ code: 'waiting' }, `${stuck.origin.name} never ends. ${state}.`)
   return [{ ...step, source: pending?.event.source ?? null }]
 }

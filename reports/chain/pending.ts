@@ -5,7 +5,8 @@ import { effectsOf, isRequest, type UserRequest } from './effects.ts'
 
 /**
  * A client that has given up on a request sends no message to say so. But it closes the connection, and the requests
- * on one connection are answered in order. So a request counts as abandoned once a later one of its kind has succeeded.
+ * on one connection get responses in order. So a request counts as abandoned once a later one of its kind has
+ * succeeded.
  */
 export function pendingRequests(process: EventOfProcess, run: ServiceRun): UserRequest[] {
   const own = effectsOf(run).filter((one): one is UserRequest => isRequest(one) && isSameProcess(one, process))

@@ -60,14 +60,14 @@ export function lateStartOf(reader: Trail, writer: Trail, run: ServiceRun): Late
   const starts = [
     ...observedEvents('client-position-reset', 'polled', timeline, trace)
       .filter(({ data }) => data.reason === 'initial')
-      .map(({ data, ...act }) => ({
-        ...act,
+      .map(({ data, ...observed }) => ({
+        ...observed,
         partition: partitionName(data.topic, data.partition),
         offset: data.to,
         line: data.source,
       })),
-    ...observedEvents('service-begins-at-end', 'note', timeline, trace).map(({ data, ...act }) => ({
-      ...act,
+    ...observedEvents('service-begins-at-end', 'note', timeline, trace).map(({ data, ...observed }) => ({
+      ...observed,
       ...data,
       line: undefined,
     })),

@@ -1,4 +1,4 @@
-/** Words a request of the user's code, and what the server did with it. */
+/** Describes a request of the user's code, and what the server did with it. */
 import { withoutCredentials } from '../../src/base/secrets/credentials.ts'
 import { count } from '../../src/base/words.ts'
 import { hasName } from '../trace/timeline/causes.ts'
@@ -30,7 +30,7 @@ function recordsText(records: readonly string[], value: string | undefined): str
  * @param value the value that links the request to the chain, which a long text would hide
  */
 export function requestText(request: UserRequest, value: string | undefined): string {
-  const { send, work, given, got } = request
+  const { send, attempt, given, got } = request
   if (send !== undefined) return `sends ${recordsText(send.records, value)} to ${send.target}`
   const shown = (text: string): string => {
     const isHidden = value !== undefined && hasName(text, value) && !short(text).includes(short(value))
@@ -38,8 +38,8 @@ export function requestText(request: UserRequest, value: string | undefined): st
   }
   if (request.kind === 'call') {
     const [url = '', body = ''] = given.split(/ (.*)/s, 2)
-    const call = `calls ${work!.template} ${shown(`${shownUrl(url)} ${withoutCredentials(body)}`)}`
-    return work!.result === undefined || request.error !== undefined
+    const call = `calls ${attempt!.template} ${shown(`${shownUrl(url)} ${withoutCredentials(body)}`)}`
+    return attempt!.result === undefined || request.error !== undefined
       ? `${call}, but gets ${request.error ?? 'no response'}`
       : `${call} → ${shown(got)}`
   }
@@ -47,13 +47,14 @@ export function requestText(request: UserRequest, value: string | undefined): st
   if (request.error !== undefined) return `${statement}, but gets the error ${short(request.error)}`
   if (request.ended === undefined) return `${statement}, but gets no response`
   if (given.toUpperCase().startsWith(got) && isOfSession(request)) return statement
-  const changed = work?.query && request.writes.length > 0 ? (rowsChanged(work.query) ?? insertedRows(got)) : undefined
+  const changed =
+    attempt?.query && request.writes.length > 0 ? (rowsChanged(attempt.query) ?? insertedRows(got)) : undefined
   const hasRows = got.includes('{')
   const rows = rowsText(got, value)
   const result = changed === undefined || hasRows ? ` → ${shown(rows)}` : `, which changes ${count(changed, 'row')}`
   // The outcome of the transaction decides whether the write counts.
-  const isUndone = work?.outcome !== undefined && work.isWrite && changed !== 0 && !changesNothing(work.query!)
-  return `${statement}${result}${isUndone ? `, but ${work.outcome}` : ''}`
+  const isUndone = attempt?.outcome !== undefined && attempt.isWrite && changed !== 0 && !changesNothing(attempt.query!)
+  return `${statement}${result}${isUndone ? `, but ${attempt.outcome}` : ''}`
 }
 
 /** Of many long rows, only that with the value matters. */

@@ -71,42 +71,42 @@ type ActionsByHost = ReadonlyMap<string, readonly BrokerAction[]>
 
 function sendsOfServices(run: ObservedRun, actions: ActionsByHost): UserRequest[] {
   const { timeline, trace } = run
-  const works = groupBy(attemptLog(run).attempts, ({ index }) => index)
+  const attemptsByIndex = groupBy(attemptLog(run).attempts, ({ index }) => index)
   const retries = [
     ...observedEvents('service-retries-send', 'retry', timeline, trace).map(one => ({ ...one, by: one.data.software })),
     ...observedEvents('client-retry', 'retry', timeline, trace).map(one => ({ ...one, by: 'The client library' })),
   ]
   const exceptions = observedEvents('service-send-threw', 'retry', timeline, trace)
-  const sent = observedEvents('service-sent', 'call', timeline, trace).flatMap(({ data, ...act }) =>
+  const sent = observedEvents('service-sent', 'call', timeline, trace).flatMap(({ data, ...observed }) =>
     data.batches.map(({ topic, partition, records }, nth) => ({
-      ...act,
+      ...observed,
       target: partitionName(topic, partition),
       records,
-      work: works.get(act.index)![nth]!,
+      attempt: attemptsByIndex.get(observed.index)![nth]!,
     })),
   )
   return [...groupBy(sent, ({ event, target }) => `${event.host} ${target}`).values()].flatMap(own =>
-    own.map(({ target, records, work, ...act }, nth): UserRequest => {
+    own.map(({ target, records, attempt, ...observed }, nth): UserRequest => {
       const until = own[nth + 1]?.event.row ?? Infinity
       const action = actions
-        .get(act.event.host)
-        ?.find(({ partition, row }) => partition === target && row > act.event.row && row < until)
-      const first = own.findLast((one, at) => at < nth && one.records[0] === records[0] && isSameProcess(one, act))
+        .get(observed.event.host)
+        ?.find(({ partition, row }) => partition === target && row > observed.event.row && row < until)
+      const first = own.findLast((one, at) => at < nth && one.records[0] === records[0] && isSameProcess(one, observed))
       // kafkajs reports a retry before its request, and the tap directly after it.
       const retry = retries.find(
-        one => first && one.index > first.index + 1 && one.index <= act.index + 1 && isSameProcess(one, act),
+        one => first && one.index > first.index + 1 && one.index <= observed.index + 1 && isSameProcess(one, observed),
       )
-      const thrown = (hasSucceeded(work) ? [] : exceptions).find(
+      const thrown = (hasSucceeded(attempt) ? [] : exceptions).find(
         one =>
-          one.index > act.index &&
+          one.index > observed.index &&
           one.event.row < until &&
-          isSameProcess(one, act) &&
+          isSameProcess(one, observed) &&
           one.data.partitions.includes(target),
       )
       const send = { target, records, action, ...(retry && { retriedBy: retry.by }), ...(thrown && { thrown }) }
       // An error names no request, so one that comes after the next send to the partition is taken to be of that send.
-      const end = work.error === undefined || work.end!.event.row < until ? work.end : undefined
-      return { ...requestOf(act, send, work.sink), ended: end?.index, error: end && work.error, work }
+      const end = attempt.error === undefined || attempt.end!.event.row < until ? attempt.end : undefined
+      return { ...requestOf(observed, send, attempt.sink), ended: end?.index, error: end && attempt.error, attempt }
     }),
   )
 }
@@ -117,22 +117,22 @@ function sendsOfScripts({ timeline, trace }: ObservedRun, actions: ActionsByHost
   const ends = (['call', 'failed'] as const).flatMap(kind => observedEvents('call-ended', kind, timeline, trace))
   const calls = observedEvents('call-begun', 'call', timeline, trace)
     .filter(({ data }) => data.call === 'send')
-    .map(({ data: { id, given }, ...act }) => {
+    .map(({ data: { id, given }, ...observed }) => {
       const [, target = '', text = ''] = /^(\S+), (.*)$/s.exec(given) ?? []
-      return { ...act, id, target, text, letters: lettersOf(text) }
+      return { ...observed, id, target, text, letters: lettersOf(text) }
     })
-  return calls.flatMap(({ id, target, text, letters, ...act }) => {
+  return calls.flatMap(({ id, target, text, letters, ...observed }) => {
     const isAlike = (one: (typeof calls)[number]): boolean =>
-      one.event.host === act.event.host && one.target === target && one.letters === letters
-    const until = calls.find(one => one.index > act.index && isAlike(one))?.event.row ?? Infinity
-    const own = (actions.get(act.event.host) ?? []).flatMap(action => {
+      one.event.host === observed.event.host && one.target === target && one.letters === letters
+    const until = calls.find(one => one.index > observed.index && isAlike(one))?.event.row ?? Infinity
+    const own = (actions.get(observed.event.host) ?? []).flatMap(action => {
       const records = action.records.filter(record => lettersOf(record.text) === letters)
-      const isInTime = action.row > act.event.row && action.row < until
+      const isInTime = action.row > observed.event.row && action.row < until
       return isInTime && records.length > 0 && [action.partition, topicOf(action)].includes(target)
         ? { ...action, records }
         : []
     })
-    const end = ends.find(one => one.data.id === id && isSameProcess(one, act))
+    const end = ends.find(one => one.data.id === id && isSameProcess(one, observed))
     return (own.length > 0 ? own : [undefined]).map((action, nth, all): UserRequest => {
       const records = [action?.records[0]!.text ?? text]
       const send = {
@@ -143,24 +143,26 @@ function sendsOfScripts({ timeline, trace }: ObservedRun, actions: ActionsByHost
       }
       const last = nth === all.length - 1 ? end : undefined
       const start =
-        nth === 0 ? act : { ...act, index: action!.index, event: { ...act.event, time: action!.event.time } }
+        nth === 0
+          ? observed
+          : { ...observed, index: action!.index, event: { ...observed.event, time: action!.event.time } }
       const request = requestOf(start, send, sinkName('topic', action ? topicOf(action) : target))
       return { ...request, ended: last?.index, error: last?.data.error ?? undefined }
     })
   })
 }
 
-function requestOf(act: EventOfProcess, send: Send, sink: string): Omit<UserRequest, 'ended' | 'error'> {
+function requestOf(observed: EventOfProcess, send: Send, sink: string): Omit<UserRequest, 'ended' | 'error'> {
   const { action, records } = send
   return {
-    ...act,
+    ...observed,
     kind: 'send',
-    shape: `${act.event.source} ${sink}`,
+    shape: `${observed.event.source} ${sink}`,
     given: records.join(' '),
     got: '',
     writes: [sink],
     reads: () => false,
-    settled: action?.index ?? act.index,
+    settled: action?.index ?? observed.index,
     outcome: action?.fate === 'stored' ? 'done' : 'none',
     send,
   }

@@ -12,7 +12,7 @@ import { isSameProcess } from '../story/observed-events.ts'
 import { mayHaveWritten, attemptLog } from '../story/attempt-log.ts'
 import type { FindingQuestion } from './chain.ts'
 import { type Effect, effectsOf, isAcknowledged, isRequest, isWrite, type UserRequest } from './effects.ts'
-import { idsFound, inputTrails, stepsOfTimers } from './input-trails.ts'
+import { idsFound, inputTrails, signaturesOfTimers } from './input-trails.ts'
 import type { Trail, TrailLink } from './trails.ts'
 
 export type InputRun = ServiceRun & { readonly cause?: Cause | undefined }
@@ -21,10 +21,10 @@ export type InputRun = ServiceRun & { readonly cause?: Cause | undefined }
 const MAX_ROW_WRITES = 4
 
 /** The sinks that have the wrong state, or that lack the input. If the finding names none, every sink counts. */
-export function isInQuestion({ work }: UserRequest, { finding }: ServiceRun): boolean {
-  const { place, missed } = serviceEvidence(finding)
-  const sinks = Array.isArray(missed) ? missed : typeof place === 'string' ? [place] : undefined
-  return sinks?.some(sink => work !== undefined && touchesSink(work, String(sink))) ?? true
+export function isInQuestion({ attempt }: UserRequest, { finding }: ServiceRun): boolean {
+  const { place: reportedSink, missed } = serviceEvidence(finding)
+  const sinks = Array.isArray(missed) ? missed : typeof reportedSink === 'string' ? [reportedSink] : undefined
+  return sinks?.some(sink => attempt !== undefined && touchesSink(attempt, String(sink))) ?? true
 }
 
 /** Returns undefined if no process of a service has received the input, or has written anything for it. */
@@ -39,7 +39,7 @@ export function serviceQuestion(run: InputRun): FindingQuestion | undefined {
   const isRelevant = (link: TrailLink, { links, origin }: Trail): boolean => {
     const { effect } = link
     if (!isRequest(effect)) return true
-    if (!isAcknowledged(effect)) return effect.work === undefined || !isBaselineError(finding, effect.work)
+    if (!isAcknowledged(effect)) return effect.attempt === undefined || !isBaselineError(finding, effect.attempt)
     const writes = effect.writes.length > 0
     // One `send()` may have a record with the input's id, and others that the finding is not about.
     const hasId = (one: Effect): boolean => one.kind === 'send' && hasName(one.given, origin.values[0]!)
@@ -47,7 +47,7 @@ export function serviceQuestion(run: InputRun): FindingQuestion | undefined {
     if (effect.kind === 'send' && !hasId(effect) && links.some(isBeside)) return false
     if (writes && isInQuestion(effect, run)) return true
     if (isExplained) return false
-    // A write to another sink may be the mark that made the service skip the input.
+    // A write to another sink may be the marker that made the service skip the input.
     if (writes && (reportsMissingResult(finding) || !finding.isBuiltIn)) return true
     return (
       read.has(link) ||
@@ -71,11 +71,11 @@ function idsInQuestion(run: InputRun): readonly string[] {
   const requests = idsOf(deliveries.filter(({ record, input }) => !record && isAboutId(finding, Number(input.id))))
   if (requests.length > 0) return requests.slice(0, 1)
   const subject = findSubject(finding, [], timeline)?.record
-  const places = subject ? [{ key: subject.partition, offset: subject.offset }] : (finding.records ?? [])
+  const records = subject ? [{ key: subject.partition, offset: subject.offset }] : (finding.records ?? [])
   const named = deliveries.filter(({ record }) =>
-    places.some(({ key, offset }) => key === record?.partition && offset === record.offset),
+    records.some(({ key, offset }) => key === record?.partition && offset === record.offset),
   )
-  if (places.length > 0 || builtInEvidence(finding).limit !== undefined) return idsOf(named).slice(0, MAX_INPUTS)
+  if (records.length > 0 || builtInEvidence(finding).limit !== undefined) return idsOf(named).slice(0, MAX_INPUTS)
   // The finding names no input. Shrinking has left few, or else those that came again are the most likely.
   const likely =
     inputs.length <= MAX_INPUTS
@@ -95,22 +95,22 @@ function rowEffects(run: ServiceRun): UserRequest[] {
   const wanted = [...writes, ...(read && evidence.difference === 'changed' ? [read] : [])]
   return effectsOf(run)
     .filter(isRequest)
-    .filter(({ work }) => wanted.some(({ index, sink }) => index === work?.index && sink === work.sink))
+    .filter(({ attempt }) => wanted.some(({ index, sink }) => index === attempt?.index && sink === attempt.sink))
 }
 
 /** A row that no relay ever got leads to the first poll that returned other rows, and the first that could see it. */
 function passingReads({ links }: Trail, run: ServiceRun): UserRequest[] {
-  const timers = stepsOfTimers(attemptLog(run).attempts)
+  const timers = signaturesOfTimers(attemptLog(run).attempts)
   const stored = links.find(({ effect }) => isWrite(effect) && effect.outcome === 'done' && effect.kind === 'statement')
   if (stored === undefined || links.some(({ write }) => write === stored)) return []
   const { index, settled, writes } = stored.effect as UserRequest
   const polls = effectsOf(run)
     .filter(isRequest)
     .filter(one => isAcknowledged(one) && one.ended! > index && writes.some(one.reads))
-    .filter(({ work }) => work !== undefined && work.ids.length === 0 && timers.has(work.signature))
+    .filter(({ attempt }) => attempt !== undefined && attempt.ids.length === 0 && timers.has(attempt.signature))
     // A relay may claim its rows with UPDATE ... RETURNING.
-    .filter(({ work }) => !work!.isWrite || idsFound(work!).length > 0)
-  const passing = polls.find(({ work }) => idsFound(work!).length > 0)
+    .filter(({ attempt }) => !attempt!.isWrite || idsFound(attempt!).length > 0)
+  const passing = polls.find(({ attempt }) => idsFound(attempt!).length > 0)
   const next = polls.find(one => one.index > settled && one.shape === (passing ?? one).shape)
   return [passing, next].filter(one => one !== undefined)
 }

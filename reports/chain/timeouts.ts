@@ -7,9 +7,9 @@ import { isSameWrite } from './trails.ts'
 
 /** Whether the client waited, and then sent the records again, although neither an error nor a broker told it to. */
 export function hasTimedOut(request: UserRequest, run: ServiceRun): boolean {
-  const { send, work, event, index, ended } = request
+  const { send, attempt, event, index, ended } = request
   // The trace shows only those attempts of a workload's own producer that a broker has accepted.
-  if (send === undefined || work === undefined || send.action?.acks === 0) return false
+  if (send === undefined || attempt === undefined || send.action?.acks === 0) return false
   const own = effectsOf(run).filter((one): one is UserRequest => isRequest(one) && isSameProcess(one, request))
   const again = own.find(one => one.index > index && isSameWrite(one, request))
   if (again === undefined) return false

@@ -19,7 +19,7 @@ export function valuesOf(value: Json | undefined): readonly string[] {
 export const hasValues = (text: string, value: Json | undefined): boolean =>
   valuesOf(value).every(one => valuesIn(text).has(one))
 
-/** Whether the value looks like a generated id, which does not occur in two places by chance. */
+/** Whether the value looks like a generated id, which unrelated texts do not share. */
 export const isIdentifier = (value: string): boolean => value.length >= SHORTEST_ID && /\d/.test(value)
 
 /** Returns the rows of a response, without the count that precedes them. Any other response is one row. */

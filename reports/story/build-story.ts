@@ -12,8 +12,8 @@ import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { chainOf } from '../chain/chain.ts'
-import { inputSteps } from '../chain/delivery-steps.ts'
-import { operationSteps } from '../chain/operation-steps.ts'
+import { serviceChainStorySteps } from '../chain/delivery-steps.ts'
+import { suiteChainStorySteps } from '../chain/operation-steps.ts'
 import { serviceQuestion } from '../chain/service-question.ts'
 import { suiteQuestion } from '../chain/suite-question.ts'
 import { apiCallStorySteps } from './api-call-steps.ts'
@@ -82,7 +82,7 @@ export function buildStory(input: StoryInput): StoryStep[] {
   // A finding about recorded operations, rather than records, is explained by the causal chain of those operations.
   const question = suiteQuestion(run)
   // A cause that was derived from the causal chain already has all of the chain's steps.
-  const draft = question && (causeSteps.length > 0 ? [] : operationSteps(chainOf(question, run), run))
+  const draft = question && (causeSteps.length > 0 ? [] : suiteChainStorySteps(chainOf(question, run), run))
   const story = completeStory(draft ?? draftStory(run), run)
   // Only scripts (which have `call-begun` events) get handover steps. The causes of a service already include the
   // relevant rebalances.
@@ -127,7 +127,7 @@ function serviceStorySteps(story: StoryRun): StoryStep[] | undefined {
   const { plan, causeSteps = [] } = story
   const run = { ...story, isReal: plan.served !== undefined }
   const question = serviceQuestion(run)
-  const steps = question && inputSteps(chainOf(question, run), run)
+  const steps = question && serviceChainStorySteps(chainOf(question, run), run)
   // Steps with `isOnChain` are never dropped from a long story. Clear it, so that a cause's steps take precedence.
   return causeSteps.length === 0 ? steps : steps?.map(({ isOnChain: _, ...step }) => step)
 }

@@ -4,7 +4,7 @@ import { MISTAKES } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import type { AskControl, ControlRun } from '../../reports/causes/controls.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
-import type { Scene } from '../../reports/causes/scene.ts'
+import type { DetectorContext } from '../../reports/causes/detector.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
@@ -63,13 +63,13 @@ const controlRun = (steps: readonly Step[], hasStalled = false): ControlRun => (
 function explain(
   given: Pick<Finding, 'anomaly' | 'evidence'>,
   steps: readonly Step[],
-  { serial, ...scene }: Pick<Scene, 'control' | 'inputs'> & { serial?: readonly Step[] } = {},
+  { serial, ...context }: Pick<DetectorContext, 'control' | 'inputs'> & { serial?: readonly Step[] } = {},
 ) {
   const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
   const run = { ...runOf(steps), finding: { title: '', contradiction: '', ...common, ...given } as Finding }
   const reference = serial && attemptLog(runOf(serial), { isSerial: true })
   const difference = reference && firstDifference(run, [reference, reference])
-  const found = findCauses({ ...run, ...scene, difference }, () => undefined)
+  const found = findCauses({ ...run, ...context, difference }, () => undefined)
   const causes = found.map(one => one.cause)
   const story = buildStory({
     ...run,
@@ -81,7 +81,7 @@ function explain(
   return { causes, story, decisive: story.find(({ isDecisive }) => isDecisive) }
 }
 
-const missing = (place: string) => ({ anomaly: 'never-handled', evidence: { id: ID, missed: [place] } })
+const missing = (sink: string) => ({ anomaly: 'never-handled', evidence: { id: ID, missed: [sink] } })
 
 describe('updates of one row without record ids, from one batch', () => {
   const ids = [ID, SECOND, THIRD]
@@ -279,7 +279,7 @@ describe('a stored offset that is written before the work', () => {
   it.each([
     ['during', [...marks(1), insert('bills', null, SECOND)]],
     ['before', marks(1)],
-  ])('is the mark if the process crashes %s the write', (_, first) => {
+  ])('is blamed as a marker if the process crashes %s the write', (_, first) => {
     const { causes, story, decisive } = after(first, [guard(1), guard(1)])
     expect(causes).toMatchObject([{ code: 'marked-done-before-work', evidence: { place: 'table progress' } }])
     expect(story.flatMap(({ text }) => text.match(/last = \d|"last":\d/) ?? [])).toEqual(['last = 1', '"last":1'])

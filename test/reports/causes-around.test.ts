@@ -57,7 +57,7 @@ describe('a kill between a row and its record', LONG, () => {
 })
 
 describe('a service without progress', LONG, () => {
-  it('is told that it never restores its connection, and not that the record is poison or its handler slow', async () => {
+  it('is blamed for never restoring its connection, and not for a poison record or a slow handler', async () => {
     const terminated: Omit<Fault, 'id'> = {
       when: { on: { kind: 'dependency-used', name: 'write' }, nth: 2, after: 0 },
       action: {
@@ -74,14 +74,18 @@ describe('a service without progress', LONG, () => {
     ])
   })
 
-  it('is told the statement that never returned, although the one before it has succeeded', NIGHTLY, async () => {
-    const text = expect.stringContaining('DELETE FROM seen')
-    expect((await stalled([], stock('locks-itself'))).causes).toMatchObject([
-      { code: 'never-returns', source: inCode, evidence: { offset: 1, operation: 'statement', text } },
-    ])
-  })
+  it(
+    'gets a cause with the statement that never returned, although the one before it has succeeded',
+    NIGHTLY,
+    async () => {
+      const text = expect.stringContaining('DELETE FROM seen')
+      expect((await stalled([], stock('locks-itself'))).causes).toMatchObject([
+        { code: 'never-returns', source: inCode, evidence: { offset: 1, operation: 'statement', text } },
+      ])
+    },
+  )
 
-  it('is told the error that ends each new process', NIGHTLY, async () => {
+  it('gets a cause with the error that ends each new process', NIGHTLY, async () => {
     expect((await stalled([afterSecondRow], stock('leaves-lock-file'))).causes).toMatchObject([
       { code: 'process-fails', source: inCode, evidence: { error: expect.stringContaining('EEXIST') } },
     ])

@@ -175,7 +175,7 @@ describe('a repeated record', LONG, () => {
   })
 })
 
-it('names two records of one key that are in work at once', NIGHTLY, async () => {
+it('names two records of one key that are processed concurrently', NIGHTLY, async () => {
   const check = () => [{ anomaly: 'out-of-order', title: 'Record 1000002 came before record 1000001.' }]
   expect((await run(['takes-its-time', 'right', 'right'], [], service({ check }))).causes).toMatchObject([
     { code: 'key-in-parallel', evidence: { id: 1_000_001, laterId: 1_000_002 } },
@@ -196,7 +196,7 @@ it('notes a call without a timeout, and fails it beyond `limits`; one that gives
 })
 
 describe('a service without progress', LONG, () => {
-  it('is told the call that never returned', async () => {
+  it('gets a cause with the call that never returned', async () => {
     expect((await run(['waits', 'right', 'right'], [firstCall('no-response')], ...hurried())).causes).toMatchObject([
       { code: 'never-returns', evidence: { offset: 0, operation: 'call', text: 'POST http://crm.test/orders' } },
     ])
@@ -228,13 +228,13 @@ describe('a service without progress', LONG, () => {
     expect((await checked('takes-long', [], ...hurried())).verdict).toBe('valid')
   })
 
-  it('is told the exception that only NestJS has logged', NIGHTLY, async () => {
+  it('gets a cause with the exception that only NestJS has logged', NIGHTLY, async () => {
     expect((await run(['right', 'throws-as-nest', 'right'], [], ...hurried())).causes).toMatchObject([
       { code: 'poison-record', evidence: { offset: 1, error: 'QueryFailedError: no such user' } },
     ])
   })
 
-  it('is told the record and the exception, although it logs nothing', async () => {
+  it('gets a cause with the record and the exception, although it logs nothing', async () => {
     const { anomaly, causes } = await run(['right', 'throws', 'right'], [])
     expect({ anomaly, causes }).toMatchObject({
       anomaly: 'no-progress',

@@ -73,7 +73,7 @@ describe('a reset connection of a real process', () => {
   it.each([
     ['before its first write', [resets('postgres'), commits(1)]],
     ['in its transaction', [inserts(ID, true), resets('postgres'), commits(1)]],
-  ])('%s is a swallowed error, and the end of the trial is not told', (_, handling) => {
+  ])('%s is a swallowed error, and the story omits the end of the trial', (_, handling) => {
     const { cause, codes } = explain(handling)
     expect(cause).toBe('swallowed-error')
     expect(codes).not.toContain('process-ended')

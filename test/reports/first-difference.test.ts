@@ -13,7 +13,7 @@ import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isConfirmed } from '../../reports/causes/service-predictions.ts'
-import type { Scene } from '../../reports/causes/scene.ts'
+import type { DetectorContext } from '../../reports/causes/detector.ts'
 import { LONG } from '../long.ts'
 
 const [A, B] = ['client-3', 'client-4']
@@ -55,14 +55,14 @@ function explain(finding: Partial<Finding>, steps: readonly Step[], serial: (var
   ).toEqual(found)
   const [cause] = found.map(one => one.cause)
   const story = buildStory({ ...run, plan: SMALL, history: [], cause, causeSteps: found.flatMap(one => one.steps) })
-  const told = story.map(({ code, event }) => `${code} ${run.timeline.events[event ?? -1]?.host ?? ''}`.trim())
-  return { difference, cause, story, told }
+  const outline = story.map(({ code, event }) => `${code} ${run.timeline.events[event ?? -1]?.host ?? ''}`.trim())
+  return { difference, cause, story, outline }
 }
 
-const wrongRow = (place: string, row: StateEvidence['row'], actual: string, ids: readonly number[]) => ({
+const wrongRow = (sink: string, row: StateEvidence['row'], actual: string, ids: readonly number[]) => ({
   anomaly: 'wrong-state',
   evidence: {
-    place,
+    place: sink,
     difference: 'changed',
     row,
     values: [{ column: 'value', expected: '', actual }],
@@ -71,7 +71,7 @@ const wrongRow = (place: string, row: StateEvidence['row'], actual: string, ids:
   },
 })
 
-const missing = (id: number, place: string) => ({ anomaly: 'never-handled', evidence: { id, missed: [place] } })
+const missing = (id: number, sink: string) => ({ anomaly: 'never-handled', evidence: { id, missed: [sink] } })
 
 describe('two handlers that check the stock without a lock', () => {
   const checks = (host: string, offset: number, left: number): Step[] => [
@@ -91,8 +91,8 @@ describe('two handlers that check the stock without a lock', () => {
   const race = () =>
     explain(finding, [...checks(A, 0, 1), ...checks(B, 1, 1), ...ends(A, TAKE), ...ends(B, TAKE)], serial)
 
-  it('part at the read, and the story has both readers', () => {
-    const { cause, difference, story, told } = race()
+  it('diverge from the reference run at the read, and the story has both readers', () => {
+    const { cause, difference, story, outline } = race()
     expect(cause).toMatchObject({
       code: 'first-difference',
       evidence: { id: SECOND, difference: 'missing', result: 'SELECT 1 {"left":1}', expected: 'SELECT 1 {"left":0}' },
@@ -101,18 +101,18 @@ describe('two handlers that check the stock without a lock', () => {
       isVisible: false,
       own: { sink: 'table stock', event: { host: A } },
     })
-    expect(told).toEqual(expect.arrayContaining([`row-read ${A}`, `row-read ${B}`, `transaction-ended ${A}`]))
-    expect(told[story.findIndex(({ isDecisive }) => isDecisive)]).toBe(`row-read ${B}`)
+    expect(outline).toEqual(expect.arrayContaining([`row-read ${A}`, `row-read ${B}`, `transaction-ended ${A}`]))
+    expect(outline[story.findIndex(({ isDecisive }) => isDecisive)]).toBe(`row-read ${B}`)
   })
 
   it('contradict the loss of a write by the second reader, and no other cause', () => {
-    const scene = { difference: race().difference } as Scene
+    const context = { difference: race().difference } as DetectorContext
     const causes = [
       causeOf('commit-before-work', '', { id: SECOND }),
       causeOf('commit-before-work', '', { id: FIRST }),
       causeOf('not-idempotent', '', { id: SECOND }),
     ]
-    expect(causes.map(cause => !isConfirmed(cause, scene))).toEqual([true, false, false])
+    expect(causes.map(cause => !isConfirmed(cause, context))).toEqual([true, false, false])
   })
 
   it('have a column each beside the reference run', () => {
@@ -209,8 +209,8 @@ it('says which DELETE has removed a stored record, if the query that should find
   const serial = (): Step[] => [...stores, finds, [B, `INSERT INTO mails VALUES (${FIRST})`, 'INSERT 0 1']]
   const deletes: Step = [B, 'DELETE FROM outbox WHERE n <= 5', 'DELETE 2']
   const after = (...steps: Step[]) => explain(missing(FIRST, 'table mails'), [...stores, deletes, ...steps], serial)
-  const { cause, told } = after([B, 'SELECT * FROM outbox', 'SELECT 0'])
-  expect([cause!.evidence['difference'], told]).toEqual([
+  const { cause, outline } = after([B, 'SELECT * FROM outbox', 'SELECT 0'])
+  expect([cause!.evidence['difference'], outline]).toEqual([
     'removed',
     [`polled ${A}`, `written ${A}`, `committed ${A}`, `written ${B}`, `row-read ${B}`, 'not-written'],
   ])
@@ -300,7 +300,7 @@ describe('a guard without an id, in a batch of two records', () => {
   })
 })
 
-it('shows the try of a missing write, and does not say that the service has left it out', () => {
+it('shows the attempt at a missing write, and does not say that the service has left it out', () => {
   const mails = `INSERT INTO mails VALUES (${FIRST})`
   const steps = (sql: string): Step[] => [
     [A, 0],
@@ -312,7 +312,7 @@ it('shows the try of a missing write, and does not say that the service has left
   expect(story.find(({ isDecisive }) => isDecisive)?.code).toBe('written')
 })
 
-it('keeps the cause that the wire has shown', () => {
+it('keeps the cause that the protocol traffic has shown', () => {
   const causes = [causeOf('shared-instance-id', '', {})]
   const serial = (): Step[] => [
     [A, 0],
@@ -321,7 +321,7 @@ it('keeps the cause that the wire has shown', () => {
   expect(explain({ ...missing(FIRST, 'table mails'), causes }, [[A, 0]], serial).cause).toEqual(causes[0])
 })
 
-it('tells a row that a thousand records have written in at most twelve steps', LONG, () => {
+it('explains a row that a thousand records have written in at most twelve steps', LONG, () => {
   const adds = (offset: number, cents = 1): Step[] => [
     [A, offset],
     [A, `UPDATE totals SET value = value + ${cents} WHERE shop = 7`],
@@ -339,14 +339,14 @@ it('tells a row that a thousand records have written in at most twelve steps', L
 it('says for a stall what each instance waits for or repeats', () => {
   const polls = Array<Step>(6).fill([B, `SELECT 1 FROM parents WHERE id = ${SECOND}`, 'SELECT 0'])
   const steps: Step[] = [[A, 0], [A, `UPDATE a SET b = ${FIRST}`, null], [B, 1], ...polls, [A, 'idle']]
-  const { told } = explain({ anomaly: 'no-progress', evidence: {} }, steps, () => [])
-  expect(told.filter(step => step.startsWith('waiting'))).toEqual([`waiting ${A}`, `waiting ${B}`])
+  const { outline } = explain({ anomaly: 'no-progress', evidence: {} }, steps, () => [])
+  expect(outline.filter(step => step.startsWith('waiting'))).toEqual([`waiting ${A}`, `waiting ${B}`])
   const done = explain(
     { anomaly: 'no-progress', evidence: {} },
     [...steps.slice(0, -1), [A, 'offset 1'], [B, 'offset 2'], [A, 'idle']],
     () => [],
   )
-  expect(done.told.filter(step => step.startsWith('waiting'))).toEqual([])
+  expect(done.outline.filter(step => step.startsWith('waiting'))).toEqual([])
 })
 
 it('says for a stall that an instance has a record, and begins no work', () => {

@@ -2,13 +2,13 @@
 import { expect, it } from 'vitest'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { withClientAdvice } from '../../reports/causes/client-advice.ts'
-import type { Scene } from '../../reports/causes/scene.ts'
+import type { DetectorContext } from '../../reports/causes/detector.ts'
 
 function advisedAfter(line: string) {
   const timeline = { events: [{ kind: 'fault' }, { kind: 'note' }] }
   const trace = { at: () => ({ type: 'observation', event: { kind: 'service-wrote', line } }) }
-  const scene = { timeline, trace, attempts: [], isReal: true } as unknown as Scene
-  return withClientAdvice(causeOf('swallowed-error', 'An error was dropped.', {}), scene)
+  const context = { timeline, trace, attempts: [], isReal: true } as unknown as DetectorContext
+  return withClientAdvice(causeOf('swallowed-error', 'An error was dropped.', {}), context)
 }
 
 it('names a framework that has logged a skipped record only in the evidence', () => {
@@ -26,7 +26,10 @@ it.each([
   ['librdkafka', 'send', true],
 ])('advises a user of %s who does not await a %s to change the commits: %s', (name, kind, isAdvised) => {
   const trace = { at: () => ({ type: 'observation', event: { kind: 'service-names-client', name } }) }
-  const scene = { timeline: { events: [{ kind: 'note' }] }, trace, attempts: [{ kind, sink: 'a' }], isReal: true }
-  const { fix } = withClientAdvice(causeOf('write-not-awaited', '', { place: 'a' }), scene as unknown as Scene)
+  const context = { timeline: { events: [{ kind: 'note' }] }, trace, attempts: [{ kind, sink: 'a' }], isReal: true }
+  const { fix } = withClientAdvice(
+    causeOf('write-not-awaited', '', { place: 'a' }),
+    context as unknown as DetectorContext,
+  )
   expect(fix?.includes('enable.auto.')).toBe(isAdvised)
 })

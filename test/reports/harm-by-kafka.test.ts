@@ -16,7 +16,7 @@ const neededIn = ({ model }: Pick<TracedRun, 'model'>) =>
   model.verdict.settings?.needed.map(({ name, value }) => `${name}=${value}`)
 
 describe("a user's own check", () => {
-  it('is told that acks=1 has lost the record', LONG, async () => {
+  it('gets the cause that acks=1 has lost the record', LONG, async () => {
     const traced = await tracedRun(storedPlan('ledger-acks-1'), ledger('ledger', ACKS_1))
     expect(traced.model.verdict.causes).toMatchObject([
       {
@@ -32,12 +32,12 @@ describe("a user's own check", () => {
     expect(broke.map(index => traced.timeline.events[index]!.code)).toEqual(['leader-elected', 'log-truncate'])
   })
 
-  it('is told that acks=0 has lost the record', LONG, async () => {
+  it('gets the cause that acks=0 has lost the record', LONG, async () => {
     const traced = await tracedRun(storedPlan('ledger-acks-1'), ledger('ledger', { ...ACKS_1, acks: 0 }))
     expect(traced.model.verdict.causes).toMatchObject([{ code: 'acknowledged-unreplicated', evidence: { acks: 0 } }])
   })
 
-  it('is told that the only replica has lost the record with its disk', LONG, async () => {
+  it('gets the cause that the only replica has lost the record with its disk', LONG, async () => {
     const stored = storedPlan('ledger-acks-1')
     const target = { role: 'leader', pick: 0, topic: 'payments', partition: 0 } as const
     const plan: Plan = {
@@ -50,7 +50,7 @@ describe("a user's own check", () => {
     expect(traced.model.verdict.causes).toMatchObject([{ code: 'too-few-copies', evidence: { offset: 0 } }])
   })
 
-  it('is told of an unclean election, although another record has the offset now', LONG, async () => {
+  it('gets an unclean election as its cause, although another record has the offset now', LONG, async () => {
     const traced = await tracedRun(storedPlan('ledger-unclean'), ledger('ledger-unclean', { acks: -1 }))
     expect(traced.model.verdict.causes).toMatchObject([{ code: 'unclean-election', evidence: { offset: 1 } }])
     expect(neededIn(traced)).toEqual(['unclean.leader.election.enable=true'])
@@ -68,7 +68,7 @@ describe("a user's own check", () => {
     expect((await tracedRun(storedPlan('ledger-unclean'), workload)).model.verdict.causes).toBeUndefined()
   })
 
-  it('is told of a retry without idempotence, with the fault and both appends', LONG, async () => {
+  it('gets a retry without idempotence as its cause, with the fault and both appends', LONG, async () => {
     const traced = await tracedRun(storedPlan('billed-twice'), billing('dups', 'after', billedOnce))
     expect(traced.model.verdict.causes).toMatchObject([
       { code: 'retry-without-idempotence', evidence: { offsets: [3, 4], client: 'producerConfig' } },
@@ -106,7 +106,7 @@ describe('a service', LONG, () => {
     expect(model.verdict.whatHappened.at(-1)).toMatchObject({ isDecisive: true })
   })
 
-  it('is told that acks=0 has lost an awaited send on its way', NIGHTLY, async () => {
+  it('gets the cause that acks=0 has lost an awaited send on its way', NIGHTLY, async () => {
     const writes = [{ name: 'shipments', partitions: 1 }]
     const workload = service({ entry: '../service/programs/relay.cjs', env: { ACKS: '0' }, writes })
     const target = { role: 'leader', pick: 0, topic: 'shipments', partition: 0 } as const
@@ -117,7 +117,7 @@ describe('a service', LONG, () => {
     expect(model.verdict.isLostByKafka).toBeUndefined()
   })
 
-  it('is told of a retry of kafkajs, which encodes its batch anew', NIGHTLY, async () => {
+  it('gets a retry as its cause, although kafkajs encodes its batch anew', NIGHTLY, async () => {
     const faults = [{ when: sent(ApiKey.Produce, 2, 700), action: { kind: 'break', target: SERVICE } } as const]
     expect((await run('right', faults)).causes).toMatchObject([
       { code: 'retry-without-idempotence', evidence: { offsets: [1, 2], client: 'kafkajs' } },

@@ -61,7 +61,7 @@ function explain(given: Pick<Finding, 'anomaly' | 'evidence'>, steps: readonly S
   return { cause, story, decisive: steps[(story.find(({ isDecisive }) => isDecisive)?.time ?? 0) / 10_000 - 1] }
 }
 
-const missing = (place: string) => ({ anomaly: 'never-handled', evidence: { id: ID, missed: [place] } })
+const missing = (sink: string) => ({ anomaly: 'never-handled', evidence: { id: ID, missed: [sink] } })
 
 it.each([
   ['DELETE 0', true],
@@ -83,7 +83,7 @@ it.each([
   expect(explain({ anomaly: 'wrong-state', evidence }, steps).cause?.code === 'applied-twice').toBe(isAdvised)
 })
 
-describe.each([true, false])('a mark, with a reference run: %s', hasReference => {
+describe.each([true, false])('a marker that a record is done, with a reference run: %s', hasReference => {
   const insert = (table: string, rows: number | null) =>
     sql(`INSERT INTO ${table} VALUES (${ID}) ON CONFLICT DO NOTHING`, rows === null ? null : `INSERT 0 ${rows}`)
   const reference = (...steps: Step[]) => (hasReference ? [read, ...steps, commit] : undefined)
@@ -132,7 +132,7 @@ describe.each([true, false])('a mark, with a reference run: %s', hasReference =>
     expect(cause?.code).toBe('swallowed-error')
   })
 
-  it('is not met by the poll of a timer that happens to run during a delivery', () => {
+  it('is not found by the poll of a timer that happens to run during a delivery', () => {
     const poll = (count: number) => sql('SELECT count(*) FROM seen', `SELECT 1 {"count":${count}}`)
     const [begun, guard] = [[poll(0), read, poll(0), insert('seen', 1), kill, read], insert('seen', 0)]
     const serial = reference(insert('seen', 1), insert('bills', 1))
@@ -141,7 +141,7 @@ describe.each([true, false])('a mark, with a reference run: %s', hasReference =>
     expect(after(poll(1)).cause?.code).not.toBe('marked-done-before-work')
   })
 
-  it('is met by a retry within one delivery', () => {
+  it('is found by a retry within one delivery', () => {
     const look = (result: string) => sql(`SELECT state FROM payments WHERE id = ${ID}`, result)
     const [begun, guard] = [[look('SELECT 0'), insert('payments', 1)], look('SELECT 1 {"state":"pending"}')]
     const steps = [read, ...begun, insert('bills', null), fails, guard, commit]
@@ -150,7 +150,7 @@ describe.each([true, false])('a mark, with a reference run: %s', hasReference =>
     expect(decisive).toBe(guard)
   })
 
-  it('is met by a retry that leaves its row pending', () => {
+  it('is found by a retry that leaves its row pending', () => {
     const pay = (result: string | null) => sql(`UPDATE payments SET state = 'paid' WHERE id = ${ID}`, result)
     const evidence = {
       place: 'table payments',
@@ -212,7 +212,7 @@ describe('a request whose row is never sent', () => {
     ['UPDATE events SET taken = true RETURNING *', 'UPDATE 1', undefined],
     ['DELETE FROM events RETURNING *', 'DELETE 1', undefined],
     [`INSERT INTO events VALUES (${OTHER + 1}) RETURNING *`, 'INSERT 0 1', 'dual-write'],
-  ])('tells a relay from a handler by %s', (text, tag, code) => {
+  ])('distinguishes a relay from a handler by %s', (text, tag, code) => {
     expect(causeOf(sql(text, `${tag} {"order":${OTHER}}`, B), request(ID), store(ID, A), kill)).toBe(code)
   })
 
@@ -269,7 +269,7 @@ describe('a handler that makes no request', () => {
     ['12:00:00 [main] \u001b[32mINFO\u001b[0m retrying after TimeoutException: x', undefined],
     ['{"level":"error","msg":"INFO has failed"}', 'swallowed-error'],
     ['ReplyError: unknown command INFO', 'swallowed-error'],
-  ])('is judged by the level of %j', (line, code) => {
+  ])('gets its cause from the log level of %j', (line, code) => {
     expect(causeOf('a.js:1', (trace, time) => trace.observe(time, A, { kind: 'service-wrote', line }))).toBe(code)
     // Verdicts still count the line.
     expect(isLoggedError(line)).toBe(true)
@@ -286,16 +286,21 @@ it.each([
   ['55P03', false, false],
   ['40001', true, false],
   ['SQLITE_BUSY', true, false],
-])('judges a record that always gets %s (after a fault: %s, poison: %s)', (code, hasFault, isPoison) => {
-  const throws: Step = (trace, time) =>
-    trace.fail(time, A, `${code} no`).observe(time, A, { kind: 'service-threw', error: 'Error: no', source: 'a.js:1' })
-  const round = [read, sql(`INSERT INTO bills VALUES (${ID})`, null), throws]
-  const stall = { anomaly: 'no-progress', evidence: { unread: [{ partition: 'orders-0', offset: 0 }] } }
-  const { cause } = explain(stall, [...(hasFault ? [fault('pause')] : []), ...round, ...round, ...round])
-  expect(cause?.code).toBe(isPoison ? 'poison-record' : 'stuck-partition')
-})
+])(
+  'decides whether a record is poison if it always gets %s (after a fault: %s, poison: %s)',
+  (code, hasFault, isPoison) => {
+    const throws: Step = (trace, time) =>
+      trace
+        .fail(time, A, `${code} no`)
+        .observe(time, A, { kind: 'service-threw', error: 'Error: no', source: 'a.js:1' })
+    const round = [read, sql(`INSERT INTO bills VALUES (${ID})`, null), throws]
+    const stall = { anomaly: 'no-progress', evidence: { unread: [{ partition: 'orders-0', offset: 0 }] } }
+    const { cause } = explain(stall, [...(hasFault ? [fault('pause')] : []), ...round, ...round, ...round])
+    expect(cause?.code).toBe(isPoison ? 'poison-record' : 'stuck-partition')
+  },
+)
 
-it('tells a wrong order with the read that took a later row before a failed write was retried', () => {
+it('explains a wrong order with the read that took a later row before a failed write was retried', () => {
   const take = (id: number) => sql('SELECT * FROM outbox WHERE due LIMIT 1', `SELECT 1 {"order":${id}}`)
   const write = (id: number, result: string | null = 'INSERT 0 1') => sql(`INSERT INTO bills VALUES (${id})`, result)
   const stores = (id: number) => [request(id, B), sql(`INSERT INTO outbox VALUES (${id})`, 'INSERT 0 1', B)]

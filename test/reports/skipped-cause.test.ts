@@ -1,7 +1,7 @@
 /** Tests that a record which a new group has skipped gets a cause, and no advice to allow that. */
 import { expect, it } from 'vitest'
-import type { Scene } from '../../reports/causes/scene.ts'
-import { beganAtEnd } from '../../reports/causes/told-by-finding.ts'
+import type { DetectorContext } from '../../reports/causes/detector.ts'
+import { beganAtEnd } from '../../reports/causes/finding-causes.ts'
 import { skippedRecord } from '../../src/service/verdict/ids/record-findings.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from './story/service-trace.ts'
@@ -24,7 +24,7 @@ it('names the begin at the end of a partition', () => {
   const data = { partitions: [{ topic: 'orders', partition: 1, firstOffset: 2, lastOffset: 2 }] }
   const reads = [{ data, index: 0, event: { host: 'client-3', time: 1 } }]
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
-  const found = beganAtEnd({ finding, timeline, trace, reads, nameOf: String } as unknown as Scene)
+  const found = beganAtEnd({ finding, timeline, trace, reads, nameOf: String } as unknown as DetectorContext)
   expect(found[0]!.steps).toMatchObject([{ event: 0, isDecisive: true }])
   expect(found).toMatchObject([
     {

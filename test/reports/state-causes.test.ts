@@ -118,7 +118,7 @@ it('offers to ignore a column unless the cause is lost work', () => {
 })
 
 describe('a lost update', () => {
-  it('is told by both reads and both writes, although none has an id', () => {
+  it('is shown with both reads and both writes, although none has an id', () => {
     expect(explain(balance(120), [...BOTH, get(A, 100), get(B, 100), set(A, 110), set(B, 120)])).toMatchObject({
       codes: ['lost-update'],
       evidence: { ids: [1_000_000, 1_000_001] },
@@ -142,7 +142,7 @@ describe('a value from the memory of a process', () => {
   const first = [read(A, 0), get(A, 100), set(A, 110), commit(A, 1)]
   const other = [read(B, 1), get(B, 110), set(B, 125), commit(B, 2)]
 
-  it('is told with the write of the other process that it has overwritten', () => {
+  it('is shown with the write of the other process that it has overwritten', () => {
     const { codes, story } = explain(finding, [...first, ...other, read(A, 2), set(A, 120)])
     expect(codes).toEqual(['stale-cache'])
     expect(story.filter(({ code }) => code === 'written').map(({ time }) => time)).toEqual([30_000, 70_000, 100_000])
@@ -238,7 +238,7 @@ describe('a value with too little work', () => {
   })
 })
 
-it('names the mark that has ended a redelivery, and not a harmless write before it', () => {
+it('names the marker that has ended a redelivery, and not a harmless write before it', () => {
   const opens = (host: string, rows: number) =>
     sql(host, 'INSERT INTO balances (account) VALUES (7) ON CONFLICT DO NOTHING', `INSERT 0 ${rows}`)
   const marks = (host: string, rows: number) =>

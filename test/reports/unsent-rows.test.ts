@@ -114,9 +114,21 @@ const cleanup = sql('DELETE FROM outbox WHERE sent', 'DELETE 1')
 const markOther = mark('id = 3', 1)
 const pollAudit = sql('SELECT * FROM outbox WHERE NOT sent', 'SELECT 1 {"user":7}')
 const sendAudit: Step = (run, time) => {
-  const [place, source] = [{ topic: 'audit', partition: 0 }, null]
-  run.observe(time, A, { kind: 'service-sent', id: 900, batches: [{ ...place, records: ['{"user":7}'] }], source })
-  run.observe(time + 2_000, A, { kind: 'service-stored', id: 900, ...place, firstOffset: 0, lastOffset: 0, source })
+  const [topicPartition, source] = [{ topic: 'audit', partition: 0 }, null]
+  run.observe(time, A, {
+    kind: 'service-sent',
+    id: 900,
+    batches: [{ ...topicPartition, records: ['{"user":7}'] }],
+    source,
+  })
+  run.observe(time + 2_000, A, {
+    kind: 'service-stored',
+    id: 900,
+    ...topicPartition,
+    firstOffset: 0,
+    lastOffset: 0,
+    source,
+  })
 }
 
 it.each<[string, Step[], Step[]?]>([

@@ -45,14 +45,14 @@ function explain(anomaly: string, evidence: Finding['evidence'], steps: readonly
   const found = findCauses(run, () => undefined)
   const cause = found[0]?.cause
   const story = buildStory({ ...run, plan: SMALL, history: [], cause, causeSteps: found.flatMap(one => one.steps) })
-  const told = story.map(
+  const outline = story.map(
     ({ code, event, isDecisive }) => `${code} ${run.timeline.events[event ?? -1]?.host}${isDecisive ? '!' : ''}`,
   )
-  return { cause, told, accept: acceptingSetting(finding, cause && [cause]) }
+  return { cause, outline, accept: acceptingSetting(finding, cause && [cause]) }
 }
 
-const lacks = (place: string, row: Record<string, string>) => ({
-  place,
+const lacks = (sink: string, row: Record<string, string>) => ({
+  place: sink,
   difference: 'missing',
   row,
   values: [],
@@ -79,9 +79,9 @@ describe('an item that an object lacks', () => {
     ])
 
   it('is explained by the later PUT to its URL, which does not contain its id', () => {
-    const { cause, told } = after('a')
+    const { cause, outline } = after('a')
     expect(cause).toMatchObject({ code: 'overwritten', source: `${A}.js:1`, evidence: { relation: 'other-batch' } })
-    expect(told.filter(step => step.startsWith('written'))).toEqual([`written ${B}`, `written ${A}!`])
+    expect(outline.filter(step => step.startsWith('written'))).toEqual([`written ${B}`, `written ${A}!`])
   })
 
   it('is not explained by a PUT to another URL', () => expect(after('b').cause).toBeUndefined())
@@ -119,14 +119,14 @@ it('blames a batch of a former owner for an old value', () => {
     difference: 'changed',
     values: [{ column: 'title', expected: 'new', actual: 'old' }],
   }
-  const { cause, told } = explain('wrong-state', evidence, [
+  const { cause, outline } = explain('wrong-state', evidence, [
     read(A, 0, 1),
     read(B, 0, 2),
     sets(B, 'new'),
     sets(A, 'old'),
   ])
   expect(cause).toMatchObject({ code: 'overwritten', evidence: { relation: 'older-record' } })
-  expect(told.at(-1)).toBe(`written ${A}!`)
+  expect(outline.at(-1)).toBe(`written ${A}!`)
 })
 
 const TWICE = {
@@ -158,13 +158,13 @@ describe('a send within a database transaction', () => {
     ['a COMMIT that never arrives', [insert, bill(A, 0), sql(A, 'COMMIT', null), kill]],
     ['a late INSERT and a kill', [bill(A, 0), insert, kill]],
   ])('is the cause after %s', (_, steps) => {
-    const { cause, told, accept } = after(steps)
+    const { cause, outline, accept } = after(steps)
     expect(cause).toMatchObject({
       code: 'output-before-commit',
       source: 'billing.js:12',
       evidence: { rolledBack: 'table tickets' },
     })
-    expect([told.includes(`transaction-ended ${A}`), accept]).toEqual([true, ''])
+    expect([outline.includes(`transaction-ended ${A}`), accept]).toEqual([true, ''])
   })
 
   it.each([
@@ -210,10 +210,9 @@ describe('a stall', () => {
 
   it('shows the last failed request, unless records have come since', () => {
     const fails = observe(A, { kind: 'service-refused', request: 'fetch', error: 'NO', source: null })
-    expect([after(fails), after(fails, read(A, 1))].map(({ told }) => told.includes(`client-call ${A}`))).toEqual([
-      true,
-      false,
-    ])
+    expect([after(fails), after(fails, read(A, 1))].map(({ outline }) => outline.includes(`client-call ${A}`))).toEqual(
+      [true, false],
+    )
   })
 })
 
@@ -232,8 +231,8 @@ describe('a seek', () => {
   it('is the decisive step of a rewind, which otherwise ends with its commit', () => {
     const evidence = { limit: 'rewoundOffsets', amount: 2, id: ID, ...ORDERS, offset: 0 }
     const after = (...steps: Step[]) =>
-      explain('limit-exceeded', evidence, [read(A, 0, 1), commits(2), ...steps, commits(0)]).told
-    expect([after(seek), after()].map(told => told.map(step => step.endsWith('!')))).toEqual([
+      explain('limit-exceeded', evidence, [read(A, 0, 1), commits(2), ...steps, commits(0)]).outline
+    expect([after(seek), after()].map(outline => outline.map(step => step.endsWith('!')))).toEqual([
       [false, true, false],
       [false, true],
     ])

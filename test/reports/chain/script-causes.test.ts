@@ -55,7 +55,7 @@ const pool = (commitsEarly: boolean): Partial<WorkloadDefinition> => ({
   },
 })
 
-it('names a commit past a record that was still in work', async () => {
+it('names a commit past a record that was still being processed', async () => {
   const { causes, codes } = await explained(pool(true))
   expect(causes).toEqual(['commit-past-work'])
   expect(codes.filter(code => code === 'committed' || code === 'written')).toEqual(['written', 'committed'])

@@ -95,14 +95,14 @@ it.each([
   expect(trace.checkedBy({ name: 'set' }).cause).toBe(cause)
 })
 
-it('tells statements in the order in which the database ran them', () => {
+it('shows statements in the order in which the database ran them', () => {
   const [ADD, READ] = ['UPDATE counter SET n = n + 3', 'SELECT n FROM counter']
   const trace = new SuiteTrace().invoke(1, 'add', 3).sql(1, ADD, null)
   trace.invoke(2, 'add', 4).sql(2, READ, 'SELECT 1 {"n":0}').end(2).ran(1, ADD)
   expect(trace.refused().statements).toEqual([READ, ADD])
 })
 
-it('tells a statement that has waited for a lock after the one that releases it at the same time', () => {
+it('shows a statement that has waited for a lock after the one that releases it at the same time', () => {
   const [TAKE, RELEASE] = ['UPDATE locks SET owner = 3', 'DELETE FROM locks WHERE owner = 4']
   const trace = new SuiteTrace().invoke(1, 'add', 3).sql(1, TAKE, null).invoke(2, 'add', 4).sql(2, RELEASE, null)
   const time = trace.now

@@ -58,7 +58,7 @@ export class SuiteTrace {
   /** A command of Redis, which writes `key` if that is given. */
   redis(client: number, command: string, result: string, key?: string): this {
     const id = this.commands++
-    const place = key === undefined ? null : `key ${key}`
+    const sink = key === undefined ? null : `key ${key}`
     const source = `redis.js:${id}`
     const ended = {
       id,
@@ -74,7 +74,7 @@ export class SuiteTrace {
         id,
         connection: 0,
         sql: command,
-        place,
+        place: sink,
         source,
       })
       .observe(this.now, `client-${client}`, { kind: 'service-query-ended', ...ended })

@@ -249,7 +249,7 @@ describe('an operation that never ends', () => {
   })
 })
 
-it('tells a history of 2000 operations in seconds, although no cause fits it', NIGHTLY, () => {
+it('builds the story of a history of 2000 operations in seconds, although no cause fits it', NIGHTLY, () => {
   const trace = new SuiteTrace()
   for (let nth = 0; nth < 1_000; nth++) {
     trace.invoke(1, 'add', 1).send(1, `k${nth}: 1`, nth).end(1)

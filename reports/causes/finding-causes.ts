@@ -13,9 +13,9 @@ import { stepAt } from '../story/story.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import { mayHaveWritten, attemptLog } from '../story/attempt-log.ts'
-import { accountCause } from './told-by-account.ts'
+import { accountCause } from './account-causes.ts'
 import { lateStart } from './late-start.ts'
-import { decisive, type Detector, idAt, recordFrom } from './scene.ts'
+import { decisive, type Detector, idAt, recordFrom } from './detector.ts'
 
 export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
   const { livelock } = serviceEvidence(finding)
@@ -36,13 +36,13 @@ export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
   return [{ cause: causeOf('position-not-advanced', text, evidence, last.event.source), steps }]
 }
 
-export const beganAtEnd: Detector = scene => {
-  const { finding, timeline, trace, reads, nameOf } = scene
+export const beganAtEnd: Detector = context => {
+  const { finding, timeline, trace, reads, nameOf } = context
   const { id, topic, partition, offset, beganAt, account } = serviceEvidence(finding)
   const name = `${topic}-${partition}`
   // The checker reports `skipped-by-new-group` only for consumers that asked for their committed offsets.
   if (finding.anomaly === 'never-handled' && typeof id === 'number' && typeof offset === 'number')
-    return lateStart({ id, partition: name, offset }, scene)
+    return lateStart({ id, partition: name, offset }, context)
   if (finding.anomaly !== 'skipped-by-new-group' || beganAt === undefined || account === undefined) return []
   const start =
     observedEvents('client-position-reset', 'polled', timeline, trace).find(
@@ -55,15 +55,15 @@ export const beganAtEnd: Detector = scene => {
   return [{ cause: accountCause(account, { id: id!, partition: name, offset: offset!, beganAt }), steps }]
 }
 
-export const oldTimestamp: Detector = scene => {
-  const { finding, timeline } = scene
+export const oldTimestamp: Detector = context => {
+  const { finding, timeline } = context
   const { id, expired } = serviceEvidence(finding)
   // A timestamp from within the run is not too old. Such a record expired because the retention is short.
   if (expired === undefined || expired.timestamp >= EPOCH_MS) return []
   const text =
     `The service wrote to ${expired.partition} with timestamps up to ${new Date(expired.timestamp).toISOString()}. ` +
     `Retention counts from the timestamp, and retention.ms is ${expired.retentionMs}.`
-  const send = attemptLog(scene).attempts.find(
+  const send = attemptLog(context).attempts.find(
     one => one.ids.includes(String(id)) && one.sink === sinkName('topic', expired.partition.replace(/-\d+$/, '')),
   )
   const index = timeline.events.findIndex(
@@ -72,30 +72,30 @@ export const oldTimestamp: Detector = scene => {
   const event = timeline.events[index]
   if (event === undefined) return []
   const removal = stepAt({ code: 'record-removed' }, `${event.host} ${event.text}.`, index, event)
-  const steps = [...(send ? [accessStoryStep(send, scene)] : []), decisive(removal)]
+  const steps = [...(send ? [accessStoryStep(send, context)] : []), decisive(removal)]
   return [{ cause: causeOf('old-timestamp', text, expired), steps }]
 }
 
 const ends = <T>(items: readonly T[]): T[] => items.filter((_, at) => at === 0 || at === items.length - 1)
 
-export const repeatedInput: Detector = scene => {
-  const { finding } = scene
-  const { id, place, repeatedBy } = serviceEvidence(finding)
+export const repeatedInput: Detector = context => {
+  const { finding } = context
+  const { id, place: sink, repeatedBy } = serviceEvidence(finding)
   if (finding.anomaly !== 'handled-twice' || repeatedBy === undefined) return []
   const repeat = {
     upstream: `Upstream sent record ${id} a second time, at another offset`,
     caller: `The caller sent request ${id} a second time`,
     operator: `An operator reset the group to an offset before record ${id}`,
   }[repeatedBy]
-  const text = `${repeat}, and the service repeated its write to ${place}.`
-  const { deliveries, attempts } = attemptLog(scene)
+  const text = `${repeat}, and the service repeated its write to ${sink}.`
+  const { deliveries, attempts } = attemptLog(context)
   const own = deliveries.filter(({ input }) => input.id === String(id))
-  const writes = attempts.filter(one => mayHaveWritten(one) && one.ids.includes(String(id)) && touchesSink(one, place!))
+  const writes = attempts.filter(one => mayHaveWritten(one) && one.ids.includes(String(id)) && touchesSink(one, sink!))
   const steps = [
-    ...ends(own).map(one => deliveryStorySteps(one, scene)[0]!),
-    ...ends(writes).map(one => accessStoryStep(one, scene)),
+    ...ends(own).map(one => deliveryStorySteps(one, context)[0]!),
+    ...ends(writes).map(one => accessStoryStep(one, context)),
   ].map((step, at, all) => (at === all.length - 1 ? decisive(step) : step))
-  return [{ cause: causeOf('repeated-input', text, { id: id!, place: place!, repeatedBy }), steps }]
+  return [{ cause: causeOf('repeated-input', text, { id: id!, place: sink!, repeatedBy }), steps }]
 }
 
 export const callWithoutTimeout: Detector = ({ finding, attempts, nameOf }) => {
@@ -130,12 +130,12 @@ export const overtakingStep: Detector = ({ finding, reads, nameOf }) => {
   return [{ cause: causeOf('overtaking-step', text, { ...own, overtaken }), steps }]
 }
 
-export const outputWithoutKey: Detector = scene => {
-  const { id, later, place, outputPartitions } = builtInEvidence(scene.finding)
+export const outputWithoutKey: Detector = context => {
+  const { id, later, place: sink, outputPartitions } = builtInEvidence(context.finding)
   if (outputPartitions === undefined) return []
-  const send = attemptLog(scene).attempts.find(one => one.ids.includes(String(later!.id)) && touchesSink(one, place!))
-  const text = `The service sends to ${place} without a key, so the records of one key are spread over its partitions.`
-  const evidence = { id: id!, laterId: later!.id, place: place!, outputPartitions }
+  const send = attemptLog(context).attempts.find(one => one.ids.includes(String(later!.id)) && touchesSink(one, sink!))
+  const text = `The service sends to ${sink} without a key, so the records of one key are spread over its partitions.`
+  const evidence = { id: id!, laterId: later!.id, place: sink!, outputPartitions }
   return [{ cause: causeOf('output-without-key', text, evidence, send?.event.source), steps: [] }]
 }
 

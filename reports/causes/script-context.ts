@@ -18,31 +18,29 @@ import type { ServiceWrite } from '../story/service-writes.ts'
 import { type StoredCopy, copiesOf } from '../story/stored-copies.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents, isSameProcess, clientActivity } from '../story/observed-events.ts'
-import type { Scene } from './scene.ts'
+import type { DetectorContext } from './detector.ts'
 
 interface Input {
   readonly id: string
-  readonly place: PartitionOffset
+  readonly record: PartitionOffset
 }
 
 /** Returns undefined unless a script has polled the input that the finding is about. */
-export function scriptScene(run: ServiceRun): Scene | undefined {
+export function scriptContext(run: ServiceRun): DetectorContext | undefined {
   const { finding, timeline, trace } = run
   const { polls, writes: rows } = clientActivity(timeline, trace)
   const reads = polls.filter(({ data, event }) => data.isFetched !== true && !isHarness(event.host))
   if (reads.length === 0 || finding.anomaly === 'no-progress') return undefined
-  const inputs = (run.inputs ?? []).flatMap(({ id, record }): Input[] =>
-    record ? [{ id: String(id), place: record }] : [],
-  )
+  const inputs = (run.inputs ?? []).flatMap(({ id, record }): Input[] => (record ? [{ id: String(id), record }] : []))
   const inputAt = (partition: string, offset: number): Input | undefined =>
-    inputs.find(({ place: record }) => record.partition === partition && record.offset === offset)
+    inputs.find(({ record }) => record.partition === partition && record.offset === offset)
   const [given] = finding.records ?? []
   const named = given ? { partition: given.key, offset: given.offset } : findSubject(finding, rows, timeline)?.record
   const input = named ? inputAt(named.partition, named.offset) : undefined
-  const own = reads.filter(read => input !== undefined && containsRecord(read, input.place))
+  const own = reads.filter(read => input !== undefined && containsRecord(read, input.record))
   if (input === undefined || own.length === 0) return undefined
 
-  const received = new Map(inputs.map(one => [one, reads.filter(read => containsRecord(read, one.place))]))
+  const received = new Map(inputs.map(one => [one, reads.filter(read => containsRecord(read, one.record))]))
   const idsOf = (request: UserRequest): string[] =>
     inputs
       .filter(one => received.get(one)!.some(read => read.index < request.index && isSameProcess(read, request)))
@@ -50,14 +48,14 @@ export function scriptScene(run: ServiceRun): Scene | undefined {
       .map(({ id }) => id)
   const requests = effectsOf(run).filter(isOfScript)
   const attempts = requests.map(request => attemptOf(request, idsOf(request), run))
-  const copies = copiesOf(input.id, input.place, timeline)
+  const copies = copiesOf(input.id, input.record, timeline)
   const writes = requests
     .filter((one, at) => isWrite(one) && attempts[at]!.ids.includes(input.id))
     .map(one => writeOf(one, copies, run))
-  const told: RecordActivity = {
+  const activity: RecordActivity = {
     name: `record ${input.id}`,
     id: input.id,
-    record: input.place,
+    record: input.record,
     reads: own,
     writes,
     missedSinksText: '',
@@ -65,21 +63,21 @@ export function scriptScene(run: ServiceRun): Scene | undefined {
     isReportedSink: () => true,
     queries: [],
   }
-  return { ...run, told, reads, attempts, textOf: () => undefined, idAt: (...record) => inputAt(...record)?.id }
+  return { ...run, activity, reads, attempts, textOf: () => undefined, idAt: (...record) => inputAt(...record)?.id }
 }
 
 const isOfScript = (effect: Effect): effect is UserRequest =>
-  isRequest(effect) && effect.work === undefined && !isHarness(effect.event.host)
+  isRequest(effect) && effect.attempt === undefined && !isHarness(effect.event.host)
 
 const rowOf = ({ given }: UserRequest): string | undefined => /^(?:get|put|delete) (\S+)/.exec(given)?.[1]
 
 /** The ids of a workload are small numbers, which may also be offsets or amounts. So they count only as ids. */
-function isFor(request: UserRequest, { id, place }: Input, { timeline }: ServiceRun): boolean {
+function isFor(request: UserRequest, { id, record }: Input, { timeline }: ServiceRun): boolean {
   const row = request.send === undefined ? rowOf(request) : undefined
   if (row === undefined)
     return request.send !== undefined && matchScore(request.given.replaceAll("'", ''), id) === ID_MATCH
   const named = parsePartitionOffset(row, timeline)
-  if (named !== null) return named.partition === place.partition && named.offset === place.offset
+  if (named !== null) return named.partition === record.partition && named.offset === record.offset
   return isRowOf(row, id)
 }
 
@@ -120,9 +118,9 @@ function writeOf(request: UserRequest, copies: readonly StoredCopy[], { timeline
  * A script that seeks, looks its records up or commits offsets in its transactions already guards against repeats. It
  * has another mistake, and the advice would name what it does.
  */
-export function holdsForScripts({ code }: Cause, { told, attempts, timeline, trace }: Scene): boolean {
+export function holdsForScripts({ code }: Cause, { activity, attempts, timeline, trace }: DetectorContext): boolean {
   if (!REPEATS.has(code)) return true
-  const { id, record } = told!
+  const { id, record } = activity!
   const seeks = observedEvents('call-begun', 'call', timeline, trace).some(({ data }) => data.call.startsWith('seek'))
   const looksUp = attempts.some(({ isWrite: writes, ids }) => !writes && ids.includes(id))
   const isTransactional = requestedCommits(timeline, trace).some(

@@ -10,9 +10,9 @@ import type { Attempt } from '../story/attempts.ts'
 import type { FirstDifference } from '../story/first-difference.ts'
 import type { AskControl } from './controls.ts'
 
-export interface Scene extends ServiceRun {
+export interface DetectorContext extends ServiceRun {
   /** The record that the finding is about. It is undefined if the finding names none, or if no service has read it. */
-  readonly told: RecordActivity | undefined
+  readonly activity: RecordActivity | undefined
   /** The fetches that returned records to the service's processes. */
   readonly reads: readonly TracedEvent<'client-polled'>[]
   /** The sends, database statements and HTTP calls of the service's processes. */
@@ -20,7 +20,7 @@ export interface Scene extends ServiceRun {
   /** The first difference from the reference run. It is undefined if there is no such run, or if the writes match. */
   readonly difference?: FirstDifference | undefined
   readonly control?: AskControl | undefined
-  /** The ids of a workload's records cannot be told from other numbers, so its scene looks them up. */
+  /** The ids of a workload's records cannot be told from other numbers, so its context looks them up. */
   readonly idAt?: (partition: string, offset: number) => string | undefined
   /** Returns the text of a source file, or undefined if it cannot be read. */
   readonly textOf: (file: string) => string | undefined
@@ -36,7 +36,7 @@ export interface FoundCause {
 }
 
 /** A detector returns a cause only if the run contains evidence for it. */
-export type Detector = (scene: Scene) => readonly FoundCause[]
+export type Detector = (context: DetectorContext) => readonly FoundCause[]
 
 export const decisive = (step: StoryStep): StoryStep => ({ ...step, isDecisive: true })
 
@@ -44,8 +44,8 @@ export const decisive = (step: StoryStep): StoryStep => ({ ...step, isDecisive: 
 export const idAt = (partition: string, offset: number, { partitions }: Timeline): string | undefined =>
   idsIn(partitions[partition]?.records[offset] ?? '')[0]
 
-export const inputAt = (partition: string, offset: number, scene: Scene): string | undefined =>
-  scene.idAt?.(partition, offset) ?? idAt(partition, offset, scene.timeline)
+export const inputAt = (partition: string, offset: number, context: DetectorContext): string | undefined =>
+  context.idAt?.(partition, offset) ?? idAt(partition, offset, context.timeline)
 
 /** Returns the offsets of a partition's data records in order, without transaction markers and gaps. */
 const offsetsIn = (partition: string, { partitions }: Timeline): readonly number[] =>

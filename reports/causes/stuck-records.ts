@@ -16,18 +16,18 @@ import {
   isSameProcess,
   requestTimes,
 } from '../story/observed-events.ts'
-import { idAt, recordFrom, type Scene } from './scene.ts'
+import { idAt, recordFrom, type DetectorContext } from './detector.ts'
 import type { Failure } from './thrown-errors.ts'
 
 /** The record at which the consumer of a partition is stuck. */
-export interface Stand {
+export interface StuckRecord {
   readonly partition: string
   readonly offset: number
   readonly id: string | undefined
   readonly reads: readonly TracedEvent<'client-polled'>[]
 }
 
-/** An operation that has waited longer than this at the end of the run counts as hung rather than slow. */
+/** An attempt that has waited longer than this at the end of the run counts as hung rather than slow. */
 export const NEVER_US = 30_000_000
 /** Time that a consumer may take to stop: after an error, or at the end of the trial. */
 export const SHUTDOWN_US = 11_000_000
@@ -37,13 +37,18 @@ const CONSUMING = /^(?:Fetch|Heartbeat|ConsumerGroupHeartbeat|JoinGroup|LeaveGro
  * Finds the record at which a partition is stuck. Clients fetch and commit whole batches, so the committed offset is
  * only a lower bound. We take the record that the errors name, or else the first fetched record that is unfinished.
  */
-export function standOf(partition: string, unread: number, failures: readonly Failure[], scene: Scene): Stand {
-  const { timeline, attempts } = scene
-  const at = (offset: number): Stand => ({
+export function stuckRecordOf(
+  partition: string,
+  unread: number,
+  failures: readonly Failure[],
+  context: DetectorContext,
+): StuckRecord {
+  const { timeline, attempts } = context
+  const at = (offset: number): StuckRecord => ({
     partition,
     offset,
     id: idAt(partition, offset, timeline),
-    reads: scene.reads.filter(read => containsRecord(read, { partition, offset })),
+    reads: context.reads.filter(read => containsRecord(read, { partition, offset })),
   })
   const committed = Object.values(timeline.groups).flatMap(
     group => group.committed[partition]?.at(-1)?.[1]?.offset ?? [],
@@ -53,26 +58,26 @@ export function standOf(partition: string, unread: number, failures: readonly Fa
     .map(Number)
     .filter(offset => offset >= first)
     .map(at)
-  const named = waiting.find(stand => failures.filter(failure => isNamedBy(failure, stand)).length > 1)
-  const isDone = ({ id = '' }: Stand): boolean => {
+  const named = waiting.find(stuck => failures.filter(failure => isNamedBy(failure, stuck)).length > 1)
+  const isDone = ({ id = '' }: StuckRecord): boolean => {
     const own = attempts.filter(({ ids }) => ids.includes(id))
-    // Processing may take several steps, so the last one must have succeeded too.
+    // Processing may take several attempts, so the last one must have succeeded too.
     return own.some(one => one.isWrite && hasSucceeded(one)) && hasSucceeded(own.at(-1)!)
   }
   return (
     named ??
-    waiting.find(stand => stand.reads.length > 0 && !isDone(stand)) ??
+    waiting.find(stuck => stuck.reads.length > 0 && !isDone(stuck)) ??
     at(recordFrom(partition, first, timeline))
   )
 }
 
-export const isNamedBy = ({ error, place }: Failure, { partition, offset, id }: Stand): boolean =>
-  place === undefined ? hasName(error, id ?? '') : place.partition === partition && place.offset === offset
+export const isNamedBy = ({ error, record }: Failure, { partition, offset, id }: StuckRecord): boolean =>
+  record === undefined ? hasName(error, id ?? '') : record.partition === partition && record.offset === offset
 
-export const standsText = ({ partition, offset, id }: Stand): string =>
+export const stuckText = ({ partition, offset, id }: StuckRecord): string =>
   `${partition} stands at ${id === undefined ? `offset ${offset}` : `record ${id} (offset ${offset})`}`
 
-export const fieldsOf = ({ partition, offset, id }: Stand): Cause['evidence'] => ({
+export const fieldsOf = ({ partition, offset, id }: StuckRecord): Cause['evidence'] => ({
   id: id === undefined ? null : Number(id),
   partition,
   offset,
@@ -83,13 +88,13 @@ export const decisiveAt = (text: string, { index, event }: Pick<EventOfProcess, 
   isDecisive: true,
 })
 
-/** Returns a step for the last time that the process of `act` read the record before `act`. */
-export function readStep(
-  { partition, offset, id, reads }: Stand,
-  act: EventOfProcess,
-  { nameOf, timeline }: Scene,
+/** Returns a step for the last time that the process read the record before the event `observed`. */
+export function readStoryStep(
+  { partition, offset, id, reads }: StuckRecord,
+  observed: EventOfProcess,
+  { nameOf, timeline }: DetectorContext,
 ): StoryStep[] {
-  const read = reads.findLast(one => one.index <= act.index && isSameProcess(one, act))
+  const read = reads.findLast(one => one.index <= observed.index && isSameProcess(one, observed))
   if (read === undefined) return []
   const content = timeline.partitions[partition]?.records[offset]
   const record = id === undefined ? 'the record' : `record ${id},`
@@ -98,21 +103,21 @@ export function readStep(
 }
 
 /** Returns when the process stopped, or the end of the run if it never did. */
-export const endOf = (act: EventOfProcess, { timeline, trace }: Scene): number =>
+export const endOf = (observed: EventOfProcess, { timeline, trace }: DetectorContext): number =>
   observedEvents('process-stopped', 'stopped', timeline, trace).find(
-    ({ index, event }) => index > act.index && event.host === act.event.host,
+    ({ index, event }) => index > observed.index && event.host === observed.event.host,
   )?.event.time ?? timeline.end
 
 /** When the process sent its last request as a consumer, if that was long before its end. */
-export function silentSince(act: EventOfProcess, scene: Scene): number | undefined {
-  const end = endOf(act, scene)
-  const { stall } = serviceEvidence(scene.finding)
+export function silentSince(observed: EventOfProcess, context: DetectorContext): number | undefined {
+  const end = endOf(observed, context)
+  const { stall } = serviceEvidence(context.finding)
   // A run of real processes waits for a shorter time, and has already seen no request in the second half of that wait.
   const half = stall?.evidence === 'stopped-fetching' ? msToUs(stall.waitedMs) / 2 : Infinity
   const until = end - Math.min(SHUTDOWN_US, half / 2)
-  const last = requestTimes(act.event.host, CONSUMING, scene.timeline).findLast(at => at < until)
+  const last = requestTimes(observed.event.host, CONSUMING, context.timeline).findLast(at => at < until)
   return last !== undefined && last < until - Math.min(NEVER_US, half / 2) ? last : undefined
 }
 
-export const hasStoppedAt = (act: EventOfProcess, scene: Scene): boolean =>
-  Math.abs((silentSince(act, scene) ?? Infinity) - act.event.time) < SHUTDOWN_US
+export const hasStoppedAt = (observed: EventOfProcess, context: DetectorContext): boolean =>
+  Math.abs((silentSince(observed, context) ?? Infinity) - observed.event.time) < SHUTDOWN_US
