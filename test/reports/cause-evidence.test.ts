@@ -1,87 +1,31 @@
 /** Tests causes whose evidence is not a record id in a request's body: values, headers and control runs. */
 import { describe, expect, it } from 'vitest'
-import { MISTAKES } from '../../checkers/catalogue/mistakes.ts'
-import type { Finding } from '../../checkers/contract.ts'
-import type { AskControl, ControlRun } from '../../reports/causes/controls.ts'
-import { findCauses } from '../../reports/causes/find-causes.ts'
-import type { DetectorContext } from '../../reports/causes/detector.ts'
-import { buildStory } from '../../reports/story/build-story.ts'
-import { firstDifference } from '../../reports/story/first-difference.ts'
+import type { AskControl } from '../../reports/causes/controls.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
 import { attemptLog, soleInputOf } from '../../reports/story/attempt-log.ts'
-import type { Observation } from '../../src/simulator/api/observation.ts'
-import { COMMIT_REQUEST } from '../../src/simulator/api/observations/service.ts'
-import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
-import { SMALL } from '../plan/fixture.ts'
-import { ServiceTrace } from './story/service-trace.ts'
-
-const [A, B] = ['client-3', 'client-4']
-const [ID, SECOND, THIRD] = [1_000_000, 1_000_001, 1_000_002]
-const STEP_US = 10_000
-type Step = (service: ServiceTrace, time: number) => unknown
-
-const observe =
-  (event: Observation, host = A): Step =>
-  (trace, time) =>
-    trace.observe(time, host, event)
-const send =
-  (offset: number, value: object, topic = 'orders'): Step =>
-  (trace, time) =>
-    trace.write(time, 'client-1', topic, offset, JSON.stringify(value))
-const read =
-  (lastOffset = 0, host = A): Step =>
-  (trace, time) =>
-    trace.read(time, host, 0, lastOffset)
-const sql =
-  (text: string, result: string | null, host = A): Step =>
-  (trace, time) =>
-    trace.query(time, host, text, result)
-const insert = (table: string, rows: number | null, id = ID): Step =>
-  sql(`INSERT INTO ${table} VALUES (${id}) ON CONFLICT DO NOTHING`, rows === null ? null : `INSERT 0 ${rows}`)
-const request = (id: number, headers: string[] = []): Step =>
-  observe({ kind: 'service-requested', id, method: 'POST', path: '/', body: '', headers })
-const commit: Step = (trace, time) => trace.commit(time, A, 1, null)
-const failedBill: Step[] = [insert('bills', null), (trace, time) => trace.fail(time, A, '57014 timeout')]
-const delivered = [send(0, { id: ID }), read()]
-const crash = [
-  observe({ kind: 'fault', phase: 'start', id: 0, fault: 'crash', text: `crash ${A}` }, ''),
-  observe({ kind: 'process-stopped', how: 'crash', reason: 'killed' }),
-]
-
-function runOf(steps: readonly Step[]) {
-  const made = new ServiceTrace()
-  steps.forEach((step, nth) => step(made, (nth + 1) * STEP_US))
-  return { trace: made.trace, timeline: buildTimeline(made.trace, { servers: [], faults: [] }), nameOf: String }
-}
-
-const controlRun = (steps: readonly Step[], hasStalled = false): ControlRun => ({
-  attempts: attemptLog(runOf(steps)).attempts,
-  inputs: [],
-  hasStalled,
-})
-
-function explain(
-  given: Pick<Finding, 'anomaly' | 'evidence'>,
-  steps: readonly Step[],
-  { serial, ...context }: Pick<DetectorContext, 'control' | 'inputs'> & { serial?: readonly Step[] } = {},
-) {
-  const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
-  const run = { ...runOf(steps), finding: { title: '', contradiction: '', ...common, ...given } as Finding }
-  const reference = serial && attemptLog(runOf(serial), { isSerial: true })
-  const difference = reference && firstDifference(run, [reference, reference])
-  const found = findCauses({ ...run, ...context, difference }, () => undefined)
-  const causes = found.map(one => one.cause)
-  const story = buildStory({
-    ...run,
-    plan: SMALL,
-    history: [],
-    cause: causes[0],
-    causeSteps: found.flatMap(one => one.steps),
-  })
-  return { causes, story, decisive: story.find(({ isDecisive }) => isDecisive) }
-}
-
-const missing = (sink: string) => ({ anomaly: 'never-handled', evidence: { id: ID, missed: [sink] } })
+import {
+  A,
+  B,
+  batch,
+  commit,
+  controlRun,
+  crash,
+  delivered,
+  explain,
+  failedBill,
+  ID,
+  insert,
+  missing,
+  observe,
+  read,
+  request,
+  runOf,
+  SECOND,
+  send,
+  sql,
+  type Step,
+  THIRD,
+} from './cause-traces.ts'
 
 describe('updates of one row without record ids, from one batch', () => {
   const ids = [ID, SECOND, THIRD]
@@ -241,7 +185,6 @@ describe('an error after each fetch of two stuck partitions', () => {
   })
 })
 
-const batch = [ID, SECOND, THIRD].map((id, offset) => send(offset, { id }))
 const commitBatch: Step = (trace, time) => trace.commit(time, A, 3, null)
 
 describe('a failed write, and a commit after later records of its batch', () => {
@@ -288,119 +231,5 @@ describe('a stored offset that is written before the work', () => {
 
   it('is not blamed if the redelivery has fewer lookups than records', () => {
     expect(after(marks(1), [guard(1)]).causes).toEqual([])
-  })
-})
-
-describe('a cause whose prediction fails', () => {
-  const codesOf = (...given: Parameters<typeof explain>) => explain(...given).causes.map(({ code }) => code)
-  const fails =
-    (error: string): Step =>
-    (trace, time) =>
-      trace.fail(time, A, error)
-  const throws = observe({ kind: 'service-threw', error: 'Error: no', source: 'a.js:1' })
-  const stall = { anomaly: 'no-progress', evidence: { unread: [{ partition: 'orders-0', offset: 0 }] } }
-  const serial = [...delivered, insert('bills', 1), commit]
-  const forwards: Step = (trace, time) => trace.bill(time, A, 0, `{"id":${ID}}`).confirm(time + 2_000, A, 0)
-
-  it('is no swallowed error if the record went to a topic for failed records', () => {
-    const steps = [...delivered, ...failedBill, forwards, commit]
-    expect(codesOf(missing('table bills'), steps, { serial })).not.toContain('swallowed-error')
-    const usual = [...delivered, insert('bills', 1), forwards, commit]
-    expect(codesOf(missing('table bills'), steps, { serial: usual })).toEqual(['swallowed-error'])
-  })
-
-  it('is the early commit of the copy in a retry topic, and not the first error', () => {
-    const readsCopy: Step = (trace, time) => trace.read(time, A, 0, 0, 'bills')
-    const offsets = [{ topic: 'bills', partition: 0, offset: 1 }]
-    const commitsCopy = [
-      observe({ kind: 'service-commits', groupId: 'billing', offsets, transactionalId: null, source: 'a.js:3' }),
-      observe({ kind: 'offset-committed', groupId: 'billing', memberId: A, producerId: -1, offsets }, 'broker-1'),
-    ]
-    const steps = [...delivered, ...failedBill, forwards, commit, readsCopy, ...commitsCopy, ...crash]
-    expect(explain(missing('table bills'), steps, { serial }).causes).toMatchObject([
-      { code: 'commit-before-work', source: 'a.js:3', evidence: { partition: 'bills-0' } },
-    ])
-  })
-
-  it.each([
-    ['commit-before-work', [...delivered, commit]],
-    [
-      'response-before-write',
-      [request(ID), observe({ kind: 'service-responded', id: ID, status: 202, phase: 'accepted', source: null })],
-    ],
-  ])('is no %s if the process writes nothing without the crash either', (code, before) => {
-    const codesWith = (...later: Step[]) =>
-      codesOf(missing('table bills'), [...before, ...crash], { control: () => controlRun([...before, ...later]) })
-    expect([codesWith(insert('bills', 1)), codesWith()]).toEqual([[code], []])
-  })
-
-  it('is no unusable client if new processes stall too', () => {
-    const refused = observe({ kind: 'service-refused', request: COMMIT_REQUEST, error: 'FENCED', source: null })
-    const steps = [...delivered, refused, throws, read(), throws, read(), throws]
-    const codesWith = (hasStalled: boolean) => codesOf(stall, steps, { control: () => controlRun([], hasStalled) })
-    expect([codesWith(false), codesWith(true)]).toEqual([['error-repeats'], ['stuck-partition']])
-  })
-
-  it('is no poison record if its INSERT succeeded before the redelivery', () => {
-    const round = [read(), insert('bills', null), fails('23505 duplicate key'), throws]
-    const codesAfter = (...first: Step[]) => codesOf(stall, [...delivered, ...first, ...round, ...round, ...round])
-    expect([codesAfter(), codesAfter(insert('bills', 1))]).toEqual([['poison-record'], ['stuck-partition']])
-  })
-
-  it('is no poison record if no other record succeeds either', () => {
-    const round = [read(), throws]
-    const codesWith = (hasCommitted: boolean, ...first: Step[]) =>
-      codesOf(stall, [...first, ...delivered, throws, ...round, ...round], {
-        control: () => ({ ...controlRun([], true), hasCommitted }),
-      })
-    expect([codesWith(true), codesWith(false, commit), codesWith(false)]).toEqual([
-      ['poison-record'],
-      ['poison-record'],
-      ['stuck-partition'],
-    ])
-  })
-
-  it('is no missing timeout if an open transaction has locked the table, or if no fault has hit the request', () => {
-    const locks: Step = (trace, time) => trace.query(time, B, 'UPDATE bills SET n = 1', 'UPDATE 1', true)
-    const later: Step = trace => trace.observe(60e6, A, { kind: 'service-wrote', line: '' })
-    const fault = (host: string) =>
-      observe({ kind: 'fault', phase: 'start', id: 0, fault: 'half-open', text: `silence ${host}` }, '')
-    const hasUsualFix = (...first: Step[]) =>
-      explain(stall, [...delivered, ...first, insert('bills', null), later]).causes.map(
-        ({ fix }) => fix && fix === MISTAKES['never-returns'].fix,
-      )
-    expect([hasUsualFix(fault(A)), hasUsualFix(locks), hasUsualFix(), hasUsualFix(fault('broker-1'))]).toEqual([
-      [true],
-      [false],
-      [undefined],
-      [undefined],
-    ])
-  })
-
-  it('is no concurrency if the earlier record had failed before the later one began', () => {
-    const order = { anomaly: 'out-of-order', evidence: { id: ID, later: { id: SECOND }, place: 'table bills' } }
-    const codesAfter = (...first: Step[]) =>
-      codesOf(order, [...batch, read(2), ...first, insert('bills', 1, SECOND), insert('bills', 1)])
-    const lookup = [sql(`SELECT ${ID}`, null), fails('57014 timeout')]
-    expect([codesAfter(), codesAfter(...lookup)]).toEqual([['key-in-parallel'], []])
-  })
-
-  const twice = (more = {}) => ({
-    anomaly: 'handled-twice',
-    evidence: { id: ID, place: 'table bills', copies: [], ...more },
-  })
-
-  it('is no missing commit if the service seeks', () => {
-    const control = { kind: 'service-controls-fetch', groupId: 'billing', topic: 'orders', source: null } as const
-    const seeks = observe({ ...control, call: 'seek', partitions: [0], offset: 0 })
-    const codesAfter = (...start: Step[]) =>
-      codesOf(twice(), [...delivered, insert('bills', 1), ...crash, ...start, read(), insert('bills', 1)])
-    expect([codesAfter(), codesAfter(seeks)]).toEqual([['never-commits'], ['not-idempotent']])
-  })
-
-  it('is no repeated input if one delivery has made both copies', () => {
-    const codesWith = (...between: Step[]) =>
-      codesOf(twice({ repeatedBy: 'caller' }), [request(ID), insert('bills', 1), ...between, insert('bills', 1)])
-    expect([codesWith(request(ID)), codesWith()]).toEqual([['repeated-input'], []])
   })
 })
