@@ -46,7 +46,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     id: 'deterministic',
     feature: 'replay',
     runtime: 'entry',
-    text: 'a seed or token replays a trial exactly, on any machine',
+    text: 'a token replays a trial exactly; a seed also needs the same versions',
     instead: 'a token repeats the experiment; a recording replays exactly',
     settings: ['redis', 'resume', 'list', 'verifyDeterminism'],
   },
