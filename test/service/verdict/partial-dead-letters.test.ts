@@ -1,6 +1,6 @@
 /** A dead-lettered record may have changed some sinks and not others, and the writes do not always show which. */
 import { expect, it } from 'vitest'
-import { type Delivery, type Model, outcomeOf, upTo } from './model-service.ts'
+import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
 /** Charges each record, and then enters its amount in a ledger, where no id shows which record has written the row. */
 const LEDGER: Model = {
@@ -76,4 +76,72 @@ it.each<[string, Model['handle']]>([
   ],
 ])('a correct service passes if a dead letter has made only %s', async (_, handle) => {
   expect(await outcomeOf({ ...LEDGER, handle }, withFaults({ 5: 'fails' }))).toBe('valid')
+})
+
+type Write = (world: World, id: number, fault: string | undefined) => void
+
+/** Makes the writes of each record in a transaction that names it, unless `transactionOf` says otherwise. */
+const writing = (write: Write, transactionOf = (n: number): readonly number[] => [n]): Model => ({
+  ...LEDGER,
+  handle({ id, n, fault }, world) {
+    world.transaction = transactionOf(n).map(idOf)
+    world.put('charges', { key: id })
+    if (fault !== BEFORE && fault !== 'loss') write(world, id, fault)
+    if (fault?.startsWith('fails')) world.send('failed', { id })
+  },
+})
+
+const doubleEntry: Write = world => {
+  world.put('ledger', { amount: -10 })
+  world.put('ledger', { amount: 10 })
+}
+const transfer: Write = (world, _, fault) => {
+  world.add('accounts', 'ada', -10)
+  world.add('accounts', fault === 'fails and refunds' ? 'ada' : 'bob', 10)
+}
+const totalWithLastId: Write = (world, last) =>
+  world.put('accounts', { key: 'ada', total: Number(world.get('accounts', 'ada')?.['total'] ?? 0) + 10, last })
+const addition: Write = (world, _, fault) => world.add('accounts', 'ada', fault?.endsWith('adds nothing') ? 0 : 10)
+
+it.each<[string, Model, string]>([
+  ['two rows', writing(doubleEntry), 'never-handled'],
+  ['two totals', writing(transfer), 'wrong-state'],
+  ['a total and its id', writing(totalWithLastId), 'wrong-state'],
+  ['a total, and two others share a transaction', writing(addition, n => (n > 9 ? [10, 11] : [n])), 'wrong-state'],
+])('a dead letter does not make up for a lost record if each writes %s', async (_, model, anomaly) => {
+  expect(await outcomeOf(model, withFaults({ 1: AFTER, 6: 'loss' }))).toBe(anomaly)
+  expect(await outcomeOf(model, withFaults({ 1: AFTER, 6: BEFORE }))).toBe('valid')
+})
+
+it.each([{ 1: 'fails and adds nothing' }, { 1: AFTER, 6: 'adds nothing' }])(
+  'the verdict is unknown if a total lacks one update, and all records have written it: %j',
+  async faults => {
+    const { outcome, state } = await verdictOf(writing(addition), withFaults(faults as Record<number, string>))
+    expect([outcome, state?.unknown?.code]).toEqual(['unknown', 'indeterminate-step'])
+  },
+)
+
+const opensAccount: Write = (world, _, fault) => {
+  if (world.get('accounts', 'ada') === undefined) world.add('accounts', 'ada', 0)
+  if (fault === undefined) world.add('accounts', 'ada', 10)
+}
+const assignsSeat: Write = (world, key, fault) =>
+  world.put('orders', { key, seat: fault === undefined ? world.memory.push(key) : null })
+
+it.each<[string, Write, Record<number, string>]>([
+  ['has undone its write', transfer, { 5: 'fails and refunds' }],
+  ['has only created a row that a later record needs', opensAccount, { 0: 'fails' }],
+  ['has only noted its failure in its own row', assignsSeat, { 5: 'fails' }],
+])('a correct service passes if a dead letter %s', async (_, write, faults) => {
+  expect(await outcomeOf(writing(write), withFaults(faults))).toBe('valid')
+})
+
+// A correct service that computes the total from the charges makes the same writes, and ends with the same total.
+it('a repeated update that makes up for the missing one of a dead letter is counted for a warning', async () => {
+  const repeating = writing((world, id, fault) => {
+    addition(world, id, fault)
+    if (fault === 'repeat') addition(world, id, fault)
+  })
+  const { state } = await verdictOf(repeating, withFaults({ 3: BEFORE, 10: 'repeat' }))
+  expect(state?.indistinguishable).toEqual([{ sink: 'table accounts', amount: 1 }])
 })

@@ -23,6 +23,8 @@ interface DifferingSink {
   readonly rowDifferences: readonly RowDifference[]
   readonly behaviour: SinkBehaviour
   readonly mayBeBatched: MayBeBatched | undefined
+  /** The sink is as in a reference run without a failed step, although that step has written it (known-writers.ts). */
+  readonly hasDoubtfulExplanation: boolean
 }
 
 interface Context {
@@ -45,7 +47,7 @@ export function classifyDifferences(
   const [cacheReason] = cachedTopics.flatMap(topic => topic.unknown ?? [])
   let unknown: StateResult['unknown'] =
     cacheReason === undefined ? undefined : { code: 'batch-unknown', text: cacheReason }
-  for (const { sink, rowDifferences, behaviour, mayBeBatched } of differingSinks) {
+  for (const { sink, rowDifferences, behaviour, mayBeBatched, hasDoubtfulExplanation } of differingSinks) {
     const runs: ComparedRuns = { ...referenceRuns, differences: (one, other) => comparer.differences(sink, one, other) }
     const [whyUnknown, exemptionOf, isWithinLimits] = [
       whyUncertain(runs),
@@ -61,7 +63,8 @@ export function classifyDifferences(
     for (const difference of unexcused.slice(0, MAX_REPORTED)) {
       const evidence = evidenceOf(sink, difference, behaviour, runs)
       const batchCode = mayBeBatched?.(difference) ? 'batch-unknown' : undefined
-      const code = hasFindings ? 'after-finding' : (whyUnknown(difference) ?? batchCode)
+      const failedStepCode = hasDoubtfulExplanation ? 'indeterminate-step' : undefined
+      const code = hasFindings ? 'after-finding' : (whyUnknown(difference) ?? failedStepCode ?? batchCode)
       const isOnlyWarning = warnsOfTimestamps && difference.laterMs !== undefined
       if (isOnlyWarning) {
         if (code === undefined) timestampDifferences.push(evidence)

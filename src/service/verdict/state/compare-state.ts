@@ -25,7 +25,7 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { learnPositions, quickWithTrialOffsets, withTrialOffsets } from './stored-positions.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import { combineGuesses } from './combine-guesses.ts'
-import { omitsKnownWriter } from './known-writers.ts'
+import { plausibilityOf } from './known-writers.ts'
 import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
 import { isPerProcessCall } from './process-calls.ts'
 
@@ -277,7 +277,7 @@ class StateComparison implements ComparedState {
   private unexplained(sink: string): readonly RowDifference[] {
     const found = this.differencesFrom(this.expected, sink)
     if (found.length === 0) return []
-    const withOtherSteps = [...this.withOtherSteps].filter(run => !omitsKnownWriter(run, sink, this, this.sinks))
+    const withOtherSteps = [...this.withOtherSteps].filter(run => plausibilityOf(run, sink, this) === 'possible')
     const all = [found, ...[...this.inOtherOrders, ...withOtherSteps].map(run => this.differencesFrom(run, sink))]
     if (all.some(({ length }) => length === 0)) return []
     return all.find(differences => differences.every(({ laterMs }) => laterMs !== undefined)) ?? found

@@ -14,6 +14,7 @@ import type { TrialReferences } from '../trial-references.ts'
 import type { MayBeBatched } from './batches.ts'
 import { classifyDifferences } from './classify-differences.ts'
 import { copiesWithoutId } from './copies-without-id.ts'
+import { plausibilityOf } from './known-writers.ts'
 import type { RowDifference } from './row-differences.ts'
 import { findMismatches } from './shared-values.ts'
 import type { SinkComparer } from './sink-comparer.ts'
@@ -101,7 +102,11 @@ function classify(state: ComparedState, suspects: Suspects) {
   const [inOtherOrders, withOtherSteps] = [[...state.inOtherOrders], [...state.withOtherSteps]]
   const runs = { trial, reference, sinks, selection, inOtherOrders, withOtherSteps }
   const differing = [...suspects].map(([sink, rowDifferences]) => {
-    return { sink, rowDifferences, behaviour: state.behaviourOf(sink), mayBeBatched: state.mayBeBatched.get(sink) }
+    const hasDoubtfulExplanation = withOtherSteps.some(
+      run => plausibilityOf(run, sink, state) === 'doubtful' && state.differencesFrom(run, sink).length === 0,
+    )
+    const [behaviour, mayBeBatched] = [state.behaviourOf(sink), state.mayBeBatched.get(sink)]
+    return { sink, rowDifferences, behaviour, mayBeBatched, hasDoubtfulExplanation }
   })
   return classifyDifferences(differing, runs, { comparer, cachedTopics, hasFindings, warnsOfTimestamps })
 }
