@@ -2,7 +2,6 @@
  * Tests that the same plan gives the same digest: when repeated, with or without observers, in another process, and
  * with messages as objects or as bytes. Any changed message, disk write or random draw must change the digest.
  */
-// @module-tag long
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'

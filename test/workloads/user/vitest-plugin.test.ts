@@ -1,6 +1,7 @@
 /** The plugin tells Vitest which files the trials of a test load. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { dirname, join, relative } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
@@ -48,6 +49,11 @@ it('a test depends on the files that it names, and on their imports outside pack
     'trial.config.ts',
     'worker.mjs',
   ])
+})
+
+it('a CommonJS config can require the plugin', () => {
+  const { kafkaTrial } = createRequire(join(cwd, 'vitest.config.cjs'))('kafka-trial/plugin')
+  expect(kafkaTrial()).toMatchObject({ name: 'kafka-trial' })
 })
 
 it('`vitest related` runs only the test whose entry needs the file', LONG, () => {
