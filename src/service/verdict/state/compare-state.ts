@@ -25,7 +25,7 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { learnPositions, quickWithTrialOffsets, withTrialOffsets } from './stored-positions.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import { combineGuesses } from './combine-guesses.ts'
-import { plausibilityOf } from './known-writers.ts'
+import { missingWriters, plausibilityOf } from './known-writers.ts'
 import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
 import { isPerProcessCall } from './process-calls.ts'
 
@@ -68,6 +68,7 @@ class StateComparison implements ComparedState {
   expected: RunObservation
   readonly inOtherOrders = new Set<RunObservation>()
   readonly withOtherSteps = new Set<RunObservation>()
+  readonly needsNoMissingWriters = new Map<string, ReadonlySet<RunObservation>>()
   readonly mayBeBatched = new Map<string, MayBeBatched | undefined>()
   private idle: RunObservation | undefined = undefined
   failedRun: RunObservation | undefined = undefined
@@ -118,6 +119,7 @@ class StateComparison implements ComparedState {
       this.learnStoredOffsets,
       // Rows of a failed step could be mistaken for a batch, and no order explains a batch.
       this.tryOtherSteps,
+      this.tryWithoutMissingWriters,
       this.tryBatches,
       this.tryOrders,
       // These two take as long as the trial. Late work may remove the difference, and then no column need be left out.
@@ -166,6 +168,21 @@ class StateComparison implements ComparedState {
       const countDifferences = (run: RunObservation): number => this.differencesFrom(run, sink).length
       const run = await combineGuesses(this.references, this.expected, runWith, countDifferences)
       if (run !== undefined) this.withOtherSteps.add(run)
+    }
+  }
+
+  /** A step may rightly leave out a write that a later one replaces, as with the latest value of a key in a batch. */
+  private async tryWithoutMissingWriters(suspects: Suspects): Promise<void> {
+    for (const sink of suspects.keys()) {
+      const explaining = new Set<RunObservation>()
+      for (const run of this.withOtherSteps) {
+        if (plausibilityOf(run, sink, this) !== 'refuted' || this.differencesFrom(run, sink).length > 0) continue
+        const [sent, missing] = [run.steps.map(({ id }) => id), missingWriters(run, sink, this)]
+        const steps = this.references.selection.possible.filter(({ id }) => sent.includes(id) && !missing.includes(id))
+        const without = await quickWithTrialOffsets(this.references, steps, this.sinks)
+        if (!isFailedRun(without) && this.differencesFrom(without, sink).length === 0) explaining.add(run)
+      }
+      this.needsNoMissingWriters.set(sink, explaining)
     }
   }
 

@@ -105,7 +105,9 @@ function hasAllWrites(id: number, trial: RunObservation, reference: RunObservati
   const [done, all] = [trial, reference].map(({ writes }) =>
     writes.flatMap(write => (write.hasChanged && idsOf(write).includes(id) ? write.sink : [])),
   )
-  return done!.length >= all!.length && all!.every(sink => done!.includes(sink))
+  // The send of the dead letter itself must not count for a write that is missing.
+  const ofResults = done!.filter(sink => all!.includes(sink))
+  return ofResults.length >= all!.length && all!.every(sink => ofResults.includes(sink))
 }
 
 const REASONS: Readonly<Record<Uncertainty, string>> = {
