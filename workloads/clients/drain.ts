@@ -16,7 +16,7 @@ import type { DrainContext, DrainResult } from '../contract.ts'
 import { describeAtLast } from './metadata-operations.ts'
 import { CONFIRMED_DELETIONS, UNCONFIRMED_DELETIONS } from './partition-operations.ts'
 import { readReplicas } from './read-replicas.ts'
-import type { NameOf } from './records.ts'
+import { type NameOf, sendIdOf } from './records.ts'
 import { RecordedPolls } from './recorded-polls.ts'
 import { settledTopics, topicsThatMayBeGone } from './settled-topics.ts'
 import type { SettledTopic } from './settled-topics.ts'
@@ -42,11 +42,12 @@ const commonConfig = ({ clients, bootstrapServers }: DrainContext) => ({
  */
 export function* withoutDeleted(context: DrainContext, records: readonly ConsumerRecord[]): Task<ConsumerRecord[]> {
   const deletions = UNCONFIRMED_DELETIONS.in(context.outside)
-  const confirmed = CONFIRMED_DELETIONS.in(context.outside)
-  let kept = records.filter(
-    ({ topic, partition, offset }) =>
-      !confirmed.some(one => one.topic === topic && one.partition === partition && offset < one.before),
-  )
+  const confirmed = [...CONFIRMED_DELETIONS.in(context.outside)]
+  const mayHaveComeBack = (record: ConsumerRecord): boolean =>
+    confirmed
+      .filter(({ topic, partition }) => record.topic === topic && record.partition === partition)
+      .some(({ before, sendIds }) => record.offset < before && sendIds.has(sendIdOf(record) ?? -1))
+  let kept = records.filter(record => !mayHaveComeBack(record))
   if (deletions.size === 0) return kept
   const admin = new Admin(context.env, { ...DEFAULT_ADMIN_CONFIG, ...commonConfig(context) })
   for (const { topic, partition, before } of deletions) {

@@ -107,11 +107,20 @@ export const UNCONFIRMED_DELETIONS = new OutsideKey(
   () => new Set<Extract<PlanOperation, { f: 'delete-records' }>>(),
 )
 
-/** The `DeleteRecords` requests that have succeeded, each with the offset before which it has deleted the records. */
-export const CONFIRMED_DELETIONS = new OutsideKey(
-  'confirmed deletions',
-  (): { readonly topic: string; readonly partition: number; readonly before: number }[] => [],
-)
+interface ConfirmedDeletion {
+  readonly topic: string
+  readonly partition: number
+  /** The offset before which it has deleted the records. */
+  readonly before: number
+  /** The sends that had begun when it was confirmed. A later record may reuse a deleted offset, after a truncation. */
+  readonly sendIds: ReadonlySet<number>
+}
+
+/** The `DeleteRecords` requests that have succeeded, except in topics that have been created again since. */
+export const CONFIRMED_DELETIONS = new OutsideKey('confirmed deletions', () => new Set<ConfirmedDeletion>())
+
+/** The ids of the sends that have begun, if the plan deletes records. */
+export const BEGUN_SENDS = new OutsideKey('begun sends', () => new Set<number>())
 
 export function* runPartitionOperation(context: ClientContext, admin: Admin, operation: PlanOperation): Task<void> {
   const { recorder } = context
@@ -129,7 +138,12 @@ export function* runPartitionOperation(context: ClientContext, admin: Admin, ope
       const [result] = yield* admin.deleteRecords([{ topic, partition, beforeOffset: before }])
       if (result?.ok === true) {
         unconfirmed.delete(operation)
-        CONFIRMED_DELETIONS.of(context.outside).push({ topic, partition, before: before < 0 ? result.value : before })
+        CONFIRMED_DELETIONS.of(context.outside).add({
+          topic,
+          partition,
+          before: before < 0 ? result.value : before,
+          sendIds: new Set(BEGUN_SENDS.in(context.outside)),
+        })
       }
       finish(invoked, result)
       return
@@ -159,6 +173,8 @@ export function* runPartitionOperation(context: ClientContext, admin: Admin, ope
 function* recreateTopic(context: ClientContext, admin: Admin, topic: string): Task<void> {
   const spec = context.topics.find(({ name }) => name === topic)
   if (spec === undefined) return
+  const deletions = CONFIRMED_DELETIONS.in(context.outside)
+  const formerDeletions = [...deletions].filter(deletion => deletion.topic === topic)
   const deleted = context.recorder.invoke('delete-topic', { topic })
   const [described] = yield* admin.describeTopics([topic])
   if (described?.ok === true) finish(deleted, (yield* admin.deleteTopicsById([described.value.topicId]))[0])
@@ -167,6 +183,7 @@ function* recreateTopic(context: ClientContext, admin: Admin, topic: string): Ta
   const { partitions: numPartitions, replicationFactor, configs } = spec
   for (let attempt = 1; ; attempt++) {
     const [result] = yield* admin.createTopics([{ name: topic, numPartitions, replicationFactor, configs }])
+    if (result?.ok === true) for (const deletion of formerDeletions) deletions.delete(deletion)
     // In ZooKeeper mode the name is taken until all replicas have deleted their logs.
     const isTaken = result?.ok === false && result.definite && result.error === 'TOPIC_ALREADY_EXISTS'
     if (!isTaken || context.metadata !== 'zookeeper' || attempt === MAX_CREATIONS) return finish(created, result)

@@ -8,6 +8,7 @@ import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
 import type { TopicSpec } from '../../src/config/workload.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { ClientContext } from '../contract.ts'
+import { BEGUN_SENDS } from './partition-operations.ts'
 import { asSent, encodeRecord, type PayloadOf } from './records.ts'
 import { acknowledgedLogName } from './topic-incarnations.ts'
 import { UpstreamProducer } from './upstream-producer.ts'
@@ -21,6 +22,7 @@ export class RecordedProducer {
   private readonly payload: PayloadOf
   private readonly producer: UpstreamProducer
   private readonly name: string
+  private readonly begunSends: Set<number> | undefined
   private sequence = 0
   private readonly repeats: Future<void>[] = []
 
@@ -33,6 +35,8 @@ export class RecordedProducer {
     const config = { ...DEFAULT_PRODUCER_CONFIG, clientId: spec.host, ...spec.config }
     this.producer = new UpstreamProducer(context, config, topic => isCompacted(topic, context.topics))
     this.name = (env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`) + suffix
+    const deletesRecords = context.allOperations.some(({ f }) => f === 'delete-records')
+    this.begunSends = deletesRecords ? BEGUN_SENDS.of(context.outside) : undefined
   }
 
   /** The result says whether the send has succeeded. */
@@ -59,6 +63,7 @@ export class RecordedProducer {
       sequence: this.sequence++,
       ...compactionFields(payload.envelope === undefined ? operation : asSent(operation, record), context.topics),
     })
+    this.begunSends?.add(operation.id)
     const message = {
       topic: operation.topic,
       ...partition,
