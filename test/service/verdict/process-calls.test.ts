@@ -1,6 +1,6 @@
 /** Tests which repeated calls belong to a process, as a login does, and which are the work of a record. */
 import { expect, it } from 'vitest'
-import { type Delivery, type Model, worstReportOf } from './model-service.ts'
+import { type Delivery, type Model, type World, worstReportOf } from './model-service.ts'
 import { claims, DOWN, faultAtRecord2, registering, REGISTRY, TWICE } from './billing-services.ts'
 
 const REGISTRY_SINK = `POST ${REGISTRY}`
@@ -15,6 +15,16 @@ const FORGETS_USER: Model = {
     claims(one, world)
   },
 }
+/** Each process logs in during its first record. The record `n` has the key `user<n>`. */
+const loggingIn = (session: (n: number, world: World) => string): Model => ({
+  value: '{"customer":"ada","payee":"bob"}',
+  step: n => ({ key: `user${n}` }),
+  baseline: ISSUES,
+  handle(one, world) {
+    if (one.n === 0 || one.fault) world.call(REGISTRY, { session: session(one.n, world) })
+    claims(one, world)
+  },
+})
 
 it.each<[string, Model, readonly Delivery[], string]>([
   ['only a later record causes it', registering(1), faultAtRecord2('restart'), 'handled-twice'],
@@ -50,6 +60,24 @@ it.each<[string, Model, readonly Delivery[], string]>([
     'nothing',
   ],
   ['a later login has other input', FORGETS_USER, faultAtRecord2('restart'), 'wrong-state'],
+  [
+    'each login has the same input beside a nonce',
+    loggingIn((_, world) => `ada-${world.random()}`),
+    faultAtRecord2('restart'),
+    'nothing',
+  ],
+  [
+    'each login has the input of another record beside a nonce',
+    loggingIn((n, world) => `ada-user${n}-${world.random()}`),
+    faultAtRecord2('restart'),
+    'handled-twice',
+  ],
+  [
+    'a later login has the same input in another order',
+    loggingIn(n => (n === 0 ? 'ada for bob' : 'bob for ada')),
+    faultAtRecord2('restart'),
+    'wrong-state',
+  ],
   ['it returns a token, but has input', { ...registering(0, 'ada'), baseline: ISSUES }, DOWN, 'handled-twice'],
 ])(
   'a repeated call without an id passes only if it belongs to a process: %s',

@@ -25,12 +25,20 @@ const hasId = ({ ids, unnamed = [] }: StateRow): boolean => ids.length + unnamed
 /** Reduces a text to its words, because a value of the input may be escaped inside a path or a longer text. */
 const asWords = (text: string): string => ` ${(unescape(text).match(/[\p{L}\p{N}]+/gu) ?? []).join(' ')} `
 
-/** Returns, for each call, its values that contain a value of the trial's input. */
+/**
+ * Returns, for each call, the values of the trial's input that it contains, in its own order. The text around them is
+ * left out, because it may differ in each login, as a nonce does.
+ */
 function inputOfCalls(calls: readonly StateRow[], { steps }: RunObservation): readonly (readonly string[])[] {
   const values = new Set(steps.flatMap(inputValuesOf))
-  const input = [...values].map(asWords).filter(words => words.trim() !== '')
-  const isInput = (cell: string): boolean => values.has(cell) || input.some(words => asWords(cell).includes(words))
-  return calls.map(({ cells }) => [...cells.values()].filter(isInput))
+  const input = [...values].map(value => ({ value, words: asWords(value) })).filter(({ words }) => words.trim() !== '')
+  const inputIn = (cell: string): readonly string[] => {
+    if (values.has(cell)) return [cell]
+    const text = asWords(cell)
+    const contained = input.filter(({ words }) => text.includes(words))
+    return contained.sort((a, b) => text.indexOf(a.words) - text.indexOf(b.words)).map(({ value }) => value)
+  }
+  return calls.map(({ cells }) => [...cells.values()].flatMap(inputIn))
 }
 
 /**
