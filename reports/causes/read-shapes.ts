@@ -6,7 +6,7 @@ import { isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
 import { effectsOf, isAcknowledged, isLate, isRequest, executionIndexOf, type UserRequest } from '../chain/effects.ts'
 import { fetchesOf, storedRecords } from '../chain/positions.ts'
 import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
-import { holds, isDirect, isStoredFor, type Trail } from '../chain/trails.ts'
+import { isDirect, isStoredFor, type Trail } from '../chain/trails.ts'
 import { hasValues, rowsIn, valuesIn, valuesOf } from '../chain/values.ts'
 import { changesNothing, holdsLock, isInsert, isRelativeChange } from '../story/service-queries.ts'
 import { isSameProcess, processOf } from '../story/observed-events.ts'
@@ -244,6 +244,6 @@ const lastFetchIn =
   (writer: Trail): number =>
     Math.max(
       ...storedRecords(writer).map(
-        ({ record }) => fetchesOf(reader, record.partition, run).find(one => holds(one, record))?.index ?? -1,
+        ({ record }) => fetchesOf(reader, record.partition, run).find(one => one.hasBrought(record))?.index ?? -1,
       ),
     )

@@ -18,7 +18,7 @@ import { type LateStart, lateStartOf } from '../chain/positions.ts'
 import { appendedBy } from '../chain/sends.ts'
 import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
 import { hasTimedOut } from '../chain/timeouts.ts'
-import { holds, isDirect, isReadBy, isSameWrite, type Trail, type TrailLink } from '../chain/trails.ts'
+import { isDirect, isReadBy, isSameWrite, type Trail, type TrailLink } from '../chain/trails.ts'
 import { hasValues, valuesOf } from '../chain/values.ts'
 import { commitAfter } from '../story/service-commits.ts'
 import { isDelete, verbOf } from '../story/service-queries.ts'
@@ -80,7 +80,7 @@ function isUnread(write: UserRequest, { links }: Trail, run: SuiteRun): boolean 
     isDone(effect) && !isOfSink(effect) && (effect.kind !== 'send' || write.kind === 'send')
   const hasRead = (one: Effect): boolean =>
     one.kind === 'fetch'
-      ? appendedBy(write).some(record => holds(one, record))
+      ? appendedBy(write).some(record => one.hasBrought(record))
       : one.shape !== write.shape && write.writes.some(one.reads)
   return write.kind !== 'call' && links.some(isElsewhere) && !effectsOf(run).some(hasRead)
 }

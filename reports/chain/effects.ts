@@ -3,14 +3,14 @@
  * HTTP calls with their outcomes, and fetches. A chain is a selection of these effects.
  */
 import { groupBy } from '../../src/base/group-by.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
 import { hostOf, isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { isControl, isInsert, isRelativeChange, sinksOf, readsFrom } from '../story/service-queries.ts'
-import { isHarness } from '../story/host-names.ts'
+import type { AppendedRecord } from '../story/leader-appends.ts'
 import { type EventOfProcess, observedEvents } from '../story/observed-events.ts'
 import { type ObservedRun, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
+import { fetchesIn } from './fetches.ts'
 import { type Send, sendsIn } from './sends.ts'
 
 export interface UserRequest extends EventOfProcess {
@@ -45,6 +45,8 @@ export interface Fetch extends EventOfProcess {
   readonly partition: string
   readonly firstOffset: number
   readonly lastOffset: number
+  /** Whether it has brought this record, and not another one with the same offset. */
+  hasBrought(record: AppendedRecord): boolean
 }
 
 export type Effect = UserRequest | Fetch
@@ -181,16 +183,3 @@ function rowAccessesIn({ timeline, trace }: ObservedRun): UserRequest[] {
   )
   return [...reads, ...writes]
 }
-
-const fetchesIn = ({ timeline, trace }: ObservedRun): Fetch[] =>
-  observedEvents('client-polled', 'polled', timeline, trace)
-    .filter(({ event }) => !isHarness(event.host))
-    .flatMap(({ data, ...observed }) =>
-      data.partitions.map(({ topic, partition, firstOffset, lastOffset }): Fetch => ({
-        ...observed,
-        kind: 'fetch',
-        partition: partitionName(topic, partition),
-        firstOffset,
-        lastOffset,
-      })),
-    )

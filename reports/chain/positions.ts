@@ -6,7 +6,7 @@ import type { ServiceRun } from '../story/service-run.ts'
 import { type EventOfProcess, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { isInProcessOf } from './chain.ts'
 import { type Effect, effectsOf, type Fetch } from './effects.ts'
-import { holds, isStoredFor, recordsOf, type Trail } from './trails.ts'
+import { isStoredFor, recordsOf, type Trail } from './trails.ts'
 
 /** A process began to read a partition after a record of the chain. */
 export interface LateStart extends EventOfProcess {
@@ -76,7 +76,7 @@ export function lateStartOf(reader: Trail, writer: Trail, run: ServiceRun): Late
     const fetches = fetchesOf(reader, record.partition, run).filter(({ index }) => index < until)
     const reset = starts.find(({ partition, offset }) => partition === record.partition && offset > record.offset)
     const isDropped = (fetch: Fetch) => isDiscarded(fetch, run) || (reset !== undefined && isLostAtOnce(fetch, run))
-    if (fetches.some(fetch => holds(fetch, record) && !isDropped(fetch))) continue
+    if (fetches.some(fetch => fetch.hasBrought(record) && !isDropped(fetch))) continue
     if (reset !== undefined) {
       // The client looks up the end by itself. If its subscription is not known, the line that runs it is shown.
       const source = reset.line ?? fetchesOf(reader, record.partition, run)[0]?.event.source ?? reset.event.source

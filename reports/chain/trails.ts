@@ -5,11 +5,8 @@
  * The trace does not record which value a program computed from which. So a link rests on time and on content: a
  * request was made during the operation, or it carries a value that its process has got from the trail.
  */
-import { groupBy } from '../../src/base/group-by.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
-import type { AppendedRecord } from '../story/leader-appends.ts'
 import type { InputDelivery } from '../story/deliveries.ts'
-import type { PartitionOffset } from '../story/find-subject.ts'
 import { processOf } from '../story/observed-events.ts'
 import {
   type Effect,
@@ -93,12 +90,7 @@ class Linker {
   /** By process, the trails of the records in its last fetch. */
   private readonly lastFetch = new Map<string, { readonly index: number; readonly trails: GrowingTrail[] }>()
 
-  /** By partition and offset, the records that sends have appended there. After a truncation there are several. */
-  private readonly appended: ReadonlyMap<string, readonly AppendedRecord[]>
-
   constructor(origins: readonly Origin[], effects: readonly Effect[]) {
-    const records = effects.flatMap(effect => (effect.kind === 'send' ? appendedBy(effect) : []))
-    this.appended = groupBy(records, ({ partition, offset }) => `${partition} ${offset}`)
     const uses = new Map<string, number>()
     for (const value of origins.flatMap(({ values }) => [...new Set(values)]))
       uses.set(value, (uses.get(value) ?? 0) + 1)
@@ -116,23 +108,16 @@ class Linker {
     else this.addRequest(effect, begun)
   }
 
-  /** Whether the fetch has brought this record, and not a later one that has replaced it at its offset. */
-  private hasBrought(fetch: Fetch, record: AppendedRecord): boolean {
-    const replaces = ({ batch, text }: AppendedRecord): boolean =>
-      batch.from > record.batch.from && batch.from <= fetch.event.time && text !== record.text
-    return holds(fetch, record) && !this.appended.get(`${record.partition} ${record.offset}`)!.some(replaces)
-  }
-
   private addFetch(effect: Fetch, trails: readonly GrowingTrail[]): void {
     const process = processOf(effect)
     if (this.lastFetch.get(process)?.index !== effect.index)
       this.lastFetch.set(process, { index: effect.index, trails: [] })
     for (const trail of trails) {
       const isHeld = ({ effect: one }: TrailLink): boolean =>
-        one.kind === 'send' && appendedBy(one).some(record => this.hasBrought(effect, record))
+        one.kind === 'send' && appendedBy(one).some(record => effect.hasBrought(record))
       const held = trail.links.filter(isHeld).flatMap(write =>
         recordsOf(write, trail)
-          .filter(record => this.hasBrought(effect, record))
+          .filter(record => effect.hasBrought(record))
           .map(({ offset }) => ({ write, offset })),
       )
       const delivered = (trail.origin.deliveries ?? []).flatMap(({ start, record }) =>
@@ -260,9 +245,6 @@ export const isStoredFor = (readers: readonly Trail[], links: readonly TrailLink
 
 export const isSameWrite = (one: Effect, other: UserRequest): boolean =>
   isWrite(one) && one.given === other.given && isSameSink(one.writes[0]!, other.writes[0] ?? '')
-
-export const holds = (fetch: Fetch, { partition, offset }: PartitionOffset): boolean =>
-  fetch.partition === partition && fetch.firstOffset <= offset && offset <= fetch.lastOffset
 
 /** The records of the trail that this link has appended. A batch may also have those of other trails. */
 export function recordsOf({ effect }: TrailLink, { origin }: Trail) {

@@ -94,6 +94,18 @@ export class SuiteTrace {
     return this
   }
 
+  /** This broker gets the requests from now on. */
+  at(broker: number): this {
+    this.run.broker = `broker-${broker}`
+    return this
+  }
+
+  /** A response with the batch at this offset reaches the client. `fetch` then gives its records to the user's code. */
+  serve(client: number, offset: number): this {
+    this.run.serve(this.now, `client-${client}`, 'bills', offset)
+    return this
+  }
+
   fetch(client: number, first: number, last = first): this {
     this.run.read(this.now, `client-${client}`, first, last, 'bills')
     return this

@@ -263,17 +263,3 @@ it('builds the story of a history of 2000 operations in seconds, although no cau
   expect(trace.invoke(2, 'read').end(2, 5_000).checkedBy(COUNTER).cause).toBeUndefined()
   expect(process.cpuUsage(before).user).toBeLessThan(30e6)
 })
-
-it('the story of a lost addition has no fetch of another record that has got its offset', () => {
-  const { outline } = new SuiteTrace()
-    .invoke(2, 'add', 5)
-    .send(2, 'a: 5', 0)
-    .end(2)
-    .invoke(1, 'read')
-    .send(1, 'b: 0', 0)
-    .fetch(1, 0)
-    .end(1, 0)
-    .checkedBy(COUNTER)
-  expect(outline).toContain('client-2 written')
-  expect(outline).not.toContain('client-1 polled')
-})

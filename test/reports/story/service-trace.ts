@@ -15,7 +15,11 @@ export class ServiceTrace {
   lineOfSends: string | null = 'billing.js:12'
   /** The broker treats a batch with an offset below this one as a duplicate. */
   duplicatesBelow = 0
+  /** The broker that gets requests. Another one that has got some keeps its log, as a deposed leader does. */
+  broker = 'broker-1'
   private frames = 0
+  /** By broker, topic and offset, the batch that was written there last. */
+  private readonly batches = new Map<string, Uint8Array>()
   /** For each host, this has how often its process has restarted, and the number of its next request. */
   private readonly processes = new Map<string, { incarnation: number; next: number }>()
 
@@ -32,23 +36,24 @@ export class ServiceTrace {
     return process
   }
 
-  /** A client sends a record, and broker-1 stores it a millisecond later. */
+  /** A client sends a record, and the broker stores it a millisecond later. */
   write(time: number, from: string, topic: string, offset: number, value: string, producerId = -1): this {
     const records = buildBatch({ records: [{ timestamp: offset, key: null, value: bytes(value) }] })
     const body = { acks: -1, topicData: [{ name: topic, partitionData: [{ index: 0, records }] }] }
     const id = ++this.frames
     const frame = { apiKey: ApiKey.Produce, apiVersion: 9, isResponse: false, correlationId: id, clientId: '', body }
-    const traced = { id, connection: 1, from, to: 'broker-1', frame, size: records.length }
+    const traced = { id, connection: 1, from, to: this.broker, frame, size: records.length }
     this.trace.frame('sent', time, traced)
     this.trace.cause = this.trace.length - 1
     this.trace.frame('delivered', time + 1_000, traced)
     this.trace.cause = this.trace.length - 1
     stampOffsets(records, 0, offset, 0)
+    this.batches.set(`${this.broker} ${topic} ${offset}`, records)
     const batch = { baseOffset: offset, lastOffset: lastOffsetOf(records, 0), crc: crcOf(records, 0), producerId }
     if (offset < this.duplicatesBelow) {
       const producer = { producerId, producerEpoch: 0, firstSequence: 0 }
       const replica = { topic, topicId: topic, partition: 0, baseOffset: offset }
-      this.observe(time + 1_000, 'broker-1', { kind: 'duplicate-batch', ...replica, ...producer })
+      this.observe(time + 1_000, this.broker, { kind: 'duplicate-batch', ...replica, ...producer })
     } else this.append(time + 1_000, topic, { ...batch, isControl: false })
     this.trace.cause = -1
     return this
@@ -57,7 +62,7 @@ export class ServiceTrace {
   /** The leader of bills-0 writes a commit or abort marker. */
   mark(time: number, offset: number, producerId: number, commit: boolean): this {
     const batch = { baseOffset: offset, lastOffset: offset, crc: commit ? 1 : 2, producerId, isControl: true }
-    return this.append(time, 'bills', batch).observe(time, 'broker-1', {
+    return this.append(time, 'bills', batch).observe(time, this.broker, {
       kind: 'marker-written',
       topic: 'bills',
       topicId: 'bills',
@@ -77,7 +82,7 @@ export class ServiceTrace {
     topic: string,
     batch: Pick<ObservationOf<'log-append'>['batch'], 'baseOffset' | 'lastOffset' | 'crc' | 'producerId' | 'isControl'>,
   ): this {
-    return this.observe(time, 'broker-1', {
+    return this.observe(time, this.broker, {
       kind: 'log-append',
       topic,
       topicId: topic,
@@ -111,6 +116,18 @@ export class ServiceTrace {
     const id = this.process(host).next - 1
     const offsets = { topic: 'bills', partition: 0, firstOffset: offset, lastOffset: offset }
     return this.observe(time, host, { kind: 'service-stored', id, ...offsets, source: null })
+  }
+
+  /** The broker answers a Fetch request with its batch at this offset. */
+  serve(time: number, to: string, topic: string, offset: number): this {
+    const records = this.batches.get(`${this.broker} ${topic} ${offset}`)!
+    const body = { responses: [{ topic, partitions: [{ partitionIndex: 0, errorCode: 0, records }] }] }
+    const id = ++this.frames
+    const frame = { apiKey: ApiKey.Fetch, apiVersion: 12, isResponse: true, correlationId: id, clientId: '', body }
+    const traced = { id, connection: 1, from: this.broker, to, frame, size: records.length }
+    this.trace.frame('sent', time, traced)
+    this.trace.frame('delivered', time + 1_000, traced)
+    return this
   }
 
   read(time: number, host: string, firstOffset: number, lastOffset = firstOffset, topic = 'orders'): this {
