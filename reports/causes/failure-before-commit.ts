@@ -14,7 +14,7 @@ import { faultsDuring, inputAt, recordBefore, type DetectorContext } from './det
 import type { Delivery } from './lost-work.ts'
 
 /** An error or timeout that the process saw before it committed the offset. */
-export interface Failure {
+export interface FailureBeforeCommit {
   readonly text: string
   readonly error: string | null
   readonly step: StoryStep
@@ -28,7 +28,7 @@ export function failureBefore(
   delivery: Delivery,
   samples: readonly Sample[],
   context: DetectorContext,
-): Failure | undefined {
+): FailureBeforeCommit | undefined {
   const { activity, read, commit, writes } = delivery
   const isPending = ({ end }: Attempt): boolean => (end?.index ?? Infinity) > commit.index
   // The process has not given up on a write that it still repeats at the time of the commit.

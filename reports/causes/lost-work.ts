@@ -12,7 +12,7 @@ import { stepAt } from '../story/story.ts'
 import { type EventOfProcess, type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, withTransactionEnd } from '../story/attempts.ts'
 import { attemptLog } from '../story/attempt-log.ts'
-import { type Failure, failureBefore, isOfEarlier, SOON_US } from './failure-before-commit.ts'
+import { type FailureBeforeCommit, failureBefore, isOfEarlier, SOON_US } from './failure-before-commit.ts'
 import { markedBeforeWork } from './done-marker.ts'
 import { crashOf, goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
 import { outboxOf } from './outbox.ts'
@@ -150,7 +150,7 @@ function failedEarlyCommit(
 }
 
 /** A swallowed error loses the record without any crash. If the loss needs the crash, the work was still going on. */
-function afterFailure(failure: Failure, delivery: Delivery, context: DetectorContext): FoundCause[] {
+function afterFailure(failure: FailureBeforeCommit, delivery: Delivery, context: DetectorContext): FoundCause[] {
   const { activity, commit, end } = delivery
   if (end === undefined || crashOf(delivery, context) === undefined) return [swallowed(failure, delivery, context)]
   const completed = writesWithoutCrash(delivery, context)
@@ -184,7 +184,11 @@ function wasDoneWith({ activity, read, commit, writes }: Delivery, { timeline, a
   return next !== undefined && next.index > (last!.end?.index ?? Infinity) && next.index < commit.index
 }
 
-function swallowed({ text, error, step }: Failure, delivery: Delivery, context: DetectorContext): FoundCause {
+function swallowed(
+  { text, error, step }: FailureBeforeCommit,
+  delivery: Delivery,
+  context: DetectorContext,
+): FoundCause {
   const { activity, read, commit } = delivery
   const evidence = { ...recordFields(activity), error }
   const committed = `committed offset ${commit.offset} of ${activity.record.partition}`
