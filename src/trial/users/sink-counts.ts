@@ -99,7 +99,7 @@ function inputsOf({ records, requests }: SinkCounts): string {
 function absenceText({ reached, absent = {} }: Place, records: number): string {
   const parts = ABSENCE_REASONS.flatMap(why => (absent[why] ? [`${absent[why]} ${ABSENCES[why]}`] : []))
   const remainder = ABSENCE_REASONS.reduce((left, why) => left - (absent[why] ?? 0), records - reached)
-  if (remainder > 0) parts.push(`${remainder} not checked there`)
+  if (remainder > 0) parts.push(`${remainder} in trials that did not require it`)
   return parts.length === 0 ? '' : `; ${parts.join(', ')}`
 }
 
