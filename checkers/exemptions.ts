@@ -207,7 +207,7 @@ export const VALUE_EXEMPTIONS = {
       'The endpoint issues a token, or only the first step of its kind calls it, with no id, key or value of a step.',
     limit:
       'No process makes it twice, unless its response was lost, or it returns a credential. A request for a token ' +
-      'may have values of the input, but then each process makes only the same single call.',
+      'may have values of the input, but then each process makes a single request with those same values.',
     beyond: '`handled-twice`',
   },
   intermediate: {

@@ -113,6 +113,17 @@ it.each<[string, Model, string]>([
   expect(await outcomeOf(model, withFaults({ 1: AFTER, 6: BEFORE }))).toBe('valid')
 })
 
+it.each<[string, Write]>([
+  ['two rows', doubleEntry],
+  ['one addition', addition],
+  ['two additions', world => [10, 3].forEach(amount => world.add('accounts', 'ada', amount))],
+])('a dead letter does not pass for an allowed repeat beside a lost record if each makes %s', async (_, write) => {
+  const repeats = { allowed: ['handled-twice'] } as const
+  const model = { ...writing(write), sinks: { ...LEDGER.sinks, 'table ledger': repeats, 'table accounts': repeats } }
+  expect(await outcomeOf(model, withFaults({ 1: AFTER, 6: 'loss' }))).toMatch(/^(never-handled|wrong-state)$/)
+  expect(await outcomeOf(model, withFaults({ 1: AFTER, 6: BEFORE }))).toBe('valid')
+})
+
 it.each([{ 1: 'fails and adds nothing' }, { 1: AFTER, 6: 'adds nothing' }])(
   'the verdict is unknown if a total lacks one update, and all records have written it: %j',
   async faults => {

@@ -180,10 +180,18 @@ class StateComparison implements ComparedState {
         const [sent, missing] = [run.steps.map(({ id }) => id), missingWriters(run, sink, this)]
         const steps = this.references.selection.possible.filter(({ id }) => sent.includes(id) && !missing.includes(id))
         const without = await quickWithTrialOffsets(this.references, steps, this.sinks)
-        if (!isFailedRun(without) && this.differencesFrom(without, sink).length === 0) explaining.add(run)
+        if (!isFailedRun(without) && this.addsNoDifference(without, run, sink)) explaining.add(run)
       }
       this.needsNoMissingWriters.set(sink, explaining)
     }
+  }
+
+  /** Allowed differences count too, because the change of an omitted step would pass for an allowed repeat. */
+  private addsNoDifference(other: RunObservation, run: RunObservation, sink: string): boolean {
+    const [known, found] = [run, other].map(one =>
+      this.comparer.differences(sink, one, this.actual).map(difference => rowsOf(difference).map(signatureOf).join()),
+    )
+    return found!.length <= known!.length && found!.every(one => known!.includes(one))
   }
 
   private async tryBatches(suspects: Suspects): Promise<void> {
