@@ -23,6 +23,7 @@ type GroupKind =
   | 'stranger-fenced'
   | 'static-member-reverted'
   | 'static-member-locked-out'
+  | 'instance-id-forgotten'
   | 'offset-committed'
   | 'offsets-removed'
   | 'late-commit-taken'
@@ -75,6 +76,12 @@ export const GROUP_WORDS: WordsFor<GroupObservation> = {
       `restores the old id of static member ${shown(instanceId)} of group ${shown(groupId)}, which has already ` +
       'joined with its new id',
     label: label(`reverts ${shown(instanceId)}`, 'reverts a static member'),
+  }),
+  'instance-id-forgotten': ({ groupId, instanceId }) => ({
+    kind: 'group',
+    weight: 2,
+    text: `no longer knows the instance id ${instanceId} of group ${groupId}, although a member has it`,
+    label: 'forgets an instance id',
   }),
   'static-member-locked-out': ({ groupId, memberId }, names) => ({
     kind: 'group',

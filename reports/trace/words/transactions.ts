@@ -31,6 +31,14 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
   // For the checker that compares the states of coordinators.
   'coordinator-state': event =>
     unlisted(() => `has the state of ${partitionNameOf(event)} up to offset ${event.offset}`),
+  'outdated-values-loaded': event => ({
+    kind: 'group',
+    weight: 2,
+    text:
+      `has loaded the value at offset ${event.values[0]?.offset} of ${partitionNameOf(event)}, ` +
+      'whose key compaction has removed during the load',
+    label: 'loads a deleted value',
+  }),
   'coordinator-read-stale': event => ({
     kind: 'group',
     weight: 2,

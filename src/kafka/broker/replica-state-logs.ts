@@ -49,6 +49,10 @@ class LedLog implements StateLog {
     return this.log.highWatermark
   }
 
+  get segments(): StateLog['segments'] {
+    return this.log.segmentsBetween(-1, Infinity)
+  }
+
   read(startOffset: number, maxBytes: number, endOffset: number, minOneMessage: boolean): Uint8Array {
     return this.log.read(startOffset, maxBytes, endOffset, minOneMessage)
   }

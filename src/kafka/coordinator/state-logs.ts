@@ -6,6 +6,7 @@
  * A coordinator leads a partition for one leader epoch, which is also its coordinator epoch.
  */
 import type { Future } from '../../base/task.ts'
+import type { Segment } from '../storage/segment.ts'
 import type { AppendProof } from '../storage/verification.ts'
 
 /** A state partition that this broker leads. */
@@ -14,6 +15,8 @@ export interface StateLog {
   readonly logStartOffset: number
   readonly logEndOffset: number
   readonly highWatermark: number
+  /** Only for observers, see LoadObserver. */
+  readonly segments: readonly Segment[]
   /**
    * Returns whole batches from one segment, see Log#read.
    * @throws ApiError OFFSET_OUT_OF_RANGE

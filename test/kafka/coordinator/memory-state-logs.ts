@@ -72,6 +72,7 @@ export class MemoryStateLogs implements StateLogs {
       logStartOffset: 0,
       logEndOffset: log.end,
       highWatermark: log.highWatermark,
+      segments: [],
       read: (start, _maxBytes, end) =>
         concat(log.batches.filter(batch => nextOffsetOf(batch, 0) > start && nextOffsetOf(batch, 0) <= end)),
     }

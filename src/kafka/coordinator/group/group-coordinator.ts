@@ -44,6 +44,7 @@ import { TopicHashes } from './consumer/subscription-metadata.ts'
 import { refusalOfHeartbeat } from './consumer/validate-heartbeat.ts'
 import { GroupScope } from './group-shard.ts'
 import { GroupState } from './group-state.ts'
+import { observeOutdated } from './observe-outdated.ts'
 import { observeRemovals } from './offsets/observe-removals.ts'
 import { expire, forgetTopics } from './offsets/remove.ts'
 import { scheduleShareSession, shareGroupHeartbeat, sharesInitialized } from './share/heartbeat.ts'
@@ -97,6 +98,7 @@ export class GroupCoordinator implements ElectedCoordinator {
       onUnloaded: shard => this.close(shard),
       onCommitted: ({ partition, coordinatorEpoch }, { digest }, offset) =>
         env.observe({ kind: 'coordinator-state', topic: GROUP_TOPIC, partition, coordinatorEpoch, offset, digest }),
+      onOutdated: observeOutdated,
       onWritten: (operation, records) => observeRemovals(env, operation, records),
     })
   }

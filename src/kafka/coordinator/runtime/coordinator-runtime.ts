@@ -18,6 +18,7 @@ import type { Task } from '../../../base/task.ts'
 import type { Millis } from '../../../base/time.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import { limit } from '../../../simulator/api/limit.ts'
+import type { OutdatedValue } from '../../../simulator/api/observations/coordinator.ts'
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
@@ -33,6 +34,7 @@ import type { ElectedCoordinator } from '../elected-coordinator.ts'
 import { loadState } from '../load-state.ts'
 import type { StateLogs } from '../state-logs.ts'
 import { CoordinatorContext } from './coordinator-context.ts'
+import { LoadObserver } from './observe-load.ts'
 import { Shard } from './shard.ts'
 import type { CoordinatorState, DueTimer } from './shard.ts'
 
@@ -83,6 +85,8 @@ export interface RuntimeOptions<S extends CoordinatorState> {
   readonly createState: () => S
   /** Called after a shard was loaded, before its first operation, for example to start timers. */
   readonly onLoaded?: (shard: Shard<S>) => void
+  /** Called when a shard has loaded values whose keys have left the log. `without`: its state without these keys. */
+  readonly onOutdated?: (shard: Shard<S>, values: readonly OutdatedValue[], without: S) => void
   /** Called when the committed state has advanced. It then includes the records up to `offset`. */
   readonly onCommitted?: (shard: Shard<S>, state: S, offset: number) => void
   /** Called when the records of an operation are committed, with the name of the operation. */
@@ -334,14 +338,19 @@ export class CoordinatorRuntime<S extends CoordinatorState> implements ElectedCo
     const { shard } = context
     const { partition, coordinatorEpoch } = shard
     const isCurrent = (): boolean => context.phase === 'loading'
+    const observer = new LoadObserver(shard)
     try {
       const find = () => {
         // In another leader epoch another shard loads the log.
         const log = this.options.logs.leading(this.topic, partition)
-        return log?.leaderEpoch === coordinatorEpoch ? log : undefined
+        if (log?.leaderEpoch !== coordinatorEpoch) return undefined
+        observer.follow(log.segments)
+        return log
       }
-      const loaded = yield* loadState(this.env, this.topic, { find, isCurrent, readMs: this.options.loadMs }, shard)
+      const loaded = yield* loadState(this.env, this.topic, { find, isCurrent, readMs: this.options.loadMs }, observer)
       if (!loaded || !isCurrent()) return
+      const values = observer.outdatedValues
+      if (values.length > 0) this.options.onOutdated?.(shard, values, observer.replayOthers(this.options.createState()))
       context.phase = 'active'
       shard.loaded()
       this.env.observe({

@@ -277,6 +277,12 @@ function stampedBatches(
     }))
 }
 
+/** The keys of the data records in these segments, as in `RemovedRecord`. */
+export function keysIn(segments: readonly Segment[]): ReadonlySet<string> {
+  const records = segments.flatMap(batchesIn).flatMap(({ header, records }) => (header.isControl ? [] : records))
+  return new Set(records.flatMap(({ key }) => (key === null ? [] : keyText(key))))
+}
+
 function batchesIn(segment: Segment): InspectedBatch[] {
   const bytes = segment.log.view()
   const found: InspectedBatch[] = []

@@ -1,5 +1,18 @@
 /** Observations of group and transaction coordinators. */
 
+/** The last record of a key that a load has read. When it had read up to `readUpTo`, the key had left the log. */
+export interface OutdatedValue {
+  readonly key: string
+  readonly offset: number
+  readonly readUpTo: number
+}
+
+interface StaticMember {
+  readonly groupId: string
+  readonly memberId: string
+  readonly instanceId: string
+}
+
 export type CoordinatorObservation =
   /**
    * A broker has loaded a state partition that it leads, up to `lastOffset` (-1: no records), and now serves requests.
@@ -57,6 +70,21 @@ export type CoordinatorObservation =
       readonly coordinatorEpoch: number
       readonly offset: number
       readonly digest: number
+    }
+  /**
+   * Known issue cleaned-before-copied: a group coordinator has loaded values whose keys the cleaner removed during the
+   * load. `digest`: of the loaded state. `digestWithout`: of the same records without the values of these keys.
+   * `staticMembers`: those of KIP-848 groups that only the loaded state has.
+   */
+  | {
+      readonly kind: 'outdated-values-loaded'
+      readonly topic: string
+      readonly partition: number
+      readonly coordinatorEpoch: number
+      readonly values: readonly OutdatedValue[]
+      readonly digest: number
+      readonly staticMembers: readonly StaticMember[]
+      readonly digestWithout: number
     }
   /**
    * Known issue coordinator-reads-stale-watermark: a coordinator answers from committed state, although its high
@@ -154,6 +182,11 @@ export type CoordinatorObservation =
   | { readonly kind: 'static-member-reverted'; readonly groupId: string; readonly instanceId: string }
   /** Known issue static-member-locked-out: a KIP-848 group refuses a static member under the id that it has. */
   | { readonly kind: 'static-member-locked-out'; readonly groupId: string; readonly memberId: string }
+  /**
+   * Known issue cleaned-before-copied: a KIP-848 group refuses the heartbeat of a static member that it has, because it
+   * no longer knows the instance id.
+   */
+  | (StaticMember & { readonly kind: 'instance-id-forgotten'; readonly coordinatorEpoch: number })
   /** A coordinator confirmed the commit of these offsets. Offsets of a transaction stay pending until its marker. */
   | {
       readonly kind: 'offset-committed'

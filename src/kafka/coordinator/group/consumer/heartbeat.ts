@@ -158,7 +158,13 @@ function memberFor(
   }
   const holder = group.staticMember(instanceId)
   if (!isJoining) {
-    if (holder === undefined) throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
+    if (holder === undefined) {
+      // Of two members with one instance id, the first to go takes it along (ConsumerGroup#removeStaticMember).
+      const { env, coordinatorEpoch } = scope.shard
+      if (group.members.get(memberId)?.instanceId === instanceId)
+        env.observe({ kind: 'instance-id-forgotten', groupId: group.groupId, memberId, instanceId, coordinatorEpoch })
+      throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
+    }
     fencing(scope, () => {
       if (holder.memberId !== memberId)
         throw new ApiError(

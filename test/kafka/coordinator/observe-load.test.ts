@@ -1,0 +1,45 @@
+/** Tests which values count as outdated when the cleaner replaces segments between two reads of a load. */
+import { expect, it } from 'vitest'
+import {
+  coordinatorRecord,
+  encodeCoordinatorKey,
+  encodeCoordinatorValue,
+} from '../../../src/kafka/coordinator/coordinator-record.ts'
+import { GroupState } from '../../../src/kafka/coordinator/group/group-state.ts'
+import { LoadObserver } from '../../../src/kafka/coordinator/runtime/observe-load.ts'
+import { buildBatch } from '../../../src/kafka/protocol/records/record-batch.ts'
+import { CompactedLog, RETENTION_MS } from '../storage/cleaner/compacted-log.ts'
+
+const commitOf = (group: string, offset: number | null) =>
+  coordinatorRecord('OffsetCommit', { group, topic: 'orders', partition: 0 }, offset === null ? null : { offset })
+
+/** Group a is deleted at offset 3, the value of b is replaced at offset 4, and that of c stays. */
+const RECORDS = [commitOf('a', 1), commitOf('b', 1), commitOf('c', 1), commitOf('a', null), commitOf('b', 2)]
+
+/** Reads the first records, and lets the cleaner run: its second round removes the tombstone. */
+function load(count: number, rounds: number): LoadObserver {
+  const compacted = new CompactedLog()
+  for (const record of RECORDS) {
+    const [key, value] = [encodeCoordinatorKey(record), encodeCoordinatorValue(record)]
+    compacted.write(buildBatch({ records: [{ timestamp: compacted.env.clock, key, value }] }))
+  }
+  const observer = new LoadObserver({ record() {}, endTransaction() {} })
+  observer.follow(compacted.log.segments)
+  for (const [offset, record] of RECORDS.slice(0, count).entries())
+    observer.record(record, { offset, timestamp: 0, producerId: -1, producerEpoch: -1 })
+  for (let round = 0; round < rounds; round++) compacted.write(`z=${round}`).clean().later(RETENTION_MS)
+  observer.follow(compacted.log.segments)
+  return observer
+}
+
+it('a value is outdated if its tombstone is removed before the load has reached it', () => {
+  const observer = load(3, 2)
+  expect(observer.outdatedValues).toMatchObject([{ offset: 0, readUpTo: 2 }])
+  expect([...observer.replayOthers(new GroupState()).groups.keys()]).toEqual(['b', 'c'])
+})
+
+it.each([
+  ['the tombstone is still there', 3, 1],
+  ['the load has read the tombstone', 4, 2],
+  ['the load has not read the value', 0, 2],
+])('no value is outdated if %s', (_, count, rounds) => expect(load(count, rounds).outdatedValues).toEqual([]))
