@@ -5,6 +5,7 @@ import { controllerMechanisms, lateRegistrations } from './controller-mechanisms
 import type { AnyDetector, Detection, Detectors } from './detector.ts'
 import { ensembleMechanisms } from './ensemble-mechanisms.ts'
 import { groupMechanisms } from './group-mechanisms.ts'
+import { loadMechanisms } from './load-mechanisms.ts'
 import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechanisms.ts'
 import { type Mechanism, Mechanisms } from './mechanisms.ts'
 import { MinIsrChanges } from './min-isr-changes.ts'
@@ -53,6 +54,7 @@ export class MechanismRecorder implements Observer {
       logMechanisms(cluster, this.seen),
       indexMechanisms(cluster),
       cleanerMechanisms(cluster, this.seen.logTimes),
+      loadMechanisms(this.seen.logTimes),
       readerMechanisms(cluster),
       producerMechanisms(this.seen),
       groupMechanisms(cluster),

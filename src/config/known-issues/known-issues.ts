@@ -898,16 +898,25 @@ const issues = [
       'ever.',
     notes:
       'One crash or one pause is enough. In `__consumer_offsets`, a removed KIP-848 member returns with its old ' +
-      'epoch and partitions, which then have two owners. A member also returns if a lagging replica becomes the ' +
-      'coordinator, and its cleaner removes a tombstone while it loads the log, after it has read the value. That ' +
-      'rare case is not attributed to this issue, so it fails a trial with `coordinator-state-mismatch`.',
+      'epoch and partitions, which then have two owners. A replica that does copy a tombstone late also gets its ' +
+      "leader's delete horizon, so its cleaner may remove value and tombstone in one round. If it is loading the log " +
+      'as coordinator, and has read only the value, the member returns too. When a returned static member expires, ' +
+      "its successor gets UNKNOWN_MEMBER_ID. This case rests on Kafka's source alone: it was not run on real " +
+      'brokers, and no report was found. KAFKA-19862 shows that compaction does overlap with loads.',
     link: 'https://www.redpanda.com/blog/kafka-log-compaction-bug-fix-streaming',
-    methods: ['Cleaner#cleanInto', 'ProducerAppendInfo#appendEndTxnMarker', 'ConsumerGroup#addPartitionEpochs'],
+    methods: [
+      'Cleaner#cleanInto',
+      'ProducerAppendInfo#appendEndTxnMarker',
+      'ConsumerGroup#addPartitionEpochs',
+      'CoordinatorLoaderImpl#doLoad',
+      'ConsumerGroup#removeStaticMember',
+    ],
     plans: [
       'known-deleted-value-lives-on',
       'known-aborted-record-comes-back',
       'known-tombstone-missed-in-empty-batch',
       'known-removed-member-returns',
+      'known-tombstone-missed-while-loading',
     ],
     upstream: {
       status: 'described',
