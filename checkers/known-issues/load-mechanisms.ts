@@ -26,7 +26,7 @@ interface ReturnedMember {
 }
 
 export function loadMechanisms(times: LogTimes): Detectors {
-  /** By `host topic-partition`: the cleanings of a group log since the broker last became its leader. */
+  /** By `host topic-partition`: the cleanings of a group log while the broker loads it as the new leader. */
   const cleanings = new Map<string, Cleaning[]>()
   /** By `topic-partition baseOffset horizon`: the brokers that set this horizon, a whole delete.retention.ms ahead. */
   const stampers = new Map<string, string[]>()
@@ -52,6 +52,9 @@ export function loadMechanisms(times: LogTimes): Detectors {
   return {
     'became-leader': (event, node) => {
       if (event.topic === '__consumer_offsets') cleanings.set(`${node} ${keyOf(event)}`, [])
+    },
+    'coordinator-loaded': (event, node) => {
+      cleanings.delete(`${node} ${keyOf(event)}`)
     },
     'log-cleaned': (event, node) => {
       if (event.topic !== '__consumer_offsets') return
@@ -116,7 +119,7 @@ const onSameResponse: Dependence = (finding, { node, time }) =>
 
 /**
  * The two states of the finding differ by the outdated values and by nothing else. A digest is a sum over the parts of
- * a state, so these values add the same amount to it at every offset.
+ * a state, so these values add the same amount to it at every offset, until a record changes one of them.
  */
 function onOutdatedValues(load: ObservationOf<'outdated-values-loaded'>): Dependence {
   return finding => {

@@ -36,7 +36,7 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
     weight: 2,
     text:
       `has loaded the value at offset ${event.values[0]?.offset} of ${partitionNameOf(event)}, ` +
-      'whose key compaction has removed during the load',
+      'although the cleaner has removed its key during the load',
     label: 'loads a deleted value',
   }),
   'coordinator-read-stale': event => ({

@@ -898,11 +898,12 @@ const issues = [
       'ever.',
     notes:
       'One crash or one pause is enough. In `__consumer_offsets`, a removed KIP-848 member returns with its old ' +
-      'epoch and partitions, which then have two owners. A replica that does copy a tombstone late also gets its ' +
-      "leader's delete horizon, so its cleaner may remove value and tombstone in one round. If it is loading the log " +
-      'as coordinator, and has read only the value, the member returns too. When a returned static member expires, ' +
-      "its successor gets UNKNOWN_MEMBER_ID. This case rests on Kafka's source alone: it was not run on real " +
-      'brokers, and no report was found. KAFKA-19862 shows that compaction does overlap with loads.',
+      'epoch and partitions, which then have two owners. In a variant, a replica copies the tombstone late, with ' +
+      "its leader's delete horizon, and becomes coordinator. If its cleaner removes the tombstone after the load " +
+      'has read the value, the member returns too. When a returned static member expires, its successor gets ' +
+      "UNKNOWN_MEMBER_ID. This variant was not run on real brokers: it follows from Kafka's source, and KAFKA-19862 " +
+      "shows that compaction overlaps with loads. If the coordinator's own cleaner has set the horizon, the trial " +
+      'fails.',
     link: 'https://www.redpanda.com/blog/kafka-log-compaction-bug-fix-streaming',
     methods: [
       'Cleaner#cleanInto',

@@ -142,6 +142,10 @@ class GuardedFile implements File {
     }
   }
 
+  stored(): Uint8Array {
+    return this.file.stored()
+  }
+
   truncate(size: number): void {
     this.disk.requireOnline()
     try {

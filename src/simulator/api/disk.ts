@@ -35,6 +35,8 @@ export interface File {
    * scanning. Never keep it and never write to it.
    */
   view(): Uint8Array
+  /** Only for observers: a copy of the whole content. It never fails, so it cannot change what a process does. */
+  stored(): Uint8Array
   truncate(size: number): void
   /** Makes all writes of this file so far durable; takes virtual time. @throws DiskError EIO */
   fsync(): Task<void>

@@ -13,6 +13,7 @@ const OFFSETS = { ...WHERE, topic: '__consumer_offsets' }
 const KNOWN = ['cleaned-before-copied']
 const VALUE: RemovedRecord = { offset: 0, key: 'a', what: 'value', horizon: -1, newer: -1, older: -1, data: -1 }
 const LOADED = { key: 'a', offset: 0, readUpTo: 3 }
+const EARLIER_LOAD: Observation = { kind: 'coordinator-loaded', ...OFFSETS, coordinatorEpoch: 2, lastOffset: 8 }
 const FORMER = { groupId: 'billing', memberId: 'former', instanceId: 'one' }
 
 const cleaning = (change: Partial<Cleaning>): Cleaning => ({
@@ -28,7 +29,8 @@ interface Change {
   readonly stampedAt?: number
   readonly cleaner?: string
   readonly removedAt?: number
-  readonly isCleanedFirst?: true
+  /** What happens between the cleaning and the end of the load. */
+  readonly between?: Observation
   readonly tombstone?: Partial<RemovedRecord>
   readonly load?: Partial<Load>
 }
@@ -43,7 +45,7 @@ function run(o: Change = {}): Recorded {
   })
   const recorded = new Recorded().see(stamp, o.stamper ?? 'broker-2').see(elected(OFFSETS, 9), 'broker-2')
   recorded.see(elected(OFFSETS, 9, 2)).see(removal, o.cleaner)
-  if (o.isCleanedFirst) recorded.see(elected(OFFSETS, 9, 3))
+  if (o.between !== undefined) recorded.see(o.between)
   const state = { values: [LOADED], staticMembers: [FORMER], digest: 7, digestWithout: 2 ** 32 - 3 }
   return recorded.see({ kind: 'outdated-values-loaded', ...OFFSETS, coordinatorEpoch: 2, ...state, ...o.load })
 }
@@ -83,7 +85,8 @@ describe('a mismatch of coordinators', () => {
     ['the horizon was set too early', { stampedAt: 51 }],
     ['the broker has set the horizon itself', { stamper: 'broker-1' }],
     ['another broker has removed the tombstone', { cleaner: 'broker-2' }],
-    ['the tombstone was removed before the load', { isCleanedFirst: true }],
+    ['the tombstone was removed before the load', { between: elected(OFFSETS, 9, 3) }],
+    ['the tombstone was removed during an earlier load', { between: EARLIER_LOAD }],
     ['the load had passed the tombstone', { load: { values: [{ ...LOADED, readUpTo: 6 }] } }],
     ['the load has read another record', { load: { values: [{ ...LOADED, offset: 1 }] } }],
     ['the tombstone has another key', { tombstone: { key: 'b' } }],

@@ -1,5 +1,5 @@
 /** Tests which values count as outdated when the cleaner replaces segments between two reads of a load. */
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import {
   coordinatorRecord,
   encodeCoordinatorKey,
@@ -8,6 +8,7 @@ import {
 import { GroupState } from '../../../src/kafka/coordinator/group/group-state.ts'
 import { LoadObserver } from '../../../src/kafka/coordinator/runtime/observe-load.ts'
 import { buildBatch } from '../../../src/kafka/protocol/records/record-batch.ts'
+import { DiskError } from '../../../src/simulator/api/disk.ts'
 import { CompactedLog, RETENTION_MS } from '../storage/cleaner/compacted-log.ts'
 
 const commitOf = (group: string, offset: number | null) =>
@@ -17,7 +18,7 @@ const commitOf = (group: string, offset: number | null) =>
 const RECORDS = [commitOf('a', 1), commitOf('b', 1), commitOf('c', 1), commitOf('a', null), commitOf('b', 2)]
 
 /** Reads the first records, and lets the cleaner run: its second round removes the tombstone. */
-function load(count: number, rounds: number): LoadObserver {
+function load(count: number, rounds: number, afterCleaning?: (compacted: CompactedLog) => void): LoadObserver {
   const compacted = new CompactedLog()
   for (const record of RECORDS) {
     const [key, value] = [encodeCoordinatorKey(record), encodeCoordinatorValue(record)]
@@ -28,6 +29,7 @@ function load(count: number, rounds: number): LoadObserver {
   for (const [offset, record] of RECORDS.slice(0, count).entries())
     observer.record(record, { offset, timestamp: 0, producerId: -1, producerEpoch: -1 })
   for (let round = 0; round < rounds; round++) compacted.write(`z=${round}`).clean().later(RETENTION_MS)
+  afterCleaning?.(compacted)
   observer.follow(compacted.log.segments)
   return observer
 }
@@ -43,3 +45,13 @@ it.each([
   ['the load has read the tombstone', 4, 2],
   ['the load has not read the value', 0, 2],
 ])('no value is outdated if %s', (_, count, rounds) => expect(load(count, rounds).outdatedValues).toEqual([]))
+
+it('the observer does not run into a bad sector, which would take the log directory offline', () => {
+  const observer = load(3, 2, ({ log }) => {
+    for (const method of ['read', 'view'] as const)
+      vi.spyOn(log.segments[0]!.log, method).mockImplementation(() => {
+        throw new DiskError('EIO', 'segment')
+      })
+  })
+  expect(observer.outdatedValues).toMatchObject([{ offset: 0 }])
+})

@@ -48,6 +48,10 @@ class FakeFile implements File {
     return this.bytes
   }
 
+  stored(): Uint8Array {
+    return this.bytes.slice()
+  }
+
   truncate(size: number): void {
     this.bytes = this.bytes.slice(0, size)
   }

@@ -45,7 +45,8 @@ export class LoadObserver implements StateVisitor {
 
   /** Call before each read, and before the load ends, with the current segments of the log. */
   follow(segments: readonly Segment[]): void {
-    const isReplaced = this.segments.some(segment => !segments.includes(segment))
+    // A roll only adds a segment at the end.
+    const isReplaced = this.segments.some((segment, index) => segment !== segments[index])
     this.segments = [...segments]
     if (!isReplaced) return
     const left = keysIn(segments)

@@ -279,12 +279,16 @@ function stampedBatches(
 
 /** The keys of the data records in these segments, as in `RemovedRecord`. */
 export function keysIn(segments: readonly Segment[]): ReadonlySet<string> {
-  const records = segments.flatMap(batchesIn).flatMap(({ header, records }) => (header.isControl ? [] : records))
+  const batches = segments.flatMap(({ log }) => batchesOf(log.stored()))
+  const records = batches.flatMap(({ header, records }) => (header.isControl ? [] : records))
   return new Set(records.flatMap(({ key }) => (key === null ? [] : keyText(key))))
 }
 
 function batchesIn(segment: Segment): InspectedBatch[] {
-  const bytes = segment.log.view()
+  return batchesOf(segment.log.view())
+}
+
+function batchesOf(bytes: Uint8Array): InspectedBatch[] {
   const found: InspectedBatch[] = []
   for (let at = 0; isWholeBatchAt(bytes, at); at += batchSizeOf(bytes, at)) {
     found.push({

@@ -159,7 +159,7 @@ function memberFor(
   const holder = group.staticMember(instanceId)
   if (!isJoining) {
     if (holder === undefined) {
-      // Of two members with one instance id, the first to go takes it along (ConsumerGroup#removeStaticMember).
+      // Of two members with one instance id, the first to go removes it for both (ConsumerGroup#removeStaticMember).
       const { env, coordinatorEpoch } = scope.shard
       if (group.members.get(memberId)?.instanceId === instanceId)
         env.observe({ kind: 'instance-id-forgotten', groupId: group.groupId, memberId, instanceId, coordinatorEpoch })
