@@ -6,6 +6,7 @@
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { FetchRequest, FetchResponse } from '../protocol/generated/types.ts'
+import { ZERO_UUID } from '../protocol/uuid.ts'
 
 export interface FetchSessionTarget {
   /** Identifies the partition in this session; `accept` gets the same keys. */
@@ -140,9 +141,11 @@ function groupByTopic<T>(
   if (targets.length === 0) return []
   const groups = new Map<string, { topic: string; topicId: string; partitions: T[] }>()
   for (const target of targets) {
-    let group = groups.get(target.topicId)
-    if (group === undefined)
-      groups.set(target.topicId, (group = { topic: target.topic, topicId: target.topicId, partitions: [] }))
+    const { topic, topicId } = target
+    // A consumer knows no id of a topic that the latest metadata lacks, and then fetches by name.
+    const key = topicId === ZERO_UUID ? topic : topicId
+    let group = groups.get(key)
+    if (group === undefined) groups.set(key, (group = { topic, topicId, partitions: [] }))
     group.partitions.push(each(target))
   }
   return [...groups.values()]

@@ -299,6 +299,11 @@ const CORRECTIONS: Corrections = {
       anomaly: 'client-error',
       rule: 'a member of a classic group looks for a coordinator that it has lost while its listener ran',
     },
+    ...['replica-breaks-rule', 'position-skips'].map(anomaly => ({
+      anomaly,
+      concerns: ({ topics }: Plan) => topics.length > 1,
+      rule: 'a consumer fetches topics whose ids it does not know under their own names',
+    })),
     { concerns: hasSite('slow-rebalance'), rule: 'a member that is stuck before SyncGroup sends no heartbeats' },
     { concerns: hasSite('share-state-retries'), rule: 'a broker asks the share coordinator five times' },
     { concerns: hasSite('full-buffer'), rule: 'the buffer of a producer is full only while batches hold memory' },

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type { FetchResponse } from '../../../src/kafka/protocol/generated/types.ts'
+import { ZERO_UUID } from '../../../src/kafka/protocol/uuid.ts'
 import { FetchSessionHandler } from '../../../src/kafka/rpc/fetch-session-handler.ts'
 import type { FetchSessionTarget } from '../../../src/kafka/rpc/fetch-session-handler.ts'
 import { TOPIC_ID } from '../client/fake-cluster.ts'
@@ -26,6 +27,18 @@ describe('fetch sessions (KIP-227)', () => {
   })
   const partitionsOf = (topics: unknown): unknown[] =>
     (topics as { partitions: unknown[] }[]).flatMap(topic => topic.partitions)
+
+  it('keep the partitions of two topics apart if the ids of both are unknown', () => {
+    const session = new FetchSessionHandler()
+    const orders = { ...target(0, 0), topicId: ZERO_UUID }
+    const payments = { ...orders, key: 'payments-0', topic: 'payments', fetchOffset: 1 }
+    expect(session.request([orders, payments], 100).topics).toMatchObject([
+      { topic: 'orders', partitions: [{ partition: 0, fetchOffset: 0 }] },
+      { topic: 'payments', partitions: [{ partition: 0, fetchOffset: 1 }] },
+    ])
+    session.accept(response(9), ['orders-0', 'payments-0'])
+    expect(session.request([], 100).forgottenTopicsData).toMatchObject([{ topic: 'orders' }, { topic: 'payments' }])
+  })
 
   it('send everything first, then what changed and what is not wanted any more', () => {
     const session = new FetchSessionHandler()
