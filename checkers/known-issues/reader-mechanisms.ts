@@ -24,13 +24,15 @@ export function readerMechanisms(cluster: ClusterObservations): Detectors {
       }
     },
     'timestamp-hidden': (event, node) => {
-      if (!run.matchesBelowLogStart(event, node)) return undefined
+      const isDeleted = run.matchesBelowLogStart(event, node)
+      if (!isDeleted && !run.matchesEmptiedSegment(event, node)) return undefined
+      const where = isDeleted
+        ? 'only below its log start in the first matching segment'
+        : 'in a compacted segment that has no such record'
       return {
         issue: 'timestamp-below-log-start',
         keys: [keyOf(event)],
-        text:
-          `finds timestamp ${event.timestamp} only below its log start in the first matching segment, and does not ` +
-          'search later segments,',
+        text: `finds timestamp ${event.timestamp} ${where}, and does not search later segments,`,
       }
     },
     'read-beyond-end': (event, node) => {

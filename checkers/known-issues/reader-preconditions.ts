@@ -25,6 +25,8 @@ export class ReaderPreconditions {
   private readonly batches = new Map<string, number[]>()
   /** By host and partition: the log start at the last load, and its moves since then. */
   private readonly starts = new Map<string, { readonly loaded: number; readonly moves: ObservationOf<'log-start'>[] }>()
+  /** By host and partition: the latest cleaning of each segment, in the order of the log. */
+  private readonly cleanings = new Map<string, readonly ObservationOf<'log-cleaned'>[]>()
   /** By topic id: the number of partitions at its creation. */
   private readonly createdWith = new Map<string, number>()
   /** By group, then by topic id, then by partition. */
@@ -40,7 +42,15 @@ export class ReaderPreconditions {
     },
     'log-loaded': (event, node) =>
       void this.starts.set(`${node} ${keyOf(event)}`, { loaded: event.logStartOffset, moves: [] }),
-    'log-deleted': (event, node) => void this.starts.delete(`${node} ${keyOf(event)}`),
+    'log-deleted': (event, node) => {
+      this.starts.delete(`${node} ${keyOf(event)}`)
+      this.cleanings.delete(`${node} ${keyOf(event)}`)
+    },
+    'log-cleaned': (event, node) => {
+      const known = this.cleanings.get(`${node} ${keyOf(event)}`) ?? []
+      const [before, after] = [known.filter(({ to }) => to <= event.from), known.filter(({ from }) => from >= event.to)]
+      this.cleanings.set(`${node} ${keyOf(event)}`, [...before, event, ...after])
+    },
     'log-start': (event, node) =>
       void entry(this.starts, `${node} ${keyOf(event)}`, () => ({ loaded: 0, moves: [] })).moves.push(event),
     'topic-created': ({ topicId, partitions }) => void this.createdWith.set(topicId, partitions),
@@ -80,13 +90,32 @@ export class ReaderPreconditions {
   matchesBelowLogStart(event: ObservationOf<'timestamp-hidden'>, node: string): boolean {
     const { loaded = 0, moves = [] } = this.starts.get(`${node} ${keyOf(event)}`) ?? {}
     const logStart = moves.at(-1)?.offset ?? loaded
-    // A follower that deletes its whole log may begin again below its old end.
-    const last = moves.findLast(({ removed }) => removed.length > 0)
-    const deletedTo = last === undefined ? 0 : Math.min(last.offset, last.removed.at(-1)!.nextOffset)
+    const deletedTo = this.deletedTo(event, node)
     return this.batchesOf(event).some(
       ({ baseOffset, lastOffset, maxTimestamp }) =>
         deletedTo <= lastOffset && baseOffset < logStart && maxTimestamp >= event.timestamp,
     )
+  }
+
+  /**
+   * The first cleaned segment that the search takes has no matching record. A batch without records keeps its
+   * timestamp, and a segment without batches has the time of its file, which is no later than its cleaning.
+   */
+  matchesEmptiedSegment(event: ObservationOf<'timestamp-hidden'>, node: string): boolean {
+    const deletedTo = this.deletedTo(event, node)
+    const matches = ({ maxTimestamp }: BatchSummary): boolean => maxTimestamp >= event.timestamp
+    const searched = (this.cleanings.get(`${node} ${keyOf(event)}`) ?? []).find(
+      ({ to, batches, wallClock }) =>
+        to > deletedTo && (batches.length === 0 ? wallClock >= event.timestamp : batches.some(matches)),
+    )
+    return searched?.batches.filter(matches).every(({ recordCount }) => recordCount === 0) === true
+  }
+
+  /** The end of the segments that the replica has deleted. */
+  private deletedTo(where: InPartition, node: string): number {
+    const last = this.starts.get(`${node} ${keyOf(where)}`)?.moves.findLast(({ removed }) => removed.length > 0)
+    // A follower that deletes its whole log may begin again below its old end.
+    return last === undefined ? 0 : Math.min(last.offset, last.removed.at(-1)!.nextOffset)
   }
 
   /** Leaders have sent the record as often as the delivery count of its last delivery says. */

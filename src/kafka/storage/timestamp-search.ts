@@ -25,8 +25,8 @@ export interface TimestampAndOffset {
  * Returns the first record at or beyond `startOffset` with at least `timestamp`.
  *
  * Known issue timestamp-below-log-start: Kafka searches only the first segment with such a timestamp. If that
- * record is below `startOffset`, later segments are not searched (UnifiedLog#searchOffsetInLocalLog). With
- * `inEverySegment` they are searched, too.
+ * record is below `startOffset` or was compacted, later segments are not searched (UnifiedLog#searchOffsetInLocalLog).
+ * With `inEverySegment` they are searched, too.
  */
 export function findTimestamp(
   segments: SegmentList,

@@ -1,8 +1,9 @@
 /** Tests the detection of mechanisms of what consumers and share groups get, with similar events that must not be detected. */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
+import type { BatchSummary } from '../../../src/simulator/api/log-contents.ts'
 import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
-import { ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
+import { batch, cleaned, ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 describe('a reader that was told that its position is out of range', () => {
   const told = (leaderEpoch: number): Observation => ({
@@ -69,6 +70,31 @@ it('a timestamp is hidden only by a matching record in a segment that remains be
       .seen.list.map(({ issue }) => issue)
   }
   expect([detected(50), detected(51), detected(50, true)]).toEqual([['timestamp-below-log-start'], [], []])
+})
+
+it('a timestamp is also hidden by a segment that has it only because the cleaner has emptied it', () => {
+  const [record, emptyBatch] = [batch(0, { maxTimestamp: 50 }), batch(1, { maxTimestamp: 60, recordCount: 0 })]
+  const segment = (from: number, to: number, ...batches: BatchSummary[]) =>
+    ({ ...cleaned('value', from), to, batches, wallClock: 100 }) as Observation
+  const isHidden = (timestamp: number, segments: Observation[], node = 'broker-1') =>
+    new Recorded().see(segments, node).see({ kind: 'timestamp-hidden', ...WHERE, timestamp }).seen.list.length > 0
+  expect({
+    empty: isHidden(50, [segment(0, 2)]),
+    emptyBatch: isHidden(55, [segment(0, 2, record, emptyBatch)]),
+    laterThanTheCleaning: isHidden(101, [segment(0, 2)]),
+    ofAnotherBroker: isHidden(50, [segment(0, 2)], 'broker-2'),
+    withMatch: isHidden(50, [segment(0, 2, record, emptyBatch)]),
+    afterMatch: isHidden(50, [segment(0, 1, record), segment(1, 2)]),
+    merged: isHidden(50, [segment(0, 1), segment(0, 3, batch(2, { maxTimestamp: 70 }))]),
+  }).toEqual({
+    empty: true,
+    emptyBatch: true,
+    laterThanTheCleaning: false,
+    ofAnotherBroker: false,
+    withMatch: false,
+    afterMatch: false,
+    merged: false,
+  })
 })
 
 describe('a share group', () => {

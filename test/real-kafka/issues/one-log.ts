@@ -27,25 +27,51 @@ async function consume(stage: Stage, topic: Topic, last: string): Promise<string
   }
 }
 
+async function offsetForTime(stage: Stage, topic: Topic, timestamp: number): Promise<number | null> {
+  const [offset] = await (await stage.consumer()).call('offsetForTime', topic.name, 0, timestamp)
+  return offset === undefined ? null : Number(offset)
+}
+
+async function searchAfterDeletion(stage: Stage, isControl: boolean): Promise<number | null> {
+  // Segments roll by the timestamps of their records.
+  const topic = await stage.topic(isControl ? {} : { 'segment.ms': 60_000 })
+  const start = Date.now() - 300_000
+  for (const ms of [100, 1, 120_000]) await topic.produce(['v'], { timestamp: start + ms })
+  await topic.deleteRecords(1)
+  return offsetForTime(stage, topic, start + 50)
+}
+
+async function searchAfterCompaction(stage: Stage, isControl: boolean): Promise<number | null> {
+  const topic = await stage.topic({
+    'cleanup.policy': isControl ? 'delete' : 'compact',
+    'segment.ms': 60_000,
+    'segment.bytes': 2 ** 20,
+    'min.cleanable.dirty.ratio': 0,
+  })
+  const start = Date.now() - 300_000
+  // Two segments with such values are too large for the cleaner to merge them.
+  const padding = ' '.repeat(700_000)
+  for (const [nth, record] of [`a=old${padding}`, `a=new${padding}`, 'b=last'].entries())
+    await topic.produce([record], { timestamp: start + nth * 100_000 })
+  if (!isControl) await stage.until('the cleaner', async () => (await topic.read()).length === 2)
+  return offsetForTime(stage, topic, start + 50)
+}
+
 const timestampBelowLogStart = defineScene({
   id: 'timestamp-below-log-start',
   does:
-    'The only matching record of the first segment is deleted with `DeleteRecords`. `offsetsForTimes` of a Java ' +
-    'consumer returns null, although the second segment has a matching record.',
-  control: 'All records are in one segment.',
+    'The only matching record of the first segment is deleted with `DeleteRecords`. In another topic, the cleaner ' +
+    'empties the first segment. For both, `offsetsForTimes` of a Java consumer returns null, although the second ' +
+    'segment has a matching record.',
+  control: 'All records are in one segment, and the other topic is not compacted.',
   shape: ONE_BROKER,
-  seconds: 2,
-  async play(stage, isControl) {
-    // Segments roll by the timestamps of their records.
-    const topic = await stage.topic(isControl ? {} : { 'segment.ms': 60_000 })
-    const start = Date.now() - 300_000
-    for (const ms of [100, 1, 120_000]) await topic.produce(['v'], { timestamp: start + ms })
-    await topic.deleteRecords(1)
-    const [offset] = await (await stage.consumer()).call('offsetForTime', topic.name, 0, start + 50)
-    return offset === undefined ? null : Number(offset)
-  },
-  harm: null,
-  harmless: 2,
+  seconds: 4,
+  play: async (stage, isControl) => [
+    await searchAfterDeletion(stage, isControl),
+    await searchAfterCompaction(stage, isControl),
+  ],
+  harm: [null, null],
+  harmless: [2, 1],
 })
 
 const beyondCrc = defineScene({

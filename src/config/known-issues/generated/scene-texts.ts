@@ -29,8 +29,8 @@ export const SCENE_TEXTS: readonly SceneText[] = [
   },
   {
     "id": "timestamp-below-log-start",
-    "does": "The only matching record of the first segment is deleted with `DeleteRecords`. `offsetsForTimes` of a Java consumer returns null, although the second segment has a matching record.",
-    "control": "All records are in one segment."
+    "does": "The only matching record of the first segment is deleted with `DeleteRecords`. In another topic, the cleaner empties the first segment. For both, `offsetsForTimes` of a Java consumer returns null, although the second segment has a matching record.",
+    "control": "All records are in one segment, and the other topic is not compacted."
   },
   {
     "id": "served-beyond-crc",

@@ -116,8 +116,8 @@ export type BrokerObservation =
       readonly fetchable: number
     })
   /**
-   * Known issue timestamp-below-log-start: the first segment with a matching record has it below the log start, and
-   * later segments are not searched.
+   * Known issue timestamp-below-log-start: the first segment with a matching record has it below the log start, or
+   * the cleaner has removed it. Later segments are not searched.
    */
   | (Replica & { readonly kind: 'timestamp-hidden'; readonly timestamp: number })
   /**
