@@ -40,11 +40,14 @@ export class ReaderPreconditions {
       const { baseOffset, lastOffset, leaderEpoch, maxTimestamp } = event.batch
       entry(this.batches, keyOf(event), () => []).push(baseOffset, lastOffset, leaderEpoch, maxTimestamp)
     },
-    'log-loaded': (event, node) =>
-      void this.starts.set(`${node} ${keyOf(event)}`, { loaded: event.logStartOffset, moves: [] }),
+    'log-loaded': (event, node) => {
+      this.starts.set(`${node} ${keyOf(event)}`, { loaded: event.logStartOffset, moves: [] })
+      this.forgetCleanings(event, node, event.endOffset)
+    },
+    'log-truncate': (event, node) => this.forgetCleanings(event, node, event.endOffset),
     'log-deleted': (event, node) => {
       this.starts.delete(`${node} ${keyOf(event)}`)
-      this.cleanings.delete(`${node} ${keyOf(event)}`)
+      this.forgetCleanings(event, node, 0)
     },
     'log-cleaned': (event, node) => {
       const known = this.cleanings.get(`${node} ${keyOf(event)}`) ?? []
@@ -90,7 +93,9 @@ export class ReaderPreconditions {
   matchesBelowLogStart(event: ObservationOf<'timestamp-hidden'>, node: string): boolean {
     const { loaded = 0, moves = [] } = this.starts.get(`${node} ${keyOf(event)}`) ?? {}
     const logStart = moves.at(-1)?.offset ?? loaded
-    const deletedTo = this.deletedTo(event, node)
+    // A follower that deletes its whole log may begin again below its old end.
+    const last = moves.findLast(({ removed }) => removed.length > 0)
+    const deletedTo = last === undefined ? 0 : Math.min(last.offset, last.removed.at(-1)!.nextOffset)
     return this.batchesOf(event).some(
       ({ baseOffset, lastOffset, maxTimestamp }) =>
         deletedTo <= lastOffset && baseOffset < logStart && maxTimestamp >= event.timestamp,
@@ -98,24 +103,30 @@ export class ReaderPreconditions {
   }
 
   /**
-   * The first cleaned segment that the search takes has no matching record. A batch without records keeps its
-   * timestamp, and a segment without batches has the time of its file, which is no later than its cleaning.
+   * The cleaner has left no matching record up to the end of the searched segment. A batch without records keeps its
+   * timestamp, and in Kafka a segment without batches has the time of its file, which is no later than its cleaning.
    */
   matchesEmptiedSegment(event: ObservationOf<'timestamp-hidden'>, node: string): boolean {
-    const deletedTo = this.deletedTo(event, node)
-    const matches = ({ maxTimestamp }: BatchSummary): boolean => maxTimestamp >= event.timestamp
-    const searched = (this.cleanings.get(`${node} ${keyOf(event)}`) ?? []).find(
-      ({ to, batches, wallClock }) =>
-        to > deletedTo && (batches.length === 0 ? wallClock >= event.timestamp : batches.some(matches)),
+    const { timestamp, searchedSegment } = event
+    const cleanings = (this.cleanings.get(`${node} ${keyOf(event)}`) ?? []).filter(
+      ({ from }) => from <= searchedSegment,
     )
-    return searched?.batches.filter(matches).every(({ recordCount }) => recordCount === 0) === true
+    const searched = cleanings.at(-1)
+    if (searched?.from !== searchedSegment) return false
+    const matches = ({ maxTimestamp }: BatchSummary): boolean => maxTimestamp >= timestamp
+    if (cleanings.some(({ batches }) => batches.some(batch => matches(batch) && batch.recordCount > 0))) return false
+    return searched.batches.length === 0 ? searched.wallClock >= timestamp : searched.batches.some(matches)
   }
 
-  /** The end of the segments that the replica has deleted. */
-  private deletedTo(where: InPartition, node: string): number {
-    const last = this.starts.get(`${node} ${keyOf(where)}`)?.moves.findLast(({ removed }) => removed.length > 0)
-    // A follower that deletes its whole log may begin again below its old end.
-    return last === undefined ? 0 : Math.min(last.offset, last.removed.at(-1)!.nextOffset)
+  /** Beyond the end of a log, its replica may copy records that its own cleaner had removed. */
+  private forgetCleanings(where: InPartition, node: string, endOffset: number): void {
+    const key = `${node} ${keyOf(where)}`
+    const known = this.cleanings.get(key)
+    if (known !== undefined)
+      this.cleanings.set(
+        key,
+        known.filter(({ to }) => to <= endOffset),
+      )
   }
 
   /** Leaders have sent the record as often as the delivery count of its last delivery says. */

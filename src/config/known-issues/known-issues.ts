@@ -118,7 +118,7 @@ const issues = [
       'below the log start, the broker returns no offset, although later segments have matching records.',
     notes:
       'The search also stops at a segment that the cleaner has emptied, which counts with the time of its file, and ' +
-      'at a segment whose only match is a batch without records. This lasts until a later cleaning merges the segment.',
+      'at a segment whose only match is a batch without records. A later cleaning may end this.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java',
     methods: ['UnifiedLog#searchOffsetInLocalLog', 'LogSegment#largestTimestamp'],
     plans: ['known-emptied-segment-hides-timestamp'],

@@ -224,8 +224,8 @@ export class LogObserver {
   }
 
   /** Reports the known issue timestamp-below-log-start. */
-  timestampHidden(timestamp: number): void {
-    this.env.observe({ kind: 'timestamp-hidden', ...this.identity, timestamp })
+  timestampHidden(timestamp: number, searchedSegment: number): void {
+    this.env.observe({ kind: 'timestamp-hidden', ...this.identity, timestamp, searchedSegment })
   }
 
   /** Reports the known issue producer-state-behind-log-start. */

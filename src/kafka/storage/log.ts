@@ -219,7 +219,8 @@ export class Log {
     // round.
     const later = found ?? findTimestamp(this.local.segments, timestamp, this.start, true)
     if (found !== undefined || later === undefined || this.env.fixes.has('timestamp-below-log-start')) return later
-    this.observer?.timestampHidden(timestamp)
+    const searched = this.local.segments.all.find(segment => segment.largestTimestamp >= timestamp)!
+    this.observer?.timestampHidden(timestamp, searched.baseOffset)
     return undefined
   }
 

@@ -109,8 +109,8 @@ export class Segment {
   }
 
   /**
-   * The timestamp for retention. Without timestamps in the records, Kafka uses the file's modification time, and this
-   * class the time of creation.
+   * The timestamp for retention. Without timestamps in the records, Kafka uses the file's modification time. Unlike
+   * Kafka, this class uses the time when the segment was created or loaded.
    */
   get largestTimestamp(): number {
     return this.largest.timestamp >= 0 ? this.largest.timestamp : this.created

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { BatchSummary } from '../../../src/simulator/api/log-contents.ts'
 import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
-import { batch, cleaned, ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
+import { batch, cleaned, ledIn, loaded, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 describe('a reader that was told that its position is out of range', () => {
   const told = (leaderEpoch: number): Observation => ({
@@ -66,7 +66,7 @@ it('a timestamp is hidden only by a matching record in a segment that remains be
       .wrote(0, { maxTimestamp: 50 })
       .wrote(1, { maxTimestamp: 60 })
       .see({ kind: 'log-start', ...WHERE, offset: 1, previous: 0, reason: 'delete-records', removed, ...unused })
-      .see({ kind: 'timestamp-hidden', ...WHERE, timestamp })
+      .see({ kind: 'timestamp-hidden', ...WHERE, timestamp, searchedSegment: 0 })
       .seen.list.map(({ issue }) => issue)
   }
   expect([detected(50), detected(51), detected(50, true)]).toEqual([['timestamp-below-log-start'], [], []])
@@ -76,25 +76,26 @@ it('a timestamp is also hidden by a segment that has it only because the cleaner
   const [record, emptyBatch] = [batch(0, { maxTimestamp: 50 }), batch(1, { maxTimestamp: 60, recordCount: 0 })]
   const segment = (from: number, to: number, ...batches: BatchSummary[]) =>
     ({ ...cleaned('value', from), to, batches, wallClock: 100 }) as Observation
-  const isHidden = (timestamp: number, segments: Observation[], node = 'broker-1') =>
-    new Recorded().see(segments, node).see({ kind: 'timestamp-hidden', ...WHERE, timestamp }).seen.list.length > 0
+  const isHidden = (timestamp: number, earlier: Observation[], searchedSegment = 0, node = 'broker-1') =>
+    new Recorded().see(earlier, node).see({ kind: 'timestamp-hidden', ...WHERE, timestamp, searchedSegment }).seen.list
+      .length > 0
+  const truncated = { endOffset: 0, previousEnd: 2, highWatermark: 0, reason: 'diverging-epoch' } as const
   expect({
     empty: isHidden(50, [segment(0, 2)]),
     emptyBatch: isHidden(55, [segment(0, 2, record, emptyBatch)]),
+    afterLoad: isHidden(50, [segment(0, 2), loaded(2)]),
+  }).toEqual({ empty: true, emptyBatch: true, afterLoad: true })
+  const others = {
     laterThanTheCleaning: isHidden(101, [segment(0, 2)]),
-    ofAnotherBroker: isHidden(50, [segment(0, 2)], 'broker-2'),
+    ofAnotherBroker: isHidden(50, [segment(0, 2)], 0, 'broker-2'),
+    nextSegmentSearched: isHidden(50, [segment(0, 2)], 2),
     withMatch: isHidden(50, [segment(0, 2, record, emptyBatch)]),
-    afterMatch: isHidden(50, [segment(0, 1, record), segment(1, 2)]),
+    afterMatch: isHidden(50, [segment(0, 1, record), segment(1, 2)], 1),
     merged: isHidden(50, [segment(0, 1), segment(0, 3, batch(2, { maxTimestamp: 70 }))]),
-  }).toEqual({
-    empty: true,
-    emptyBatch: true,
-    laterThanTheCleaning: false,
-    ofAnotherBroker: false,
-    withMatch: false,
-    afterMatch: false,
-    merged: false,
-  })
+    emptyDisk: isHidden(50, [segment(0, 2), loaded(0)]),
+    truncated: isHidden(50, [segment(0, 2), { kind: 'log-truncate', ...WHERE, ...truncated }]),
+  }
+  expect(Object.entries(others).filter(([, isAttributed]) => isAttributed)).toEqual([])
 })
 
 describe('a share group', () => {

@@ -117,9 +117,9 @@ export type BrokerObservation =
     })
   /**
    * Known issue timestamp-below-log-start: the first segment with a matching record has it below the log start, or
-   * the cleaner has removed it. Later segments are not searched.
+   * the cleaner has removed it. Later segments are not searched. `searchedSegment`: the base offset of that segment.
    */
-  | (Replica & { readonly kind: 'timestamp-hidden'; readonly timestamp: number })
+  | (Replica & { readonly kind: 'timestamp-hidden'; readonly timestamp: number; readonly searchedSegment: number })
   /**
    * A state change of records in a share-partition, reported by its leader. It reports at once that records are
    * acquired, or released because their lock expired; any other change of records only after it was persisted.
