@@ -215,8 +215,7 @@ export class Log {
    */
   offsetForTimestamp(timestamp: number): TimestampAndOffset | undefined {
     const found = findTimestamp(this.local.segments, timestamp, this.start)
-    // Search every segment: after DeleteRecords, whole segments remain below the log start until the next retention
-    // round.
+    // Search every segment: after DeleteRecords, whole segments remain below the log start until retention runs.
     const later = found ?? findTimestamp(this.local.segments, timestamp, this.start, true)
     if (found !== undefined || later === undefined || this.env.fixes.has('timestamp-below-log-start')) return later
     const searched = this.local.segments.all.find(segment => segment.largestTimestamp >= timestamp)!
