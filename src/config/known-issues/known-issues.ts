@@ -121,7 +121,6 @@ const issues = [
       'at a segment whose only match is a batch without records. A later cleaning may end this.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java',
     methods: ['UnifiedLog#searchOffsetInLocalLog', 'LogSegment#largestTimestamp'],
-    plans: ['known-emptied-segment-hides-timestamp'],
     test: 'test/kafka/storage/time-index.test.ts',
     upstream: {
       status: 'described',
