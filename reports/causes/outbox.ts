@@ -20,7 +20,7 @@ export interface Outbox {
   readonly isChange: (attempt: ServiceAttempt) => boolean
 }
 
-/** Returns the attempts of the trial, and those of its reference run if there is one. */
+/** Returns the trial's attempts, and its reference run's attempts if there is such a run. */
 export const runsOf = (context: DetectorContext): (readonly ServiceAttempt[])[] => [
   attemptLog(context).attempts,
   context.difference?.comparison.reference.attempts ?? [],

@@ -1,6 +1,6 @@
 /**
  * Tests which undelivered jobs a confirmed `DeleteRecords` excuses. The share group of the plan skips the first records
- * of the added partition `jobs-2` (KAFKA-20742), and those of a topic that is created again.
+ * of the added partition `jobs-2` (KAFKA-20742), and the jobs of a topic that is created again.
  */
 import { expect, it } from 'vitest'
 import { ADMINISTRATOR_HOST, type PlanOperation } from '../../src/config/workload.ts'

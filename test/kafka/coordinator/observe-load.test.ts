@@ -14,7 +14,7 @@ import { CompactedLog, RETENTION_MS } from '../storage/cleaner/compacted-log.ts'
 const commitOf = (group: string, offset: number | null) =>
   coordinatorRecord('OffsetCommit', { group, topic: 'orders', partition: 0 }, offset === null ? null : { offset })
 
-/** Group a is deleted at offset 3, the value of b is replaced at offset 4, and that of c stays. */
+/** Group a is deleted at offset 3, group b gets a new value at offset 4, and group c keeps its value. */
 const RECORDS = [commitOf('a', 1), commitOf('b', 1), commitOf('c', 1), commitOf('a', null), commitOf('b', 2)]
 
 /** Reads the first records, and lets the cleaner run: its second round removes the tombstone. */

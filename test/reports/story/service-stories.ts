@@ -10,7 +10,7 @@ export const ORDER = '{"id":1000017,"key":"k9"}'
 export const BILL = '{"order":1000017,"amount":12}'
 const HOSTS = ['client-3', 'client-4']
 
-/** Returns the texts of all steps but those of brokers, each followed by the user's source line if it has one. */
+/** Returns the text of each step, with the user's source line if it has one. Brokers' steps are left out. */
 export function textsOf(run: ServiceTrace, title: string, evidence: Finding['evidence'] = { id: 1_000_017 }): string[] {
   return runOf(run, title, SMALL.workload, evidence)
     .story.filter(({ text }) => !text.startsWith('broker'))

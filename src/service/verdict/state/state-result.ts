@@ -46,7 +46,7 @@ export interface ComparedState {
   readonly inOtherOrders: ReadonlySet<RunObservation>
   /** The reference runs that got another selection of the failed steps. */
   readonly withOtherSteps: ReadonlySet<RunObservation>
-  /** By sink, those of these runs that also explain it without the steps that have not written it in the trial. */
+  /** By sink, the reference runs that explain it even without the steps that never wrote to it in the trial. */
   readonly needsNoMissingWriters: ReadonlyMap<string, ReadonlySet<RunObservation>>
   /** A reference run that did not finish its input. */
   readonly failedRun: RunObservation | undefined

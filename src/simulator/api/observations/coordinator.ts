@@ -74,7 +74,7 @@ export type CoordinatorObservation =
   /**
    * Known issue cleaned-before-copied: a group coordinator has loaded values whose keys the cleaner removed during the
    * load. `digest`: of the loaded state. `digestWithout`: of the same records without the values of these keys.
-   * `staticMembers`: those of KIP-848 groups that only the loaded state has.
+   * `staticMembers`: the static members of KIP-848 groups that only the loaded state has.
    */
   | {
       readonly kind: 'outdated-values-loaded'
