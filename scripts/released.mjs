@@ -49,6 +49,11 @@ const RELEASES = [
     commit: '701697b0146247f21c6271a59f002bc476337949',
     folder: join(ROOT, '.released/.later/701697b0'),
   },
+  {
+    name: '1fadaabb',
+    commit: '1fadaabbcb17fa9eae2c3f479ce4e8dc681ba631',
+    folder: join(ROOT, '.released/.later/1fadaabb'),
+  },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')

@@ -66,6 +66,7 @@ it('the corrections named are those since the release that concern the plan and 
     '80e967c2': [],
     c31f6158: [],
     '701697b0': [],
+    '1fadaabb': [],
   }
   const isDuplicate = (anomaly: string) => anomaly === 'duplicate'
   expect(correctedRules('06176e3', plan, isDuplicate, corrections)).toEqual(['any', 'duplicates'])

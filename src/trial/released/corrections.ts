@@ -308,6 +308,7 @@ const CORRECTIONS: Corrections = {
     { concerns: hasSite('share-state-retries'), rule: 'a broker asks the share coordinator five times' },
     { concerns: hasSite('full-buffer'), rule: 'the buffer of a producer is full only while batches hold memory' },
   ],
+  '1fadaabb': [],
 }
 
 /**

@@ -10,6 +10,7 @@ export const RELEASES = [
   { commit: '80e967c2', version: '0.4.0', build: '5c6678723d86a476' },
   { commit: 'c31f6158', version: '0.5.0', build: '22d8c9e47e8b0e3e' },
   { commit: '701697b0', version: '0.6.0', build: '98c2f8dd15bae49d' },
+  { commit: '1fadaabb', version: '0.7.0', build: 'f442465fcda7c199' },
 ] as const
 
 export type Release = (typeof RELEASES)[number]['commit']
