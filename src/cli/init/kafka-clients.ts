@@ -7,6 +7,9 @@
 /** These patterns match packages with `kafka` in their names, and the clients and stream processors without it. */
 export const GO_CLIENT = /^[\w.-]+\.\w+\/.*(?:kafka|sarama|franz-go|goka)/i
 export const PYTHON_CLIENT = /kafka|faust|faststream|quixstreams|kstreams|bytewax/
+/** Matches Kafka clients, and wrappers such as `nestjs-kafka` and `kafkajs-stream`. */
+export const NODE_CLIENT =
+  /^(?!@types\/|@testcontainers\/|kafka-trial|@kafkajs\/|kafkajs-(?:snappy|lz4))(?:@[\w.-]+\/)?[\w.-]*kafka[\w.-]*$/
 
 /** Each client's API reads topics through these names. They only rank the programs: a run shows which one consumes. */
 export const CONSUMER_APIS = {

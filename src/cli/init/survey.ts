@@ -6,7 +6,7 @@ import { posix } from 'node:path'
 import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import { type Entry, isStarted } from './find-entries.ts'
 import { findPrograms, type Program, readsTopics } from './find-programs.ts'
-import { isNamedLikeConsumer } from './kafka-clients.ts'
+import { isNamedLikeConsumer, NODE_CLIENT } from './kafka-clients.ts'
 import { packagesOf } from './packages.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
 import { calleeOf, dottedName } from './parsers/code/syntax.ts'
@@ -32,9 +32,6 @@ export interface FoundService {
 }
 
 export const NATIVE_CLIENT = /^(?:@confluentinc\/kafka-javascript|node-rdkafka)$/
-/** Matches Kafka clients, and wrappers such as `nestjs-kafka` and `kafkajs-stream`. */
-const CLIENT =
-  /^(?!@types\/|@testcontainers\/|kafka-trial|@kafkajs\/|kafkajs-(?:snappy|lz4))(?:@[\w.-]+\/)?[\w.-]*kafka[\w.-]*$/
 const NEST = '@nestjs/microservices'
 /** A service must not be named like a server, because its name is also its host name. */
 const SERVERS = /^(?:kafka|broker|redpanda|postgres|postgresql|redis|mongodb|mysql|db|database|localhost)(?:-?\d+)?$/
@@ -69,7 +66,7 @@ const NO_ENTRY: Entry = { file: '', args: [], variables: {}, because: 'no script
 /** Falls back on package.json, since a package may load its Kafka client without a visible import. */
 function servicesByDependency(sources: Sources, programs: readonly Program[], below: string): readonly FoundService[] {
   return packagesOf(sources.project).flatMap(({ folder, name = folder }) => {
-    const client = dependenciesOf(sources.project, folder).find(one => CLIENT.test(one))
+    const client = dependenciesOf(sources.project, folder).find(one => NODE_CLIENT.test(one))
     if (client === undefined || !isBelow(below, folder)) return []
     const own = programs.filter(program => program.folder === folder)
     return (own.length > 0 ? own : [{ entry: NO_ENTRY, folder, name }]).map(one => serviceAt(sources, one, client))
@@ -142,7 +139,7 @@ function clientIn(sources: Sources, files: readonly string[]): string | undefine
       .filter(name =>
         name === NEST
           ? usesKafkaOfNest(new ProgramCode(sources.project, [file]))
-          : CLIENT.test(name) && sources.resolve(name, file) === undefined,
+          : NODE_CLIENT.test(name) && sources.resolve(name, file) === undefined,
       ),
   )
   return clients.find(name => !NATIVE_CLIENT.test(name)) ?? clients[0]

@@ -3,6 +3,7 @@
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import { OPTIONAL_WORKLOADS } from '../../../workloads/index.ts'
+import { trialCommand } from '../../replay/shell-command.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFECTS } from '../../config/defects.ts'
 import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
@@ -30,7 +31,7 @@ export function chooseWorkloads(
   setting: string | undefined,
   { config, workloads: available }: LoadedConfig,
 ): ChosenWorkloads {
-  const named = names.length > 0 ? names : (setting ?? '').split(/[\s,]+/).filter(name => name !== '')
+  const named = namesOf(names, setting)
   const all = available.filter(workload => !OPTIONAL_WORKLOADS.includes(workload))
   if (named.length === 0) {
     const own = config.workloads ?? []
@@ -43,6 +44,30 @@ export function chooseWorkloads(
     isOwn: false,
     areNamed: true,
   }
+}
+
+const namesOf = (names: readonly string[], setting = ''): readonly string[] =>
+  names.length > 0 ? names : setting.split(/[\s,]+/).filter(name => name !== '')
+
+/**
+ * The built-in workloads run none of the user's code, so their pass must not be taken for that of a service.
+ * @throws TrialError('usage') if they would run unasked in a project that has a Kafka client
+ */
+export async function refuseUntestedProject(
+  names: readonly string[],
+  setting: string | undefined,
+  { file }: LoadedConfig,
+): Promise<void> {
+  if (file !== undefined || namesOf(names, setting).length > 0) return
+  const { declaredClient } = await import('../init/declared-client.ts')
+  const manifest = declaredClient(process.cwd())
+  if (manifest === undefined) return
+  throw new TrialError(
+    'usage',
+    `${manifest} has a Kafka client, but this folder has no trial.config.ts, so none of your code would be tested`,
+    `\`${trialCommand('init')}\` writes one. \`${trialCommand('run', ALL)}\` runs the built-in workloads, which test ` +
+      'Kafka itself',
+  )
 }
 
 function nameAmong(known: readonly string[], name: string): string {

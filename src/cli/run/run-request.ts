@@ -8,7 +8,7 @@ import type { CommonFlags } from '../command-context.ts'
 import { type LoadedConfig, loadWorkloads } from '../load-workloads.ts'
 import type { Starter } from '../fleet/starter.ts'
 import type { CliOutput } from '../output.ts'
-import { chooseWorkloads } from './choose-workloads.ts'
+import { chooseWorkloads, refuseUntestedProject } from './choose-workloads.ts'
 import { seedOfWatch } from '../watch/watched-run.ts'
 import type { ServiceFlags } from '../service-flags.ts'
 import { withBackend } from './kafka-request.ts'
@@ -75,6 +75,9 @@ async function mergedRequest(
   const { redis = '', ...merged } = mergeSettings(command, given, loaded.config, process.env)
   const isDefault = (name: string): boolean => command.getOptionValueSource(name) !== 'cli'
   const typed = command.options.map(option => option.attributeName()).filter(name => !isDefault(name))
+  // With `--bootstrap-server`, the user asks for a test of that cluster.
+  if (merged.resume !== true && merged.bootstrapServer === undefined)
+    await refuseUntestedProject(names, merged.workload, loaded)
   // A campaign that is resumed names its workloads itself.
   const chosen =
     merged.resume === true && given.ownService === undefined

@@ -6,7 +6,7 @@ import { join, posix } from 'node:path'
 import { CONSUMER_APIS, PYTHON_CLIENT } from '../kafka-clients.ts'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
 import { calleeOf, dottedName, type SourceFile } from '../parsers/code/syntax.ts'
-import { pythonPackageOf } from '../parsers/python-packages.ts'
+import { PYTHON_MANIFEST, pythonPackageOf } from '../parsers/python-packages.ts'
 import type { Project } from '../project.ts'
 import { nameOf } from '../survey.ts'
 import {
@@ -20,8 +20,6 @@ import {
   upFrom,
   wayFrom,
 } from './found-command.ts'
-
-const MANIFEST = /(?:^|\/)(?:requirements[\w.-]*\.txt|pyproject\.toml|Pipfile|setup\.py|manage\.py)$/
 
 const importsClient = ({ imports }: SourceFile): boolean =>
   imports.some(({ module }) => PYTHON_CLIENT.test(module.split('.')[0]!))
@@ -56,7 +54,7 @@ export function findPythonPrograms(checkout: Checkout, needsClient: boolean): re
   const { project } = checkout
   const sources = new Set(filesIn(project, '', /\.py$/))
   if (needsClient && ![...sources].some(file => PYTHON_CLIENT.test(project.text(file) ?? ''))) return []
-  const manifests = project.files.filter(file => MANIFEST.test(file))
+  const manifests = project.files.filter(file => PYTHON_MANIFEST.test(file))
   const packages = new Map(manifests.map(file => [file, pythonPackageOf(project, file)]))
   const scripts = [...packages.values()].flatMap(one => one.scripts).map(script => script.split(':'))
   return [...sources].flatMap((main): FoundCommand | [] => {

@@ -12,6 +12,8 @@ export interface PythonPackage {
   readonly scripts: readonly string[]
 }
 
+export const PYTHON_MANIFEST = /(?:^|\/)(?:requirements[\w.-]*\.txt|pyproject\.toml|Pipfile|setup\.py|manage\.py)$/
+
 const DEPENDENCIES = ['project.dependencies', 'project.optional-dependencies', 'tool.poetry.dependencies', 'packages']
 const SCRIPTS = ['project.scripts', 'tool.poetry.scripts']
 
