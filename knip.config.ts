@@ -13,7 +13,7 @@ export default {
     'scripts/*.{ts,mjs}',
     'scripts/browser/{check-matrix.ts,long-plan.mjs}',
     'scripts/mutate/{trial-worker,switches}.ts',
-    'test/released/**/{program,trial.config}.ts',
+    'test/released/**/trial.config.ts',
     'test/e2e/state/trial.config.ts',
     'bench/detect/services/*/trial.config.ts',
     'test/service/programs/{database-logins.ts,key-value.ts,lease.ts,log-reader.mjs,notices.mjs,stores-positions.mjs}',

@@ -9,7 +9,7 @@ import { decodeLetters, encodeLetters, hasValidChecksum } from '../plan/token/le
 import { shortened } from '../plan/token/token.ts'
 import { isSeedOrigin, ORIGIN_FORMAT, type SeedOrigin } from './seed-origin.ts'
 
-/** The formats are encoded alike. They differ in the plans that they generate: see `SeedOrigin.format`. */
+/** Both formats are encoded alike. */
 const FIRST_FORMAT = 1
 const HEAD_BYTES = 4
 const MAX_BYTES = 1_000_000

@@ -21,7 +21,6 @@ import { checkPlan } from '../trial/check-plan.ts'
 import { buildId } from '../trial/build-id.ts'
 import { buildBitsOf } from '../trial/released/releases.ts'
 import { mixString } from '../base/random.ts'
-import { without } from '../base/without.ts'
 
 export const ORIGIN_FORMAT = 2
 
@@ -46,7 +45,7 @@ export interface SeedOrigin {
   readonly planBits?: number
   /** The faults that the user had chosen fitted no injection point, so the plan has none of them. */
   readonly lacksFaults?: true
-  /** Absent in the origins of version 0.6.0 and earlier, which keep the plans that those versions generated. */
+  /** Absent in the origins of version 0.6.0 and earlier. */
   readonly format?: typeof ORIGIN_FORMAT
 }
 
@@ -114,18 +113,6 @@ export function originOf(
 export const planBitsOf = ({ seed: _seed, swarm: _swarm, ...plan }: Plan): number =>
   mixString(1, JSON.stringify(plan)) & 0xffff || 1
 
-/** Leaves out the fields that plans have had only since format 2 of seeds. */
-export const asInFirstFormat = (plan: Plan): Plan =>
-  without(plan, [
-    'waitsForTimers',
-    'hasShortReferences',
-    'hasFurtherRounds',
-    'mayLeaveTopics',
-    'refusesOldCredentials',
-    'longestPauseMs',
-    'skipsEmptyPolls',
-  ])
-
 /**
  * The plan as the campaign ran it, before shrinking.
  * @param onOtherPlan is called if the seed now generates a different plan
@@ -133,8 +120,7 @@ export const asInFirstFormat = (plan: Plan): Plan =>
 export async function planOfOrigin(origin: SeedOrigin, workload: Workload, onOtherPlan?: () => void): Promise<Plan> {
   const { seed, descent, checkers, isFollowed } = origin
   const options = { ...defaultsOf(workload), ...origin.options }
-  const latest = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
-  const plan = origin.format === undefined ? asInFirstFormat(latest) : latest
+  const plan = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
   if (origin.planBits && origin.planBits !== planBitsOf(plan)) onOtherPlan?.()
   if (isFollowed !== true) return plan
   const checkOptions = { shrinkBudget: 0, followWithin: boundsOf(options), failOnClusterBug: true }

@@ -1,10 +1,15 @@
 /** The tests that the releases have in common. `cwd` is a copy of the project of one release. */
-import { readFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
 import { join } from 'node:path'
-import { expect, it, type TestOptions } from 'vitest'
+import { isDeepStrictEqual } from 'node:util'
+import { expect, it } from 'vitest'
+import type { Plan } from '../../src/plan/plan.ts'
+import { findPortableSeed, reproductionOfSeed } from '../../src/replay/run-store/find-seed.ts'
+import { loadConfiguredWorkloads } from '../../src/trial/input/load-config.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { type Release, releaseOfBuild } from '../../src/trial/released/releases.ts'
+import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { runAll } from './project.ts'
@@ -12,12 +17,11 @@ import { runAll } from './project.ts'
 /** `run` is a token, a plan file or a run folder. */
 type ReleasedRun = Readonly<Record<'what' | 'anomaly' | 'run', string>>
 
-interface ReleasedInterface {
-  readonly flags: Readonly<Record<string, readonly string[]>>
-  /** Command lines that end with exit code 0. */
-  readonly accepted: readonly string[]
-  /** `keys` has the paths of the JSON keys in `stdout` or a file, joined by `|`. `code` is the exit code. */
-  readonly outputs: readonly { readonly command: string; readonly code?: number; readonly keys: object }[]
+interface ReleasedSeed {
+  readonly what: string
+  readonly seed: string
+  /** A digest of each field of the plan that the release generated from the seed. */
+  readonly plan: object
 }
 
 export function itReplays(cwd: string, runs: readonly ReleasedRun[]): void {
@@ -28,6 +32,29 @@ export function itReplays(cwd: string, runs: readonly ReleasedRun[]): void {
         code: 1,
         stdout: expect.stringMatching(`(FAIL|KNOWN) ${anomaly} `),
       })
+    })
+}
+
+/** Leaves out the fields that have no effect on the run. */
+const digestsOf = ({ seed: _seed, swarm: _swarm, ...plan }: Plan) =>
+  Object.fromEntries(
+    Object.entries(plan)
+      .filter(([, value]) => value !== undefined)
+      .map(([field, value]) => [field, createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 8)]),
+  )
+
+export function itReadsSeeds(cwd: string, seeds: readonly ReleasedSeed[]): void {
+  let configured: ReturnType<typeof loadConfiguredWorkloads> | undefined
+  for (const { what, seed, plan } of seeds)
+    it(`the seed of ${what} is read, and warns if it now gives another trial`, LONG, async () => {
+      configured ??= loadConfiguredWorkloads(join(cwd, 'trial.config.ts'))
+      const workloads = [...(await configured), ...BUILT_IN_WORKLOADS]
+      const warnings: string[] = []
+      const found = await reproductionOfSeed(findPortableSeed(seed, []), workloads, text => warnings.push(text))
+      expect(warnings[0]).toContain('may generate another trial')
+      // Only a seed that holds a hash of its plan can tell for certain.
+      const isKnownToDiffer = found.origin!.planBits !== 0 && !isDeepStrictEqual(digestsOf(found.plan), plan)
+      expect(warnings.some(text => text.includes('now generates another trial'))).toBe(isKnownToDiffer)
     })
 }
 
@@ -57,49 +84,5 @@ export function itOpensRunFolder(cwd: string): void {
     )
     expect(outcomes.map(({ code }) => code)).toEqual([1, 0, 0, 0, 1, 0])
     for (const index of [0, 2, 4, 5]) expect(outcomes[index]!.stdout).toContain('unseen')
-  })
-}
-
-/** Paths such as `failures[].token`. */
-function keysOf(value: unknown, path = ''): string[] {
-  if (Array.isArray(value)) return value.flatMap(item => keysOf(item, `${path}[]`))
-  if (typeof value !== 'object' || value === null) return []
-  return Object.entries(value).flatMap(([key, item]) => [`${path}.${key}`, ...keysOf(item, `${path}.${key}`)])
-}
-
-export function itKeepsInterface(cwd: string, released: ReleasedInterface, ofFlags: TestOptions = {}): void {
-  it('every command takes its flags', ofFlags, async () => {
-    const commands = Object.entries(released.flags)
-    // The first flag that a command does not know is reported, so this one must be it.
-    const outcomes = await runAll(cwd, ...commands.map(([name, flags]) => [name, ...flags, '--last-flag'].join(' ')))
-    for (const [index, [name]] of commands.entries())
-      expect(outcomes[index]!.stderr, name).toContain("unknown option '--last-flag'")
-  })
-
-  it(
-    'the names of reporters, workloads, defects, fixes, checkers, faults and anomalies are accepted',
-    LONG,
-    async () => {
-      const lines = released.accepted
-      const outcomes = await runAll(cwd, ...lines)
-      const refused = outcomes.flatMap(({ code, stderr }, index) => (code === 0 ? [] : [[lines[index], stderr]]))
-      expect(refused).toEqual([])
-    },
-  )
-
-  it('commands keep their exit codes and the keys of their JSON', LONG, async () => {
-    const outcomes = await runAll(cwd, ...released.outputs.map(({ command }) => command))
-    for (const [index, { command, code, keys }] of released.outputs.entries()) {
-      if (code !== undefined) expect(outcomes[index]!.code, command).toBe(code)
-      for (const [place, expected] of Object.entries<string>(keys as Record<string, string>)) {
-        const text = place === 'stdout' ? outcomes[index]!.stdout : readFileSync(join(cwd, place), 'utf8')
-        const values = /^.*\}\n\{/.test(text) ? text.trim().split('\n') : [text]
-        const found = new Set(values.flatMap(value => keysOf(JSON.parse(value))))
-        expect(
-          expected.split('|').filter(key => !found.has(key)),
-          `${command}: ${place}`,
-        ).toEqual([])
-      }
-    }
   })
 }

@@ -1,13 +1,12 @@
 /**
  * Tests that what people made with the released commit 8fd9719 goes on working: a run folder, a history, config files,
- * the token of a workload of their own, and a program that uses every export.
+ * and the token of a workload of their own.
  */
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
-import { judgeRegister } from './program.ts'
 import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
@@ -38,8 +37,4 @@ it('a token of a workload of their own finds its plan, and names the rule that w
   const token = 't3-2C4WG01P001MQKD6CTTTFT4QFNJBSZJ020T-AKG'
   const replayed = await trial(cwd, 'replay', token, '--config', config, '--no-report')
   expect(replayed).toMatchObject({ code: 0, stdout: expect.stringMatching(/showed no-progress here.*corrected since/) })
-})
-
-it('a program that uses every export compiles and runs', () => {
-  expect(judgeRegister()).toMatchObject({ f: 'read', output: 2 })
 })

@@ -1,6 +1,6 @@
 /**
- * Tests that tokens of the released commit 8fd9719 still show their anomalies. `scripts/released-tokens.mjs` has let
- * that build find them, over all workloads, profiles and families of faults.
+ * Tests that tokens of the released commit 8fd9719 still show their anomalies. That build has found them,
+ * over all workloads, profiles and families of faults.
  */
 // @module-tag long
 import { readFileSync } from 'node:fs'

@@ -6,9 +6,9 @@ import { gzip } from 'node:zlib'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { isPortableSeed, isToken } from '../../src/base/token-form.ts'
 import { baseSeedOf } from '../../src/campaign/request/campaign-settings.ts'
-import { defineService, defineWorkload, type ScriptContext } from '../../src/index.ts'
+import { defineWorkload, type ScriptContext } from '../../src/index.ts'
 import { originIn, portableSeedOf, readPortableSeed } from '../../src/replay/portable-seed.ts'
-import { planOfOrigin, type SeedOrigin } from '../../src/replay/seed-origin.ts'
+import type { SeedOrigin } from '../../src/replay/seed-origin.ts'
 import { replayToken, runTrials } from '../../src/api/vitest/index.ts'
 import { emptyFolder, filesIn, removeFolders } from '../cli/run-cli.ts'
 import { LONG, variants } from '../long.ts'
@@ -44,13 +44,6 @@ it.each([
 
 it('a seed of format 1 keeps its meaning', () => {
   expect(originIn('t5a4zrnlkp_s1Rl5bGx42JgThRZOvtyAbaGwfoWPsnXwcT6qA3oQfQaCEASuoJJ7xsNFkO0QSCQ')).toEqual(EXPERIMENT)
-})
-
-it('a seed of format 1 generates a plan without the fields that were added later', async () => {
-  const workload = defineService({ name: 'billing', entry: '../service/programs/retrier.cjs', feeds: [{ name: 'a' }] })
-  const [first, latest] = [await planOfOrigin(RANDOM, workload), await planOfOrigin({ ...RANDOM, format: 2 }, workload)]
-  const added = { waitsForTimers: true, mayLeaveTopics: true, skipsEmptyPolls: true }
-  expect([first.waitsForTimers, latest]).toEqual([undefined, { ...first, ...added }])
 })
 
 it.each([{}, { format: 2 as const }])('a seed with %j is refused if it is cut off or has a changed letter', format => {

@@ -5,14 +5,13 @@ import { dirname, join, relative } from 'node:path'
 import type { Workload } from '../../../workloads/contract.ts'
 import { shapeOf } from '../../base/text-shape.ts'
 import { isOptional, isShaped, isText } from '../../base/value-checks.ts'
-import { without } from '../../base/without.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import { orNone } from '../../replay/run-store/seed-log.ts'
 import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import { writeWhole } from '../../replay/run-store/write-file.ts'
-import { asInFirstFormat, isSeedOrigin, type SeedOrigin } from '../../replay/seed-origin.ts'
+import { isSeedOrigin, type SeedOrigin } from '../../replay/seed-origin.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 
 const FORMAT = 1
@@ -51,18 +50,18 @@ export function toStored(failure: ReportedFailure, cause: string | undefined): S
 
 /**
  * A token brings its own cluster, faults, conditions and input, so it would still fail after the user has ruled them
- * out. The name of the file therefore depends on all of them, but not on the code under test. It leaves out what
- * later releases have added to every plan or service, so that they still find the failures of an earlier one.
+ * out. The name of the file therefore depends on all of them, but not on the code under test. A version that
+ * generates other plans cannot tell its own changes from the user's, and so begins a new file.
  */
 export function storeFile(folder: string, request: CampaignRequest, workload: Workload): string {
   const { configFile, checkers, commands, switches } = request
   const { name, given, facts } = workload
-  const generate = { ...without(request.generate, ['givesRequired']), workload: name }
+  const generate = { ...request.generate, workload: name }
   const trials = supports(workload, 'random-trials')
-    ? asInFirstFormat(generatePlan('sample', generate, workload))
+    ? generatePlan('sample', generate, workload)
     : [commands.faults, commands.scenario, commands.words, switches.isolate === true]
   const config = configFile && relative(folder, configFile)
-  const settings = [FORMAT, config, generate, checkers, given, facts && without(facts, ['retentionsMs']), trials]
+  const settings = [FORMAT, config, generate, checkers, given, facts, trials]
   return join(folder, '.seeds', `failures-${hashOf(settings)}.json`)
 }
 

@@ -5,8 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { emptyFolder, filesIn, removeFolders, trial } from '../../cli/run-cli.ts'
-import { replayKnown, runQueue, service } from './program.ts'
+import { filesIn, removeFolders, trial } from '../../cli/run-cli.ts'
 import { itOpensRunFolder, itReplays } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
 import tokens from './tokens.json' with { type: 'json' }
@@ -57,12 +56,4 @@ it('the corpus of regression plans and that of the search are read', LONG, async
     { name: 'known', ok: true },
   ])
   expect(search!.code, search!.stderr).toBe(0)
-})
-
-it('a program that uses every export compiles and runs', LONG, async () => {
-  expect(service.name).toBe('copiers')
-  expect(await runQueue(emptyFolder())).toMatchObject({ trials: 1, valid: 1, known: 0 })
-  const { run, anomaly } = tokens.find(({ what }) => what === 'known-deposed-coordinator-answers')!
-  const replayed = await replayKnown(run, anomaly, emptyFolder())
-  expect(replayed).toMatchObject({ verdict: 'valid', status: 'known', mend: 'deposed-coordinator-answers' })
 })

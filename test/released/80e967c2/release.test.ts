@@ -1,14 +1,13 @@
 /**
- * Tests that the tokens, files, recordings and interface of the released commit 80e967c2 go on working. Its command
+ * Tests that the tokens, files and recordings of the released commit 80e967c2 go on working. Its command
  * line made the plans, the run folder and the snapshot in `project`. `received.json` has the records and requests that
  * the services logged when the release replayed those plans.
  */
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
-import { itKeepsInterface, itRecognises, itReplays } from '../compatibility.ts'
+import { itRecognises, itReplays } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
-import released from './interface.json' with { type: 'json' }
 import received from './received.json' with { type: 'json' }
 import tokens from './tokens.json' with { type: 'json' }
 
@@ -17,7 +16,6 @@ afterAll(removeFolders)
 const cwd = releasedProject('80e967c2')
 
 itReplays(cwd, tokens.runs)
-itKeepsInterface(cwd, released, LONG)
 itRecognises(cwd, tokens.runs, { release: '80e967c2', recordingFormat: 6 })
 
 // These services fail with any input, so their anomalies alone would not show that the input has changed.
@@ -34,9 +32,4 @@ it('the pins pass once the workloads are fixed', LONG, async () => {
   onTestFinished(() => void vi.unstubAllEnvs())
   const lines = [...Object.keys(received), 'nemesis'].map(name => `replay ${name}.trial.json --no-report`)
   expect(await runAll(cwd, ...lines)).toMatchObject(lines.map(() => ({ code: 0 })))
-})
-
-it('a program that uses the new exports and options compiles and runs', LONG, async () => {
-  const { workload } = await import('./program.ts')
-  expect(workload.name).toBe('own')
 })

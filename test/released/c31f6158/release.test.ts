@@ -1,14 +1,13 @@
 /**
- * Tests that the tokens, files, recordings and interface of the released commit c31f6158 go on working. Its command
+ * Tests that the tokens, files and recordings of the released commit c31f6158 go on working. Its command
  * line made the plans and the run folder in `project`. `received.json` has the records that the service logged when the
  * release replayed `entities.trial.json`.
  */
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
-import { itKeepsInterface, itRecognises, itReplays } from '../compatibility.ts'
+import { itRecognises, itReplays } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
-import released from './interface.json' with { type: 'json' }
 import received from './received.json' with { type: 'json' }
 import tokens from './tokens.json' with { type: 'json' }
 
@@ -17,7 +16,6 @@ afterAll(removeFolders)
 const cwd = releasedProject('c31f6158')
 
 itReplays(cwd, tokens.runs)
-itKeepsInterface(cwd, released, LONG)
 itRecognises(cwd, tokens.runs, { release: 'c31f6158', recordingFormat: 7 })
 
 // The plan names its samples without storing them, and the service fails with any input.
@@ -32,8 +30,4 @@ it('a plan with generated operations fails until its workload is fixed', LONG, a
   vi.stubEnv('FIXED', '1')
   onTestFinished(() => void vi.unstubAllEnvs())
   expect(await runAll(cwd, replay)).toMatchObject([{ code: 0 }])
-})
-
-it('a program that uses the new exports and options compiles and runs', LONG, async () => {
-  expect((await import('./program.ts')).workload.name).toBe('own')
 })

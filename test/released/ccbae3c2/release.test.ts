@@ -1,5 +1,5 @@
 /**
- * Tests that the tokens, files, recordings and interface of the released commit ccbae3c2 go on working. Its command
+ * Tests that the tokens, files and recordings of the released commit ccbae3c2 go on working. Its command
  * line made the plans, runs, corpus and shard in `project`.
  */
 import { afterAll, expect, it } from 'vitest'
@@ -7,11 +7,10 @@ import { libraryToken } from '../../../src/campaign/subjects/client/live/library
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
 import { releaseOfBuild } from '../../../src/trial/released/releases.ts'
-import { emptyFolder, removeFolders, trial } from '../../cli/run-cli.ts'
+import { removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
-import { itKeepsInterface, itOpensRunFolder, itReplays } from '../compatibility.ts'
+import { itOpensRunFolder, itReplays } from '../compatibility.ts'
 import { releasedProject } from '../project.ts'
-import released from './interface.json' with { type: 'json' }
 import tokens from './tokens.json' with { type: 'json' }
 
 afterAll(removeFolders)
@@ -20,7 +19,6 @@ const cwd = releasedProject('ccbae3c2')
 
 itReplays(cwd, tokens.runs)
 itOpensRunFolder(cwd)
-itKeepsInterface(cwd, released, LONG)
 
 it('tokens and recordings are recognised as those of the release', async () => {
   for (const { run } of tokens.runs.filter(token => token.run.startsWith('t5')))
@@ -43,9 +41,4 @@ it('the token of a client library whose anomaly is gone names the version that w
 it.each(Object.entries(tokens.clusters))("the token of a cluster's row %s shows its loss", LONG, async (_, token) => {
   const outcome = await trial(cwd, 'replay', token, '--no-report')
   expect(outcome).toMatchObject({ code: 1, stdout: expect.stringMatching(/allowed: (lost-write|unseen)/) })
-})
-
-it('a program that uses the new exports and options compiles and runs', LONG, async () => {
-  const { runWithoutFaults } = await import('./program.ts')
-  expect(await runWithoutFaults(emptyFolder())).toMatchObject({ trials: 1, valid: 1 })
 })

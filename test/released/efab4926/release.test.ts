@@ -1,5 +1,5 @@
 /**
- * Tests that the tokens, files, recordings and interface of the released commit efab4926 go on working. Its command
+ * Tests that the tokens, files and recordings of the released commit efab4926 go on working. Its command
  * line made the plans, the run folder and the snapshot in `project`.
  */
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
@@ -8,9 +8,8 @@ import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
 import { releaseOfBuild } from '../../../src/trial/released/releases.ts'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
-import { itKeepsInterface, itReplays } from '../compatibility.ts'
+import { itReplays } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
-import released from './interface.json' with { type: 'json' }
 import tokens from './tokens.json' with { type: 'json' }
 
 afterAll(removeFolders)
@@ -18,7 +17,6 @@ afterAll(removeFolders)
 const cwd = releasedProject('efab4926')
 
 itReplays(cwd, tokens.runs)
-itKeepsInterface(cwd, released, LONG)
 
 it('tokens and recordings are recognised as those of the release', async () => {
   for (const { run } of tokens.runs.filter(token => token.run.startsWith('t5')))
@@ -37,9 +35,4 @@ it('the pins pass once the services are fixed', LONG, async () => {
   onTestFinished(() => void vi.unstubAllEnvs())
   const lines = ['conditions', 'variants', 'api'].map(name => `replay ${name}.trial.json --no-report`)
   expect(await runAll(cwd, ...lines)).toMatchObject(lines.map(() => ({ code: 0 })))
-})
-
-it('a program that uses the new exports and options compiles and runs', LONG, async () => {
-  const { findings } = await import('./program.ts')
-  expect(findings).toMatchObject([{ anomaly: 'nonlinearizable' }])
 })

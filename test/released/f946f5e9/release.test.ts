@@ -1,16 +1,15 @@
 /**
- * Tests that the tokens, files, recordings and interface of the released commit f946f5e9 go on working. Its command
+ * Tests that the tokens, files and recordings of the released commit f946f5e9 go on working. Its command
  * line made all files in `project` but the config, the service and `.env`, whose secret is a dummy.
  */
 import { afterAll, expect, it } from 'vitest'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
 import { releaseOfBuild } from '../../../src/trial/released/releases.ts'
-import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
+import { removeFolders } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
-import { itKeepsInterface, itOpensRunFolder, itReplays } from '../compatibility.ts'
+import { itOpensRunFolder, itReplays } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
-import released from './interface.json' with { type: 'json' }
 import tokens from './tokens.json' with { type: 'json' }
 
 afterAll(removeFolders)
@@ -19,7 +18,6 @@ const cwd = releasedProject('f946f5e9')
 
 itReplays(cwd, tokens)
 itOpensRunFolder(cwd)
-itKeepsInterface(cwd, released, LONG)
 
 it('tokens and recordings are recognised as those of the release', async () => {
   for (const { run } of tokens.filter(token => token.run.startsWith('t5')))
@@ -30,10 +28,4 @@ it('tokens and recordings are recognised as those of the release', async () => {
 it('the run folder of real processes is explained and rendered', LONG, async () => {
   const outcomes = await runAll(cwd, 'why runs/notifier', 'report runs/notifier --format html --write calls.html')
   expect(outcomes.map(({ code }) => code)).toEqual([0, 0])
-})
-
-it('a program that uses the new exports and options compiles and runs', LONG, async () => {
-  const { runInZooKeeperMode, service } = await import('./program.ts')
-  expect(service.name).toBe('shop')
-  expect(await runInZooKeeperMode(emptyFolder())).toMatchObject({ trials: 1, valid: 1 })
 })

@@ -6,9 +6,8 @@ import { guaranteeConfigOf } from '../../../src/backend/plan-guarantees.ts'
 import { originOfFlags } from '../../../src/cli/seed-flags.ts'
 import { defineWorkload } from '../../../src/index.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
-import { readPortableSeed } from '../../../src/replay/portable-seed.ts'
 import { seedArguments } from '../../../src/replay/seed-arguments.ts'
-import { originOf, planBitsOf, planOfOrigin } from '../../../src/replay/seed-origin.ts'
+import { originOf, planOfOrigin } from '../../../src/replay/seed-origin.ts'
 import { TestOutput } from '../../../src/api/vitest/test-output.ts'
 import { testRequestOf } from '../../../src/api/vitest/test-request.ts'
 import type { RunTrialsOptions } from '../../../src/api/vitest/trial-options.ts'
@@ -68,9 +67,4 @@ it('the printed command of a default trial names its settings, and a command wit
     return guaranteeConfigOf(plan).uncleanLeaderElection
   }
   expect([await replayed({ configuration: 'required' }), await replayed({})]).toEqual([false, true])
-})
-
-it('a portable seed of version 0.6.0 keeps its plan', async () => {
-  const origin = readPortableSeed('s2_s11szWlGwGeKybBG8Lg8E8OLQpR')
-  expect(planBitsOf(await planOfOrigin(origin, adder()))).toBe(origin.planBits)
 })

@@ -1,4 +1,4 @@
-/** A user's project as it was written for the released commit 701697b0. Its seeds depend on it: do not change it. */
+/** A user's project as it was written for the released commit 701697b0. Its tokens depend on these workloads. */
 import fc from 'fast-check'
 import { defineConfig, defineService, defineWorkload } from 'kafka-trial'
 
