@@ -19,7 +19,6 @@ import { type PlanFile, readPlanFile } from '../trial/input/plan-file.ts'
 import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
 import { resolveToken } from '../trial/input/resolve-token.ts'
 import type { Digests } from '../trial/trial-result.ts'
-import { type RecordedAnomaly, recordedAnomalies } from './recorded-anomalies.ts'
 import type { SeedOrigin } from './seed-origin.ts'
 
 export interface Reproduction {
@@ -46,8 +45,6 @@ export interface Reproduction {
   readonly sameBuild?: boolean
   /** The release that made the token or the plan file, if any did. */
   readonly release: Release | undefined
-  /** What the run of a released plan file showed, if the file or its run folder tells. */
-  readonly recordedAnomalies?: readonly RecordedAnomaly[] | undefined
   /** The expected digest after every 1 024 events, with which a replay finds where it differs. */
   readonly checkpoints?: readonly string[]
   /** Only for the plan file of a run on real brokers. */
@@ -110,25 +107,22 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       'give the whole seed, with the part that begins with _s, or the token, which begins with t5 or t3-, or a ' +
         '.trial.json file; a short seed needs --out, or the whole `trial replay` command that was printed with it',
     )
-  const { plan, digests, checkpoints, build, expect, realKafka, anomaly, anomalyBits, unfired, experiment } =
-    readPlanFile(path)
+  const { plan, digests, checkpoints, build, realKafka, anomaly, anomalyBits, unfired, experiment } = readPlanFile(path)
   if (realKafka?.address !== undefined)
     throw new TrialError(
       'input',
       `'${input}' ran on a running cluster, so it cannot be repeated`,
       `its report has the \`trial check\` command for its history`,
     )
-  const release = releaseOfBuild(build)
   return {
     name: input,
     file: path,
-    release,
+    release: releaseOfBuild(build),
     realKafka,
     unfired,
     experiment,
     ...(anomaly !== undefined && { isReported: other => other === anomaly, anomalyBits: witnessBitsOf(anomaly) }),
     ...(anomalyBits !== undefined && { isReported: other => witnessBitsOf(other) === anomalyBits, anomalyBits }),
-    recordedAnomalies: release === undefined ? undefined : recordedAnomalies(path, expect),
     ...bound(plan),
     ...(digests === undefined ? {} : { sameBuild: build === buildId(), expectedEvents: digests.events }),
     ...(checkpoints === undefined ? {} : { checkpoints }),

@@ -32,9 +32,9 @@ it('a config file gives its workloads', LONG, async () => {
   expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining('1 trial: 1 valid') })
 })
 
-it('a token of a workload of their own finds its plan, and names the rule that was corrected', LONG, async () => {
+it('a token of a workload of their own finds its plan, and names its version', LONG, async () => {
   const config = join(HERE, 'own-workload/trial.config.ts')
   const token = 't3-2C4WG01P001MQKD6CTTTFT4QFNJBSZJ020T-AKG'
   const replayed = await trial(cwd, 'replay', token, '--config', config, '--no-report')
-  expect(replayed).toMatchObject({ code: 0, stdout: expect.stringMatching(/showed no-progress here.*corrected since/) })
+  expect(replayed).toMatchObject({ code: 0, stdout: expect.stringContaining('version 0.1.0 wrote') })
 })

@@ -130,8 +130,8 @@ async function check(name: string, replayed: Replayed, expect: string, output: T
   const error = (...lines: string[]): Error =>
     new Error([...lines, ...output.errors].join('\n') + (run === undefined ? '' : serviceOutputInError(run)))
   if (texts.length > 0 && !excusesClusterBug) throw error(`expected ${expect}`, ...texts, ...pinLines)
-  const reasons = verdict === 'unknown' ? [replayed.reason] : await replayed.corrections()
-  throw error([`'${name}' is ${verdict}, not ${expect}`, ...reasons].filter(Boolean).join(': '), ...output.lines)
+  const reason = verdict === 'unknown' ? replayed.reason : replayed.versionNote
+  throw error([`'${name}' is ${verdict}, not ${expect}`, reason].filter(Boolean).join(': '), ...output.lines)
 }
 
 /**

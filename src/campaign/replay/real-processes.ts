@@ -9,14 +9,11 @@ import { testLibrary } from '../subjects/client/test-library.ts'
 import { runCommand } from '../subjects/process/campaign/run-command.ts'
 import { writeReport } from '../subjects/process/campaign/sweep-reports.ts'
 import { readExperimentToken } from '../subjects/process/experiment-token.ts'
-import { correctionNotes } from '../../trial/released/corrections.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { warningsOn } from '../../trial/users/notes.ts'
 import { homeOf, homeOutsideTests } from '../../replay/reproduce-lines.ts'
 import { type Replayed, type ReplaySettings, writesReport } from './replayed.ts'
 import { damageLines } from '../../trial/users/damage-risks.ts'
-import { findShortId, shortIdOf } from '../../replay/run-store/short-ids.ts'
-import { buildId } from '../../trial/build-id.ts'
 
 /** The verdict is valid only if each fault was injected, at its own injection point or at the current ones. */
 export async function replayService(
@@ -63,7 +60,6 @@ export async function replayService(
     failures,
     excusesClusterBug: clusterBug !== undefined,
     warnings: [...warningsOn(only.workload, summary.notes), ...damageLines(only.workload, summary.damage)],
-    corrections: async () => (verdict === 'valid' ? correctionsFor(token, only.anomaly, settings.out) : []),
   }
 }
 
@@ -97,13 +93,8 @@ export async function replayLibrary(
     failures: tested.failures.concat(clusterBug ?? []),
     excusesClusterBug: clusterBug !== undefined && verdict !== 'invalid',
     warnings: tested.warnings.map(warning => `note: ${warning}`),
-    corrections: async () => (verdict === 'valid' ? correctionsFor(token, anomaly, out) : []),
   }
 }
-
-/** Such a token does not name its release, but no correction applies if this build has reported its failure. */
-export const correctionsFor = (token: string, anomaly: string, out: string): readonly string[] =>
-  findShortId(shortIdOf(token), [out])?.build === buildId() ? [] : correctionNotes(anomaly)
 
 /** Creates the folder for reports, so that a wrong path fails before any process starts. */
 function prepareRun(settings: ReplaySettings) {

@@ -50,8 +50,8 @@ export interface Replayed extends Partial<ReplayedPin> {
   readonly warnings: readonly string[]
   /** Set if the plan is not deterministic: the digests that differ, or the lines of the user's code to look at. */
   readonly divergence?: string | undefined
-  /** Names the rules that were corrected since a release showed the anomaly. This may need a further run. */
-  corrections(): Promise<readonly string[]>
+  /** Names the version that wrote the token or plan, if its anomaly is gone. */
+  readonly versionNote?: string | undefined
   /** The report of a plan needs further runs, so callers write it after they have shown the verdict. */
   readonly pendingReport?: { readonly path: string; write(): Promise<void> }
 }

@@ -7,12 +7,12 @@ import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { notesOf, warningsOn } from '../../trial/users/notes.ts'
 import { compareRun, type Likeness, whereToLook } from '../../replay/compare-run.ts'
-import { correctedRule } from '../../replay/corrected-rule.ts'
 import type { TracedRun } from '../../replay/failure-report.ts'
 import { findRegressionPoint } from '../../replay/regression-point.ts'
 import { replayPin } from '../../replay/replay-pin.ts'
 import { homeOf, homeOutsideTests } from '../../replay/reproduce-lines.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
+import { versionNoteOf } from '../../replay/version-note.ts'
 import { runWhatIf } from '../../replay/what-if.ts'
 import { type Replayed, type ReplaySettings, shows, writesReport } from './replayed.ts'
 import { damageIn, damageLines } from '../../trial/users/damage-risks.ts'
@@ -69,10 +69,7 @@ async function runPlan(reproduction: Reproduction, settings: ReplaySettings): Pr
     ],
     likeness,
     divergence: await divergenceOf(likeness, reproduction, result),
-    async corrections() {
-      const sentence = fixes.length > 0 ? undefined : await correctedRule(reproduction, result)
-      return sentence === undefined ? [] : [sentence]
-    },
+    versionNote: fixes.length > 0 ? undefined : versionNoteOf(reproduction, result),
   }
 }
 

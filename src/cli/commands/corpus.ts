@@ -102,14 +102,14 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: CliO
     output.progress(`replaying plan ${cases.length + 1} of ${paths.length}`)
     const expected = expectationIn(path)
     const target = await findTarget({ source: path, workloads }, text => output.warn(text))
-    const { result, likeness = 'same', divergence, corrections } = await replay(target, settings, output)
+    const { result, likeness = 'same', divergence, versionNote } = await replay(target, settings, output)
     const [name, seen] = [basename(path, SUFFIX), expectationOf(result!)]
     const isExpected = expected === undefined || describe(expected) === describe(seen)
     const ok = isExpected && divergence === undefined
     const comparison = LIKENESS_NOTES[likeness] + (divergence ?? '')
     const message = isExpected
       ? describe(seen) + comparison
-      : [`${describe(seen)}, expected ${describe(expected)}${comparison}`, ...(await corrections())].join('; ')
+      : [`${describe(seen)}, expected ${describe(expected)}${comparison}`, versionNote].filter(Boolean).join('; ')
     const command = trialCommand('replay', path, ...(flags.config === undefined ? [] : ['--config', flags.config]))
     if (!reporters.hasData && (!ok || output.verbose)) output.line(`${ok ? 'ok  ' : 'FAIL'} ${name}: ${message}`)
     if (!reporters.hasData && !ok) output.row(`  replay  ${command}`)

@@ -27,7 +27,7 @@ const reasonOf = ({ verdict, hasMissedFaults, reason }: Replayed): string | unde
   verdict === 'valid' && hasMissedFaults === true ? MISSED_FAULTS : reason
 
 /** Prints the answer, and then what limits its meaning. */
-export async function printReplay(replayed: Replayed, output: CliOutput): Promise<void> {
+export function printReplay(replayed: Replayed, output: CliOutput): void {
   const { run, pin, verdict, failures, pendingReport } = replayed
   const reason = reasonLine(replayed)
   for (const failure of failures) {
@@ -35,7 +35,7 @@ export async function printReplay(replayed: Replayed, output: CliOutput): Promis
     printTokenHint(failure, output)
   }
   if (failures.length === 0) printHeadline(replayed, output)
-  for (const line of await replayed.corrections()) output.line(line)
+  if (replayed.versionNote !== undefined) output.line(replayed.versionNote)
   if (failures.length === 0 || output.verbose) printChecked(replayed, output)
   if (run !== undefined) printRun(run, output)
   if (pin !== undefined) printPin(pin, output)

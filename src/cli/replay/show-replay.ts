@@ -51,7 +51,7 @@ export async function showReplay(
   const reporters = openReporters(flags, output, [loaded.file])
   const interrupt = onInterrupt(output, 'interrupted: stopping the processes')
   const replayed = await replay(target, { ...settings, signal: interrupt.signal }, output).finally(interrupt.done)
-  await printReplay(replayed, output)
+  printReplay(replayed, output)
   recommendCampaign(target, replayed, settings, flags, output)
   return reporters.deliver(outcomeOfReplay(replayed), interrupt.code)
 }
@@ -78,7 +78,7 @@ async function showPlan(
     for (const line of (output.verbose ? serviceOutput : shortServiceOutput)(run, until)) output.warn(line)
   // If the run differs from the recorded run, that matters more than its verdict.
   const hasDiverged = replayed.divergence !== undefined
-  if (!isLook(flags) && !hasDiverged) await printReplay(replayed, output)
+  if (!isLook(flags) && !hasDiverged) printReplay(replayed, output)
   if (settings.fixes?.length === 0) printComparison(reproduction, replayed, output)
   if (reproduction.isGenerated === true)
     output.note('the trial is generated from its seed and not shrunk; it is the same only with the same version')
@@ -87,7 +87,7 @@ async function showPlan(
   if (until !== undefined) showUntil(run.timeline, until, output)
   if (flags.step === true) await stepThrough(run.timeline, until, output)
   if (isLook(flags)) return hasDiverged ? ExitCode.Determinism : ExitCode.Valid
-  if (hasDiverged) await printReplay(replayed, output)
+  if (hasDiverged) printReplay(replayed, output)
   recommendCampaign({ kind: 'plan', reproduction }, replayed, settings, flags, output)
   if (file !== undefined) output.attempt(() => writeWhole(file, toJson(planFileOf(run))))
   await replayed.pendingReport?.write()

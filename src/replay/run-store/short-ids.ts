@@ -19,8 +19,8 @@ export function findShortId(id: string, outs: readonly string[]) {
   if (!isShortId(id)) return undefined
   for (const folder of outs.flatMap(out => orNone(() => readdirSync(out)).map(name => join(out, name)))) {
     const [file] = orNone(() => [JSON.parse(readFileSync(join(folder, PLAN_FILE), 'utf8')) as PlanFile])
-    const { experiment: token, build } = file ?? {}
-    if (typeof token === 'string' && shortIdOf(token) === id) return { folder, token, build }
+    const token = file?.experiment
+    if (typeof token === 'string' && shortIdOf(token) === id) return { folder, token }
   }
   return undefined
 }

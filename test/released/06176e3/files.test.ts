@@ -18,15 +18,11 @@ const cwd = releasedProject('06176e3')
 itReplays(cwd, tokens)
 itOpensRunFolder(cwd)
 
-it(
-  'a plan that needs the fault index-write-error shows its known issue, or names the corrected rule',
-  LONG,
-  async () => {
-    const { code, stdout, stderr } = await trial(cwd, 'replay', 'index-write-error.trial.json', '--no-report')
-    expect(code, stderr).toBe(0)
-    expect(stdout + stderr).toMatch(/known: aborted-read|corrected since: /)
-  },
-)
+it('a plan that needs the fault index-write-error shows its known issue, or names its version', LONG, async () => {
+  const { code, stdout, stderr } = await trial(cwd, 'replay', 'index-write-error.trial.json', '--no-report')
+  expect(code, stderr).toBe(0)
+  expect(stdout + stderr).toMatch(/known: aborted-read|version 0\.1\.0 wrote/)
+})
 
 it('a served session is replayed with the request of its client', LONG, async () => {
   const { code, stderr } = await trial(cwd, 'replay', 'runs/session', '--out', 'served', '--trace', 'off')

@@ -3,7 +3,6 @@
  * line made the plans, runs, corpus and shard in `project`.
  */
 import { afterAll, expect, it } from 'vitest'
-import { libraryToken } from '../../../src/campaign/subjects/client/live/library-token.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
 import { releaseOfBuild } from '../../../src/trial/released/releases.ts'
@@ -30,12 +29,6 @@ it('tokens and recordings are recognised as those of the release', async () => {
 it('the token of a client library shows its anomaly', LONG, async () => {
   const outcome = await trial(cwd, 'client', tokens.client, '--producer', 'node producer.cjs')
   expect(outcome).toMatchObject({ code: 1, stdout: expect.stringContaining('FAIL lost-write ') })
-})
-
-it('the token of a client library whose anomaly is gone names the version that was corrected', LONG, async () => {
-  const token = libraryToken({ anomaly: 'skipped-record', seed: 'a', metadata: 'kraft', experiments: [] })
-  const outcome = await trial(cwd, 'client', token, '--producer', 'node producer.cjs')
-  expect(outcome).toMatchObject({ code: 0, stdout: expect.stringContaining('version 0.2.0') })
 })
 
 it.each(Object.entries(tokens.clusters))("the token of a cluster's row %s shows its loss", LONG, async (_, token) => {

@@ -1,0 +1,19 @@
+/** Names the version that wrote a token or plan file whose anomaly is gone, since a corrected rule can end one. */
+import { RELEASES } from '../trial/released/releases.ts'
+import type { TrialResult } from '../trial/trial-result.ts'
+import { type Reproduction, reportedViolation } from './reproduction.ts'
+
+/** @returns undefined if the run shows what it showed then, or is not of a release */
+export function versionNoteOf(reproduction: Reproduction, result: TrialResult): string | undefined {
+  const release = RELEASES.find(({ commit }) => commit === reproduction.release)
+  if (release === undefined || isAsRecorded(reproduction, result)) return undefined
+  const stored = reproduction.token === undefined ? 'plan' : 'token'
+  return `version ${release.version} wrote this ${stored}; the CHANGELOG.md of Kafka Trial lists what has changed since`
+}
+
+function isAsRecorded(reproduction: Reproduction, { findings, verdict, digests }: TrialResult): boolean {
+  const { isWitness, isReported, expectedEvents } = reproduction
+  if (isWitness !== undefined) return findings.some(({ anomaly }) => isWitness(anomaly))
+  if (isReported !== undefined) return reportedViolation(reproduction, findings) !== undefined
+  return verdict === 'invalid' || (expectedEvents !== undefined && reproduction.matchesHistory(digests))
+}
