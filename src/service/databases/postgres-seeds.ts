@@ -6,6 +6,7 @@ import { draw32 } from '../../base/random.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { columnsOf, quotedTable, refusedSeed, type Seeds, type SeedStep } from '../feeds/seeds.ts'
 import { type SideEffect, sideEffectOfRow } from '../side-effects.ts'
+import { clockFrom } from './server-clock.ts'
 import type { PostgresContent, PostgresTable } from './postgres/content.ts'
 import type { RefusedSeed } from './postgres/real/databases.ts'
 import type { RecordedDatabase } from './postgres/real/recorded-database.ts'
@@ -56,7 +57,7 @@ function seedPglite(database: PostgresDatabase, statements: readonly string[]): 
   let draws = 0
   // Seeds get the same random bytes in each trial, but not those of the migrations, or random keys would collide.
   const outside = {
-    clock: () => database.nowMs,
+    clock: clockFrom(database.nowMs),
     byte: () => draw32(1, 'seed', ++draws) & 255,
     sleep() {},
     alarm() {},

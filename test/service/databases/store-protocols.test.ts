@@ -35,7 +35,7 @@ it('keeps an injected error for a statement that the real server could fail so',
 describe('MongoDB', () => {
   const now = new Date(5_000)
   const pinned = (one: Document): Document => {
-    makeRepeatable(one, { now, newId: () => 'new', refuse })
+    makeRepeatable(one, { now, newId: () => 'new', newTimestamp: () => 'later', refuse })
     return one
   }
   const upsert = (q: Document, u: Document): unknown =>

@@ -12,7 +12,7 @@ import { kindOf } from './commands.ts'
 import { bson, type Document, fromUser, isDocument, mapFields, objectIdOf, plain } from './documents.ts'
 import { errorOf, nameOf } from './messages.ts'
 import { ALL, AT_ONCE, isSystemDatabase, type Mongod } from './mongod.ts'
-import { makeRepeatable } from './repeatable-commands.ts'
+import { makeRepeatable, type Pins } from './repeatable-commands.ts'
 import { askWithUpsertIds } from './replacing-upserts.ts'
 
 /** The database for migrations and seeds that name none. If they fill it, it serves as the service's first database. */
@@ -46,14 +46,28 @@ export class Collections {
   private readonly expired = new Map<string, readonly [Collection, Document]>()
   private isDefaultFree = false
   private ids = 0
+  private timestamp = { t: 0, i: 0 }
 
   constructor(mongod: Mongod, startMs = EPOCH_MS) {
     this.startMs = startMs
     this.mongod = mongod
   }
 
-  newId(ms: number): unknown {
-    return objectIdOf(ms, ++this.ids)
+  /** The times and ids for a command that runs at `ms`. */
+  pinsAt(ms: number, refuse: Pins['refuse']): Pins {
+    return {
+      now: new Date(ms),
+      newId: () => objectIdOf(ms, ++this.ids),
+      newTimestamp: () => this.newTimestamp(ms),
+      refuse,
+    }
+  }
+
+  /** As on a real server, each timestamp is greater than the one before, also within a second. */
+  private newTimestamp(ms: number): unknown {
+    const [{ t, i }, second] = [this.timestamp, Math.floor(ms / 1_000)]
+    this.timestamp = second > t ? { t: second, i: 1 } : { t, i: i + 1 }
+    return new (bson().Timestamp)(this.timestamp)
   }
 
   skipIds(count: number): void {
@@ -192,7 +206,7 @@ export class Collections {
     const refuse = (what: string): never => {
       throw new StatementRefused(`a trial cannot repeat ${what}`, step)
     }
-    const pins = { now: new Date(this.startMs), newId: () => this.newId(this.startMs), refuse }
+    const pins = this.pinsAt(this.startMs, refuse)
     makeRepeatable(command, pins)
     const whole = { ...command, writeConcern: AT_ONCE, $db: this.own(database) }
     const error = errorOf(askWithUpsertIds(this.mongod, whole, pins))

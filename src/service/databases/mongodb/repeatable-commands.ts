@@ -8,6 +8,7 @@ import { nameOf } from './messages.ts'
 export interface Pins {
   readonly now: Date
   newId(): unknown
+  newTimestamp(): unknown
   refuse(what: string, hint: string): never
 }
 
@@ -103,8 +104,7 @@ function update(change: Document | Document[], filter: Document, isUpsert: boole
   if (!nameOf(change).startsWith('$')) return change
   const { $currentDate: dates, ...rest } = change
   for (const [field, type] of Object.entries<Document>(dates ?? {})) {
-    const seconds = Math.floor(pins.now.getTime() / 1_000)
-    const now = type?.['$type'] === 'timestamp' ? new (bson().Timestamp)({ t: seconds, i: 1 }) : pins.now
+    const now = type?.['$type'] === 'timestamp' ? pins.newTimestamp() : pins.now
     rest['$set'] = { ...rest['$set'], [field]: now }
   }
   if (needsId && !Object.values(rest).some(fields => isDocument(fields) && '_id' in fields))

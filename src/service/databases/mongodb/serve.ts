@@ -81,8 +81,7 @@ export class MongodbProcess {
 
   private get pins(): Pins {
     const { machine, state } = this
-    const ms = machine.env.wallClock()
-    return { now: new Date(ms), newId: () => state.collections.newId(ms), refuse: machine.refuse.bind(machine) }
+    return state.collections.pinsAt(machine.env.wallClock(), machine.refuse.bind(machine))
   }
 
   private receive(client: StoreClient, bytes: Buffer): void {

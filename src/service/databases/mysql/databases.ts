@@ -22,9 +22,12 @@ export interface Snapshot {
   readonly statements: readonly string[]
 }
 
+/** MariaDB cuts off what follows the microseconds, and MySQL rounds it. */
+const QUARTER_MICROSECOND = 0.000_000_25
+
 /** Builds the SET that fixes the clock and the random seeds for a session's next statement. */
 export const pinning = (seconds: number, first: number, second: number): string =>
-  `set timestamp = ${seconds.toFixed(3)}, rand_seed1 = ${first >>> 3}, rand_seed2 = ${second >>> 3}`
+  `set timestamp = ${(seconds + QUARTER_MICROSECOND).toFixed(8)}, rand_seed1 = ${first >>> 3}, rand_seed2 = ${second >>> 3}`
 
 /** Adds IF NOT EXISTS to CREATE DATABASE, because the harness creates every database as soon as it is named. */
 export const unlessExists = (sql: string): string =>

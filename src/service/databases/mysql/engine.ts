@@ -1,5 +1,6 @@
 /** Implements the store engine for MySQL, which lets simulated services use a real MySQL or MariaDB server. */
 import type { StoreDefinition } from '../../definition/definition.ts'
+import { ServerClock } from '../server-clock.ts'
 import type { StoreEngine, StoreServer } from '../stores/engine.ts'
 import type { FoundProgram } from '../stores/find-program.ts'
 import { Databases, type Snapshot } from './databases.ts'
@@ -41,7 +42,7 @@ function start(program: FoundProgram): StoreServer<StoreDefinition, Snapshot> {
       const { env } = machine
       let draws = 0
       const draw = (): number => env.draw('mysql-rand', env.incarnation, ++draws)
-      const process = { machine, mysqld, databases, waits, sessions, draw }
+      const process = { machine, clock: new ServerClock(env), mysqld, databases, waits, sessions, draw }
       machine.listen(sizeOf, client => new MysqlSession(process, client))
     },
     effects: () => databases.effects(),

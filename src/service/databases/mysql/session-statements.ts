@@ -138,7 +138,7 @@ export class SessionStatements {
     const { client, connection, process } = this
     const { machine, waits } = process
     const [sleeps = 0, asksLock = 0] = this.waitsIn(text, code)
-    const pin = pinning(machine.env.wallClock() / 1_000, process.draw(), process.draw())
+    const pin = pinning(process.clock.read() / 1_000, process.draw(), process.draw())
     const before = code === '' || LOOKS_BACK.test(code) ? [] : [command(COMMAND.query, pin)]
     let response = undefined as Response | undefined
     let refusal = undefined as Response | undefined

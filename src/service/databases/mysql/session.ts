@@ -2,6 +2,7 @@
  * Serves one connection of a service to MySQL. It handles the login and the commands of the protocol, and passes
  * statements to `SessionStatements` once they are rewritten to be deterministic.
  */
+import type { ServerClock } from '../server-clock.ts'
 import type { StoreClient, StoreMachine, StoreSession } from '../stores/store-machine.ts'
 import type { Databases } from './databases.ts'
 import type { LockWaits } from './lock-waits.ts'
@@ -27,6 +28,7 @@ import { Prepared, withJsonType, withName } from './values.ts'
 /** What the sessions share from a start of the simulated server until it crashes. */
 export interface MysqlProcess {
   readonly machine: StoreMachine
+  readonly clock: ServerClock
   readonly mysqld: Mysqld
   readonly databases: Databases
   readonly waits: LockWaits

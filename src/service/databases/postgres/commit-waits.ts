@@ -6,6 +6,8 @@
  * wait. That needs no snapshot of memory. An earlier commit, as within a procedure, sleeps like `pg_sleep` instead.
  */
 import { classifySql } from '../../../base/sql/classify.ts'
+import type { Micros } from '../../../base/time.ts'
+import type { Env } from '../../../simulator/api/env.ts'
 import type { Engine } from './engine.ts'
 import type { PostgresProcess } from './process.ts'
 import { splitMessages } from './protocol.ts'
@@ -16,7 +18,21 @@ const XID_OFFSET = 48
 const XACT_EVENT_PRE_COMMIT = 5
 /** Each sleep keeps a copy of shared memory and repeats the statement, so a loop of commits sleeps only at first. */
 const MAX_SLEEPS = 8
-const SLEEP_MS = 1
+/** The length of the sleep in a commit, which the server draws. PostgreSQL itself never sleeps for no time. */
+export const UNTIL_COMMITTED = 0
+
+const USUAL_COMMIT_US = 250
+const MAX_DOUBLINGS = 5
+
+/**
+ * Draws how long a commit takes beside the sync of its log. Most are quick and a few take milliseconds, as when a
+ * process waits for a lock of the log or for a processor. So rows become visible out of the order of their ids.
+ */
+export function commitDuration(env: Env): Micros {
+  const nth = env.nextDrawIndex('postgres-commit')
+  const doublings = Math.min(Math.clz32(env.draw('postgres-slow-commit', nth)), MAX_DOUBLINGS)
+  return env.draw('postgres-commit', nth) % (USUAL_COMMIT_US << doublings)
+}
 
 /** Says which commits of a request wait. */
 export interface CommitWaits {
@@ -125,7 +141,7 @@ export class CommitInterceptor {
     this.sleeps++
     // A latch that is still set from earlier would wake the process at once.
     process.write(process.latch, 0)
-    engine.onWait(SLEEP_MS)
+    engine.onWait(UNTIL_COMMITTED)
     // A crash of the server cancels the statement, which must then not commit.
     if (this.valueOf('QueryCancelPending') !== 0) engine.call('ProcessInterrupts')
   }

@@ -7,7 +7,7 @@ import type { EngineImports, EngineModule, EngineOptions, FileSystem, ImportedFu
 import { archivesOf } from './extensions.ts'
 import type { Health } from './health.ts'
 import type { PglitePackage } from './pglite-package.ts'
-import { BEGINS_COMMIT } from './wait-hook.ts'
+import { BACKS_OFF, BEGINS_COMMIT, REGISTERS_CLEANUP } from './wait-hook.ts'
 import { type Instance, type Memory, type Program, webAssembly } from './web-assembly.ts'
 
 /** Supplies PostgreSQL with time, random bytes and timers in place of an operating system. */
@@ -34,14 +34,17 @@ export interface BootOptions {
 
 /** `main` returns this status when the process is ready for statements. */
 const READY = 99
-/** The clock is frozen during migrations and checks, so a statement that waits for time to pass would never end. */
+/** The clock is frozen during checks, so a statement that waits for time to pass would never end. */
 const MAX_CLOCK_READS = 10_000_000
+const HALF_MICROSECOND_MS = 0.000_5
 
 export class Engine {
   outside: Outside
   onWait: (ms?: number) => void = () => {}
-  /** Called before the program reads the wall clock. This is the only hook into PostgreSQL's start-up. */
+  /** Called before the program reads the wall clock. This and `onCleanup` are the hooks into its start-up. */
   onClock: (() => void) | undefined = undefined
+  /** Called when a part of PostgreSQL registers its cleanup with `on_shmem_exit`. */
+  onCleanup: (() => void) | undefined = undefined
   /** Called when `CommitTransactionCommand` begins. @returns whether that function must return at once */
   onCommit: (() => boolean) | undefined = undefined
   onTransactionEvent: (event: number) => void = () => {}
@@ -194,7 +197,8 @@ export class Engine {
     }
     replace(env, 'emscripten_date_now', () => {
       this.onClock?.()
-      return this.clock()
+      // `gettimeofday` cuts off the fraction, and a number this large can lie just below its microsecond.
+      return this.clock() + HALF_MICROSECOND_MS
     })
     replace(env, 'emscripten_get_now', () => this.clock())
     replace(env, '_setitimer_js', (_timer: number, ms: number) => {
@@ -204,6 +208,12 @@ export class Engine {
     // `withWaitHook` routes PostgreSQL's waits here. After this returns, the process checks its latch again.
     replace(env, '__syscall_poll', (_events: number, count: number, ms: number) => {
       if (count === BEGINS_COMMIT) return Number(this.onCommit?.() ?? false)
+      if (count === REGISTERS_CLEANUP) this.onCleanup?.()
+      if (count === BACKS_OFF) {
+        // No other process can run meanwhile, so the pause is skipped. The reading counts towards the end of a loop.
+        this.clock()
+        return 1
+      }
       if (ms !== 0) this.onWait(ms < 0 ? undefined : ms)
       return 0
     })

@@ -70,8 +70,7 @@ export class FurtherProcesses {
       if (++seen === readings) {
         this.loadLibraries(libraries)
         join(process)
-        // A standalone process would now run crash recovery, which ends the open transactions of the others.
-        this.setUnderPostmaster(true)
+        this.skipRecovery()
       } else if (present.read(present.addressOf('CacheMemoryContext')) !== 0) {
         // InitPostgres creates the caches after the recovery, and before it would authenticate a client.
         this.setUnderPostmaster(false)
@@ -106,6 +105,21 @@ export class FurtherProcesses {
     const { present } = this
     if (this.withLibraries === undefined) for (const library of libraries) present.preload(library)
     placeOwn(present, (this.withLibraries ??= takeOwn(present, new MemoryCopy(), this.shared)))
+  }
+
+  /**
+   * A standalone process runs crash recovery, which would end the open transactions of the others. A process under a
+   * postmaster does not, but there `InitSync` leaves the removal of files to a checkpointer, and TRUNCATE would wait
+   * for it without end. So the process counts as under a postmaster only from the step after `InitSync`.
+   */
+  private skipRecovery(): void {
+    let cleanups = 0
+    this.engine.onCleanup = () => {
+      // The first cleanup is that of `InitProcess`, and the second that of `InitBufferManagerAccess`.
+      if (++cleanups < 2) return
+      this.setUnderPostmaster(true)
+      this.engine.onCleanup = undefined
+    }
   }
 
   private setUnderPostmaster(value: boolean): void {

@@ -29,6 +29,8 @@ export class Health {
 
 /** SQLSTATEs for a lack of resources, disk or memory, for an I/O error, and for corrupted data or indexes. */
 const OF_THE_SERVER: ReadonlySet<string | undefined> = new Set(['53000', '53100', '53200', '58030', 'XX001', 'XX002'])
+/** These routines report that no buffer or no replication slot is left, with no specific SQLSTATE. */
+const AT_A_LIMIT: ReadonlySet<string | undefined> = new Set(['StrategyGetBuffer', 'CheckSlotRequirements'])
 
 /**
  * Throws if a response reports such an error. PGlite has far less memory than a real server, and the service must not
@@ -37,8 +39,8 @@ const OF_THE_SERVER: ReadonlySet<string | undefined> = new Set(['53000', '53100'
 export function rejectServerErrors(response: readonly Message[]): void {
   for (const fields of response.filter(({ type }) => type === 'E').map(errorFields)) {
     const routine = fields.get('R')
-    // RAISE can use any SQLSTATE, so it is excluded. Running out of buffers has no specific SQLSTATE.
-    if (routine === 'StrategyGetBuffer' || (routine !== 'exec_stmt_raise' && OF_THE_SERVER.has(fields.get('C'))))
+    // RAISE can use any SQLSTATE, so it is excluded.
+    if (AT_A_LIMIT.has(routine) || (routine !== 'exec_stmt_raise' && OF_THE_SERVER.has(fields.get('C'))))
       throw databaseFailure(fields.get('M'))
   }
 }

@@ -1,32 +1,26 @@
-/** Supplies one PostgreSQL process with the simulation's virtual time, seeded random bytes and timers. */
+/** Supplies one PostgreSQL process with the server's clock, seeded random bytes and timers. */
 import { msToUs } from '../../../base/time.ts'
 import type { Env, Timer } from '../../../simulator/api/env.ts'
+import type { ServerClock } from '../server-clock.ts'
 import type { Outside } from './process.ts'
 
 export class ServerOutside implements Outside {
   private readonly env: Env
+  private readonly serverClock: ServerClock
   private readonly index: number
   private readonly onAlarm: () => void
   private draws = 0
-  /** The latest reading of the clock. */
-  latest = 0
-  private readings = 0
-  /** How long the running statement has slept, in milliseconds. */
-  private slept = 0
   private timer: Timer | undefined = undefined
 
-  constructor(env: Env, index: number, onAlarm: () => void) {
+  constructor(env: Env, clock: ServerClock, index: number, onAlarm: () => void) {
     this.env = env
+    this.serverClock = clock
     this.index = index
     this.onAlarm = onAlarm
   }
 
   clock(): number {
-    const now = this.env.wallClock() + this.slept
-    this.readings = now === this.latest ? this.readings + 1 : 0
-    this.latest = now
-    // Each reading takes a microsecond, so that code which waits for time to pass comes to an end.
-    return now + this.readings / 1_000
+    return this.serverClock.read()
   }
 
   /** For a statement that runs later than it has arrived. It neither sleeps nor draws random bytes. */
@@ -39,14 +33,7 @@ export class ServerOutside implements Outside {
   }
 
   sleep(ms: number): void {
-    this.slept += ms
-  }
-
-  /** Resets the time slept. @returns that time in microseconds, by which the response must be delayed */
-  takeSleep(): number {
-    const { slept } = this
-    this.slept = 0
-    return msToUs(slept)
+    this.serverClock.skip(ms)
   }
 
   alarm(ms: number): void {

@@ -12,6 +12,9 @@ const CUSTOM_SETTING = /(?:set_config\s*\(\s*'|\bset\s+(?:session\s+)?)"?(\w+(?:
 /** Whether this SQL may tie the session to its process, by an advisory lock, LISTEN, temporary table or cursor. */
 export const mayBind = (sql: string): boolean => MAY_BIND.test(sql)
 
+/** Whether this SQL may run LISTEN; within a block or a routine, that gives no command tag. */
+export const mayListen = (sql: string): boolean => /\blisten\s/i.test(sql)
+
 /** Whether this SQL may change settings, or drop prepared statements. */
 export const maySet = (sql: string): boolean => MAY_SET.test(sql)
 

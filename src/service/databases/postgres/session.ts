@@ -25,6 +25,7 @@ import {
   customSettingsIn,
   defaultStatement,
   mayBind,
+  mayListen,
   maySet,
   PREPARED_QUERY,
   setStatement,
@@ -93,17 +94,17 @@ export class Session implements SessionState {
     connection.onFrame = ({ body }) => {
       const { bytes } = body as Chunk
       // The client has ended its direction.
-      if (bytes.length === 0) this.close()
+      if (bytes.length === 0) this.leave()
       else this.receive(bytes)
     }
-    connection.onClose = () => this.close()
+    connection.onClose = () => this.leave()
   }
 
   get hasWork(): boolean {
     return !this.isBusy && this.units.length > 0
   }
 
-  /** Whether the client has sent Terminate and has got all its responses. */
+  /** Whether the client has left, and all its requests have run. */
   get isLeaving(): boolean {
     return this.reader.isOver && !this.isBusy && this.units.length === 0
   }
@@ -165,6 +166,12 @@ export class Session implements SessionState {
     if (bytes.length > 0 && !this.isClosed) this.connection.send(chunkFrame(bytes))
   }
 
+  /** PostgreSQL reads its socket in order, so it runs what the client has sent before it learns of the end. */
+  private leave(): void {
+    this.reader.isOver = true
+    if (this.isLeaving) this.close()
+  }
+
   close(): void {
     if (this.isClosed) return
     this.isClosed = true
@@ -185,8 +192,8 @@ export class Session implements SessionState {
     this.hasEffects = isInTransaction && (this.hasEffects || hasEffect(messages))
     this.hasLocks = isInTransaction && (this.hasLocks || prepares.length > 0 || !isWithoutLocks(statements, completed))
     this.notePrepared(prepares, messages.filter(({ type }) => type === PARSED).length)
-    this.isListening ||= completed.includes('LISTEN')
     const { catalog } = this
+    this.isListening ||= completed.includes('LISTEN') || catalog.mayRun(statements, mayListen)
     if (this.bound === 'yes' || catalog.mayRun(statements, mayBind)) this.bound = 'maybe'
     if (catalog.mayRun(statements, maySet)) {
       this.settings = undefined

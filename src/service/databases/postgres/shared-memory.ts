@@ -67,6 +67,8 @@ export class SharedMemory {
   readonly nextTransactionIdAt: number
   /** The address of the number of messages with which commits have announced changes to the system catalogs. */
   readonly invalidationsAt: number
+  /** The address of `psh_barrierGeneration`, which has 64 bits. */
+  private readonly barrierAt: number
   private readonly control: Range
   /** The area reserved for dynamic segments, which are allocated from its start. */
   private readonly room: Range
@@ -87,6 +89,7 @@ export class SharedMemory {
     this.room = [this.segment[0] + Number(room['off']), Number(room['size'])]
     this.nextTransactionIdAt = process.read(process.addressOf('TransamVariables')) + NEXT_XID_OFFSET
     this.invalidationsAt = this.rangeOf(process, 'shmInvalBuffer')[0] + MAX_MESSAGE_OFFSET
+    this.barrierAt = this.rangeOf(process, 'ProcSignal')[0]
     this.cachePages = CACHES.flatMap(name => this.pagesOf(process, name))
     this.lockEntries = new UnusedEntries(
       process.memory,
@@ -108,6 +111,14 @@ export class SharedMemory {
       range: [process.readShared(pages + 4 * slot), CACHE_PAGE_SIZE],
       statusAt: statuses + 4 * slot,
     }))
+  }
+
+  /**
+   * DROP DATABASE and DROP TABLESPACE wait until every process has passed a barrier and closed its files, but here an
+   * idle process does not run. This gives the next barrier the number 0, which all have passed.
+   */
+  skipNextBarrier({ sharedMemory }: PostgresProcess): void {
+    new DataView(sharedMemory.buffer).setBigInt64(this.barrierAt, -1n)
   }
 
   /** Returns the ranges in use. `process` must hold the current content of shared memory. */

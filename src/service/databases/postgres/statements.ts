@@ -5,6 +5,7 @@
  * wait. There the current shared memory and files are swapped in, and PostgreSQL continues.
  */
 import { defined, invariant } from '../../../base/assert.ts'
+import { TrialError } from '../../../base/trial-error.ts'
 import { type CommitWaits, PendingCommit } from './commit-waits.ts'
 import { Suspended } from './health.ts'
 import { MemoryCopy } from './memory-copies.ts'
@@ -14,6 +15,9 @@ import type { Processes, SharedState } from './processes.ts'
 
 /** `alarm` says that a timer of the process has expired, and `cancel` that the statement is to be cancelled. */
 export type Signal = 'alarm' | 'cancel'
+
+/** Each wait keeps a copy of shared memory and repeats all before it, so many more would take minutes and gigabytes. */
+const MAX_WAITS = 250
 
 /** A phase lasts from the start or the wake-up of a statement until the statement waits or ends. */
 interface Phase {
@@ -178,6 +182,12 @@ export class Statements {
     }
     process.onWait = ms => {
       statement.sleepsMs = ms
+      if (current === MAX_WAITS)
+        throw new TrialError(
+          'config',
+          `a statement of PostgreSQL has waited ${MAX_WAITS} times, and a trial cannot follow it further`,
+          'if it polls with pg_sleep, let the service repeat it instead, or let it sleep longer',
+        )
       if (current === phases.length - 1) throw new Suspended()
       invariant(given === phases[current]!.answers.length, 'a statement that ran again waited too early')
       const { shared, signal } = phases[++current]!

@@ -1,5 +1,5 @@
 /**
- * Patches PGlite's WebAssembly binary so that the harness learns when PostgreSQL waits. Both patches insert a call to
+ * Patches PGlite's WebAssembly binary so that the harness learns when PostgreSQL waits. All patches insert a call to
  * the import `__syscall_poll`. PostgreSQL waits for a lock, a process or a timer in `poll`, which PGlite's compiler has
  * removed, so a waiting process would spin forever. A commit waits for the disk, which PGlite does not have.
  */
@@ -9,6 +9,16 @@ const IMPORTED = '__syscall_poll'
 
 /** The import gets this as its number of events when a commit begins. A result other than 0 skips the commit. */
 export const BEGINS_COMMIT = -1
+/** The import gets this when `on_shmem_exit` begins. */
+export const REGISTERS_CLEANUP = -2
+/** The import gets this when `pg_usleep` begins, which would spin on the clock. */
+export const BACKS_OFF = -3
+
+const HOOKED_FUNCTIONS = {
+  CommitTransactionCommand: BEGINS_COMMIT,
+  on_shmem_exit: REGISTERS_CLEANUP,
+  pg_usleep: BACKS_OFF,
+}
 
 const IMPORTS = 2
 const EXPORTS = 7
@@ -21,7 +31,7 @@ const DROP = [0x1a]
 /** The code after it begins a block and loads the number of events. */
 const AFTER = [0x02, 0x40, 0x20, 0, 0x28, 2, 4]
 
-const [CONSTANT, GET_LOCAL, CALL, BRANCH_IF, MINUS_ONE] = [0x41, 0x20, 0x10, 0x0d, 0x7f]
+const [CONSTANT, GET_LOCAL, CALL, BRANCH_IF] = [0x41, 0x20, 0x10, 0x0d]
 
 /** @returns the program as WebAssembly, in which waiting calls the import with the timeout as third argument */
 export function withWaitHook(program: Uint8Array): Uint8Array {
@@ -35,10 +45,13 @@ export function withWaitHook(program: Uint8Array): Uint8Array {
   invariant(target >= 0 && at >= 0 && !code.includes(wanted, at + 1), 'the program has no place where it waits')
   const call = [CALL, ...encoded(target)]
   // The number of events is not needed; the timeout is the second parameter of the function.
-  const waiting = inserted(code, at + LOAD_EVENTS.length, [CONSTANT, 0, GET_LOCAL, 1, ...call])
-  const commit = exportedIndex(new Reader(bytesOf(EXPORTS)), 'CommitTransactionCommand') - imports.length
-  const asks = [CONSTANT, 0, CONSTANT, MINUS_ONE, CONSTANT, 0, ...call, BRANCH_IF, 0]
-  const changed = inserted(waiting, firstInstruction(waiting, commit), asks)
+  let changed = inserted(code, at + LOAD_EVENTS.length, [CONSTANT, 0, GET_LOCAL, 1, ...call])
+  for (const [name, event] of Object.entries(HOOKED_FUNCTIONS)) {
+    const index = exportedIndex(new Reader(bytesOf(EXPORTS)), name) - imports.length
+    // A small negative constant is its lowest seven bits.
+    const asks = [CONSTANT, 0, CONSTANT, event & 0x7f, CONSTANT, 0, ...call, BRANCH_IF, 0]
+    changed = inserted(changed, firstInstruction(changed, index), asks)
+  }
   return Buffer.concat([
     program.subarray(0, 8),
     ...sections.flatMap(({ id, bytes }) => {

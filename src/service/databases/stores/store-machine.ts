@@ -98,6 +98,8 @@ export class StoreClient {
   private readonly framer: Framer
   private session: StoreSession | undefined = undefined
   private isHeld = false
+  private isCommitting = false
+  private hasLeft = false
   private losesResponse = false
   /** The time at which the latest response will be sent. */
   private due: Micros = 0
@@ -112,11 +114,11 @@ export class StoreClient {
 
   open(accept: (client: StoreClient) => StoreSession): void {
     const { guarded } = this.machine.options
-    this.connection.onClose = () => guarded(() => this.close())
+    this.connection.onClose = () => guarded(() => this.leave())
     this.connection.onFrame = ({ body }) =>
       guarded(() => {
         const { bytes } = body as Chunk
-        if (bytes.length === 0) return this.close()
+        if (bytes.length === 0) return this.leave()
         this.framer.push(bytes)
         this.work()
       })
@@ -173,9 +175,9 @@ export class StoreClient {
   /** Runs a commit, or a write outside a transaction, a moment later: a crash in between undoes it. */
   beginCommit(run: () => void): void {
     this.machine.env.observe({ kind: 'database-commit', phase: 'begun', client: this.peer })
-    this.hold()
+    this.isCommitting = true
     this.machine.timer(COMMIT_US, () => {
-      this.isHeld = false
+      this.isCommitting = false
       if (!this.isClosed) run()
       this.work()
     })
@@ -199,12 +201,19 @@ export class StoreClient {
     if (env.isTraced) env.observe({ kind: 'database-statement', client: this.peer, ...describe() })
   }
 
+  /** A server reads its socket in order, so it runs what the client has sent before, up to a request that waits. */
+  private leave(): void {
+    this.hasLeft = true
+    this.work()
+  }
+
   private work(): void {
-    while (!this.isHeld && !this.isClosed) {
+    while (!this.isHeld && !this.isCommitting && !this.isClosed) {
       const request = this.framer.next()
-      if (request === undefined) return
+      if (request === undefined) break
       this.session!.request(request)
     }
+    if (this.hasLeft && !this.isCommitting) this.close()
   }
 
   private afterResponses(send: () => void): void {

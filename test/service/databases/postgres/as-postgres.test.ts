@@ -4,6 +4,7 @@ import type { Observation } from '../../../../src/simulator/api/observation.ts'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { LONG } from '../../../long.ts'
 import { createDatabase } from './sessions.ts'
+import { describeTimesAndWaits, STAMPS } from './times-and-waits.ts'
 import { runWithDatabase, type WorldOptions } from './world.ts'
 
 const HELPERS = `
@@ -38,8 +39,11 @@ describe('PostgreSQL', LONG, () => {
       grant select on t to reader;
       alter role reader set app.tenant = 'acme';
       alter table t enable row level security;
-      create policy nothing on t using (n > 0)`)
+      create policy nothing on t using (n > 0);
+      ${STAMPS}`)
   })
+
+  describeTimesAndWaits(run, () => database)
 
   it.each([
     [

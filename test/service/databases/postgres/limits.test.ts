@@ -33,7 +33,8 @@ const running = (SQL: string, count = 1) => ({ entry: SESSIONS, env: { SQL, SESS
 
 describe('a trial with PostgreSQL', LONG, () => {
   it.each<[string, Partial<ServiceDefinition>]>([
-    ['a statement that never ends', running(SLOT)],
+    ['a statement that never ends', running('do $$ begin loop perform clock_timestamp(); end loop; end $$')],
+    ['a replication slot', running(SLOT)],
     ['a statement that breaks the engine', running(BREAKS)],
     ['a lack of shared memory', running('select count(pg_advisory_xact_lock(n)) from generate_series(1, 50000) n')],
     ['a migration in SQL', { postgres: { migrations: BREAKS } }],

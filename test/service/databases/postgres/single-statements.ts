@@ -74,8 +74,10 @@ export function describeSingleStatements(database: () => PostgresDatabase): void
         for (const client of [a, b]) await client.query("set default_transaction_isolation = 'serializable'")
         const tags = []
         for (const client of [a, b]) client.connection.on('commandComplete', ({ text }) => tags.push(text))
-        ${atOnce(NEXT)}
-        print(tags, await ask(b, 'select 1'))`)
+        const results = await Promise.all([a, b].map(client => ask(client, '${NEXT}')))
+        const loser = [a, b][results.indexOf('40001')]
+        print(results.sort())
+        print(tags, await ask(loser, 'select 1'))`)
       expect(lines).toEqual(['[1,"40001"]', '["INSERT 0 1","SELECT 1"] 1'])
       expect(numbersIn('tickets')).toEqual([1])
     })

@@ -25,7 +25,7 @@ describe('a replacement with upsert', LONG, () => {
     const [$db, lsid, ids] = [`d${++databases}`, mongod.newSession(), [] as string[]]
     let count = 0
     const newId = () => new (bson().ObjectId)(String(++count).padStart(24, 'f'))
-    const pins = { now: new Date(0), newId, refuse: expect.unreachable }
+    const pins = { now: new Date(0), newId, newTimestamp: expect.unreachable, refuse: expect.unreachable }
     mongod.call($db, { createIndexes: 'c', indexes: [{ name: 'k', key: { k: 1 }, unique: true }] })
     const { cursor } = mongod.call($db, { aggregate: 'c', pipeline: [{ $changeStream: {} }], cursor: {} })
     const responses = structuredClone(commands).map(given => {
