@@ -3,11 +3,11 @@
 /** A folder may import only from the layers below its own. Imports of types count, too. */
 export const LAYERS: readonly (readonly string[])[] = [
   ['api'],
-  ['cli', 'index.ts', 'register.ts'],
+  ['cli', 'index.ts'],
   ['campaign'],
   ['replay'],
   ['trial', 'service'],
-  ['backend'],
+  ['backend', 'register.ts'],
   ['workloads', 'reports'],
   ['checkers', 'plan'],
   ['nemesis'],

@@ -1,5 +1,6 @@
 /** Tests for all test runners: clients have virtual time, while the test keeps its real or fake timers. */
 import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { defineWorkload } from 'kafka-trial'
 import { runTrials } from 'kafka-trial/vitest'
 
@@ -8,8 +9,6 @@ interface FakeTimers {
   advanceTimersByTime(ms: number): unknown
   useRealTimers(): unknown
 }
-
-const { now: capturedNow } = Date
 
 const sleeper = (afterwards: () => void = () => {}) =>
   defineWorkload({
@@ -21,7 +20,8 @@ const sleeper = (afterwards: () => void = () => {}) =>
         const began = context.wallClock()
         await new Promise(resolve => setTimeout(resolve, 500))
         assert.deepEqual([Date.now(), new Date().getTime()], [began + 500, began + 500])
-        assert.equal(capturedNow(), began + 500)
+        await sleep(500)
+        assert.equal(Date.now(), began + 1000)
         assert.ok(new Date() instanceof Date)
         context.record('write', 1).ok(1)
         context.record('read', null).ok(1)

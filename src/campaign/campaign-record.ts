@@ -2,7 +2,7 @@
  * Records the results of a campaign while its trials end: prints what needs attention, writes the report of each
  * failure, and passes each finished trial to the reporters and to the file with which `--resume` continues.
  */
-import { UNSTEADY_HINT } from '../replay/compare-run.ts'
+import { unsteadyHint } from '../replay/compare-run.ts'
 import { reportFailure, type ReportedFailure, withoutReport } from '../replay/run-store/report-failure.ts'
 import { type Home, homeOf } from '../replay/reproduce-lines.ts'
 import { trialSeedHint } from '../replay/run-store/find-seed.ts'
@@ -358,5 +358,5 @@ function describeDifference(
       ? 'two runs have the same events, but different histories'
       : `digests ${first} and ${second} differ, first at checkpoint ${checkpoint}`
   const where = `NONDETERMINISM seed ${seed} of ${workload}: ${digests}`
-  return findWorkload(workload) === undefined ? `${where}; ${UNSTEADY_HINT}` : where
+  return findWorkload(workload) === undefined ? `${where}; ${unsteadyHint()}` : where
 }

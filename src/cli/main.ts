@@ -2,6 +2,7 @@
 /**
  * `trial`: entry point of the command line. Each command has a file in `commands/`; exit codes are in `exit-code.ts`.
  */
+import '../register.ts'
 import { Command, CommanderError } from 'commander'
 import { COMMANDS, layOutProgramHelp } from './commands/index.ts'
 import { commandName, trialCommand, withCommandName } from '../replay/shell-command.ts'

@@ -6,6 +6,7 @@
  */
 import type { Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
+import { areGlobalsRegistered } from '../../workloads/user/globals/replace-globals.ts'
 import type { Plan } from '../plan/plan.ts'
 import { runTrial } from '../trial/run-plan.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
@@ -29,7 +30,11 @@ export type Likeness =
 const MAX_CALLS = 5
 
 /** Likely causes when two runs of a user's code differ. */
-export const UNSTEADY_HINT =
+export const unsteadyHint = (): string =>
+  (areGlobalsRegistered()
+    ? ''
+    : "a module may have kept a real clock or random function: load 'kafka-trial/register' first, with `setupFiles` " +
+      'or `node --import`. If that does not help, ') +
   'look for variables of a module that keep their value, and for Math.random or Date.now outside your clients'
 
 /** Runs the plan once more to find the lines of the user's code that use real clocks, randomness or timers. */
@@ -40,7 +45,7 @@ export async function whereToLook(plan: Plan, workload: Workload): Promise<strin
     for (const { kind, sink } of notesOf(results)) if (kind === 'unsimulated') inClients.push(sink!)
   })
   const calls = [...inClients, ...elsewhere]
-  return calls.length === 0 ? UNSTEADY_HINT : `look at ${calls.slice(0, MAX_CALLS).join(', ')}`
+  return calls.length === 0 ? unsteadyHint() : `look at ${calls.slice(0, MAX_CALLS).join(', ')}`
 }
 
 /** `first` is the result of the first run of the plan. */

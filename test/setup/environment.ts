@@ -1,4 +1,5 @@
-/** Prepares the variables of a test worker, which the processes that tests start inherit, and its seed. */
+/** Prepares a test worker: its globals, its seed, and its variables, which the processes that tests start inherit. */
+import '../../src/register.ts'
 import fc from 'fast-check'
 
 const SET_BY_VITEST = /^(?:VITEST.*|TEST|NODE_ENV|MODE|BASE_URL|DEV|PROD|SSR|FORCE_TTY)$/

@@ -3,7 +3,6 @@
  * Jest the package runs outside the test's realm, so checks and results get objects of the test's realm, and trials get
  * the test's environment variables.
  */
-import { replaceGlobals } from '../../../workloads/user/globals/replace-globals.ts'
 import * as library from '../../index.ts'
 import * as testEntry from '../vitest/index.ts'
 import { copyInto, type Realm } from './copy-into.ts'
@@ -11,7 +10,6 @@ import { withTestEnvironment } from './test-environment.ts'
 
 export function libraryFor(realm: Realm): typeof library {
   if (realm === globalThis) return library
-  replaceGlobals(realm)
   const withCopies = <D extends Pick<library.ServiceOptions, 'check'>>(definition: D): D => {
     const check = definition?.check
     if (typeof check !== 'function') return definition
@@ -37,7 +35,6 @@ export function libraryFor(realm: Realm): typeof library {
 
 export function testEntryFor(realm: Realm): typeof testEntry {
   if (realm === globalThis) return testEntry
-  replaceGlobals(realm)
   const forTest = async <T>(run: () => Promise<T>): Promise<T> => copyInto(realm, await withTestEnvironment(realm, run))
   return {
     runTrials: options => forTest(() => testEntry.runTrials(options)),

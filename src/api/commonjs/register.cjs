@@ -1,2 +1,2 @@
 /** `require('kafka-trial/register')` */
-require('./load.cjs')('register').replaceGlobals(globalThis)
+require('./load.cjs')('register').registerGlobals(globalThis)

@@ -2,6 +2,8 @@
  * Suspends the fake timers of a test runner while trials run. The harness, the parts of Node that services use and the
  * databases all need the real timers and clocks, and nothing would advance fake ones.
  */
+import timers from 'node:timers'
+import timersPromises from 'node:timers/promises'
 import { originalOf } from '../../../workloads/user/globals/replace-globals.ts'
 
 type Holder = Record<string, unknown>
@@ -15,6 +17,9 @@ interface FakeClock extends Holder {
 const TIMERS = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate']
 const FAKEABLE: readonly (readonly [holder: object, names: readonly string[]])[] = [
   [globalThis, [...TIMERS, 'queueMicrotask', 'Date', 'performance', 'Intl']],
+  // Named imports of these modules can only be made virtual while they have no fakes.
+  [timers, TIMERS],
+  [timersPromises, TIMERS],
   [process, ['nextTick', 'hrtime']],
 ]
 
@@ -40,8 +45,9 @@ function suspendFakes(): () => void {
   for (const { holder, name, real } of replaced) holder[name] = real
   return () => {
     // A test that has timed out may have uninstalled its fakes in the meantime.
+    if (replaced.some(({ fake }) => clockOf(fake)?.methods?.length === 0)) return
     for (const { holder, name, real, fake } of replaced)
-      if (originalOf(holder[name]) === originalOf(real) && clockOf(fake)?.methods?.length !== 0) holder[name] = fake
+      if (originalOf(holder[name]) === originalOf(real)) holder[name] = fake
   }
 }
 

@@ -1,4 +1,5 @@
 /** The worker thread that replays stored failures of simulated trials, and writes the reports of those that recur. */
+import '../../register.ts'
 import { getEnvironmentData, parentPort } from 'node:worker_threads'
 import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import { reload } from '../../base/reload.ts'

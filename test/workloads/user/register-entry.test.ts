@@ -31,3 +31,57 @@ it('promise hooks are enabled only while a trial runs', () => {
     console.log(JSON.stringify([inTrial, isHooked()]))`
   expect(outputOf(code)).toEqual([true, false])
 })
+
+/** Defines `changed()`, which names the globals and the parts of Node's modules that differ from those at the start. */
+const WATCHES_GLOBALS = `
+  import crypto from 'node:crypto'
+  import { createRequire } from 'node:module'
+  import * as timers from 'node:timers'
+  import * as promises from 'node:timers/promises'
+  const require = createRequire(process.cwd() + '/')
+  const holders = { globalThis, Date, dates: Date.prototype, Math, performance, process, hrtime: process.hrtime, Error,
+    AbortSignal, crypto, webCrypto: globalThis.crypto, timers, promises, scheduler: promises.scheduler }
+  const functions = () => new Map(Object.entries(holders).flatMap(([name, holder]) =>
+    Object.getOwnPropertyNames(holder)
+      .filter(key => /^(set|clear|random)|^timeOrigin$/.test(key) || !Object.getOwnPropertyDescriptor(holder, key).get)
+      .flatMap(key => (typeof holder[key] === 'function' || key === 'timeOrigin' ? [[name + '.' + key, holder[key]]] : []))))
+  const before = functions()
+  const changed = () => [...functions()].filter(([name, value]) => before.has(name) ? before.get(name) !== value : !name.startsWith('globalThis.')).map(([name]) => name)`
+
+it('importing or requiring the package changes no global, also in the realm of a test', LONG, () => {
+  const code = `${WATCHES_GLOBALS}
+    for (const entry of ['kafka-trial', 'kafka-trial/vitest', 'kafka-trial/plugin']) await import(entry), require(entry)
+    const realm = require('node:vm').runInNewContext('globalThis', { process })
+    const { Date: Kept } = realm
+    const { libraryFor, testEntryFor } = require('./dist/src/api/commonjs/index.js')
+    libraryFor(realm), testEntryFor(realm)
+    console.log(JSON.stringify([changed(), Kept === realm.Date]))`
+  expect(outputOf(code)).toEqual([[], true])
+})
+
+/** Defines `run(read)`: two trials of a client that records `read()`. It returns the error, or the number of runs. */
+const RUNS_TRIALS = `
+  const { defineWorkload } = await import('kafka-trial')
+  const { runTrials } = await import('kafka-trial/vitest')
+  async function run(read) {
+    let runs = 0
+    const client = async context => (runs++, context.record('read', null).ok(read()))
+    const workload = defineWorkload({ name: 'own', topics: [], clients: { client }, check: () => true })
+    const options = { workload, seeds: 2, faults: [], brokers: 1, chaosMs: 100, report: 'never' }
+    return runTrials(options).then(() => runs, error => error.message)
+  }`
+
+it('without `register`, the first trial runs twice with virtual globals, which are then put back', LONG, () => {
+  const code = `${WATCHES_GLOBALS}${RUNS_TRIALS}
+    const read = () => [Date.now(), Math.random(), crypto.randomUUID()]
+    console.log(JSON.stringify([await run(read), await run(read), changed()]))`
+  // Unhandled rejections of clients are intercepted in `process.emit`, which passes on all others.
+  expect(outputOf(code)).toEqual([3, 3, ['process.emit']])
+})
+
+it('a kept `Math.random` fails the campaign, unless `register` was loaded first', LONG, () => {
+  const code = `const { random } = Math${RUNS_TRIALS}
+    console.log(JSON.stringify(await run(random)))`
+  expect(outputOf(code)).toMatch(/NONDETERMINISM.*kafka-trial\/register/)
+  expect(outputOf(code, '--import', 'kafka-trial/register')).toBe(2)
+})

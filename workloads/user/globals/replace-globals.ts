@@ -1,7 +1,8 @@
 /**
  * Replaces Node's clocks, timers and random functions with functions that are virtual in the asynchronous context of a
- * client or a nemesis. For all other code, such as a test runner, they call the originals. They are installed when this
- * module loads, and stay, because other modules may keep a reference from their import: `const { now } = Date`.
+ * client or a nemesis. For all other code, such as a test runner, they call the originals. Code that compares them with
+ * a function that it has kept can still tell, so they are either registered before all other code, and stay, or are in
+ * place only while a trial runs.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import crypto from 'node:crypto'
@@ -74,9 +75,12 @@ const watchers = new Set<Watcher>()
 
 /** Reports each call that reaches an original, until the returned function is called. */
 export function watchRealCalls(watcher: Watcher): () => void {
-  replaceGlobals(globalThis)
+  const restore = replaceGlobals(globalThis)
   watchers.add(watcher)
-  return () => void watchers.delete(watcher)
+  return () => {
+    watchers.delete(watcher)
+    restore()
+  }
 }
 
 type WallClock = Partial<VirtualFunctions> & Pick<VirtualFunctions, 'Date'>
@@ -86,11 +90,13 @@ let fixedClock: WallClock | undefined
 /** Synchronous code needs no asynchronous context, whose hooks would slow down every `await` before Node 24. */
 export function atVirtualTime<T>(nowMs: number, code: () => T): T {
   const outer = fixedClock
+  const restore = replaceGlobals(globalThis)
   fixedClock = { Date: { now: () => nowMs } }
   try {
     return code()
   } finally {
     fixedClock = outer
+    restore()
   }
 }
 
@@ -142,14 +148,23 @@ function temporalHandler(name: string, virtual: Function): ProxyHandler<Function
   return { apply }
 }
 
-function replaceTimeOrigin(holder: { readonly timeOrigin: number } | undefined): void {
-  if (holder === undefined || Object.hasOwn(holder, 'timeOrigin')) return
+/** @returns whether it was the original */
+function replaceTimeOrigin(holder: { readonly timeOrigin: number } | undefined): boolean {
+  if (holder === undefined || Object.hasOwn(holder, 'timeOrigin')) return false
   const { timeOrigin } = holder
   const get = (): number => VIRTUAL_CONTEXT.getStore()?.functions.performance.timeOrigin ?? timeOrigin
-  Reflect.defineProperty(holder, 'timeOrigin', { configurable: true, get })
+  return Reflect.defineProperty(holder, 'timeOrigin', { configurable: true, get })
 }
 
 let hasNamedImports = false
+
+function updateNamedImports(hasChanged: boolean): void {
+  if (hasChanged) hasNamedImports = false
+  // Fake timers have a `clock`. Named imports would keep them after the test has uninstalled them.
+  if (hasNamedImports || 'clock' in timers.setTimeout) return
+  syncBuiltinESMExports()
+  hasNamedImports = true
+}
 
 /**
  * Replaces the functions of a global object and of Node's modules, unless they are replaced already.
@@ -159,8 +174,10 @@ export function replaceGlobals(realm: Realm): () => void {
   const restores: (() => void)[] = []
   const set = (holder: object, name: string, value: unknown): void => {
     const found: unknown = Reflect.get(holder, name)
+    const isOwn = Object.hasOwn(holder, name)
+    const restore = (): boolean => (isOwn ? Reflect.set(holder, name, found) : Reflect.deleteProperty(holder, name))
     Reflect.set(holder, name, value)
-    restores.push(() => Reflect.get(holder, name) === value && Reflect.set(holder, name, found))
+    restores.push(() => Reflect.get(holder, name) === value && restore())
   }
   const replace = (holder: object, name: string, handler: ProxyHandler<Function>): void => {
     const original: unknown = Reflect.get(holder, name)
@@ -180,15 +197,26 @@ export function replaceGlobals(realm: Realm): () => void {
   replace(realm, 'Date', DATE_HANDLER)
   // Libraries recognize a date by `value.constructor === Date`.
   if (realm.Date.prototype.constructor === originalOf(realm.Date)) set(realm.Date.prototype, 'constructor', realm.Date)
-  replaceTimeOrigin(realm.performance)
-  // Another copy of this package may have wrapped the functions, and its wrappers would hide the caller's line.
-  if (restores.length > 0) hasNamedImports = false
-  // Fake timers have a `clock`. Named imports would keep them after the test has uninstalled them.
-  if (!hasNamedImports && !('clock' in timers.setTimeout)) {
-    syncBuiltinESMExports()
-    hasNamedImports = true
+  const { performance } = realm
+  if (replaceTimeOrigin(performance)) restores.push(() => Reflect.deleteProperty(performance, 'timeOrigin'))
+  updateNamedImports(restores.length > 0)
+  return () => {
+    for (const restore of restores) restore()
+    updateNamedImports(restores.length > 0)
   }
-  return () => restores.forEach(restore => restore())
 }
 
-replaceGlobals(globalThis)
+/** All copies of this package in a thread share it: a config may import another one than `trial` belongs to. */
+const REGISTERED = Symbol.for('kafka-trial.registered')
+
+/** If not, a module of the user may have kept an original: `const { now } = Date`. */
+export const areGlobalsRegistered = (): boolean => REGISTERED in globalThis
+
+/** Replaces the functions for good. Call this before any code of the user is loaded. */
+export function registerGlobals(realm: Realm = globalThis): void {
+  for (const one of new Set([globalThis, realm])) replaceGlobals(one)
+  Reflect.defineProperty(globalThis, REGISTERED, { value: true })
+}
+
+// The functions of another copy do not know the clients of this one.
+if (areGlobalsRegistered()) replaceGlobals(globalThis)

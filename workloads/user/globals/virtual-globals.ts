@@ -24,13 +24,18 @@ const resourceHook = createHook({
 
 let runningTrials = 0
 let mayOutliveTrial = false
+/** Each puts back the globals that a running trial has replaced. */
+const restores: (() => void)[] = []
 
 /** A real socket or timer can wake a client after its trial. Its errors must then still be known as the client's. */
 export function keepContextsAfterTrials(): void {
   mayOutliveTrial = true
 }
 
-/** Promise hooks slow down every `await` of the thread, so they are disabled when the last running trial ends. */
+/**
+ * Promise hooks slow down every `await` of the thread, so they are disabled when the last running trial ends. Other
+ * code then also gets its globals back.
+ */
 export async function withPromiseHooks<T>(runTrial: () => Promise<T>): Promise<T> {
   runningTrials++
   try {
@@ -40,6 +45,8 @@ export async function withPromiseHooks<T>(runTrial: () => Promise<T>): Promise<T
       resourceHook.disable()
       // Before Node 24, an `AsyncLocalStorage` has a hook of its own.
       if (!mayOutliveTrial) VIRTUAL_CONTEXT.disable()
+      // With real timers, a client that outlives its trial could go on for ever.
+      if (!mayOutliveTrial) for (const restore of restores.splice(0).reverse()) restore()
     }
   }
 }
@@ -54,8 +61,8 @@ export class VirtualGlobals implements TimerOwner {
     this.env = host
     this.handles = { hold: host.hold ?? (() => () => {}) }
     this.running = { functions: this.functions(), fail: host.fail, creates: host.creates }
-    // A test may have put other functions in place since the import.
-    replaceGlobals(globalThis)
+    // Even if they are registered, a test may have put other functions in place.
+    restores.push(replaceGlobals(globalThis))
     catchRejections(REJECTIONS)
     resourceHook.enable()
   }

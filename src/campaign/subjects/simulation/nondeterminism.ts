@@ -1,6 +1,23 @@
 /** Compares the digests of two runs of the same plan. */
+import { isShipped } from '../../../../workloads/index.ts'
+import { areGlobalsRegistered } from '../../../../workloads/user/globals/replace-globals.ts'
 import type { TrialResult } from '../../../trial/trial-result.ts'
 import type { TrialSummary } from '../trial-summary.ts'
+import type { TrialContext } from './trial-context.ts'
+
+/** The campaigns that have had a trial in this thread. Each makes its `checkOptions` once. */
+const begun = new WeakSet<TrialContext['checkOptions']>()
+
+/**
+ * Whether to run this trial again. The modules of a service get globals of their own, but those of another workload may
+ * have kept the real ones, so its first trial always runs twice unless the virtual ones were there first.
+ */
+export function runsTwice({ job, options, workload, checkOptions }: TrialContext): boolean {
+  const isFirst = !begun.has(checkOptions)
+  begun.add(checkOptions)
+  if (options.verifyEvery > 0 && job.index % options.verifyEvery === 0) return true
+  return isFirst && !areGlobalsRegistered() && !isShipped(workload) && workload.isService !== true
+}
 
 /** @returns undefined if the runs do not differ */
 export function differenceOf(first: TrialResult, second: TrialResult): TrialSummary['nondeterminism'] {

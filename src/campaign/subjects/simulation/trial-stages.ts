@@ -29,7 +29,7 @@ import { reducedConditionsOf, unmetConditions, whyNotAsNamed } from '../../../tr
 import { summaryOf, type TrialSummary } from '../trial-summary.ts'
 import { earlyFindings } from './early-findings.ts'
 import { planOfJob } from './jobs.ts'
-import { differenceOf } from './nondeterminism.ts'
+import { differenceOf, runsTwice } from './nondeterminism.ts'
 import { type Scheduled, scheduledRun } from './scheduled-run.ts'
 import { hasSweep } from './sweep-trials.ts'
 import { type CheckedRun, type InvalidOutcome, progressOf, type TrialRun, type TrialContext } from './trial-context.ts'
@@ -81,14 +81,14 @@ export class TrialStages {
   }
 
   async check(run: TrialRun, plan: Plan, executed: CheckedPlan, scheduled: Scheduled): Promise<CheckedRun> {
-    const { job, options, workload } = this.context
+    const { job, workload } = this.context
     const { choice, experiment } = run
     const { result } = executed
     const { failed, executions } = await findFailure(executed, this.checkOptions)
     const found = { ...job, ...summaryOf(result, performance.now() - this.started) }
-    const isVerified = options.verifyEvery > 0 && job.index % options.verifyEvery === 0
     const nondeterminism =
-      isVerified && differenceOf(result, await runTrial(await this.generate(run), workload, this.checkOptions))
+      runsTwice(this.context) &&
+      differenceOf(result, await runTrial(await this.generate(run), workload, this.checkOptions))
     const origin = { ...this.originOf(run), planBits: planBitsOf(plan) }
     const { lacksFaults } = scheduled
     const isValid = result.verdict === 'valid'

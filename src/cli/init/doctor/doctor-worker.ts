@@ -1,4 +1,5 @@
 /** This is the worker thread that `diagnoseInThread` starts. It examines one simulated service and posts the result. */
+import '../../../register.ts'
 import { parentPort, workerData } from 'node:worker_threads'
 import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../../../base/running-code.ts'
 import { loadConfiguredWorkloads } from '../../../trial/input/load-config.ts'

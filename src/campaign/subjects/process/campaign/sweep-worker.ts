@@ -3,6 +3,7 @@
  * experiments) or requests for reference runs (a run's input without faults) from the main thread, and posts their
  * results back. After an error it posts `undefined`, and the main thread does the work itself.
  */
+import '../../../../register.ts'
 import { parentPort, workerData } from 'node:worker_threads'
 import { type ReferenceRequest, runRequestedReference } from '../parallel-reference.ts'
 import { type Share, type ShareRunner, shareRunner } from '../run-share.ts'

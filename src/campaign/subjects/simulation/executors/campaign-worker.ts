@@ -1,4 +1,5 @@
 /** The worker thread of campaigns: receives the options of the campaign first, then its jobs, one at a time. */
+import '../../../../register.ts'
 import { getEnvironmentData, parentPort } from 'node:worker_threads'
 import { reload } from '../../../../base/reload.ts'
 import { SERVER_WAITS } from '../../../../base/server-waits.ts'
