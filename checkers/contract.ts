@@ -196,6 +196,7 @@ export interface Note {
    * `version`: a client has sent a request in a version that the cluster does not serve.
    * `recovery`: the service has refused its last steps, and the trial could not send new ones.
    * `unsimulated`: a workload has used something real, such as a socket. `error`: an `info` without any fault.
+   * `exit`: a process that performs generated operations has ended by itself.
    */
   readonly kind:
     | 'wait'
@@ -210,6 +211,7 @@ export interface Note {
     | 'recovery'
     | 'unsimulated'
     | 'error'
+    | 'exit'
   /** The sink, or the place in the user's code, that a warning is about. */
   readonly sink?: string
   /** Milliseconds of the longest wait, or the number of crashes. */

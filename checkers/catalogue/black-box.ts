@@ -370,7 +370,7 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
     definition:
       'All faults have ended, and the recovery time that follows from the configured timeouts has passed. Still a ' +
       'partition has no leader or an incomplete ISR, a request has no response, or a reader has not reached the end. ' +
-      'With a generator, an operation never ends, or all clients get only errors.',
+      'With a generator, an operation never ends, a final one never succeeds, or all clients get only errors.',
     forbiddenBy: ['liveness'],
     example: [
       'nemesis:  all faults end at 10 s',

@@ -41,14 +41,18 @@ function sourceOf(file: string): Source {
 
 export function exportsOf(file: string): Declared[] {
   const source = sourceOf(file)
-  return source.program.body.flatMap(statement => {
-    if (statement.type !== 'ExportNamedDeclaration') return []
+  const textOf = ({ start, end }: Span): string => source.text.slice(start, end)
+  const statements = source.program.body.filter(statement => statement.type === 'ExportNamedDeclaration')
+  const specifiers = statements.flatMap(statement => statement.specifiers)
+  const names = new Map(specifiers.map(({ local, exported }) => [textOf(local), textOf(exported)]))
+  const asExported = (text: string): string => text.replace(/\w+/g, word => names.get(word) ?? word)
+  return statements.flatMap(statement => {
     if (statement.declaration !== null) return describe(source, statement.declaration, statement)
     return statement.specifiers.map(({ local }) => {
-      const name = source.text.slice(local.start, local.end)
+      const name = textOf(local)
       const declared = findDeclared(file, name)
       if (declared === undefined) throw new Error(`${file} exports ${name}, whose declaration was not found`)
-      return declared
+      return { ...declared, name: asExported(name), signature: asExported(declared.signature) }
     })
   })
 }

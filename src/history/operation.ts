@@ -25,6 +25,8 @@ export interface Operation {
   readonly error?: Json
   /** The client's node, when known. */
   readonly node?: string
+  /** The client's name in reports. It is added for the checks of users, and not recorded. */
+  readonly client?: string
   /** All other recorded fields; kept on import and export. */
   readonly [extra: string]: Json | undefined
 }

@@ -4,7 +4,6 @@
  * history do not depend on the scripts, so that a failure of the cluster is not reported as a failure of a script.
  */
 import fc, { type Arbitrary } from 'fast-check'
-import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
 import type { Task } from '../../src/base/task.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
@@ -19,7 +18,7 @@ import type { ClientContext, UserCode, Workload } from '../contract.ts'
 import { surveyClients } from '../injection/survey-clients.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
 import { checkDefinition, refuserFor, checkGenerator } from './scripts/definition-problems.ts'
-import { DRAINED_LOG, checkFindings, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
+import { SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
 import {
   drainForUser,
   drawSends,
@@ -32,12 +31,14 @@ import {
 } from './fed-topics.ts'
 import { type ClusterDefinition, givenClusterOf } from './given-cluster.ts'
 import type { NemesisContext } from './nemesis-context.ts'
+import { checkCrashes, compareCrashes } from './operations/crashes.ts'
+import { userResult } from './user-result.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
 import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import type { PipelineChecker } from './scripts/pipeline-checker.ts'
 import { callingFolder } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
-import type { Outside, ReadonlyOutside } from '../outside.ts'
+import type { Outside } from '../outside.ts'
 import {
   type HistoryChecker,
   type NamedChecker,
@@ -46,12 +47,10 @@ import {
   trialCheckers,
 } from './scripts/history-checkers.ts'
 import { recordedStats, withoutRecorded } from './scripts/run-checkers.ts'
-import { compareResults, runUserCheck, runUserCheckers, userVerdict } from './scripts/user-check.ts'
+import { compareResults, runUserCheck, runUserCheckers } from './scripts/user-check.ts'
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
 import { isError } from '../../src/base/kinds.ts'
-import { coded, reasonIn, unknownResult, withReason } from '../../checkers/verdict.ts'
-import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
 import {
   clientNames,
   type GeneratedClients,
@@ -62,8 +61,7 @@ import {
 } from './operations/definition.ts'
 import { drawOperations } from './operations/generate.ts'
 import { clientScript } from './operations/client-script.ts'
-import { DEFAULT_REQUIRES, needsCleanElections } from './required-settings.ts'
-import { OPERATION_PROGRESS } from './operations/progress.ts'
+import { needsCleanElections } from './required-settings.ts'
 import { compareRecovery, recoveryVerdict } from './operations/recovery.ts'
 import { withRecheck } from './scripts/recheck.ts'
 
@@ -198,6 +196,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
   const given = givenOf(definition, surroundings.folder)
   // Workers on other machines compare definitions, and so also what the files of the cluster say.
   const withCluster = { ...definition, described: given.cluster }
+  const userCode = { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 }
   return {
     name,
     definition: given.cluster === undefined ? definition : withCluster,
@@ -221,19 +220,21 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     needsCleanElections: needsCleanElections(definition.requires),
     isAsync: true,
     injectionPoints: runs => surveyClients(runs, Object.keys(definition.clients).length),
-    userCode: withRecheck({ folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 }, definition),
+    userCode: withRecheck(userCode, definition),
     async runUserCheck(history, outside) {
       await runUserCheck(definition, history, outside)
-      await runUserCheckers(definition, history, outside, hostLabelsOf(definition))
+      await runUserCheckers(definition, history, outside)
     },
     recordsClientEnds: needsClientEnds(definition.checkers),
     async compare(trial, runs) {
       await compareResults(trial, runs)
       if (hasGenerator(definition)) await compareRecovery(trial, runs)
+      await compareCrashes(trial, runs)
     },
     check(history, context, outside) {
-      const notes = [UNUSED_FACTOR.in(outside) ?? [], recoveryVerdict(outside).notes].flat()
-      const result = userResult(definition, context, outside)
+      const crashes = checkCrashes(outside, userCode)
+      const notes = [UNUSED_FACTOR.in(outside) ?? [], crashes.notes, recoveryVerdict(outside).notes].flat()
+      const result = userResult(definition, context, outside, crashes.findings)
       return { ...result, ...recordedStats(history, outside), ...(notes.length > 0 && { notes }) }
     },
   }
@@ -352,48 +353,5 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
   } catch (error) {
     const what = isError(error) ? error.message : String(error)
     throw new TrialError('config', `the schema of workload '${name}' has an error: ${what}`, 'it is SQL of SQLite')
-  }
-}
-
-function userResult(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
-  const { name: checker, requires = DEFAULT_REQUIRES, allowed = [] } = definition
-  const unknown = (code: ReasonCode, reason: string) => unknownResult(checker, coded(code, reason))
-  if (!context.drained)
-    return unknown('final-read-incomplete', 'the final read did not reach the end, so the log is not known')
-  const activity = SCRIPT_ACTIVITY.in(outside)
-  const [endless] = activity.endless
-  // An operation that never ends has the outcome `info`, so the history can still show a violation.
-  if (endless !== undefined && OPERATION_PROGRESS.in(outside).clients.every(({ phase }) => phase === 'done')) {
-    const [client, isIdle] = endless
-    if (isIdle)
-      return unknown(
-        'client-stuck',
-        `client '${client}' waits for something outside the simulation, such as a real timer`,
-      )
-    return unknown(
-      'client-stuck',
-      `client '${client}' never returned: end its loop when \`context.isStopping\` is true`,
-    )
-  }
-  const { findings: ofUser, isOfLog, ...ofCheckers } = userVerdict(outside)
-  const recovery = recoveryVerdict(outside)
-  const findings = [...ofUser, ...recovery.findings]
-  const result = checkFindings(
-    { name: checker, findings, requires, allowed, written: activity.writtenTopics },
-    context,
-    outside,
-  )
-  const { topics, hasRecords } = DRAINED_LOG.in(outside)
-  const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
-  if (emptiness === undefined) return withReason(result, recovery.incomplete ?? reasonIn(ofCheckers))
-  return withReason(becauseOf(emptiness, result), coded('nothing-checked', emptiness))
-}
-
-/** Adds to the findings of the check why the clients did nothing, which is the likely cause. */
-function becauseOf(emptiness: string, result: CheckResult): CheckResult {
-  const sentence = `${emptiness[0]!.toUpperCase()}${emptiness.slice(1)}${emptiness.endsWith('?') ? '' : '.'}`
-  return {
-    ...result,
-    findings: result.findings.map(finding => ({ ...finding, contradiction: `${sentence} ${finding.contradiction}` })),
   }
 }

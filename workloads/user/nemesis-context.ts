@@ -1,5 +1,5 @@
 /** What the `nemesis` of a user's workload can do. src/trial/users/user-nemesis.ts runs that function. */
-import type { Operation } from '../../src/history/operation.ts'
+import type { UserOperation as Operation } from './scripts/user-history.ts'
 
 /**
  * What a fault hits: the name of a client, of a reference producer (`feeder-1`) or of a server (`broker-1`), or a role.

@@ -40,12 +40,16 @@ export interface CheckedModule {
   readonly entries: ReadonlyMap<string, string>
 }
 
-/** @param ofInput the verdict on the service's other input, if it has any. It includes the findings of the user. */
+/**
+ * @param ofInput the verdict on the service's other input, if it has any. It includes the findings of the user.
+ * @param ofCrashes the findings about processes that have died
+ */
 export function operationsVerdict(
   { definition, entries }: CheckedModule,
   context: CheckContext,
   trial: RunToCheck,
   ofInput: CheckResult | undefined,
+  ofCrashes: readonly UserFinding[],
 ): CheckResult {
   const { name, requires, allowed, limits } = definition
   const { outside } = trial
@@ -68,8 +72,9 @@ export function operationsVerdict(
     limits,
   )
   const findings: readonly UserFinding[] = [
-    ...(ofInput === undefined ? ofUser : []),
+    ...ofCrashes,
     ...recovery.findings,
+    ...(ofInput === undefined ? ofUser : []),
     ...beyondLimits,
   ]
   const ofOwnCheck = clientBugAttributor(ofUser, [], { traffic, activity, entries })

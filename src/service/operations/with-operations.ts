@@ -4,6 +4,7 @@ import type { ControlRuns, Workload } from '../../../workloads/contract.ts'
 import { POINT_SURVEY, PointSurvey } from '../../../workloads/injection/point-survey.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
 import { singleInput } from '../../../workloads/user/input/store-input.ts'
+import { checkCrashes, compareCrashes } from '../../../workloads/user/operations/crashes.ts'
 import type { GeneratedClients } from '../../../workloads/user/operations/definition.ts'
 import {
   describeOperation,
@@ -70,12 +71,13 @@ export function withOperations(workload: Workload, module: Module): Workload {
     },
     async runUserCheck(history, outside) {
       await workload.runUserCheck!(history, outside)
-      await runUserCheckers(definition, history, outside, workload.userCode!.hosts)
+      await runUserCheckers(definition, history, outside)
     },
     async compare(trial, runs, stateCheck) {
       if (NEVER_WORKS.set(trial.outside, !hasSucceeded(trial.outside) && !(await baselineOf(runs)).works)) return
       await compareResults(trial, runs)
       await compareRecovery(trial, runs)
+      await compareCrashes(trial, runs)
       if (isAlone && mayNeverCommit(definition, trial))
         USUALLY_COMMITS.set(trial.outside, (await baselineOf(runs)).hasCommits)
       if (isAlone) return
@@ -88,8 +90,9 @@ export function withOperations(workload: Workload, module: Module): Workload {
       const { definition: checked = definition, notes: ofSinks = [] } = ADAPTED_CHECK.in(outside) ?? {}
       const ofInput = isAlone ? undefined : checksOf(checked).check(withoutRecorded(history, outside), context, outside)
       const trial = { history, facts: context.facts, outside }
-      const result = operationsVerdict(module, context, trial, ofInput)
-      const notes = [...(result.notes ?? []), ...ofSinks, ...recoveryVerdict(outside).notes]
+      const crashes = checkCrashes(outside, workload.userCode!, definition.limits?.crashes)
+      const result = operationsVerdict(module, context, trial, ofInput, crashes.findings)
+      const notes = [...(result.notes ?? []), ...ofSinks, ...crashes.notes, ...recoveryVerdict(outside).notes]
       const met = appliedConditions(trial)
       return { ...met, ...result, ...recordedStats(history, outside), ...(notes[0] && { notes }) }
     },

@@ -2,6 +2,7 @@
  * Defines the interface between a trial and the runtime that runs the service under test inside the simulation. The
  * runtime implements `ServiceRuntime`, and the trial gives each process its `Surroundings`.
  */
+import type { CrashCause } from '../../../workloads/user/operations/crashes.ts'
 import type { MessageGate } from '../../../workloads/injection/failing-connection.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Env } from '../../simulator/api/env.ts'
@@ -196,6 +197,8 @@ export interface Surroundings {
   readonly sentUnsupported?: (request: UnsupportedVersion) => void
   /** Is called when the process ends without having been asked to stop. */
   ended?(reason: string): void
+  /** Is called just before `ended`, on the stack that ends the process. */
+  crashed?(cause: CrashCause, isCleanExit: boolean): void
   /** Is called when the process ends after `ServiceProcess#stop`. */
   stopped?(reason: string): void
 }

@@ -3,6 +3,7 @@
  * observers. When the faults have healed and the services have nothing left to do, the process gets SIGTERM, as from an
  * orchestrator, and is killed after a grace period.
  */
+import { noteCrash } from '../../../workloads/user/operations/crashes.ts'
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
@@ -167,6 +168,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
         observed.wrote(line)
       },
       stopped: termination.stopped,
+      crashed: (...how) => noteCrash(context, ...how),
       refused: sentence => void (activity.refusal ??= sentence),
       sentUnsupported: request => noteUnsupported(context, unsupportedVersionText(program.name, request)),
       ...calls.surroundings,

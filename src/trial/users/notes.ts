@@ -27,6 +27,7 @@ export const NOTE_LEVELS: Readonly<Record<Note['kind'], 'note' | 'warning'>> = {
   recovery: 'warning',
   unsimulated: 'warning',
   error: 'warning',
+  exit: 'warning',
 }
 
 const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
@@ -62,7 +63,7 @@ const byKindAndSink = <N extends Note>(notes: readonly N[]): N[][] =>
 
 function worstOf<N extends Note & Partial<CampaignNote>>(same: readonly N[]): N {
   // A partial sum depends on the order of trials, so it must not decide which note is kept.
-  const isSummed = same[0]!.kind === 'dead-letter' || same[0]!.kind === 'error'
+  const isSummed = same[0]!.kind === 'dead-letter' || same[0]!.kind === 'error' || same[0]!.kind === 'exit'
   const worst = same.toSorted(
     (a, b) =>
       Number(a.isOfBaseline === true) - Number(b.isOfBaseline === true) ||
@@ -89,6 +90,7 @@ function noteText(note: Note & Partial<CampaignNote>): string {
   // These texts may end with a line to copy, so nothing follows them.
   const inTrials = seed === undefined ? '' : `in ${count(trials!, 'trial')} (seed ${seed})`
   if (kind === 'dead-letter') return `${`${count(amount, 'record')} excused ${inTrials}`.trim()}: ${text}`
+  if (kind === 'exit') return `${text}, ${count(amount, 'time')} ${inTrials}`.trim()
   if (kind === 'error') return `${text}, ${count(amount, 'time')} without a fault ${inTrials}`.trim()
   if (kind === 'race' || kind === 'state' || kind === 'sink' || kind === 'recovery' || kind === 'unsimulated')
     return inTrials === '' ? text : `${inTrials}: ${text}`

@@ -1,13 +1,13 @@
 /** The entry of a service performs generated operations. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { defineService, type ServiceOptions } from '../../../src/index.ts'
+import { defineService, type History, type ServiceOptions } from '../../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { killOf } from '../../../src/plan/sweep/experiment-faults.ts'
 import { scenarioOf } from '../../../src/plan/sweep/scenario.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
-import { firstBad } from '../../../src/trial/trial-result.ts'
+import { firstBad, type TrialResult } from '../../../src/trial/trial-result.ts'
 import { notesOf } from '../../../src/trial/users/notes.ts'
 import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import { LONG } from '../../long.ts'
@@ -35,6 +35,47 @@ it('gives each process its own modules, and goes on with the next operation afte
   expect([verdict, stats]).toEqual(['valid', { generate: { ok: 10, fail: 0, info: 2 } }])
   const firstIds = history.map(({ value }) => String(value)).filter(id => id.endsWith('/1'))
   expect(firstIds.sort()).toEqual(['ids-1/0/1', 'ids-1/1/1', 'ids-2/0/1', 'ids-2/1/1'])
+})
+
+const warningsIn = ({ results }: TrialResult) => notesOf(results).map(({ kind, amount, text }) => [kind, amount, text])
+const killAt = (at: number): Plan['faults'] => [{ id: 0, when: { at }, action: killOf({ host: 'client-3' }) }]
+
+it('fails a process that dies of an unhandled rejection without faults', async () => {
+  expect(firstBad(await run(inMode('rejects')))).toMatchObject({
+    anomaly: 'client-error',
+    title: expect.stringMatching(
+      /^Without any fault, ids-\d ended with an uncaught Error: not awaited \(.*operations.mjs:\d+\)$/,
+    ),
+  })
+})
+
+it('fails such a process if a fault came first, or if its listener exits', LONG, async () => {
+  expect(firstBad(await run(inMode('rejects'), killAt(0)))?.anomaly).toBe('client-error')
+  expect(firstBad(await run(inMode('listens')))?.title).toContain('an uncaught SyntaxError')
+})
+
+it.each([
+  ['process.exit(1)', 2, inMode('exits'), []],
+  ['an uncaught Error: the lock is held', 1, inMode('stale-lock'), killAt(1_000_000)],
+  ['an uncaught Error: not awaited', 2, { ...inMode('rejects'), limits: { crashes: 2 } }, []],
+])('counts the crashes by %s, and names their line', LONG, async (cause, amount, more, faults) => {
+  const result = await run(more, faults)
+  expect([result.verdict, warningsIn(result)]).toEqual(['valid', [['exit', amount, expect.stringContaining(cause)]]])
+  expect(notesOf(result.results)[0]!.text).toMatch(/operations.mjs:\d+\)$/)
+})
+
+it('gives checks the name of the client of each operation, and no unknown field', async () => {
+  const seen: Record<string, Set<unknown>> = { check: new Set(), checker: new Set() }
+  const note = (where: string, history: History): void => {
+    for (const one of history) if (one.f === 'generate') seen[where]!.add(one.client)
+    // @ts-expect-error An operation has no such field.
+    expect(history[0]!.instance).toBeUndefined()
+  }
+  await run({
+    check: ({ history }) => note('check', history),
+    checkers: [{ name: 'own', concerns: ({ client }) => client === 'ids-2', check: all => note('checker', all) }],
+  })
+  expect(seen).toEqual({ check: new Set(['ids-1', 'ids-2']), checker: new Set(['ids-2']) })
 })
 
 it('tells the generator its instance, and takes OperationFailed for a failure', async () => {
@@ -133,7 +174,7 @@ it.each([
   { scales: true },
   { records: [1, 2] },
   { sinks: {} },
-  { limits: { crashes: 0 } },
+  { limits: { waitMs: 1 } },
   inMode('no-function'),
 ])('refuses a wrong definition (%#)', more => expect(run(more as never)).rejects.toMatchObject({ code: 'config' }))
 

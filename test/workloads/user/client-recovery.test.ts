@@ -2,7 +2,13 @@
 // @module-tag long
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { defineWorkload, type GeneratorDefinition, OperationFailed, type ScriptContext } from '../../../src/index.ts'
+import {
+  defineWorkload,
+  type GeneratorDefinition,
+  KafkaError,
+  OperationFailed,
+  type ScriptContext,
+} from '../../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
@@ -75,10 +81,7 @@ it('reports one client that waits for ever', LONG, async () => {
 })
 
 it('warns of one client that gets only errors, but does not excuse two', LONG, async () => {
-  expect(await run(only(['n2'], closed), { finalOperations })).toMatchObject({
-    verdict: 'valid',
-    warnings: ['recovery'],
-  })
+  expect(await run(only(['n2'], closed))).toMatchObject({ verdict: 'valid', warnings: ['recovery'] })
   expect(await run(only(['n1', 'n2'], closed))).toMatchObject({ verdict: 'unknown', code: 'not-recovered' })
 })
 
@@ -113,4 +116,62 @@ it('does not pass a function that stays broken while another works', LONG, async
 
 it('checks no recovery with `recoveryMs: false`', async () => {
   expect(await run(closed, { recoveryMs: false })).toMatchObject({ verdict: 'valid', warnings: [] })
+})
+
+it('fails one client whose final read gets only errors', async () => {
+  const { findings } = await run(only(['n2'], closed), { finalOperations })
+  expect(findings).toMatchObject([{ anomaly: 'no-progress', title: 'The final read of n2 never succeeded: closed' }])
+})
+
+const noFaults = ({ nemesis: _, ...plan }: Plan): Plan => ({ ...plan, faults: [] })
+
+/** A correct set whose earlier reads miss elements, as they may, and whose final reads behave as given. */
+const setWith = (finalRead: () => Promise<void>): Partial<GeneratorDefinition> => ({
+  generator: id => fc.constantFrom({ f: 'add', value: id }, { f: 'read' }),
+  operations: [20, 20],
+  client:
+    () =>
+    async ({ f }, { isFinal }) =>
+      isFinal ? finalRead() : f === 'read' ? [] : undefined,
+  finalOperations,
+  checkers: [{ name: 'set' }],
+})
+
+it.each([
+  ['never succeeded: closed', closed],
+  ['never succeeded: refused', () => Promise.reject(new OperationFailed('refused'))],
+  ['never ended.', endless],
+])('fails without faults if the final read %s, and takes no earlier read for it', async (end, finalRead) => {
+  const { findings } = await run(closed, setWith(finalRead), noFaults)
+  expect(findings).toMatchObject([{ anomaly: 'no-progress', title: `The final read of n1 ${end}` }])
+})
+
+it('is unknown if a final read fails without a time for recovery', async () => {
+  const result = await run(closed, { ...setWith(closed), recoveryMs: false }, noFaults)
+  expect(result).toMatchObject({ findings: [], code: 'final-read-incomplete' })
+})
+
+it('does not call the messages of a queue lost if its final drain is refused', async () => {
+  const queue: Partial<GeneratorDefinition> = {
+    generator: id => fc.constant({ f: 'enqueue', value: id }),
+    client:
+      () =>
+      async (_, { isFinal }) =>
+        isFinal ? Promise.reject(new OperationFailed('refused')) : undefined,
+    finalOperations: [{ f: 'drain' }],
+    checkers: [{ name: 'total-queue' }],
+  }
+  expect((await run(closed, queue, noFaults)).findings).toMatchObject([{ anomaly: 'no-progress' }])
+})
+
+it('fails a client that dies of an error of Kafka without faults, and counts it after one', async () => {
+  const diesIn = (incarnation: number): Partial<GeneratorDefinition> => ({
+    client(context) {
+      if (context.incarnation === incarnation) throw new KafkaError('REQUEST_TIMED_OUT', false)
+      return async () => {}
+    },
+  })
+  const { findings } = await run(closed, diesIn(0), noFaults)
+  expect(findings.filter(({ status }) => status === 'bad')).toMatchObject([{ anomaly: 'client-error' }])
+  expect(await run(closed, diesIn(1))).toMatchObject({ verdict: 'valid', warnings: ['exit'] })
 })

@@ -2,6 +2,7 @@
 import { Future } from '../../../src/base/task.ts'
 import { noteClockRead } from '../../injection/point-survey.ts'
 import type { ClientContext } from '../../contract.ts'
+import { noteUncaught } from '../operations/crashes.ts'
 import type { ScriptContext } from '../scripts/script-context.ts'
 import { noteRealResource } from './real-resources.ts'
 import { keepContextsAfterTrials, VirtualGlobals } from './virtual-globals.ts'
@@ -13,7 +14,8 @@ export class ClientGlobals {
   private hasUsedFiles = false
   private hasUsedRealResources = false
 
-  constructor({ env, edge, outside }: ClientContext) {
+  constructor(context: ClientContext) {
+    const { env, edge, outside } = context
     this.globals = new VirtualGlobals({
       now: () => env.now(),
       wallClock: () => {
@@ -39,6 +41,7 @@ export class ClientGlobals {
         }
       },
       fail: error => {
+        if (env.isAlive) noteUncaught(context, error)
         const failed = new Future<void>()
         failed.fail(error)
         env.spawn('uncaught-error', failed.wait())

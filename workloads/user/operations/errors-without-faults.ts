@@ -14,7 +14,8 @@ const ERRORS = new OutsideKey('errors-without-faults', () => new Map<string, Not
 
 /** @param thrown what the user's function has thrown. Without it, the line is that of the current call. */
 export function noteError(outside: Outside, calls: UserCalls, f: string, message: string, thrown?: unknown): void {
-  if (!IS_WITHOUT_FAULTS.in(outside)()) return
+  // What unwinds the stack of a process that has ended is no error of the operation.
+  if (!IS_WITHOUT_FAULTS.in(outside)() || !calls.env.isAlive) return
   const error = isError(thrown) ? thrown : undefined
   const line = calls.lineIn(error?.stack)
   // Messages often contain ids, so they would give a warning for each operation.

@@ -11,6 +11,7 @@ import type { History, Operation } from '../../../src/history/operation.ts'
 import type { ReadonlyOutside } from '../../outside.ts'
 import { hasCheck, operationCheckers, type WorkloadChecker } from '../scripts/history-checkers.ts'
 import { RECORDED_INVOCATIONS } from '../scripts/run-checkers.ts'
+import { userHistory } from '../scripts/user-history.ts'
 import { OPERATION_PROGRESS } from './progress.ts'
 
 /** The pause before each round, as a share of the time for recovery. A client may refuse operations for that long. */
@@ -40,7 +41,7 @@ function hasCheckedNothing(checkers: readonly WorkloadChecker[], history: Histor
     const concerns = (one: Operation): boolean => recorded.has(one.index) && (checker.concerns?.(one) ?? true)
     try {
       const checked = new CheckedOperations([scope], model)
-      for (const operation of history.filter(concernOf({ concerns }))) checked.add(operation)
+      for (const operation of userHistory(history, outside).filter(concernOf({ concerns }))) checked.add(operation)
       return checked.whyUnchecked(scope, false)?.reasonCode === 'nothing-checked'
     } catch {
       // The check after the trial reports an error of the user's `concerns`. Here it would count as one of a client.

@@ -10,7 +10,7 @@ import { OutsideKey } from '../../outside.ts'
 /** Healing restarts a crashed process well within this time. */
 const RESTART_US = msToUs(10_000)
 
-interface Attempt {
+export interface OperationAttempt {
   readonly f: string
   /** The index of its invocation in the history. */
   readonly index: number
@@ -25,19 +25,21 @@ export class ClientProgress {
   /** The trial has given up on a client that is `stuck` in one call, or is `down` because its process keeps ending. */
   phase: 'generated' | 'final' | 'done' | 'stuck' | 'down' = 'generated'
   /** The operations since the last one with a definite outcome. */
-  indefinite: Attempt[] = []
+  indefinite: OperationAttempt[] = []
   /** The functions whose last operation has had no definite outcome, each with its error. */
   readonly failing = new Map<string, string>()
   /** The call of the user's code that has not returned. It has no operation while the client is being opened. */
-  pending: { readonly since: Micros; readonly operation?: Attempt } | undefined = undefined
+  pending: { readonly since: Micros; readonly operation?: OperationAttempt } | undefined = undefined
   /** When the client last completed an operation, or waited for other clients. */
   activeAt: Micros = 0
   /** When the current series of retries began. */
   retriesSince: Micros | undefined = undefined
   /** An operation that was invoked after the faults has had a definite outcome. */
   hasRecovered = false
-  hasFinalRead = false
-  failedFinal: string | undefined = undefined
+  /** The latest attempt of a final operation, unless it has succeeded. */
+  finalAttempt: OperationAttempt | undefined = undefined
+  /** The last attempt of the first final operation that the client has given up. */
+  failedFinal: OperationAttempt | undefined = undefined
   /** Set while the client has the operations of a further round before it: the pause that precedes them. */
   roundPauseUs: Micros | undefined = undefined
 
@@ -58,6 +60,8 @@ export class ClientProgress {
 export class OperationProgress {
   readonly invoked = new Set<number>()
   clients: readonly ClientProgress[] = []
+  /** The `f` of each final operation. */
+  finalFunctions: readonly string[] = []
   /** By function, the errors of its operations. A function with any definite outcome has null. */
   readonly errors = new Map<string, string[] | null>()
   /** The functions that no client has got a definite outcome from since one gave up retrying, each with its error. */
@@ -78,7 +82,9 @@ export class OperationProgress {
   addedOperations = 0
   /** Completes if the trial has given up on a client, and the others are done. */
   readonly abandoned = new Future<void>()
-  /** The trial has had faults, and nothing but their own code can have kept the clients from recovering. */
+  /** With or without faults, nothing but their own code can have kept the clients from finishing. */
+  hadHealthyCluster = false
+  /** That is so, and the trial has had faults. */
   isRecoveryRequired = false
   /** Why recovery is not required in spite of faults. */
   obstacle: string | undefined = undefined

@@ -7,6 +7,7 @@ import type { ControlRuns, FinishedRun } from '../../contract.ts'
 import type { ReadonlyOutside } from '../../outside.ts'
 import type { ExplainedFinding } from '../scripts/finished-trial.ts'
 import { addErrorsOf, errorNotes } from './errors-without-faults.ts'
+import { checkFinalOperations } from './final-operations.ts'
 import { type ClientProgress, OPERATION_PROGRESS, type OperationProgress, TESTS_RECOVERY } from './progress.ts'
 
 /** Faults may well hit all operations of a function that has fewer. */
@@ -27,17 +28,11 @@ export async function compareRecovery({ outside, isDrained }: FinishedRun, runs:
 const recoversWithoutFaults = ({ withoutFaults }: OperationProgress): boolean =>
   withoutFaults?.some(hasProblem) === false
 
-/** One client among several may stay out for good, as a fenced writer does. The others make the final reads. */
+/** One client among several may stay out for good, as a fenced writer does, unless it fails a final operation. */
 function excusedClient({ clients, isRecoveryRequired }: OperationProgress): ClientProgress | undefined {
   const [client, ...others] = clients.filter(hasProblem)
-  const isSingle = clients.length > 1 && others.length === 0 && client?.phase === 'done'
+  const isSingle = clients.length > 1 && others.length === 0 && client?.phase === 'done' && !client.failedFinal
   return isSingle && isRecoveryRequired ? client : undefined
-}
-
-/** The hosts whose final `read` must be checked. */
-export function finalReaders(outside: ReadonlyOutside): readonly string[] {
-  const progress = OPERATION_PROGRESS.in(outside)
-  return progress.clients.filter(one => one.hasFinalRead && one !== excusedClient(progress)).map(({ host }) => host)
 }
 
 interface RecoveryVerdict {
@@ -52,9 +47,11 @@ export function recoveryVerdict(outside: ReadonlyOutside): RecoveryVerdict {
   const stuck = clients.find(({ phase }) => phase === 'stuck')
   const unrecovered = clients.filter(one => one.isUnrecovered && one.phase !== 'stuck')
   const [errors, incomplete] = [errorNotes(outside), whyIncomplete(progress)]
+  const findings = checkFinalOperations(progress)
+  if (findings.length > 0) return { findings, notes: errors, incomplete }
   if (recoversWithoutFaults(progress) && (stuck !== undefined || unrecovered.length === clients.length))
     return { findings: [noProgress(progress, stuck)], notes: errors, incomplete }
-  return { findings: [], notes: [...warningsOf(progress, unrecovered), ...errors], incomplete }
+  return { findings, notes: [...warningsOf(progress, unrecovered), ...errors], incomplete }
 }
 
 const lastError = ({ phase, indefinite }: ClientProgress): string =>
@@ -118,6 +115,7 @@ function whyIncomplete(progress: OperationProgress): UnknownReason | undefined {
   const down = clients.find(({ phase }) => phase === 'down')
   const unrecovered = clients.filter(one => one.isUnrecovered && recoversWithoutFaults(progress))
   const stuck = clients.find(({ phase }) => phase !== 'done')
+  const { name, failedFinal } = clients.find(one => one.failedFinal) ?? {}
   const call = stuck?.pending !== undefined && stuck.pending.operation === undefined ? 'the start' : 'an operation'
   const [f, messages] = [...progress.errors].find(([, all]) => (all?.length ?? 0) >= MIN_ERRORS) ?? []
   return (
@@ -127,7 +125,10 @@ function whyIncomplete(progress: OperationProgress): UnknownReason | undefined {
       'not-recovered',
       unrecovered[0] && `${count(unrecovered.length, 'client')} got only errors after the faults`,
     ) ??
-    coded('final-read-incomplete', clients.find(one => one.failedFinal)?.failedFinal) ??
+    coded(
+      'final-read-incomplete',
+      failedFinal && `the final ${failedFinal.f} of client '${name}' ended with ${failedFinal.error}`,
+    ) ??
     coded('nothing-checked', f && `every ${f} ended with an error, such as ${messages!.at(-1)}`) ??
     coded('not-recovered', whyStalled(progress))
   )

@@ -9,7 +9,7 @@ import { checkerNames, selectCheckers } from '../../../checkers/recorded/select-
 import { closest } from '../../../src/base/closest.ts'
 import { shownValue as shown } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
-import type { History, Operation } from '../../../src/history/operation.ts'
+import type { UserHistory as History, UserOperation as Operation } from './user-history.ts'
 import type { Refuse } from './definition-problems.ts'
 import type { UserCheckOutcome } from './finished-trial.ts'
 import { checkPipelineOptions, isPipelineChecker, type PipelineChecker } from './pipeline-checker.ts'

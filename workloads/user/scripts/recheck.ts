@@ -4,15 +4,18 @@ import { concernOf } from '../../../checkers/compose.ts'
 import type { UserCode } from '../../contract.ts'
 import { needsEvents, operationCheckers, type WorkloadChecker } from './history-checkers.ts'
 import { runChecker, withEvents } from './run-checkers.ts'
+import { withClients } from './user-history.ts'
 
 /** The function returns undefined if the checker cannot decide, throws, or is asynchronous. */
 export const recheckWith =
-  (entries: readonly WorkloadChecker[] | undefined): NonNullable<UserCode['recheck']> =>
+  (entries: readonly WorkloadChecker[] | undefined, hosts: UserCode['hosts'] = {}): NonNullable<UserCode['recheck']> =>
   (name, history) => {
     const [checker, other] = operationCheckers(entries).filter(one => one.name === name)
     if (checker === undefined || other !== undefined) return undefined
     try {
-      const concerned = history.filter(concernOf({ concerns: one => checker.concerns?.(one) ?? true }))
+      const concerned = withClients(history, hosts).filter(
+        concernOf({ concerns: one => checker.concerns?.(one) ?? true }),
+      )
       const operations = concerned.filter(({ process }) => process !== 'nemesis')
       const shown = needsEvents(checker) ? withEvents(operations, history, {}) : operations
       const outcome = runChecker(checker, structuredClone(shown), name)
@@ -32,5 +35,5 @@ export const withRecheck = (
   { checkers }: { readonly checkers?: readonly WorkloadChecker[] | undefined },
 ): UserCode => ({
   ...code,
-  recheck: recheckWith(checkers),
+  recheck: recheckWith(checkers, code.hosts),
 })

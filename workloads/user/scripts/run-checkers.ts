@@ -29,7 +29,8 @@ import { isPipelineChecker } from './pipeline-checker.ts'
 import { findingsOfCall } from './run-check.ts'
 import { coded, firstReason, reasonIn, reworded, type UnknownReason } from '../../../checkers/verdict.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
-import { finalReaders } from '../operations/recovery.ts'
+import { withFinalOperations } from '../operations/final-operations.ts'
+import { USER_HOSTS, userHistory } from './user-history.ts'
 import { statsOf } from '../../../src/history/operation-stats.ts'
 import type { UserCode } from '../../contract.ts'
 import { INSTANT_FAULT } from '../../../checkers/linearizability/model-events.ts'
@@ -70,13 +71,13 @@ export async function runCheckers(
   checkers: readonly WorkloadChecker[],
   history: History,
   outside: ReadonlyOutside,
-  hosts: UserCode['hosts'] = {},
 ): Promise<CheckersVerdict> {
+  const hosts = USER_HOSTS.in(outside)
   let mistake: ResultMistake | undefined
   const verdicts: CheckersVerdict[] = checkers
     .filter(isPipelineChecker)
     .map(checker => checkPipeline(checker, DRAINED_LOG.in(outside)))
-  for (const checker of operationCheckers(checkers).flatMap(one => forEachFinalRead(one, outside))) {
+  for (const checker of operationCheckers(checkers).flatMap(one => withFinalOperations(one, outside))) {
     const subject = `the checker '${checker.name}' of workload '${workload}'`
     let operations: History = []
     let result: CheckResult | undefined
@@ -110,7 +111,9 @@ export async function runCheckers(
 export function operationsFor(checker: NamedChecker | HistoryChecker, history: History, outside: ReadonlyOutside) {
   const recorded = RECORDED_INVOCATIONS.in(outside)
   const concerns = (one: Operation): boolean => recorded.has(one.index) && (!checker.concerns || checker.concerns(one))
-  return history.filter(concernOf({ concerns })).filter(({ process }) => process !== 'nemesis')
+  return userHistory(history, outside)
+    .filter(concernOf({ concerns }))
+    .filter(({ process }) => process !== 'nemesis')
 }
 
 /** Adds the faults and the ends of processes. Nodes get the names of their clients, which a model's states show. */
@@ -130,16 +133,6 @@ export function withEvents(operations: History, history: History, hosts: UserCod
     return { ...one, value, f: stopped.has(id) ? one.f : INSTANT_FAULT }
   })
   return [...operations.map(one => ({ ...one, ...named(one.node!) })), ...events].sort((a, b) => a.index - b.index)
-}
-
-/** `set` checks only the last read of its history, so it gets the reads of each client separately. */
-function forEachFinalRead(checker: NamedChecker | HistoryChecker, outside: ReadonlyOutside) {
-  const hosts = finalReaders(outside)
-  if (checker.name !== 'set' || hasCheck(checker) || hosts.length === 0) return [checker]
-  return hosts.map(host => ({
-    ...checker,
-    concerns: (one: Operation) => (one.f !== 'read' || one.node === host) && (checker.concerns?.(one) ?? true),
-  }))
 }
 
 const isResult = (outcome: unknown): outcome is CheckResult =>

@@ -18,6 +18,7 @@ import { CLIENT_SETTINGS, type ClientSettings } from './client-settings.ts'
 import { RECORDED_FUNCTIONS } from './run-checkers.ts'
 import { type ReaderActivity, SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
 import { type ScriptContext, scriptContext, type ScriptSupervisor } from './script-context.ts'
+import { noteUncaught } from '../operations/crashes.ts'
 import { OPERATION_PROGRESS } from '../operations/progress.ts'
 
 /** Longer than scripts wait for more records before they finish by themselves. */
@@ -80,7 +81,12 @@ export function* runScript(
   }
   globals.stopTimers()
   // Throws the error of the script, if it ended with one.
-  if (ended.isSettled) ended.result()
+  try {
+    if (ended.isSettled) ended.result()
+  } catch (error) {
+    noteUncaught(context, error)
+    throw error
+  }
 }
 
 /** Tracks the unfinished calls of a script, and runs its callbacks with the globals of its machine. */

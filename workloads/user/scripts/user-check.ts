@@ -14,9 +14,10 @@ import {
 import type { WorkloadChecker } from './history-checkers.ts'
 import { runCheck } from './run-check.ts'
 import { type CheckersVerdict, operationsFor, runCheckers } from './run-checkers.ts'
+import { userHistory } from './user-history.ts'
 import type { SentRequest } from './sent-request.ts'
 import { SERVICE_CALLS } from './service-calls.ts'
-import type { ControlRuns, FinishedRun, UserCode } from '../../contract.ts'
+import type { ControlRuns, FinishedRun } from '../../contract.ts'
 import { definitionError, findingOfResult, wrongResultsFor } from './result-mistakes.ts'
 
 interface UserVerdict extends CheckersVerdict {
@@ -59,11 +60,10 @@ export async function runUserCheckers(
   { name, checkers }: { readonly name: string; readonly checkers?: readonly WorkloadChecker[] },
   history: History,
   outside: Outside,
-  hosts: UserCode['hosts'],
 ): Promise<void> {
   try {
     const ofCheck = userVerdict(outside)
-    const { findings, ...why } = await runCheckers(name, checkers ?? [], history, outside, hosts)
+    const { findings, ...why } = await runCheckers(name, checkers ?? [], history, outside)
     OUTCOME.set(outside, { ...ofCheck, findings: [...findings, ...ofCheck.findings], ...why })
   } catch (error) {
     OUTCOME.set(outside, { error })
@@ -95,7 +95,7 @@ export async function runUserCheck(
   const trial: JudgedTrial = {
     // A copy: the check may sort or change it, and the report is made from the history.
     get history() {
-      return seen('history', structuredClone(history))
+      return seen('history', structuredClone(userHistory(history, outside)))
     },
     get log() {
       return seen(EVERY_TOPIC, log)

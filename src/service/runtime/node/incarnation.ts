@@ -6,6 +6,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import { EventEmitter } from 'node:events'
 import { inspect } from 'node:util'
+import { CLEAN_EXIT } from '../../../base/exit-reason.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import { Handles } from './handles.ts'
@@ -38,6 +39,8 @@ export class Incarnation implements Runner {
   keepsContext = false
   private hasEnded = false
   private isFailing = false
+  /** The last error that the service did not catch. Its listener for such errors may exit later. */
+  private lastUncaught: { readonly uncaught: unknown } | undefined = undefined
   /** The trial has asked the service to stop, so its exit counts as a shutdown, not a crash. */
   isStopping = false
   /** Releases the handle of a process that waits for calls of its entry. */
@@ -139,13 +142,13 @@ export class Incarnation implements Runner {
   }
 
   /** Implements `process.exit`. */
-  exit(code?: number | string | null): never {
+  exit(code?: number | string | null, how?: string): never {
     if (code !== undefined && code !== null) this.exitCode = Number(code)
     if (!this.isOver && !this.isExiting) {
       this.isExiting = true
       this.signals.emit('exit', this.exitCode ?? 0)
     }
-    this.end(`exit code ${this.exitCode ?? 0}`)
+    this.end(`exit code ${this.exitCode ?? 0}`, how ?? `process.exit(${code ?? ''})`)
     throw new ExitSignal()
   }
 
@@ -157,6 +160,7 @@ export class Incarnation implements Runner {
 
   /** Handles a promise rejection that the service did not handle. */
   failRejected(reason: unknown, promise: Promise<unknown>): void {
+    this.lastUncaught = { uncaught: reason }
     if (this.signals.listenerCount('unhandledRejection') === 0) this.fail(asError(reason), 'unhandledRejection')
     else this.enter(() => void this.signals.emit('unhandledRejection', reason, promise))
   }
@@ -165,6 +169,7 @@ export class Incarnation implements Runner {
   fail(error: unknown, origin = 'uncaughtException'): void {
     if (this.isOver || error instanceof ExitSignal) return
     const { signals } = this
+    this.lastUncaught = { uncaught: error }
     // An error thrown by the `uncaughtException` handler itself ends the process.
     if (!this.isFailing && !this.isExiting) {
       signals.emit('uncaughtExceptionMonitor', error, origin)
@@ -208,14 +213,15 @@ export class Incarnation implements Runner {
         this.surroundings.wrote('Warning: Detected unsettled top-level await')
         this.exitCode ??= UNSETTLED_AWAIT
       }
-      this.enter(() => this.exit())
+      this.enter(() => this.exit(undefined, 'nothing left to do'))
     })
   }
 
-  private end(reason: string): void {
+  private end(reason: string, how = `the status '${reason}'`): void {
     if (this.isOver) return
     this.flush()
     this.hasEnded = true
+    if (!this.isStopping) this.surroundings.crashed?.(this.lastUncaught ?? how, reason === CLEAN_EXIT)
     if (this.isStopping) this.surroundings.stopped?.(reason)
     else this.surroundings.ended?.(reason)
     this.env.halt(this.isStopping ? 'shutdown' : reason)
