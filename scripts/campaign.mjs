@@ -42,7 +42,7 @@ const WITH_ZOOKEEPER = [{ workloads: [], seeds: '2000', thresholds: 'test/covera
 /** Coverage thresholds tell what the generator reaches, so all plans are fresh draws. */
 const USUAL = ['--seed', 'floors', '--search', 'random', '--no-shrink', '--progress', 'none']
 /** The second process. */
-const AGAIN = ['--shard', '1/4', '--quiet', '--report', 'never']
+const AGAIN = ['--shard', '1/4', '--quiet', '--no-report']
 
 const given = process.argv.slice(2)
 const share = given.includes('--share') ? Number(given.splice(given.indexOf('--share'), 2)[1]) : 1

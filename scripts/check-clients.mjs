@@ -57,7 +57,7 @@ const serve = (out, flags, command) =>
     port,
     '--out',
     out,
-    ...SETTINGS.flatMap(one => ['--server', one]),
+    ...SETTINGS.flatMap(one => ['--set', one]),
     ...flags,
     '--',
     ...command,

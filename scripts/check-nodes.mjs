@@ -14,7 +14,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const VERSIONS = ['22', '24', '26']
 const TOO_OLD = '20.9'
 const ENTRIES = ['bin/trial.js', 'dist/src/index.js', 'dist/src/api/vitest/index.js', 'scripts/build.mjs']
-const COMMON = ['--seed', 'nodes', '--no-shrink', '--report', 'never', '--progress', 'none', '--quiet']
+const COMMON = ['--seed', 'nodes', '--no-shrink', '--no-report', '--progress', 'none', '--quiet']
 const SAMPLES = {
   trials: [...COMMON, '--seeds', '24', ...process.argv.slice(2)],
   'trials of a service': [

@@ -4,7 +4,7 @@
  *
  *   node --import ./scripts/run-typescript.mjs scripts/browser/check-matrix.ts [--from FILE] [--screenshots FOLDER]
  *
- * `--from` takes the page of an earlier `trial guarantees --json FILE`, in the folder where that ran.
+ * `--from` takes the page of an earlier `trial guarantees --reporter json=FILE`, in the folder where that ran.
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -58,7 +58,17 @@ const MAIN = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url
 /** A counterexample, and a row with a footnote. */
 function measure(folder: string): string {
   const file = join(folder, 'results.json')
-  const args = ['guarantees', '--row', 'acks-1,idempotent', '--jobs', '1', '--out', folder, '--json', file]
+  const args = [
+    'guarantees',
+    '--row',
+    'acks-1,idempotent',
+    '--jobs',
+    '1',
+    '--out',
+    folder,
+    '--reporter',
+    `json=${file}`,
+  ]
   const { status, stdout, stderr } = spawnSync(process.execPath, [MAIN, ...args], { encoding: 'utf8' })
   assert.equal(status, 0, stdout + stderr)
   return file

@@ -72,7 +72,7 @@ const APPENDS = `
 /** Pages of other kinds, each looked at by all checks of its kind. */
 export const KINDS = [
   { name: 'a history of a register', kind: 'history', history: REGISTER, args: ['--model', 'register'] },
-  { name: 'a history of transactions', kind: 'history', history: APPENDS, args: ['--checker', 'list-append'] },
+  { name: 'a history of transactions', kind: 'history', history: APPENDS, args: ['--checkers', 'list-append'] },
   { name: 'a campaign', kind: 'campaign', campaignOf: OWN },
 ]
 
@@ -142,11 +142,11 @@ async function tablePages(out) {
   const results = join(out, 'results.json')
   const isMade = existsSync(results)
   mkdirSync(out, { recursive: true })
-  if (!isMade) await trial(['guarantees', '--out', out, '--json', results])
+  if (!isMade) await trial(['guarantees', '--out', out, '--reporter', `json=${results}`])
   const { rows } = JSON.parse(readFileSync(results, 'utf8'))
   const pages = rows.flatMap(({ id, witness }) => (witness ? { name: id, file: resolve(ROOT, witness.report) } : []))
   if (pages.length === 0) throw new Error('the table has no counterexample')
-  if (isMade) for (const { file } of pages) await trial(['report', dirname(file), '--format', 'html', '--write', file])
+  if (isMade) for (const { file } of pages) await trial(['report', dirname(file), '--reporter', `html=${file}`])
   return pages
 }
 
@@ -156,7 +156,7 @@ async function makePage(recipe, out) {
     return join(dirname(dirname(await pageOf(campaignOf, dirname(out)))), campaignOf.campaign)
   if (history !== undefined) {
     writeFileSync(`${out}.edn`, history)
-    await trial(['check', `${out}.edn`, ...args, '--report', `${out}.html`])
+    await trial(['check', `${out}.edn`, ...args, '--reporter', `html=${out}.html`])
     return `${out}.html`
   }
   const isMade = existsSync(join(out, 'latest'))
@@ -170,7 +170,7 @@ async function makePage(recipe, out) {
   }
   const run = join(out, readFileSync(join(out, 'latest'), 'utf8').trim())
   // A page that is kept from before gets the script and the style of this build.
-  if (isMade) await trial(['report', run, '--format', 'html', '--write', join(run, 'report.html')])
+  if (isMade) await trial(['report', run, '--reporter', `html=${join(run, 'report.html')}`])
   return join(run, 'report.html')
 }
 

@@ -36,16 +36,11 @@ function section(declared: Declared, exported: ReadonlySet<string>): string[] {
   const { name, signature, doc } = declared
   const members = OPAQUE.includes(name) ? [] : membersOf(declared, exported)
   const shown = members.filter(member => !(isHandedOut(declared) && member.signature.startsWith('constructor(')))
-  const aliases = shown.filter(aliasOf).map(member => `\`${nameOf(member)}\` for \`${aliasOf(member)}\``)
   return [
     `### ${name}`,
     `\`\`\`ts\n${signature}\n\`\`\``,
     sentences(doc),
-    shown
-      .filter(member => !aliasOf(member))
-      .map(item)
-      .join('\n'),
-    aliases.length === 0 ? '' : `Aliases: ${aliases.join(', ')}.`,
+    shown.map(item).join('\n'),
     ...doc.tags.filter(tag => tag.name === 'example').map(tag => tag.text),
   ].filter(part => part !== '')
 }
@@ -63,8 +58,6 @@ function membersOf({ signature, members, file }: Declared, exported: ReadonlySet
   const optional = (member: Member): Member => ({ ...member, signature: member.signature.replace(/^(\w+):/, '$1?:') })
   return [...members, ...(bases.includes('Partial<') ? inherited.map(optional) : inherited)]
 }
-
-const aliasOf = ({ doc }: Member): string | undefined => doc.tags.find(({ name }) => name === 'alias')?.text
 
 const nameOf = ({ signature }: Member): string => /^\w*/.exec(signature)![0]
 

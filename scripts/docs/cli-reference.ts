@@ -19,27 +19,12 @@ export async function cliReference(): Promise<string> {
     '## Options of every command',
     ...optionTables(common),
     ...[...byTask.values()].flat().flatMap(command => section(command, common)),
-    '## Aliases',
-    'These spellings are accepted, too. The help does not list them.',
-    aliasTable([...byTask.values()].flat()),
   ].join('\n\n')
 }
 
 function indexTable(commands: readonly Command[]): string {
   const rows = commands.map(one => [`[\`${nameOf(one)}\`](#${anchorOf(nameOf(one))})`, escaped(one.description())])
   return markdownTable(['command', 'what it does'], rows).join('\n')
-}
-
-/** The description of a hidden option is its present spelling. */
-function aliasTable(commands: readonly Command[]): string {
-  const rows = commands.flatMap(command =>
-    command.options
-      .filter(({ hidden }) => hidden)
-      .map(({ flags, description }) =>
-        [nameOf(command), flags.replace(/[<>]/g, ''), description].map(text => `\`${text}\``),
-      ),
-  )
-  return markdownTable(['command', 'alias', 'stands for'], rows).join('\n')
 }
 
 const nameOf = (command: Command): string =>
@@ -65,12 +50,11 @@ function section(command: Command, common: readonly Option[]): string[] {
 
 /** One table for each group of `--help`. */
 function optionTables(options: readonly Option[]): string[] {
-  const shown = options.filter(({ hidden }) => !hidden)
-  return [...new Set(shown.map(({ helpGroupHeading }) => helpGroupHeading))].flatMap(group => [
+  return [...new Set(options.map(({ helpGroupHeading }) => helpGroupHeading))].flatMap(group => [
     ...(group === undefined ? [] : [`**${group.replace(/:$/, '')}**`]),
     markdownTable(
       ['option', 'meaning', 'default'],
-      shown.filter(({ helpGroupHeading }) => helpGroupHeading === group).map(row),
+      options.filter(({ helpGroupHeading }) => helpGroupHeading === group).map(row),
     ).join('\n'),
   ])
 }

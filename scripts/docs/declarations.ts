@@ -125,7 +125,7 @@ function docBefore({ text, comments }: Source, start: number): Doc {
     return { text: '', tags: [] }
   const [first, ...rest] = comment.value
     .replace(/^ *\* ?/gm, '')
-    .split(/(?:^|\s)@(alias|default|example|param|returns|throws)\b/)
+    .split(/(?:^|\s)@(default|example|param|returns|throws)\b/)
   const tags = rest.flatMap((name, index) => (index % 2 === 0 ? [{ name, text: rest[index + 1]!.trim() }] : []))
   return { text: first!.trim(), tags }
 }

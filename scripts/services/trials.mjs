@@ -75,7 +75,7 @@ export async function passes(place, count, thresholds) {
 
 /** The fault of the twin is found, and called what it is. */
 export async function fails(place, { anomaly }) {
-  const flags = ['--no-shrink', '--seeds', MAX_TRIALS_OF_TWIN, '-x', '1', '--report', 'never']
+  const flags = ['--no-shrink', '--seeds', MAX_TRIALS_OF_TWIN, '-x', '1', '--no-report']
   const { trials, failures } = await campaign(place, flags)
   const found = failures.map(failure => failure.anomaly)
   if (!found.includes(anomaly))
@@ -97,7 +97,7 @@ export async function blamesClient(place, { client, twin }) {
 
 async function digests(place) {
   const file = join(place.path, 'digests.jsonl')
-  const output = ['--report', 'never', '--add-reporter', `jsonl=${file}`]
+  const output = ['--no-report', '--add-reporter', `jsonl=${file}`]
   await campaign(place, ['--no-shrink', '--seeds', TRIALS_FOR_NODES, ...output])
   const lines = readFileSync(file, 'utf8').trim().split('\n')
   rmSync(file)

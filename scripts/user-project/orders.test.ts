@@ -11,7 +11,7 @@ it('finds the orders that a careless consumer loses, and replays the loss', asyn
   const failure: unknown = await runTrials({
     workload: careless,
     seeds: 200,
-    families: ['crash'],
+    faults: ['crash'],
     faultRate: 'high',
   }).catch((error: unknown) => error)
   expect(String(failure)).toContain('lost-order')

@@ -15,12 +15,12 @@ import { type CampaignName, readRecord, type TrialRecord, valueOf } from './tria
 import { listingFilesOnce } from '../base/code-counts.ts'
 
 const NAME = /^campaign-[0-9a-f]{12}\.jsonl$/
-const FORMAT = 1
+export const CAMPAIGN_FORMAT = 2
 export const KEEP_MS = 30 * 24 * 3_600_000
 
 /** The first line of the file: the request of the campaign. */
 export interface StoredRequest {
-  readonly campaignFormat: typeof FORMAT
+  readonly campaignFormat: typeof CAMPAIGN_FORMAT
   readonly build: string
   /** Workloads that the command line named. */
   readonly names: readonly string[]
@@ -78,11 +78,26 @@ function stateFiles(out: string): string[] {
 
 function requestIn(line: string | undefined): StoredRequest | undefined {
   try {
-    const request = JSON.parse(line ?? '') as StoredRequest | null
-    return request?.campaignFormat === FORMAT ? request : undefined
+    const request = JSON.parse(line ?? '') as StoredRequest | FirstRequest | null
+    if (request?.campaignFormat === 1) return fromFirstFormat(request)
+    return request?.campaignFormat === CAMPAIGN_FORMAT ? request : undefined
   } catch {
     return undefined
   }
+}
+
+type FirstRequest = Omit<StoredRequest, 'campaignFormat'> & { readonly campaignFormat: 1 }
+
+/** Format 1 has other names for `brokers` and `fix`, and a word for `report`. */
+function fromFirstFormat(request: FirstRequest): StoredRequest {
+  const { nodes, mend, report, ...others } = request.flags
+  const flags = {
+    ...others,
+    ...(nodes !== undefined && { brokers: nodes }),
+    ...(mend !== undefined && { fix: mend }),
+    report: report !== 'never',
+  }
+  return { ...request, campaignFormat: CAMPAIGN_FORMAT, flags }
 }
 
 /** A kill may cut the last line short. */
@@ -114,7 +129,7 @@ export class CampaignState {
         truncateSync(stored.path, Buffer.byteLength(lines.map(line => `${line}\n`).join('')))
       }
       this.descriptor = openSync(this.path, 'a')
-      if (stored === undefined) this.append({ campaignFormat: FORMAT, build: buildId(), ...request })
+      if (stored === undefined) this.append({ campaignFormat: CAMPAIGN_FORMAT, build: buildId(), ...request })
     })
   }
 

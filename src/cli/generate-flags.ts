@@ -7,14 +7,11 @@ import { FAULT_FAMILIES } from '../nemesis/fault.ts'
 import { CONFIGURATIONS, FAULT_RATES } from '../plan/generate-options.ts'
 import { metadataOption } from './metadata-option.ts'
 import { amongNames, ValueOption } from './value-option.ts'
-import { addAlias, storedAs } from './aliases.ts'
 
 export function withGenerateFlags(command: Command): Command {
-  command
+  return command
     .addOption(metadataOption())
-    .addOption(
-      storedAs('nodes', new Option('--brokers <N>', 'number of brokers; default: random, 3 to 5, and 3 for a service')),
-    )
+    .option('--brokers <N>', 'number of brokers; default: random, 3 to 5, and 3 for a service')
     .option(
       '--faults <LIST>',
       `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none. Your own workload or service also takes the faults of ` +
@@ -42,12 +39,10 @@ export function withGenerateFlags(command: Command): Command {
         amongNames(DEFECTS.map(({ id }) => id)),
       ),
     )
-    .addOption(storedAs('mend', fixOption()))
+    .addOption(fixOption())
     .option('--wire <FORM>', 'objects or bytes: bytes encodes and decodes every message', 'objects')
     .option('--beyond-budget', 'let faults exceed what the configuration survives')
     .option('--exotic', 'give services the random clusters, configurations and faults that test Kafka itself')
-  addAlias(command, '--nodes <N>', '--brokers')
-  return addAlias(command, '--mend <ID...>', '--fix')
 }
 
 const conditionsOption = (): Option =>

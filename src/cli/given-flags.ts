@@ -5,13 +5,12 @@ import type { CliOutput } from './output.ts'
 
 export const NO_CONFIG: UnusedOptions = { flags: ['--config'], why: 'names a file that this command does not read' }
 
-/** An alias counts as the flag that it stands for. */
 export function givenFlags(command: Command): string[] {
   return command.options.flatMap(option => {
     const name = option.attributeName()
     // `--drained` and `--no-drained` share one value.
     const isGiven = command.getOptionValueSource(name) === 'cli' && option.negate === (command.opts()[name] === false)
-    return isGiven && !option.hidden ? [option.long!] : []
+    return isGiven ? [option.long!] : []
   })
 }
 

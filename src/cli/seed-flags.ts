@@ -30,7 +30,7 @@ export function withSeedFlags(command: Command): Command {
     .option('--checkers <LIST>', 'checkers and groups; default: all')
     .option('--input <SEED>', 'the small input that an experiment of a service shares with others')
     .option('--derived <CODE>', 'how the search derived the trial from another, and options that have no flag')
-  for (const option of command.options.slice(before)) if (option.attributeName() !== 'mend') option.helpGroup(HEADING)
+  for (const option of command.options.slice(before)) if (option.attributeName() !== 'fix') option.helpGroup(HEADING)
   return command
 }
 

@@ -7,12 +7,8 @@ import { TrialError } from '../base/trial-error.ts'
 import type { TrialConfig } from '../trial/input/load-config.ts'
 import { closest, oneOf } from './suggest.ts'
 import { isTrue, variableOf } from '../campaign/request/switches.ts'
-import { RENAMED_SETTINGS } from '../config/service-runtimes.ts'
 
 type Settings = Readonly<Record<string, string | number | boolean>>
-
-/** The released values of `report` for false and true, which campaign files store. */
-const REPORT_VALUES: readonly unknown[] = ['never', 'on-failure']
 
 /** Profiles that work without a config file. */
 const BUILT_IN_PROFILES: Readonly<Record<string, Settings>> = {
@@ -34,25 +30,22 @@ export function mergeSettings<F extends object>(
   const merged: Record<string, unknown> = { ...(flags as Record<string, unknown>) }
   const profile = profileOf((flags as { readonly profile?: string }).profile ?? environment['TRIAL_PROFILE'], config)
   for (const settings of [config.run ?? {}, profile]) checkNames(command, settings)
-  const defaults = { ...(config.metadata === undefined ? {} : { metadata: config.metadata }), ...config.run }
+  const defaults: Settings = { ...(config.metadata === undefined ? {} : { metadata: config.metadata }), ...config.run }
   for (const option of command.options) {
     const name = option.attributeName()
     const source = command.getOptionValueSource(name)
-    if (source === 'cli' || option.hidden || name === 'config' || name === 'profile') continue
+    if (source === 'cli' || name === 'config' || name === 'profile') continue
     const variable = variableOf(name)
-    const alias = RENAMED_SETTINGS[name] ?? name
-    const among = (settings: Settings = {}) => settings[alias] ?? settings[name]
-    const value = environment[variableOf(alias)] ?? environment[variable] ?? among(profile) ?? among(defaults)
+    const value = environment[variable] ?? profile[name] ?? defaults[name]
     if (value === undefined) continue
     merged[name] = option.variadic
       ? String(value).split(',')
-      : (option.isBoolean() || option.negate) && !(name === 'report' && REPORT_VALUES.includes(value))
+      : option.isBoolean() || option.negate
         ? isTrue(variable, value)
         : typeof value === 'boolean'
           ? value
           : String(value)
   }
-  if (typeof merged['report'] === 'boolean') merged['report'] = REPORT_VALUES[Number(merged['report'])]
   const workload = environment['TRIAL_WORKLOAD'] ?? profile['workload'] ?? config.run?.['workload']
   return (workload === undefined ? merged : { ...merged, workload: String(workload) }) as F
 }
@@ -65,11 +58,7 @@ function profileOf(name: string | undefined, config: TrialConfig): Settings {
 
 function checkNames(command: Command, settings: Settings): void {
   // `workload` is no option: on the command line, workloads are arguments.
-  const known = [
-    ...new Set(command.options.map(option => option.attributeName())),
-    ...Object.values(RENAMED_SETTINGS),
-    'workload',
-  ]
+  const known = [...new Set(command.options.map(option => option.attributeName())), 'workload']
   for (const name of Object.keys(settings)) {
     if (known.includes(name)) continue
     const near = closest(name, known)

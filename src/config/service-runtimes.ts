@@ -58,13 +58,13 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     instead: 'the sweep, and pairs of its faults',
     settings: ['search', 'corpus', 'saveCorpus'],
     ownSettings: [
-      'nodes',
+      'brokers',
       'faultRate',
       'simTime',
       'ops',
       'configuration',
       'defect',
-      'mend',
+      'fix',
       'wire',
       'beyondBudget',
       'exotic',
@@ -118,8 +118,5 @@ export function supports({ command }: { readonly command?: unknown }, capability
 export const refusedFields = (runtime: RuntimeName): readonly (readonly [field: string, hint: string])[] =>
   RUNTIME_CAPABILITIES.filter(one => one.runtime !== runtime).flatMap(({ fields = {} }) => Object.entries(fields))
 
-/** Present names of settings, by the released name under which requests and campaign files hold them. */
-export const RENAMED_SETTINGS: Readonly<Record<string, string>> = { mend: 'fix', nodes: 'brokers' }
-
 export const flagOf = (setting: string): string =>
-  `--${(RENAMED_SETTINGS[setting] ?? setting).replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
+  `--${setting.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`

@@ -261,7 +261,7 @@ const CASES: Readonly<Record<string, Case>> = {
     hint: /one operation at a time/,
   },
   'a page in place of the history': {
-    args: ['check', 'h.jsonl', '--report', './h.jsonl'],
+    args: ['check', 'h.jsonl', '--reporter', 'html=./h.jsonl'],
     files: { 'h.jsonl': INVOKE },
     says: /would replace '\.\/h\.jsonl'/,
     hint: /another file/,

@@ -17,7 +17,7 @@ const wait = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 
 const slow = (name, check) => defineWorkload({ name, producers: 0, topics: [{ name: 't', partitions: 1 }], clients: { async idle({ record }) { record('beat', null).ok(null) } }, checkers: [], check })
 export default { workloads: [slow('fine', function* () { wait() }), slow('doomed', function* () { wait(); yield { anomaly: 'doom', title: 'It had to be.' } })] }
 `
-const FLAGS = '--seed d --jobs 1 --faults none --sim-time 2s --nodes 3 --no-shrink --progress none'.split(' ')
+const FLAGS = '--seed d --jobs 1 --faults none --sim-time 2s --brokers 3 --no-shrink --progress none'.split(' ')
 
 function folder(): string {
   const cwd = emptyFolder()

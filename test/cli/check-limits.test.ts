@@ -21,7 +21,7 @@ describe('trial check', () => {
       join(cwd, 'never.jsonl'),
       jsonl(...did(0, 'write', 0, 0), ...open, ...reads.slice(0, 80), ...did(0, 'read', null, 99)),
     )
-    const never = await trial(cwd, 'check', 'never.jsonl', '--model', 'cas-register', '--json')
+    const never = await trial(cwd, 'check', 'never.jsonl', '--model', 'cas-register', '--reporter', 'json')
     expect(JSON.parse(never.stdout)).toMatchObject({
       verdict: 'invalid',
       results: [{ findings: [{ evidence: { first: false, prefix: null, impossible: { output: 99 } } }] }],
@@ -32,7 +32,7 @@ describe('trial check', () => {
     const [a, b] = await trials(
       [1, 2].map(() => ({
         cwd,
-        args: ['check', 'hard.jsonl', '--model', 'cas-register', '--budget', '2000', '--json'],
+        args: ['check', 'hard.jsonl', '--model', 'cas-register', '--budget', '2000', '--reporter', 'json'],
       })),
     )
     expect(a).toEqual(b)
@@ -45,7 +45,7 @@ describe('trial check', () => {
     const interruptsChecker = `process.on('worker', worker => worker.on('message', ({ progress }) => {
       if (progress?.doing.startsWith('linearizable')) process.kill(process.pid, 'SIGINT')
     }))`
-    const flags = ['--model', 'cas-register', '--budget', '9000000000', '--json']
+    const flags = ['--model', 'cas-register', '--budget', '9000000000', '--reporter', 'json']
     const { code, stdout } = await trialAfter(interruptsChecker, cwd, 'check', 'hard.jsonl', ...flags)
     expect(code).toBe(130)
     // How far the checker has come depends on when the signal arrives.
@@ -64,7 +64,7 @@ describe('trial check', () => {
       '{"process":1000000,"type":"ok","f":"read","value":999999}\n',
     )
     writeFileSync(join(cwd, 'many.jsonl'), lines.join(''))
-    const { code, stdout } = await trial(cwd, 'check', 'many.jsonl', '--model', 'register', '--json')
+    const { code, stdout } = await trial(cwd, 'check', 'many.jsonl', '--model', 'register', '--reporter', 'json')
     expect({ code, told: JSON.parse(stdout) }).toMatchObject({
       code: 0,
       told: { verdict: 'valid', operations: 1_000_001 },

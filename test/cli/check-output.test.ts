@@ -14,8 +14,23 @@ describe('trial check', () => {
     writeFileSync(join(cwd, 'stale.jsonl'), STALE.replaceAll('"value":2', '"value":"<script>"'))
     writeFileSync(join(cwd, 'cycle.edn'), CYCLE)
     const [stale, cycle] = await trials([
-      { cwd, args: ['check', 'stale.jsonl', '--model', 'register', '--report', 'stale.html', '--json'] },
-      { cwd, args: ['check', 'cycle.edn', '--checker', 'list-append', '--report', 'cycle.html', '--json'] },
+      {
+        cwd,
+        args: ['check', 'stale.jsonl', '--model', 'register', '--reporter', 'html=stale.html', '--reporter', 'json'],
+      },
+      {
+        cwd,
+        args: [
+          'check',
+          'cycle.edn',
+          '--checkers',
+          'list-append',
+          '--reporter',
+          'html=cycle.html',
+          '--reporter',
+          'json',
+        ],
+      },
     ])
     expect(JSON.parse(stale!.stdout)).toMatchObject({
       verdict: 'invalid',

@@ -96,14 +96,14 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'the same set by its checker, lost': {
     file: '{:process 0 :type :invoke :f :add :value 1}{:process 0 :type :ok :f :add :value 1}{:process 0 :type :invoke :f :read :value nil}{:process 0 :type :ok :f :read :value #{}}',
-    args: ['--checker', 'set-full'],
+    args: ['--checkers', 'set-full'],
     code: 1,
     says: /lost-element/,
   },
-  'a write cycle': { file: CYCLE, args: ['--checker', 'list-append'], code: 1, says: /G0/ },
+  'a write cycle': { file: CYCLE, args: ['--checkers', 'list-append'], code: 1, says: /G0/ },
   'a write cycle, which every level forbids': {
     file: CYCLE,
-    args: ['--checker', 'list-append', '--consistency-model', 'monotonic-atomic-view'],
+    args: ['--checkers', 'list-append', '--consistency-model', 'monotonic-atomic-view'],
     code: 1,
   },
   'integers beyond 2^53': { file: BIG_READ(0n), args: ['--model', 'register'], code: 0 },
@@ -182,13 +182,13 @@ const CASES: Readonly<Record<string, Case>> = {
       ...did(0, 'txn', [['w', 'x', 1]], [['w', 'x', 1]]),
       ...did(0, 'txn', [['r', 'x', null]], [['r', 'x', 777]]),
     ),
-    args: ['--checker', 'rw-register'],
+    args: ['--checkers', 'rw-register'],
     code: 1,
     says: /garbage-read: x = 777 was read, but no transaction wrote it/,
   },
   'a bank with its total': {
     file: jsonl(...did(0, 'read', null, { a: 40, b: 60 })),
-    args: ['--checker', 'bank', '--total', '100'],
+    args: ['--checkers', 'bank', '--total', '100'],
     code: 0,
   },
   'an offset that is none': {
@@ -198,7 +198,7 @@ const CASES: Readonly<Record<string, Case>> = {
     says: /operation 3: 1\.5 is no offset of x-0/,
   },
   'an empty file': { file: '', args: ['--model', 'register'], code: 2, says: /no operations of clients/ },
-  'an empty vector': { file: '[]', args: ['--checker', 'bank'], code: 2 },
+  'an empty vector': { file: '[]', args: ['--checkers', 'bank'], code: 2 },
   'a file cut off in the middle of a line': {
     file: STALE.slice(0, -20),
     args: ['--model', 'register'],
@@ -229,7 +229,7 @@ const CASES: Readonly<Record<string, Case>> = {
       {"type": "ok", "process": 1, "value": [["append", "x", 2], ["append", "y", 1]]},
       {"type": "ok", "process": 2, "value": [["r", "x", [1, 2]]]}
     ]`,
-    args: ['--checker', 'list-append'],
+    args: ['--checkers', 'list-append'],
     code: 1,
     says: /^invalid: 3 operations[\s\S]*1 G1c/,
   },
@@ -264,7 +264,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'the serial order of transactions': {
     file: CYCLE.replace('[2 1]', '[1 2]'),
-    args: ['--checker', 'list-append', '--explain'],
+    args: ['--checkers', 'list-append', '--explain'],
     code: 0,
     says: /An order that explains every response:\n {2}1\. \[\["append","~:x",1\]/,
   },
@@ -295,14 +295,14 @@ const CASES: Readonly<Record<string, Case>> = {
         ],
       ),
     ),
-    args: ['--checker', 'list-append'],
+    args: ['--checkers', 'list-append'],
     code: 1,
     says: /1 G-single, in Elle G-single-item/,
   },
   'a value for a model that is not named': { file: GOOD, args: ['--initial', '0'], code: 64, says: /needs a model/ },
   'an unknown model': { file: GOOD, args: ['--model', 'regster'], code: 64, says: /did you mean 'register'\?/ },
-  'a checker that needs a model': { file: GOOD, args: ['--checker', 'linearizable'], code: 64, says: /needs a model/ },
-  'an unknown checker': { file: GOOD, args: ['--checker', 'bnak'], code: 64, says: /did you mean 'bank'\?/ },
+  'a checker that needs a model': { file: GOOD, args: ['--checkers', 'linearizable'], code: 64, says: /needs a model/ },
+  'an unknown checker': { file: GOOD, args: ['--checkers', 'bnak'], code: 64, says: /did you mean 'bank'\?/ },
 }
 
 for (const [names, options] of shares(Object.keys(CASES), 12))

@@ -63,7 +63,7 @@ it('is told apart in every reporter, and stops neither the run nor --until-failu
 })
 
 it("fails on request, and hides no finding about the user's code", LONG, async () => {
-  const rest = `${RUN} --seeds 2 --report never --reporter json`
+  const rest = `${RUN} --seeds 2 --no-report --reporter json`
   const outcomes = await each(`run right ${rest} --profile strict --checkers invariants`, `run wrong ${rest}`)
   expect(outcomes.map(({ code }) => code)).toEqual([1, 1])
   const [strict, wrong] = outcomes.map(({ stdout }) => JSON.parse(stdout))
@@ -79,7 +79,7 @@ it("fails on request, and hides no finding about the user's code", LONG, async (
 it('is a warning in a test suite, unless that asks for a failure', NIGHTLY, async () => {
   const { runTrials } = await import(pathToFileURL(join(ENTRY, '../api/vitest/index.js')).href)
   const { right: workload } = await import(pathToFileURL(join(folder, 'workloads.mjs')).href)
-  const faults = { defects: ['KAFKA-13790'], faultRate: 'high' }
+  const faults = { defect: ['KAFKA-13790'], faultRate: 'high' }
   const options = { workload, ...faults, seed: 'a', seeds: 2, shrinkBudget: 0, checkers: ['invariants'], out: folder }
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
   expect(await runTrials(options)).toMatchObject({ valid: 2, invalid: 0 })

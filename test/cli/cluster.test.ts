@@ -37,7 +37,7 @@ it('refuses options that do not fit, before it writes anything', async () => {
     ['server.properties', '--set', SECRET],
     ['server.properties', '--reporter', 'json,junit'],
     ['server.properties', '--jobs', '0'],
-    ['server.properties', '--json', 'server.properties'],
+    ['server.properties', '--reporter', 'json=server.properties'],
     ['missing.properties'],
   ]
   const outcomes = await trials(lines.map(args => ({ cwd, args: ['guarantees', ...args] })))
@@ -56,7 +56,7 @@ describe('on one node', LONG, () => {
     cwd = folderWithNode()
     const lines = [
       '--jobs 2 --require restart:loss,restart,maintenance,power:loss --reporter json=r.json,junit=r.xml,markdown=r.md',
-      '--jobs 1 --require restart:loss --json met.json --reporter junit=met.xml',
+      '--jobs 1 --require restart:loss --reporter json=met.json --reporter junit=met.xml',
     ]
     outcomes = await trials(
       lines.map(line => ({ cwd, args: ['guarantees', '--no-advice', ...line.split(' '), 'server.properties'] })),

@@ -32,8 +32,8 @@ describe('trial list', () => {
     const [workloads, defects, faults, anomalies] = await all(
       cwd,
       ['list', 'workloads'],
-      ['list', 'defects', '--json'],
-      ['list', 'faults', '--json'],
+      ['list', 'defects', '--reporter', 'json'],
+      ['list', 'faults', '--reporter', 'json'],
       ['list', 'anomalies'],
     )
     expect(workloads).toMatchObject({ code: 0, stderr: '' })
@@ -120,7 +120,7 @@ describe('trial check', () => {
       ['check', 'lost.jsonl'],
       ['check', 'fine.jsonl'],
       ['check', 'lost.jsonl', '--acks', '0'],
-      ['check', 'lost.jsonl', '--json'],
+      ['check', 'lost.jsonl', '--reporter', 'json'],
     )
     expect(fine).toMatchObject({
       code: 0,
@@ -145,7 +145,7 @@ describe('trial run', () => {
       ['run', '--list', '--seeds', '4', '--seed', 'x'],
       ['run', '--list', '--seeds', '4', '--seed', 'x'],
       ['run', '--print-config', '--seed', 'x', '--ops', '12', '--defect', 'KIP-101,KIP-279'],
-      ['run', '--seeds', '0', '--report', 'never'],
+      ['run', '--seeds', '0', '--no-report'],
     )
     expect(a.stdout).toBe(b.stdout)
     expect(a.stdout.trimEnd().split('\n')).toHaveLength(4)

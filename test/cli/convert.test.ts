@@ -16,7 +16,7 @@ describe('trial convert', () => {
       [
         ['convert', 'cycle.edn', 'a.jsonl'],
         ['convert', 'a.jsonl', 'b.edn'],
-        ['convert', 'b.edn', 'c.txt', '--format', 'jsonl'],
+        ['convert', 'b.edn', 'c.txt', '--output-format', 'jsonl'],
       ].map(args => ({ cwd, args })),
     )
     expect([there!.code, back!.code, again!.code]).toEqual([0, 0, 0])
@@ -37,7 +37,7 @@ describe('trial convert', () => {
     writeFileSync(join(cwd, 'a.jsonl'), whole)
     writeFileSync(join(cwd, 'b.jsonl'), broken)
     const outcomes = await trials(
-      ['a.jsonl', 'b.jsonl'].map(name => ({ cwd, args: ['convert', name, name, '--format', 'edn'] })),
+      ['a.jsonl', 'b.jsonl'].map(name => ({ cwd, args: ['convert', name, name, '--output-format', 'edn'] })),
     )
     expect(outcomes.map(({ code }) => code)).toEqual([0, 64])
     expect(readFileSync(join(cwd, 'a.jsonl'), 'utf8').match(/:type :ok/g)).toHaveLength(5_000)

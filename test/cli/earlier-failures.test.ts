@@ -18,7 +18,7 @@ const workload = (findings: string) => ({
 const SMALL = ['--faults', 'none', '--sim-time', '1s']
 
 async function run(cwd: string, ...more: string[]) {
-  const flags = '--seeds 1 --jobs 1 --nodes 1 --no-shrink --out out --reporter pretty json=out.json'.split(' ')
+  const flags = '--seeds 1 --jobs 1 --brokers 1 --no-shrink --out out --reporter pretty json=out.json'.split(' ')
   const { code, stdout } = await trial(cwd, 'run', ...flags, ...more)
   const json = JSON.parse(readFileSync(join(cwd, 'out.json'), 'utf8')) as {
     failures: { seed: string; report: string; token: string }[]

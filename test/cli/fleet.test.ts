@@ -62,7 +62,7 @@ it('keeps no flag in Redis that names a file or a server', () => {
     search: 'random',
     shrinkBudget: '1',
     unknown: 'fail',
-    report: 'never',
+    report: false,
     trace: 'off',
   }
   expect(sharedFlags({ ...flags, config: 'x.js', reporter: ['json=x'], saveCorpus: 'x', redis: 'x' })).toEqual(flags)

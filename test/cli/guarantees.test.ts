@@ -134,7 +134,7 @@ it('shows each new phase at once, and time left only when the rows are done', ()
 it.each(['--seed=1', '--time=1s'])('searches and makes what-if runs with %s', NIGHTLY, async flag => {
   const cwd = emptyFolder()
   const [{ plan, witness }] = JSON.parse(
-    (await trial(cwd, 'guarantees', '--row', 'acks-1', flag, '--json')).stdout,
+    (await trial(cwd, 'guarantees', '--row', 'acks-1', flag, '--reporter', 'json')).stdout,
   ).rows
   expect([plan, witness.executions > 0]).toEqual(['searched', true])
   expect(JSON.parse(readFileSync(join(cwd, dirname(witness.report), 'report.json'), 'utf8'))).toHaveProperty('whatIf')
@@ -142,7 +142,7 @@ it.each(['--seed=1', '--time=1s'])('searches and makes what-if runs with %s', NI
 
 it('writes a page that links to the witness, and prints a command that replays it', NIGHTLY, async () => {
   const cwd = emptyFolder()
-  const { code, stdout } = await paste(cwd, `CI= node '${MAIN}' guarantees --row acks-1 --json results.json`)
+  const { code, stdout } = await paste(cwd, `CI= node '${MAIN}' guarantees --row acks-1 --reporter json=results.json`)
   const { page, met, rows } = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8'))
   expect([code, met]).toEqual([0, 1])
   expect(rows).toMatchObject([

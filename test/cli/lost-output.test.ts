@@ -25,7 +25,7 @@ const CONFIG = `import { defineWorkload } from '${ENTRY}'
 const quick = (name, check) => defineWorkload({ name, producers: 0, topics: [{ name: 't', partitions: 1 }], clients: { async idle({ record }) { record('beat', null).ok(null) } }, checkers: [], check })
 export default { workloads: [quick('fine', function* () {}), quick('doomed', function* () { yield { anomaly: 'doom', title: 'It had to be.' } })] }
 `
-const QUICK = '--seeds 1 --seed d --jobs 1 --faults none --sim-time 2s --nodes 3 --no-shrink --progress none'
+const QUICK = '--seeds 1 --seed d --jobs 1 --faults none --sim-time 2s --brokers 3 --no-shrink --progress none'
 
 function folder(): string {
   const cwd = emptyFolder()

@@ -38,7 +38,7 @@ describe("Maelstrom's histories", () => {
     const outcomes = await trials(
       ['history.edn', 'between.edn', 'empty.edn', '.'].map(path => ({
         cwd,
-        args: ['check', path, '--drained', '--json'],
+        args: ['check', path, '--drained', '--reporter', 'json'],
       })),
     )
     const unknown = { verdict: 'unknown', results: [{ findings: [], reason: expect.stringContaining('history.txt') }] }

@@ -124,7 +124,7 @@ import { test } from 'vitest'
 import { runTrials } from 'kafka-trial/vitest'
 import { speaker } from './speaker.ts'
 
-test('the speaker is right', () => runTrials({ workload: speaker, seeds: 1, families: [], shrinkBudget: 0, ${options} }), 60_000)
+test('the speaker is right', () => runTrials({ workload: speaker, seeds: 1, faults: [], shrinkBudget: 0, ${options} }), 60_000)
 `
   const write = (word: string, options = ''): void => {
     writeFileSync(join(cwd, 'speaker.ts'), speakerConfig(word, 'kafka-trial'))

@@ -64,7 +64,7 @@ it('refuses bad input, and answers unknown for what real brokers cannot show', L
   const cwd = emptyFolder()
   const lines = [
     ['run', '--backend', 'kafka', '--print-config'],
-    ['confirm', corpus('known-last-replica-standing'), '--json'],
+    ['confirm', corpus('known-last-replica-standing'), '--reporter', 'json'],
     ['run', '--backend', 'kafak'],
     ['confirm', corpus('drain-fetch-wait')],
     ['confirm', corpus('kip-101-truncation-to-high-watermark'), '--tries', '0'],

@@ -146,8 +146,8 @@ describe('a failure', LONG, () => {
       [
         ['explain', token],
         ['report', run],
-        ['report', run, '--format', 'junit', '--write', 'again.xml'],
-        ['check', `${run}/history.jsonl`, '--json', '--acks', '1', '--no-idempotence'],
+        ['report', run, '--reporter', 'junit=again.xml'],
+        ['check', `${run}/history.jsonl`, '--reporter', 'json', '--acks', '1', '--no-idempotence'],
         ['corpus', 'add', run, '--dir', 'corpus', '--note', 'why'],
         ['corpus', 'run', '--dir', 'corpus'],
       ].map(args => ({ cwd, args })),

@@ -62,7 +62,7 @@ function project(): string {
   return cwd
 }
 
-const SMALL = '--config own.config.mjs --seed s --jobs 1 --nodes 1 --sim-time 200ms --faults none'
+const SMALL = '--config own.config.mjs --seed s --jobs 1 --brokers 1 --sim-time 200ms --faults none'
 const line = (cwd: string, text: string) => ({ cwd, args: text.split(' ') })
 const replays = (cwd: string, all: readonly string[]) =>
   all.map(words => line(cwd, `replay ${words} --no-report --verbose`))
@@ -120,7 +120,7 @@ describe('printed seeds and commands', NIGHTLY, () => {
       ...replays(cwd, [seed]),
       ...replays(copy, [command]),
       line(cwd, `run idle ${SMALL} --seeds 1 --seed ${seed}`),
-      ...replays(copy, [seed, `${seed} --nodes 1`, command.replace(/(--derived \S{20})\S+/, '$1')]),
+      ...replays(copy, [seed, `${seed} --brokers 1`, command.replace(/(--derived \S{20})\S+/, '$1')]),
     ])
     expect([here!, there!].map(ending)).toEqual([endingOf(derived), endingOf(derived)])
     expect(commandsIn(asBase!.stderr)).toEqual([command])
@@ -130,7 +130,7 @@ describe('printed seeds and commands', NIGHTLY, () => {
   it('of runTrials replay', NIGHTLY, async () => {
     const [cwd, copy] = [project(), project()]
     const suite = `import { runTrials } from ${JSON.stringify(ENTRY.replace('index.js', 'api/vitest/index.js'))}
-      const options = { seeds: 1, brokers: 1, operations: 1, chaosMs: 150, shrinkBudget: 0, families: ['crash', 'network'] }
+      const options = { seeds: 1, brokers: 1, ops: 1, simTime: '150ms', shrinkBudget: 0, faults: ['crash', 'network'] }
       await runTrials({ ...options, workload: 'doomed', config: 'own.config.mjs' }).catch(({ message }) => console.log(message))`
     writeFileSync(join(cwd, 'suite.mjs'), suite)
     const commands = commandsIn((await paste(cwd, `'${process.execPath}' suite.mjs`)).stdout)

@@ -28,7 +28,7 @@ it('runs a command with the addresses, passes its output and exit code on, and k
     console.log((await ask('/', 'GET')).partitions.length)
     console.log((await ask('/faults/crash?target=broker-1&for=1s')).struck[0])
     process.exitCode = 9`
-  const args = ['--port', '0', '--topic', 'orders:2', '--topic', 'payments', '--server', 'num.partitions=3']
+  const args = ['--port', '0', '--topic', 'orders:2', '--topic', 'payments', '--set', 'num.partitions=3']
   const served = await trial(folder, 'serve', ...args, '--faults', 'partition', '--seed', 'x', ...command(code))
   expect(served).toMatchObject({ code: 9, stdout: '3\n5\nbroker-1\n' })
   expect(served.stderr).toMatch(/^unknown: no client/m)
@@ -64,8 +64,8 @@ it('ends with one sentence when something is wrong', LONG, async () => {
     [['--port', String(port)], 64, `port ${port} is in use`],
     [['--port', '0', '--', 'no-such-command'], 64, "there is no command 'no-such-command'"],
     [['--port', '0', '--', 'sh', '-c', 'kill -9 $$'], 137, "SIGKILL ended 'sh -c kill -9 $$'"],
-    [['--server', 'min.insync.replica=1'], 64, "did you mean 'min.insync.replicas'?"],
-    [['--server', 'x'], 64, '--set takes NAME=VALUE'],
+    [['--set', 'min.insync.replica=1'], 64, "did you mean 'min.insync.replicas'?"],
+    [['--set', 'x'], 64, '--set takes NAME=VALUE'],
     [['--topic', 'orders:0'], 64, '--topic takes NAME or NAME:PARTITIONS'],
     [['--topic', 'a/b'], 64, "the name 'a/b' has other characters"],
     [['--faults', 'crush'], 64, "did you mean 'crash'?"],

@@ -17,7 +17,7 @@ const FLAGS = {
   about: ['--about', 'orders', '--from', '3.9s', '--to', '4s'],
   host: ['--host', 'broker-3', '--kind', 'fault,truncated'],
   messages: ['--about', 'orders-0', '--messages', '--to', '2'],
-  json: ['--json', '--kind', 'truncated'],
+  json: ['--reporter', 'jsonl', '--kind', 'truncated'],
   nothing: ['--from', '900s'],
   'unknown host': ['--host', 'brocker-3'],
   'unknown subject': ['--about', 'order'],
@@ -73,7 +73,7 @@ describe('trial trace', () => {
     )
   })
 
-  it('prints an object on each line with --json', LONG, async () => {
+  it('prints an object on each line with --reporter jsonl', LONG, async () => {
     const events = (await linesOf('json')).map(line => JSON.parse(line) as object)
     expect(events).toHaveLength(3)
     expect(events[0]).toEqual({

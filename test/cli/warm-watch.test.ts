@@ -66,7 +66,7 @@ variants.each([1, COLD_EDITS.length])(
   async count => {
     const cwd = folderWith(PROJECT)
     const flags =
-      '--watch --progress none --seeds 1 --faults none --nodes 1 --sim-time 1s --reporter jsonl=out.jsonl'.split(' ')
+      '--watch --progress none --seeds 1 --faults none --brokers 1 --sim-time 1s --reporter jsonl=out.jsonl'.split(' ')
     const child = spawn(process.execPath, [...COMPILER_FLAGS, MAIN, 'run', '--seed', '1', ...flags], {
       cwd,
       stdio: ['ignore', 'pipe', 'inherit'],

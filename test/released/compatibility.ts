@@ -78,7 +78,7 @@ export function itOpensRunFolder(cwd: string): void {
       'replay runs/unseen --no-report',
       'why runs/unseen',
       'report runs/unseen',
-      'report runs/unseen --format html --write page.html',
+      'report runs/unseen --reporter html=page.html',
       'check runs/unseen/history.jsonl',
       'list runs --out runs',
     )

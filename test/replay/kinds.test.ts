@@ -69,7 +69,16 @@ it('the corpus has a test case for each plan, and its JSON is a list', LONG, asy
   const file = JSON.parse(read('runs/unseen/repro.trial.json')) as object
   writeFileSync(join(cwd, 'wrong.trial.json'), JSON.stringify({ ...file, expect: { verdict: 'valid' } }))
   const plans = ['runs/unseen/repro.trial.json', 'wrong.trial.json']
-  const { code, stdout } = await trial(cwd, 'corpus', 'run', ...plans, '--json', '--reporter', 'junit=corpus.xml')
+  const { code, stdout } = await trial(
+    cwd,
+    'corpus',
+    'run',
+    ...plans,
+    '--reporter',
+    'json',
+    '--reporter',
+    'junit=corpus.xml',
+  )
   expect([code, JSON.parse(stdout)]).toMatchObject([1, [{ ok: true }, { name: 'wrong', ok: false }]])
   expect(read('corpus.xml')).toMatch(/tests="2" failures="1"/)
 })

@@ -60,7 +60,7 @@ it('it is refused as a base seed, unlike a text that only resembles it', () => {
   expect(baseSeedOf('nightly_s1')).toBe('nightly_s1')
 })
 
-const SMALL = { brokers: 1, chaosMs: 300, shrinkBudget: 2 }
+const SMALL = { brokers: 1, simTime: '300ms', shrinkBudget: 2 }
 const messageOf = (failing: Promise<unknown>): Promise<string> =>
   failing.then(
     () => 'no error',

@@ -1,5 +1,5 @@
 /**
- * Tests the page of `trial check --report`. Without a script it has each finding with its story and its picture, in which
+ * Tests the page of `trial check --reporter html=FILE`. Without a script it has each finding with its story and its picture, in which
  * bars of one process do not overlap and the order runs forward. The script gets the operations near the findings. All
  * text of the history stays text, and the same history gives the same bytes.
  */

@@ -26,7 +26,7 @@ async function outcome(moods: string, given: Partial<ServiceDefinition> = {}): P
     env: { MOODS: moods, ...given.env },
   })
   try {
-    const totals = await runTrials({ workload, seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out })
+    const totals = await runTrials({ workload, seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out })
     return totals.valid === 1 ? 'valid' : JSON.stringify(totals)
   } catch (error) {
     return (error as Error).message

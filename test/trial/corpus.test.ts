@@ -40,7 +40,7 @@ for (const [index, { name, note, plan, expect: expected }] of plans.entries()) {
 
   it(`${name} has the same digests in the command line`, index % 64 === 0 ? LONG : NIGHTLY, async () => {
     digests ??= (await runAttributed(plan, workload, { trace: new ColumnarTrace(), checkers: [] })).digests
-    const { stdout } = await trial(FOLDER, 'corpus', 'run', name, '--dir', '.', '--json')
+    const { stdout } = await trial(FOLDER, 'corpus', 'run', name, '--dir', '.', '--reporter', 'json')
     expect(JSON.parse(stdout)).toEqual([{ name, ok: true, ...expected, digests }])
   })
 }

@@ -2,7 +2,7 @@
 import { defineConfig, defineService } from 'kafka-trial'
 
 export default defineConfig({
-  run: { faults: 'none', nodes: 3, simTime: '5s' },
+  run: { faults: 'none', brokers: 3, simTime: '5s' },
   workloads: [
     defineService({
       name: 'fetcher',

@@ -31,7 +31,6 @@ const TEXT = type('a string', isText, String)
 const NUMBER = type('a number', isScalar, String)
 const NUMBER_OR_RANDOM = type('a number', isScalar, value => (value === 0 ? undefined : String(value)))
 const DURATION = type("a duration such as '30s'", isText, String)
-const MILLISECONDS = type('a number of milliseconds', isAmount)
 const SWITCH = type('true or false', value => typeof value === 'boolean', Boolean)
 const NAMES = type('a list of names', isNames, value => [value].flat())
 const FAULTS = type('a list of names', isNames, value => [value].flat().join(',') || 'none')
@@ -47,87 +46,70 @@ const CONDITIONS = type(
 /** `Infinity` and other large numbers mean "no limit". */
 const limit = (most: number): ValueType => type('a number', isScalar, value => String(value > most ? most : value))
 
-/** The type of each option, and its setting if that has another name. */
-const OPTIONS: Readonly<Record<keyof RunTrialsOptions, readonly [ValueType, (keyof CampaignSettings)?]>> = {
-  workload: [
-    type('a name, or the result of defineService or defineWorkload', one => isText(one) || hasMethod(one, 'draw')),
-  ],
-  config: [type('a path', isText)],
-  regressions: [type('a list of tokens and paths', isTexts)],
-  signal: [type('an AbortSignal', value => hasMethod(value, 'throwIfAborted'))],
-  seeds: [limit(1_000_000_000)],
-  seed: [type('a string', isScalar, value => String(value) || undefined)],
-  time: [DURATION],
-  timeMs: [MILLISECONDS, 'time'],
-  untilFailure: [SWITCH],
-  maxFailures: [limit(1_000_000)],
-  rounds: [NUMBER],
-  isolate: [SWITCH],
-  allowRealServers: [SWITCH],
-  faults: [FAULTS],
-  families: [FAULTS, 'faults'],
-  scenario: [
-    type(
-      'a list of steps',
-      value => isText(value) || Array.isArray(value),
-      value => value,
-    ),
-  ],
-  at: [type("a request such as 'postgres INSERT awards'", isText)],
-  conditions: [CONDITIONS],
-  variant: [TEXT],
-  faultRate: [TEXT],
-  beyondBudget: [SWITCH],
-  exotic: [SWITCH],
-  configuration: [TEXT],
-  profile: [TEXT, 'configuration'],
-  metadata: [TEXT],
-  nodes: [NUMBER],
-  brokers: [NUMBER_OR_RANDOM, 'nodes'],
-  ops: [NUMBER],
-  operations: [NUMBER_OR_RANDOM, 'ops'],
-  simTime: [DURATION],
-  chaosMs: [type(MILLISECONDS.described, value => isAmount(value) && Number.isFinite(value)), 'simTime'],
-  wire: [TEXT],
-  defect: [NAMES],
-  defects: [NAMES, 'defect'],
-  fixes: [NAMES, 'mend'],
-  fix: [NAMES, 'mend'],
-  mends: [NAMES, 'mend'],
-  checkers: [NAMES],
-  unknown: [TEXT],
-  failOnClusterBug: [SWITCH],
-  requireMarks: [
-    type(
-      'an object of marks and counts, or a path',
-      value => isText(value) || (isPlainObject(value) && Object.values(value).every(isAmount)),
-      value => (isText(value) ? value : undefined),
-    ),
-  ],
-  verifyDeterminism: [
-    type(
-      'true, false or a number',
-      value => SWITCH.accepts(value) || isScalar(value),
-      value => (isScalar(value) ? String(value) : value),
-    ),
-  ],
-  risks: [SWITCH],
-  shrink: [SWITCH],
-  shrinkBudget: [limit(1_000_000)],
-  out: [TEXT],
-  report: [
-    type(
-      'true or false',
-      value => SWITCH.accepts(value) || isText(value),
-      value => (value === true ? 'on-failure' : value || 'never'),
-    ),
-  ],
-  trace: [TEXT],
-  jobs: [NUMBER],
-  shard: [TEXT],
-  search: [TEXT],
-  corpus: [TEXT],
-  saveCorpus: [TEXT],
+const OPTIONS: Readonly<Record<keyof RunTrialsOptions, ValueType>> = {
+  workload: type(
+    'a name, or the result of defineService or defineWorkload',
+    one => isText(one) || hasMethod(one, 'draw'),
+  ),
+  config: type('a path', isText),
+  regressions: type('a list of tokens and paths', isTexts),
+  signal: type('an AbortSignal', value => hasMethod(value, 'throwIfAborted')),
+  seeds: limit(1_000_000_000),
+  seed: type('a string', isScalar, value => String(value) || undefined),
+  time: DURATION,
+  untilFailure: SWITCH,
+  maxFailures: limit(1_000_000),
+  rounds: NUMBER,
+  isolate: SWITCH,
+  allowRealServers: SWITCH,
+  faults: FAULTS,
+  scenario: type(
+    'a list of steps',
+    value => isText(value) || Array.isArray(value),
+    value => value,
+  ),
+  at: type("a request such as 'postgres INSERT awards'", isText),
+  conditions: CONDITIONS,
+  variant: TEXT,
+  faultRate: TEXT,
+  beyondBudget: SWITCH,
+  exotic: SWITCH,
+  configuration: TEXT,
+  metadata: TEXT,
+  brokers: NUMBER_OR_RANDOM,
+  ops: NUMBER,
+  simTime: DURATION,
+  wire: TEXT,
+  defect: NAMES,
+  fix: NAMES,
+  checkers: NAMES,
+  unknown: TEXT,
+  failOnClusterBug: SWITCH,
+  requireMarks: type(
+    'an object of marks and counts, or a path',
+    value => isText(value) || (isPlainObject(value) && Object.values(value).every(isAmount)),
+    value => (isText(value) ? value : undefined),
+  ),
+  verifyDeterminism: type(
+    'true, false or a number',
+    value => SWITCH.accepts(value) || isScalar(value),
+    value => (isScalar(value) ? String(value) : value),
+  ),
+  risks: SWITCH,
+  shrink: SWITCH,
+  shrinkBudget: limit(1_000_000),
+  out: TEXT,
+  report: type(
+    'true or false',
+    value => SWITCH.accepts(value) || value === 'on-failure' || value === 'never',
+    value => value === true || value === 'on-failure',
+  ),
+  trace: TEXT,
+  jobs: NUMBER,
+  shard: TEXT,
+  search: TEXT,
+  corpus: TEXT,
+  saveCorpus: TEXT,
 }
 
 /** Parameters of `fc.assert`, which users of fast-check try first. */
@@ -139,16 +121,16 @@ const FAST_CHECK_NAMES = new Map([
 
 export interface OptionSettings {
   readonly settings: Partial<CampaignSettings>
-  /** For each setting, the option that gave it. */
-  readonly givenAs: ReadonlyMap<string, string>
+  /** The options that have a value. */
+  readonly names: ReadonlySet<string>
 }
 
 /** @throws TrialError('usage') for a value of the wrong type */
 export function settingsOf(options: RunTrialsOptions, warn: (sentence: string) => void): OptionSettings {
   const given: Record<string, unknown> = typeof options === 'object' ? { ...options } : {}
   const settings: Record<string, unknown> = {}
-  const givenAs = new Map<string, string>()
-  for (const [name, [{ described, accepts, toSetting }, setting = name]] of Object.entries(OPTIONS)) {
+  const names = new Set<string>()
+  for (const [name, { described, accepts, toSetting }] of Object.entries(OPTIONS)) {
     const value = given[name] ?? undefined
     if (value === undefined && name !== 'workload') continue
     if (!accepts(value))
@@ -158,31 +140,27 @@ export function settingsOf(options: RunTrialsOptions, warn: (sentence: string) =
         `\`${name}\` takes ${described}, not ${inspect(value, { depth: -1 })}`,
         'see RunTrialsOptions in docs/reference/api.md',
       )
-    if (givenAs.has(setting)) {
-      warn(`warning: runTrials ignores \`${name}\`, because \`${givenAs.get(setting)}\` sets the same`)
-      continue
-    }
-    givenAs.set(setting, name)
+    names.add(name)
     const written = toSetting(value as never)
-    if (written !== undefined) settings[setting] = written
+    if (written !== undefined) settings[name] = written
   }
   for (const name of Object.keys(given).filter(one => !Object.hasOwn(OPTIONS, one))) {
     const near = FAST_CHECK_NAMES.get(name) ?? closest(name, Object.keys(OPTIONS))
     warn(`warning: runTrials ignores the unknown option \`${name}\`${near ? `; did you mean \`${near}\`?` : ''}`)
   }
-  return { settings, givenAs }
+  return { settings, names }
 }
 
-/** Names options in a sentence about flags: `--sim-time` becomes `simTime`, or the alias that the user wrote. */
-export function inOptionNames(text: string, givenAs: OptionSettings['givenAs']): string {
+/** Names options in a sentence about flags: `--sim-time` becomes `simTime`. */
+export function inOptionNames(text: string): string {
   return text.replace(/(?<=^| )--(?:no-)?([a-z-]+)/g, (_, flag: string) => {
     const name = flag.replace(/-(\w)/g, (_dash, letter: string) => letter.toUpperCase())
-    return `\`${givenAs.get(OPTIONS[name as keyof RunTrialsOptions]?.[1] ?? name) ?? name}\``
+    return `\`${name}\``
   })
 }
 
-export function withOptionNames(error: TrialError, givenAs: OptionSettings['givenAs']): TrialError {
-  const hint = error.hint && inOptionNames(error.hint, givenAs)
+export function withOptionNames(error: TrialError): TrialError {
+  const hint = error.hint && inOptionNames(error.hint)
   // Test runners print only the message.
-  return new TrialError(error.code, inOptionNames(error.message, givenAs) + (hint ? ` (${hint})` : ''), hint)
+  return new TrialError(error.code, inOptionNames(error.message) + (hint ? ` (${hint})` : ''), hint)
 }

@@ -12,7 +12,6 @@ import { unusedSettings } from '../../campaign/request/unused-settings.ts'
 import { checkOptions } from '../../base/unused-options.ts'
 import { flagOf, supports } from '../../config/service-runtimes.ts'
 import { readSwitches } from '../../campaign/request/switches.ts'
-import { type GenerateOptions, hasClusterFamilies } from '../../plan/generate-options.ts'
 import { loadConfig, type TrialConfig } from '../../trial/input/load-config.ts'
 import { inOptionNames, type OptionSettings, settingsOf, withOptionNames } from './option-settings.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
@@ -24,7 +23,7 @@ const DEFAULTS = {
   shrinkBudget: '200',
   unknown: 'fail',
   out: DEFAULT_OUT,
-  report: 'on-failure',
+  report: true,
   trace: 'full',
 }
 
@@ -33,14 +32,14 @@ export async function testRequestOf(options: RunTrialsOptions, output: CampaignO
   const given = settingsOf(options, sentence => output.warn(sentence))
   try {
     const request = await requestOf(options, given)
-    for (const warning of unusedOptions(request, options, given)) output.warn(inOptionNames(warning, given.givenAs))
+    for (const warning of unusedOptions(request, options, given)) output.warn(inOptionNames(warning))
     return request
   } catch (error) {
-    throw error instanceof TrialError ? withOptionNames(error, given.givenAs) : error
+    throw error instanceof TrialError ? withOptionNames(error) : error
   }
 }
 
-async function requestOf(options: RunTrialsOptions, { settings, givenAs }: OptionSettings): Promise<CampaignRequest> {
+async function requestOf(options: RunTrialsOptions, { settings, names }: OptionSettings): Promise<CampaignRequest> {
   const named = options.config ? await loadConfig(options.config) : {}
   const workload = workloadOf(options.workload, named)
   const hasProcesses = supports(workload, 'real-processes')
@@ -63,15 +62,13 @@ async function requestOf(options: RunTrialsOptions, { settings, givenAs }: Optio
       workloads,
       areNamed: true,
       configFile: options.config || (hasProcesses ? await findConfig() : undefined),
-      hasDefaultSeeds: !givenAs.has('seeds'),
+      hasDefaultSeeds: !names.has('seeds'),
     },
   )
   return {
     ...request,
     findConfig,
-    hasDefaultLength: !givenAs.has('seeds'),
-    ...(supports(workload, 'random-trials') && { generate: withPlanOptions(request.generate, options, givenAs) }),
-    ...(givenAs.get('time') === 'timeMs' && { timeMs: Number(options.timeMs) }),
+    hasDefaultLength: !names.has('seeds'),
     ...(typeof options.requireMarks === 'object' && { thresholds: { ...options.requireMarks } }),
   }
 }
@@ -80,12 +77,12 @@ async function requestOf(options: RunTrialsOptions, { settings, givenAs }: Optio
 function unusedOptions(
   request: CampaignRequest,
   { workload }: RunTrialsOptions,
-  { settings, givenAs }: OptionSettings,
+  { settings, names }: OptionSettings,
 ): string[] {
   // False is the default of a switch. With 0, `seeds` and `shrinkBudget` switch their step off for every workload.
   const isOff = (name: string): boolean => Reflect.get(settings, name) === (name in DEFAULTS ? '0' : false)
   const isInThisThread = typeof workload !== 'string' && !isShipped(workload)
-  return checkOptions([...givenAs.keys()].filter(name => !isOff(name)).map(flagOf), [
+  return checkOptions([...names].filter(name => !isOff(name)).map(flagOf), [
     isInThisThread && request.jobs > 1 && { flags: ['--jobs'], why: 'is for a workload that is given by its name' },
     ...unusedSettings(request, settings),
   ])
@@ -95,27 +92,4 @@ function workloadOf(workload: Workload | string, config: TrialConfig): Workload 
   if (typeof workload !== 'string') return workload
   const known = new Map([...BUILT_IN_WORKLOADS, ...(config.workloads ?? [])].map(one => [one.name, one]))
   return known.get(oneOf('workload', workload, [...known.keys()]))!
-}
-
-/**
- * Unlike the flags, `families` and `profile` never imply an exotic cluster, and `families` keeps its order. Both decide
- * which trials a seed gives, and an existing suite must keep its trials.
- */
-function withPlanOptions(
-  { exotic, ...generate }: GenerateOptions,
-  options: RunTrialsOptions,
-  givenAs: OptionSettings['givenAs'],
-): GenerateOptions {
-  const { families, chaosMs = 0 } = options
-  const isAsked =
-    options.exotic === true ||
-    options.configuration === 'any' ||
-    (givenAs.get('faults') === 'faults' && hasClusterFamilies(generate.families))
-  const isOrdered = givenAs.get('faults') === 'families' && Array.isArray(families)
-  return {
-    ...generate,
-    ...(exotic === true && isAsked && { exotic }),
-    ...(isOrdered && families.every(one => generate.families.includes(one)) && { families }),
-    ...(givenAs.get('simTime') === 'chaosMs' && { chaosMs }),
-  }
 }

@@ -9,7 +9,20 @@ import type { RequestName, ScenarioStep } from '../../plan/sweep/scenario.ts'
 export interface RunTrialsOptions extends Partial<
   Omit<
     GenerateOptions,
-    'workload' | 'small' | 'inProportion' | 'experiments' | 'scenario' | 'conditions' | 'inputSeed' | 'givesRequired'
+    | 'workload'
+    | 'small'
+    | 'inProportion'
+    | 'experiments'
+    | 'scenario'
+    | 'conditions'
+    | 'inputSeed'
+    | 'givesRequired'
+    | 'profile'
+    | 'operations'
+    | 'chaosMs'
+    | 'families'
+    | 'defects'
+    | 'mends'
   >
 > {
   /** A workload made with `defineService` or `defineWorkload`, or the name of one in `config` or in this package. */
@@ -179,22 +192,4 @@ export interface RunTrialsOptions extends Partial<
    * @default []
    */
   readonly fix?: GenerateOptions['mends']
-  /** @alias configuration */
-  readonly profile?: GenerateOptions['profile']
-  /** @alias ops */
-  readonly operations?: GenerateOptions['operations']
-  /** @alias simTime */
-  readonly chaosMs?: GenerateOptions['chaosMs']
-  /** @alias faults */
-  readonly families?: GenerateOptions['families']
-  /** @alias defect */
-  readonly defects?: GenerateOptions['defects']
-  /** @alias fix */
-  readonly mends?: GenerateOptions['mends']
-  /** @alias fix */
-  readonly fixes?: GenerateOptions['mends']
-  /** @alias brokers */
-  readonly nodes?: number
-  /** @alias time */
-  readonly timeMs?: number
 }

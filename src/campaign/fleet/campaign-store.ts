@@ -4,7 +4,7 @@
  */
 import { isCount, isFields, isFlag, isListOf, isOneOf, isShaped, isText } from '../../base/value-checks.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
-import { KEEP_MS, type StoredRequest } from '../campaign-state.ts'
+import { CAMPAIGN_FORMAT, KEEP_MS, type StoredRequest } from '../campaign-state.ts'
 import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import { campaignKey, type Fingerprint } from './fingerprint.ts'
 import { isRecipes, type Journal, type JournalContent, readJournal } from './journal.ts'
@@ -19,7 +19,7 @@ export interface FleetRequest extends StoredRequest {
 }
 
 const isRequest = isShaped({
-  campaignFormat: isOneOf(1),
+  campaignFormat: isOneOf(CAMPAIGN_FORMAT),
   build: isText,
   names: isListOf(isText),
   flags: isFields,

@@ -44,7 +44,7 @@ export interface CampaignSettings extends GenerateFlags, Switches {
   readonly requireMarks?: string
   readonly unknown: string
   readonly out: string
-  readonly report: string
+  readonly report: boolean
   readonly trace: string
 }
 
@@ -97,7 +97,7 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
     checkers: checkersOf(flags.checkers),
     thresholds: flags.requireMarks === undefined ? {} : readThresholds(flags.requireMarks),
     unknown: oneOf('meaning of unknown', flags.unknown, UNKNOWN_MEANINGS),
-    writesReports: oneOf('value of --report', flags.report, ['on-failure', 'never'] as const) === 'on-failure',
+    writesReports: flags.report,
     keepsTraces: oneOf('kind of trace', flags.trace, ['full', 'off'] as const) === 'full',
     shrinkBudget: flags.shrink ? wholeNumber('--shrink-budget', flags.shrinkBudget, 0, 1_000_000) : 0,
     ...(flags.risks === false && { skipsRisks: true }),

@@ -21,7 +21,7 @@ import { METADATA_MODES } from '../../config/cluster.ts'
 
 export interface GenerateFlags {
   readonly metadata?: string
-  readonly nodes?: string
+  readonly brokers?: string
   readonly faults?: string
   readonly scenario?: string | readonly ScenarioStep[]
   readonly conditions?: string
@@ -31,7 +31,7 @@ export interface GenerateFlags {
   readonly ops?: string
   readonly configuration?: string
   readonly defect?: string[]
-  readonly mend?: string[]
+  readonly fix?: string[]
   readonly wire?: string
   readonly beyondBudget?: boolean
   readonly exotic?: boolean
@@ -101,10 +101,10 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string, hasSer
     ...(flags.variant !== undefined && { variant: flags.variant }),
     faultRate: oneOf<FaultRate>('fault rate', flags.faultRate ?? 'normal', FAULT_RATES),
     defects: defectIds(flags.defect ?? []),
-    mends: knownIssueIds(flags.mend ?? []),
+    mends: knownIssueIds(flags.fix ?? []),
     wire: oneOf('wire form', flags.wire ?? 'objects', ['objects', 'bytes'] as const),
     beyondBudget: flags.beyondBudget === true,
-    brokers: flags.nodes === undefined ? 0 : wholeNumber('--brokers', flags.nodes, 1, MAX_BROKERS),
+    brokers: flags.brokers === undefined ? 0 : wholeNumber('--brokers', flags.brokers, 1, MAX_BROKERS),
     ...(hasServices && (flags.exotic === true || asksForAll) ? { exotic: true } : {}),
     ...(flags.metadata === undefined
       ? {}

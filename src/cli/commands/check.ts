@@ -38,7 +38,6 @@ import { openReporters, type ReporterFlags, type Reporters, withReporters } from
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
-import { addAlias } from '../aliases.ts'
 import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 
 interface CheckFlags extends CommonFlags, DumpFlags, KafkaFlags, ReporterFlags {
@@ -49,7 +48,6 @@ interface CheckFlags extends CommonFlags, DumpFlags, KafkaFlags, ReporterFlags {
   readonly explain?: boolean
   readonly budget?: string
   readonly time?: string
-  readonly report?: string
   readonly inputFormat?: string
   readonly independent?: boolean
   readonly anyTimes?: boolean
@@ -114,7 +112,6 @@ export function defineCheck(command: Command): void {
       .option('--engine <NAME>', 'linearizable: auto, search or monitor; default: auto')
       .option('--budget <STEPS>', 'limit of search steps; the same limit gives the same verdict on any machine')
       .option('--time <TIME>', 'stop after this time with a partial result, such as 10s')
-      .addOption(new Option('--report <FILE>', '--reporter html=FILE').hideHelp())
       .addOption(
         new Option('--input-format <FORMAT>', 'format of the history; default: detected').choices(READ_FORMATS),
       )
@@ -143,18 +140,15 @@ export function defineCheck(command: Command): void {
       .option('--accounts <NAME...>', 'bank: names of the accounts; default: the accounts that most reads show')
       .option('--negative-balances', 'bank: accounts may be overdrawn'),
   ).action((_: unknown, flags: CheckFlags) => runAction(flags, output => check(command, flags, output)))
-  withReporters(command, '--json', REPORTERS)
-  addAlias(command, '--checker <NAME...>', '--checkers')
-  addAlias(command, '--format <FORMAT>', '--input-format')
+  withReporters(command, REPORTERS)
   addShortHelp(command, SHORT_HELP, EXAMPLES)
 }
 
 async function check(command: Command, flags: CheckFlags, output: CliOutput): Promise<ExitCode> {
-  const aliases = flags.report === undefined ? [] : [`html=${flags.report}`]
   const dumps = dumpsOf(command.args, flags)
   const path = dumps?.input.path ?? command.args[0]!
   const files = dumps === undefined ? [historyPath(path)] : [path, dumps.output.path]
-  const reporters = openReporters(flags, output, files.map(fileOf), { definitions: REPORTERS, aliases })
+  const reporters = openReporters(flags, output, files.map(fileOf), { definitions: REPORTERS })
   const request = requestOf(path, dumps, flags, reporters)
   // Report unknown names before reading the file. Whether its keys are independent (`false`) does not matter for that.
   for (const { make } of selectCheckers(request)) make(false)

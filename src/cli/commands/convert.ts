@@ -11,7 +11,6 @@ import { writeWhole } from '../../replay/run-store/write-file.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { count } from '../../base/words.ts'
-import { addAlias } from '../aliases.ts'
 import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 
 interface ConvertFlags extends CommonFlags {
@@ -52,6 +51,4 @@ export function defineConvert(command: Command): void {
         return ExitCode.Valid
       }),
     )
-  addAlias(command, '--format <FORMAT>', '--output-format')
-  addAlias(command, '--from <FORMAT>', '--input-format')
 }

@@ -66,7 +66,7 @@ export function defineGuarantees(command: Command): void {
         `without --time at most ${MAX_DEFAULT_JOBS}`,
     )
     .option('--out <DIR>', 'where the HTML table and its reports go', DEFAULT_OUT)
-  withReporters(command, '--json [FILE]')
+  withReporters(command)
   const ofTable = addGroup(command, "Only without files, for the table of Kafka's guarantees:", [
     new Option(
       '--time <TIME>',

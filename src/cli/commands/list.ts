@@ -8,7 +8,7 @@ import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { BUGGIFY_SITES } from '../../config/buggify.ts'
 import { DEFECTS } from '../../config/defects.ts'
 import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
-import { belongsTo, modesOf } from '../../config/metadata-modes.ts'
+import { modesOf } from '../../config/metadata-modes.ts'
 import { definitionOf, FAULT_KINDS } from '../../nemesis/fault.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import { describeConditions } from '../../plan/conditions/describe-conditions.ts'
@@ -23,7 +23,6 @@ import { REPORTER_NAMES } from '../reporters/index.ts'
 import { oneOf } from '../suggest.ts'
 import { LIST_NAMES, type ListName } from '../list-names.ts'
 import { markdownTable, type Row, table } from '../table.ts'
-import { addAlias } from '../aliases.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
 import { reporterSpecs } from '../reporters/reporter-spec.ts'
 import { checkFlags } from '../given-flags.ts'
@@ -121,7 +120,7 @@ export function defineList(command: Command): void {
     .option('--out <DIR>', 'where runs are kept', DEFAULT_OUT)
     .action((things: string, flags: ListFlags) =>
       runAction(flags, async output => {
-        const list = things === 'mends' ? releasedFixes : LISTS[oneOf('list', things, LIST_NAMES)]
+        const list = LISTS[oneOf('list', things, LIST_NAMES)]
         checkFlags(command, output, [
           list !== LISTS.runs && { flags: ['--out'], why: 'is for the list of runs' },
           list !== LISTS.workloads && { flags: ['--config'], why: 'is for the list of workloads' },
@@ -135,15 +134,7 @@ export function defineList(command: Command): void {
         return ExitCode.Valid
       }),
     )
-  addAlias(command, '--json', '--reporter json')
-  addAlias(command, '--markdown', '--reporter markdown')
 }
-
-/** `trial list mends`: the list of fixes under its released name, with the released keys in JSON. */
-const releasedFixes: typeof LISTS.fixes = async () => ({
-  columns: ['id', 'known behaviour of Kafka 4.3.1', 'link'],
-  rows: KNOWN_ISSUES.filter(issue => belongsTo(issue, 'kraft')).map(({ id, mechanism, link }) => [id, mechanism, link]),
-})
 
 function storedRuns(out: string): Row[] {
   if (!existsSync(out)) return []

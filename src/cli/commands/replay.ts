@@ -13,7 +13,6 @@ import { findTarget, type ReplayTarget } from '../../campaign/replay/find-target
 import { findOrigin } from '../../replay/run-store/find-seed.ts'
 import { LATEST } from '../../replay/run-store/stored-runs.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
-import { addAlias } from '../aliases.ts'
 import { takesRuns } from '../takes-runs.ts'
 import { PROGRAM_FLAGS, withProgramFlags } from '../client/program-flags.ts'
 import { clusterBugOption } from '../cluster-bug-option.ts'
@@ -77,7 +76,7 @@ export function defineReplay(command: Command): void {
     .option('--until <TIME>', 'show the cluster at a virtual time, such as 2.4s or 2400ms; writes no report')
     .option('--step', 'go from event to event and look at the cluster; h lists the commands; writes no report')
     .addOption(inspectOption())
-  addAlias(withReporters(command), '--markdown', '--reporter markdown')
+  withReporters(command)
   withProgramFlags(command.optionsGroup('For a token of `trial client`:')).optionsGroup('')
   command.action((input: string, typed: Flags) =>
     runAction(typed, async output => {
@@ -90,7 +89,7 @@ export function defineReplay(command: Command): void {
       const target = await findTarget(named, text => output.warn(text))
       checkFlags(command, output, unusedBy(target, named, flags))
       // A generated plan already has its fixes.
-      return showReplay(target, named, isGenerated ? { ...flags, mend: [] } : flags, output)
+      return showReplay(target, named, isGenerated ? { ...flags, fix: [] } : flags, output)
     }),
   )
 }

@@ -27,35 +27,30 @@ import { foldersOfRuns } from '../named-run.ts'
 import { openPage } from '../open-page.ts'
 import type { CliOutput } from '../output.ts'
 import { isPortableSeed, isToken } from '../../base/token-form.ts'
-import { oneOf } from '../suggest.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
 import { protectFiles, reporterSpecs } from '../reporters/reporter-spec.ts'
 import { checkFlags } from '../given-flags.ts'
 
 interface ReportFlags extends CommonFlags {
   readonly reporter: readonly string[]
-  readonly format?: string
-  readonly write?: string
   readonly out: string
   readonly open?: boolean
   readonly token?: boolean
 }
 
 const FORMATS = ['pretty', 'html', 'markdown', 'json', 'junit'] as const
-const NOT_WITH_TOKEN = ['open', 'reporter', 'format', 'write']
+const NOT_WITH_TOKEN = ['open', 'reporter']
 
 export function defineReport(command: Command): void {
   takesRuns(command)
     .addOption(reporterOption(FORMATS).default(['pretty']))
-    .addOption(new Option('--format <NAME>', '--reporter NAME').hideHelp().conflicts('reporter'))
-    .addOption(new Option('--write <FILE>', '--reporter NAME=FILE').hideHelp().conflicts('reporter'))
     .option('--open', 'show the HTML report in the browser')
     .addOption(new Option('--token', 'print only the token, to share or pin the failure').conflicts(NOT_WITH_TOKEN))
     .option('--out <DIR>', 'where reports are kept', DEFAULT_OUT)
     .action((run: string | undefined, flags: ReportFlags) =>
       runAction(flags, async output => {
         if (flags.token === true) return printToken(run ?? LATEST, flags, output)
-        const formats = chosenFormats(flags)
+        const formats = reporterSpecs(flags.reporter, FORMATS)
         checkFlags(command, output, [flags.open === true && { flags: ['--reporter'], why: 'is not used with --open' }])
         const { model: stored, folder, file } = readReport(await findReport(run ?? LATEST, flags, output))
         if (flags.open === true) return showPage(join(folder, PAGE_FILE), output)
@@ -80,13 +75,6 @@ function printReport(model: ReportModel, report: string, output: CliOutput): voi
   const failure = { text: terminalDigest(model, report, true), token: model.reproduce.token, report }
   printFailure(failure, output)
   printTokenHint(failure, output)
-}
-
-function chosenFormats({ reporter, format, write }: ReportFlags) {
-  if ((format ?? write) === undefined) return reporterSpecs(reporter, FORMATS)
-  return [
-    { name: oneOf('format', format === undefined || format === 'text' ? 'pretty' : format, FORMATS), path: write },
-  ]
 }
 
 /** @throws TrialError('input') */

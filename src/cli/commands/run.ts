@@ -1,6 +1,6 @@
 /** `trial run [workload...]`: runs trials with new seeds until a budget is spent. */
 import { availableParallelism } from 'node:os'
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
 import { keepCampaignPage } from '../../replay/run-store/campaign-page.ts'
 import { campaignPage } from '../reporters/html-reporter.ts'
@@ -157,7 +157,6 @@ export function defineRun(command: Command): void {
     .addOption(reporterOption(REPORTER_NAMES, '--add-reporter', 'an additional reporter'))
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
     .option('--no-report', 'write no reports')
-    .addOption(new Option('--report <never>', '--no-report').default('on-failure').hideHelp())
     .option('--trace <KIND>', 'full or off: keep traces beside reports', 'full')
     .option('--marks', 'print how often each mark was reached')
     .option('--resume', 'resume a campaign that was killed or interrupted')

@@ -18,7 +18,6 @@ import { openReporters, type ReporterFlags, withReporters } from '../reporters/r
 import { runSession } from '../serve/run-session.ts'
 import { type ServeFlags, serveRequestOf } from '../serve/serve-request.ts'
 import { addShortHelp, type ShortHelp } from '../short-help.ts'
-import { addAlias } from '../aliases.ts'
 import { checkFlags } from '../given-flags.ts'
 
 const SHORT_HELP: ShortHelp = {
@@ -78,8 +77,6 @@ export function defineServe(command: Command): void {
     .option('--out <DIR>', 'where the report goes', DEFAULT_OUT)
     .action((words: string[], flags: ServeFlags) => runAction(flags, output => serve(command, words, flags, output)))
   withReporters(command)
-  addAlias(command, '--nodes <N>', '--brokers')
-  addAlias(command, '--server <NAME=VALUE>', '--set')
   addShortHelp(command, SHORT_HELP, DETAILS)
 }
 

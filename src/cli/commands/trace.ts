@@ -18,7 +18,6 @@ import { selectEvents, type Selection, type EventSelection } from '../trace/sele
 import { traceRuns } from '../traced-run.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { count } from '../../base/words.ts'
-import { addAlias } from '../aliases.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
 import { protectFiles, reporterSpecs } from '../reporters/reporter-spec.ts'
 import { writeWhole } from '../../replay/run-store/write-file.ts'
@@ -66,7 +65,6 @@ Exit code 0: the events are printed, whatever the verdict of the run is.
 `,
     )
     .action((input: string, flags: TraceFlags) => runAction(flags, output => printTrace(input, flags, output)))
-  addAlias(command, '--json', '--reporter jsonl')
 }
 
 async function printTrace(input: string, flags: TraceFlags, output: CliOutput): Promise<ExitCode> {

@@ -6,7 +6,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOptions } from '../../campaign/subjects/simulation/options.ts'
 import type { TrialKeeper } from '../../campaign/campaign-record.ts'
 import { type CampaignRequest, earlierTrials, plannedTrials } from '../../campaign/campaign-request.ts'
-import type { StoredCampaign } from '../../campaign/campaign-state.ts'
+import { CAMPAIGN_FORMAT, type StoredCampaign } from '../../campaign/campaign-state.ts'
 import { announcements, campaignIdOf, CampaignQueues } from '../../campaign/fleet/campaign-queues.ts'
 import {
   CampaignStore,
@@ -85,7 +85,14 @@ export class Starter {
         if (campaignIdOf(name) === id) await new CampaignQueues(redis, name).remove()
       const journal = new Journal(search, shard, stored?.folded && { folded: stored.folded, trials: stored.trials })
       const flags = sharedFlags(toResume.flags)
-      const kept: FleetRequest = { campaignFormat: 1, build: fingerprint.build, ...toResume, flags, corpus, thresholds }
+      const kept: FleetRequest = {
+        campaignFormat: CAMPAIGN_FORMAT,
+        build: fingerprint.build,
+        ...toResume,
+        flags,
+        corpus,
+        thresholds,
+      }
       const owned = { id, incarnation, request: kept, fingerprint, elapsedMs: stored?.elapsedMs ?? 0 }
       const store = new CampaignStore(redis, owned, journal)
       await store.save()

@@ -15,12 +15,12 @@ const all = (expected: ValueCheck<unknown>, names: string): Shape =>
   Object.fromEntries(names.split(' ').map(name => [name, isOptional(expected)]))
 
 const SHARED: Shape = {
-  ...all(isString, 'workload time maxFailures shard nodes faults faultRate simTime ops configuration wire metadata'),
+  ...all(isString, 'workload time maxFailures shard brokers faults faultRate simTime ops configuration wire metadata'),
   ...all(isString, 'scenario conditions variant'),
-  ...all(isListOf(isString), 'checkers defect mend'),
-  ...all(isFlag, 'untilFailure shrink risks marks beyondBudget exotic failOnClusterBug'),
+  ...all(isListOf(isString), 'checkers defect fix'),
+  ...all(isFlag, 'untilFailure shrink report risks marks beyondBudget exotic failOnClusterBug'),
   verifyDeterminism: isOptional(check('a text, true or false', value => isString(value) || isFlag(value))),
-  ...Object.fromEntries('seed seeds search shrinkBudget unknown report trace'.split(' ').map(name => [name, isString])),
+  ...Object.fromEntries('seed seeds search shrinkBudget unknown trace'.split(' ').map(name => [name, isString])),
 }
 const LOCAL: Shape = { ...all(isListOf(isString), 'reporter addReporter'), ...all(isString, 'saveCorpus') }
 

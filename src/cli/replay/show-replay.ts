@@ -29,7 +29,7 @@ export interface ReplayFlags extends CommonFlags, Switches, InspectFlags, Report
   readonly out: string
   readonly report?: boolean
   readonly trace?: string
-  readonly mend?: readonly string[]
+  readonly fix?: readonly string[]
   readonly exact?: boolean
   readonly write?: string
   readonly until?: string
@@ -102,7 +102,7 @@ function settingsOf(flags: ReplayFlags, { workloads, config, file }: LoadedConfi
     programs: flags,
     detail: flags.report === false || isLook(flags) ? 'story' : flags.trace === 'off' ? 'report' : 'report and trace',
     whatIfRuns: flags.whatIf === undefined ? undefined : wholeNumber('--what-if', flags.whatIf, 0, 10_000),
-    fixes: knownIssueIds(flags.mend ?? []),
+    fixes: knownIssueIds(flags.fix ?? []),
     isExact: isLook(flags) || flags.exact === true || flags.inspectBrk !== undefined,
     switches: readSwitches(flags, config),
   }

@@ -11,7 +11,6 @@ import { LCOV } from './lcov-reporter.ts'
 
 export const CAMPAIGN_REPORTERS: ReporterChoice<Outcome & CampaignOutcome> = {
   definitions: [PRETTY, LINE, DOT, JSON_OBJECT, JSON_LINES, JUNIT, GITHUB, MARKDOWN, AGENT, HTML, LCOV],
-  mayShareDestination: true,
 }
 
 export const REPORTER_NAMES: readonly string[] = CAMPAIGN_REPORTERS.definitions.map(({ name }) => name)

@@ -1,6 +1,6 @@
 /** `--reporter NAME[=PATH]`: adds the option to a command, checks its values, and delivers the command's outcome. */
-import { existsSync, lstatSync, readFileSync } from 'node:fs'
-import { type Command, Option } from 'commander'
+import { existsSync } from 'node:fs'
+import type { Command, Option } from 'commander'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { exitCodeOfOutcome, type Outcome } from '../../base/outcome.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -14,20 +14,14 @@ import { protectFiles, reporterSpec } from './reporter-spec.ts'
 
 export interface ReporterFlags {
   readonly reporter?: readonly string[]
-  /** The alias of `--reporter json`. A text is the path. */
-  readonly json?: boolean | string
   readonly config?: string
 }
 
 /** The reporters of a command that has more than the common ones. */
 export interface ReporterChoice<O> {
   readonly definitions: readonly ReporterDefinition<O>[]
-  /** Further values of `--reporter` that come from an alias. A comma in them belongs to the path. */
-  readonly aliases?: readonly string[]
   /** Inputs that `jsonl` may replace, because it writes all their trials again. */
   readonly merged?: readonly string[]
-  /** True if two reporters with one destination only get a warning, because a release has accepted them. */
-  readonly mayShareDestination?: boolean
 }
 
 export interface Reporters<O extends Outcome = Outcome> {
@@ -50,22 +44,8 @@ export function reporterOption(
   return new ValueOption(`${flag} <NAME...>`, description, isValue)
 }
 
-export function withReporters(
-  command: Command,
-  jsonAlias = '--json',
-  definitions: readonly { readonly name: string }[] = FORMATS,
-): Command {
-  return command
-    .addOption(reporterOption(definitions.map(({ name }) => name)))
-    .addOption(new Option(jsonAlias, `--reporter json${jsonAlias === '--json' ? '' : '[=FILE]'}`).hideHelp())
-}
-
-/** In `guarantees --json compose.yaml`, the option takes the file that the user has meant as the input. */
-function checkJsonFile(path: string): void {
-  const isFile = lstatSync(path, { throwIfNoEntry: false })?.isFile() === true
-  if (!isFile || !/^\s*[^\s{]/.test(readFileSync(path, 'utf8'))) return
-  const hint = `put it before --json to read it, or write --reporter json=${path} to replace it`
-  throw new TrialError('usage', `--json would replace '${path}', which is no JSON`, hint)
+export function withReporters(command: Command, definitions: readonly { readonly name: string }[] = FORMATS): Command {
+  return command.addOption(reporterOption(definitions.map(({ name }) => name)))
 }
 
 /** Call it before the work begins. `inputs` are the files that the command reads. @throws TrialError('usage') */
@@ -73,12 +53,11 @@ export function openReporters<O extends Outcome = Outcome>(
   flags: ReporterFlags,
   output: CliOutput,
   inputs: readonly (string | undefined)[] = [],
-  { definitions, aliases = [], merged = [], mayShareDestination = false }: ReporterChoice<O> = { definitions: FORMATS },
+  { definitions, merged = [] }: ReporterChoice<O> = { definitions: FORMATS },
 ): Reporters<O> {
-  const { reporter = [], json = false } = flags
-  const ofJson = json === false ? [] : [json === true ? 'json' : `json=${json}`]
+  const { reporter = [] } = flags
   const known = definitions.map(({ name }) => name)
-  const chosen = [...new Set([...reporter.flatMap(list => list.split(',')), ...ofJson, ...aliases])]
+  const chosen = [...new Set(reporter.flatMap(list => list.split(',')))]
     .map(word => reporterSpec(word, known))
     .map(({ name, path }) => ({ ...definitions[known.indexOf(name)]!, path }))
   const paths = chosen.flatMap(({ path }) => path ?? [])
@@ -87,14 +66,11 @@ export function openReporters<O extends Outcome = Outcome>(
     chosen.filter(({ name }) => name !== 'jsonl'),
     merged,
   )
-  if (typeof json === 'string') checkJsonFile(json)
   const data = chosen.filter(({ isData, path = '/dev/stdout' }) => isData === true && path === '/dev/stdout')
   const shared = paths.find((path, index) => paths.slice(0, index).some(other => isSameFile(other, path)))
   if (data.length > 1 || shared !== undefined) {
     const where = data.length > 1 ? 'standard output' : `'${shared}'`
-    const hint = 'give each a file of its own: NAME=PATH'
-    if (!mayShareDestination) throw new TrialError('usage', `only one reporter can write to ${where}`, hint)
-    output.warn(`warning: several reporters write to ${where}; ${hint}`)
+    throw new TrialError('usage', `only one reporter can write to ${where}`, 'give each a file of its own: NAME=PATH')
   }
   if (data.length > 0) output.keepForData()
   const listeners = chosen.map(({ create, path }) => {

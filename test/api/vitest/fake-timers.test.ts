@@ -15,14 +15,14 @@ const workload = defineWorkload({
     },
   },
 })
-const options = { workload, families: [], chaosMs: 100, brokers: 3 }
+const options = { workload, faults: [], simTime: '100ms', brokers: 3 }
 const HANGS_AFTER_MS = 120_000
 
 it('runTrials ends at its time limit, and the fakes go on afterwards', { timeout: HANGS_AFTER_MS }, async () => {
   vi.useFakeTimers({ now: 5 })
   const fired = vi.fn()
   setTimeout(fired, 10)
-  const { trials, valid } = await runTrials({ ...options, seeds: 100_000, timeMs: 1 })
+  const { trials, valid } = await runTrials({ ...options, seeds: 100_000, time: '1ms' })
   expect(valid).toBe(trials)
   expect(trials).toBeGreaterThan(0)
   expect(trials).toBeLessThan(100_000)

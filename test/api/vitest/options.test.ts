@@ -2,7 +2,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { generateOptionsOf } from '../../../src/campaign/request/generate-settings.ts'
 import { defineService, defineWorkload } from '../../../src/index.ts'
-import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { runTrials, type RunTrialsOptions } from '../../../src/api/vitest/index.ts'
 import { TestOutput } from '../../../src/api/vitest/test-output.ts'
 import { testRequestOf } from '../../../src/api/vitest/test-request.ts'
@@ -22,21 +21,17 @@ afterEach(() => {
   delete process.env['TRIAL_SEED']
 })
 
-it('mean the same as flags, under either name', async () => {
+it('mean the same as flags', async () => {
   const flags = generateOptionsOf(
-    { faults: 'crash', nodes: '4', ops: '9', simTime: '2s', configuration: 'safe' },
+    { faults: 'crash', brokers: '4', ops: '9', simTime: '2s', configuration: 'safe' },
     'a',
     true,
   )
-  const both: Partial<RunTrialsOptions>[] = [
-    { faults: ['crash'], nodes: 4, ops: 9, simTime: '2s', configuration: 'safe' },
-    { families: ['crash'], brokers: 4, operations: 9, chaosMs: 2_000, profile: 'safe' },
-  ]
-  for (const options of both) expect((await requestOf(options)).generate).toEqual(flags)
+  const options = { faults: ['crash'], brokers: 4, ops: 9, simTime: '2s', configuration: 'safe' }
+  expect((await requestOf(options)).generate).toEqual(flags)
   expect((await requestOf({ faults: 'all' })).generate.exotic).toBe(true)
   expect(await requestOf({ time: '1m' })).toMatchObject({ timeMs: 60_000, trials: Infinity })
   expect(await requestOf({ risks: false })).toMatchObject({ skipsRisks: true })
-  expect(await requestOf({ timeMs: 5 })).toMatchObject({ timeMs: 5, trials: 100 })
   expect((await requestOf({ workload: command, faults: ['kill'] })).commands.faults).toEqual(['kill'])
 })
 
@@ -58,15 +53,10 @@ it('take only the switches of isolation from the environment, and override it', 
   expect(switches).toEqual({ isolate: true, allowRealServers: false, failOnClusterBug: false })
 })
 
-it.each([{}, { families: ['network', 'crash'], chaosMs: 50 }])('of a release give the same plans: %j', async more => {
-  const released = { ...DEFAULT_GENERATE_OPTIONS, ...more }
-  expect((await requestOf({ ...released, workload: service })).generate).toEqual({ ...released, workload: 'a' })
-})
-
 it.each<[object, string]>([
   [{ seeds: NaN }, '`seeds`'],
   [{ seeds: -1 }, '`seeds`'],
-  [{ timeMs: NaN }, '`timeMs`'],
+  [{ time: NaN }, '`time`'],
   [{ brokers: 1.5 }, '`brokers`'],
   [{ faults: ['crsh'] }, "'crash'"],
   [{ regressions: 't5' }, '`regressions`'],

@@ -70,7 +70,7 @@ describe('three brokers of Kafka 4.3', NIGHTLY, () => {
   afterAll(() => cluster.close())
 
   async function expectAnswers(file: string): Promise<void> {
-    const words = ['--no-advice', '--jobs', '1', '--json', '--require', 'broker:loss']
+    const words = ['--no-advice', '--jobs', '1', '--reporter', 'json', '--require', 'broker:loss']
     const { code, stdout } = await trial(emptyFolder(), 'guarantees', file, ...words)
     const { rows, rowsWithAcks1, warnings } = JSON.parse(stdout) as ClusterReport
     expect({ 'acks=all': worstOf(rows), 'acks=1': worstOf(rowsWithAcks1!) }).toMatchObject(EXPECTED)

@@ -60,7 +60,7 @@ it('meets --require broker only while all three controllers run', NIGHTLY, async
     }
   }
   async function requireBroker() {
-    const flags = '--set acks=all --disks persistent --require broker --no-advice --jobs 1 --json'
+    const flags = '--set acks=all --disks persistent --require broker --no-advice --jobs 1 --reporter json'
     const { code, stdout } = await trial(group.folder, 'guarantees', file, ...flags.split(' '))
     return [code, (JSON.parse(stdout) as ClusterReport).required[0]!.verdict]
   }

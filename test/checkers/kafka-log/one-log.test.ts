@@ -21,7 +21,7 @@ const FILES = {
 it('trial check reports split brains, offsets against real time, and a subscriber that goes back', LONG, async () => {
   const cwd = fileURLToPath(new URL('histories', import.meta.url))
   const outcomes = await trials(
-    Object.keys(FILES).map(file => ({ cwd, args: ['check', ...file.split(' '), '--json'] })),
+    Object.keys(FILES).map(file => ({ cwd, args: ['check', ...file.split(' '), '--reporter', 'json'] })),
   )
   expect(outcomes.map(({ stdout }) => JSON.parse(stdout))).toMatchObject(
     Object.values(FILES).map(bad => ({

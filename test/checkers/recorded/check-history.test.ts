@@ -87,7 +87,9 @@ const CASES: readonly (readonly [verdict: string, flags: string, CheckHistoryOpt
 oneIn(5).each(CASES)('is %s, as is trial check %s', async (verdict, flags, options, history) => {
   const cwd = emptyFolder()
   writeFileSync(join(cwd, 'history.jsonl'), history.map(one => `${JSON.stringify(one)}\n`).join(''))
-  const command = JSON.parse((await trial(cwd, 'check', 'history.jsonl', '--json', ...flags.split(' '))).stdout)
+  const command = JSON.parse(
+    (await trial(cwd, 'check', 'history.jsonl', '--reporter', 'json', ...flags.split(' '))).stdout,
+  )
   const checked = checkHistory(history, options)
   expect([command.verdict, checked.verdict]).toEqual([verdict, verdict])
   expect(checked.results).toEqual(command.results)

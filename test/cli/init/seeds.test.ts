@@ -72,7 +72,7 @@ it.each([
   await trial(cwd, 'init', ...options)
   expect(configIn(cwd)).toMatch(/conditions: \{ .*latency: '\d+ms'/)
   const aimed = ['--variant', 'shared:value.code', '--scenario', 'no fault', '--seed', '1', '--seeds', '3']
-  const { code, stdout, stderr } = await trial(cwd, 'run', ...aimed, '--jobs', '1', '--no-shrink', '--report', 'never')
+  const { code, stdout, stderr } = await trial(cwd, 'run', ...aimed, '--jobs', '1', '--no-shrink', '--no-report')
   expect([code, stdout], stderr).toEqual([1, expect.stringContaining('wrong-state')])
 })
 

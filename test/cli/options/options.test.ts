@@ -35,15 +35,13 @@ async function definedCommands(): Promise<Map<string, Command>> {
 
 it('every form of every command has an entry for each option', async () => {
   for (const [name, { options }] of await definedCommands()) {
-    const defined = options.filter(({ hidden }) => !hidden).map(({ long }) => long!)
+    const defined = options.map(({ long }) => long!)
     const forms = Object.values(GROUPS)
       .flat()
       .filter(({ command }) => command === name)
     expect(forms, name).not.toEqual([])
     for (const form of forms)
       expect.soft([form, OUTPUT_FORM].flatMap(flagsOf).toSorted(), nameOf(form)).toEqual(defined.toSorted())
-    for (const alias of options.filter(({ hidden }) => hidden))
-      expect(defined, `${name} ${alias.long}`).toContain(alias.description.split(' ')[0])
   }
 })
 

@@ -89,13 +89,7 @@ async function resultOf(service: Service, folder: string): Promise<Result> {
   if (init.code !== 0)
     return { kind: `init ends with ${init.code}`, isRight: false, details: (init.stdout || init.stderr).split('\n', 2) }
   const isCorrect = service.mistake === undefined
-  const brief = [
-    ...(isCorrect ? ['--seeds', `${options.seeds}`] : []),
-    '--no-risks',
-    '--no-shrink',
-    '--report',
-    'never',
-  ]
+  const brief = [...(isCorrect ? ['--seeds', `${options.seeds}`] : []), '--no-risks', '--no-shrink', '--no-report']
   const outcome = await campaign(folder, [
     '--seed',
     'a',

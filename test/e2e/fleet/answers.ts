@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { type LocalFleet, type Running, until } from '../../../bench/fleet/local-fleet.ts'
 
 export const REPORTERS = ['--reporter', 'json=result.json,jsonl=trials.jsonl']
-export const CHEAP = 'produce-consume --seed fleet --nodes 3 --sim-time 1s --ops 20 --configuration safe'.split(' ')
+export const CHEAP = 'produce-consume --seed fleet --brokers 3 --sim-time 1s --ops 20 --configuration safe'.split(' ')
 /** Fails most of the cheap trials. */
 export const DEFECT = 'KAFKA-13790'
 

@@ -56,7 +56,7 @@ async function sender(context) {
 }
 const workload = (name, check) => defineWorkload({ name, topics: [{ name: 'events' }], clients: { sender }, check })
 export default defineConfig({
-  run: { seed: 'fleet', faults: 'none', simTime: '1s', nodes: 3 },
+  run: { seed: 'fleet', faults: 'none', simTime: '1s', brokers: 3 },
   workloads: [workload('calm', () => []), workload('wild', () => { ${code}; return [] })],
 })
 `,

@@ -23,7 +23,11 @@ const cwd = mkdtempSync(join(tmpdir(), 'check-cluster-'))
 
 function trial<T>(...args: readonly string[]): T {
   const options = { cwd, encoding: 'utf8', maxBuffer: 1 << 26 } as const
-  const { stdout, stderr } = spawnSync(process.execPath, [resolve('bin/trial.js'), ...args, '--json'], options)
+  const { stdout, stderr } = spawnSync(
+    process.execPath,
+    [resolve('bin/trial.js'), ...args, '--reporter', 'json'],
+    options,
+  )
   if (stdout === '') throw new Error(stderr)
   return JSON.parse(stdout) as T
 }

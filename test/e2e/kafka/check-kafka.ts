@@ -48,7 +48,15 @@ interface Answer {
 }
 
 async function confirm(cwd: string, name: string, ...flags: string[]): Promise<Answer> {
-  const { code, stdout, stderr } = await trial(cwd, ['confirm', name, '--json', '--progress', 'none', ...flags])
+  const { code, stdout, stderr } = await trial(cwd, [
+    'confirm',
+    name,
+    '--reporter',
+    'json',
+    '--progress',
+    'none',
+    ...flags,
+  ])
   if (!stdout.startsWith('{')) throw new Error(`trial confirm ended with ${code}\n${stdout}${stderr}`)
   const answer = JSON.parse(stdout) as Answer
   if (code !== { seen: 1, 'not seen': 0, unknown: 2 }[answer.answer]) throw new Error(`${answer.answer}, but ${code}`)
@@ -66,7 +74,7 @@ const textOf = ({ answer, tries, reason }: Answer): string => `${answer} after $
 async function witnesses(): Promise<string> {
   const rows = options.row === undefined ? [] : ['--row', options.row]
   const seed = options.seed === '1' ? [] : ['--seed', options.seed]
-  await trial(folder, ['guarantees', ...seed, '--json', 'rows.json', ...rows])
+  await trial(folder, ['guarantees', ...seed, '--reporter', 'json=rows.json', ...rows])
   type Row = { readonly id: string; readonly verdict: string; readonly witness?: { readonly token: string } }
   const all = (JSON.parse(readFileSync(join(folder, 'rows.json'), 'utf8')) as { rows: Row[] }).rows
   const waiting = all.filter(({ verdict }) => verdict === 'witnessed')

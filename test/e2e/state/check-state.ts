@@ -49,7 +49,7 @@ async function run({ name, isCorrect }: Program): Promise<string> {
     ...(runtime === 'command' ? ['--conditions', 'none'] : []),
     ...(rounds === undefined ? [] : ['--rounds', `${rounds}`]),
     // The report of an expected failure would take longer than finding it.
-    ...(isCorrect ? [] : ['--max-failures', '1', '--report', 'never']),
+    ...(isCorrect ? [] : ['--max-failures', '1', '--no-report']),
   ]
   const outcome = await campaign(HERE, [
     ...flags,

@@ -38,7 +38,7 @@ it('follows the members of a group and what they commit', async () => {
     ['fetch', 'ok', { ...fetched, offset: 5 }],
   ])
   expect(result.verdict).toBe('valid')
-  // As `trial check --checker groups` checks the whole history.
+  // As `trial check --checkers groups` checks the whole history.
   const context = { guarantees: guaranteesFor(STRICT), drained: true, logStart: {}, isRecorded: true }
   const check = beginCheck({ keys: 'none', make: () => groupsChecker }, context, undefined)
   expect(check.finish(false, result.history).verdict).toBe('valid')

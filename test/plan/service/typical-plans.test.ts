@@ -52,8 +52,8 @@ it('hold a commit and kill its sender, also beside a long pause', () => {
   for (const { faults } of paused) for (const { when } of faults.slice(1)) expect(when).toHaveProperty('since')
 })
 
-it('keep to --nodes, --faults and --sim-time', () => {
-  const all = plans(10, { nodes: '5', faults: 'network', simTime: '3s' })
+it('keep to --brokers, --faults and --sim-time', () => {
+  const all = plans(10, { brokers: '5', faults: 'network', simTime: '3s' })
   for (const { cluster, timing } of all) expect([cluster.servers.length, timing.chaosUs]).toEqual([6, 3_000_000])
   expect(new Set([...kindsOf(all)].map(kind => definitionOf(kind).family))).toEqual(new Set(['network']))
   for (const plan of plans(10, { faults: 'none' })) expect([plan.faults, isFirst(plan)]).toEqual([[], false])

@@ -4,7 +4,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
+import { storedCampaigns } from '../../../src/campaign/campaign-state.ts'
 import { filesIn, removeFolders, trial } from '../../cli/run-cli.ts'
 import { itOpensRunFolder, itReplays } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
@@ -31,6 +33,11 @@ it('a served session is replayed with the request of its client', LONG, async ()
   expect(readFileSync(join(cwd, 'served', history), 'utf8')).toContain('order 1')
 })
 
+it('the settings of an interrupted campaign get the names of today', () => {
+  const [campaign] = storedCampaigns(fileURLToPath(new URL('project/interrupted', import.meta.url)))
+  expect(campaign!.request.flags).toMatchObject({ brokers: '3', fix: ['KAFKA-14359'], report: true })
+})
+
 it('an interrupted campaign is resumed with its settings and its results', LONG, async () => {
   const { code, stdout, stderr } = await trial(
     cwd,
@@ -44,8 +51,8 @@ it('an interrupted campaign is resumed with its settings and its results', LONG,
 it('the corpus of regression plans and that of the search are read', LONG, async () => {
   const [regressions, search] = await runAll(
     cwd,
-    'corpus run --dir corpus --json',
-    'run produce-consume --search learning --corpus search-corpus.json --seeds 1 --seed d --nodes 3 --sim-time 1s',
+    'corpus run --dir corpus --reporter json',
+    'run produce-consume --search learning --corpus search-corpus.json --seeds 1 --seed d --brokers 3 --sim-time 1s',
   )
   expect(JSON.parse(regressions!.stdout)).toMatchObject([
     { name: 'duplicate', ok: true },

@@ -26,6 +26,6 @@ it('tokens and recordings are recognised as those of the release', async () => {
 })
 
 it('the run folder of real processes is explained and rendered', LONG, async () => {
-  const outcomes = await runAll(cwd, 'why runs/notifier', 'report runs/notifier --format html --write calls.html')
+  const outcomes = await runAll(cwd, 'why runs/notifier', 'report runs/notifier --reporter html=calls.html')
   expect(outcomes.map(({ code }) => code)).toEqual([0, 0])
 })

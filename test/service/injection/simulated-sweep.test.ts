@@ -217,7 +217,7 @@ describe('trial run', LONG, () => {
 
   it('goes on after a duplicate, reports the loss first, and prints a command for its seed', async () => {
     const folder = projectWith(fieldsOf('repeats gives-up'))
-    const flags = ['--faults', 'kill,refuse', '--max-failures', '1', '--reporter', 'json', '--report', 'never']
+    const flags = ['--faults', 'kill,refuse', '--max-failures', '1', '--reporter', 'json', '--no-report']
     const { code, stdout, stderr } = await trial(folder, 'run', ...FLAGS, ...flags, '--add-reporter', 'line')
     const { failures, passes } = JSON.parse(stdout) as Outcome
     // Each failure is printed when it is found, whatever the order of the final list is.
@@ -243,7 +243,7 @@ describe('trial run', LONG, () => {
   })
 
   it('is unknown if none of the named faults can fire', async () => {
-    const flags = ['--faults', 'move-leader', '--nodes', '1', '--seeds', '1']
+    const flags = ['--faults', 'move-leader', '--brokers', '1', '--seeds', '1']
     expect((await trial(projectWith(fieldsOf('')), 'run', ...FLAGS, ...flags)).code).toBe(2)
   })
 

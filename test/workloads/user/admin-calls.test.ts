@@ -12,7 +12,7 @@ import { LONG, NIGHTLY } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
-const one = { seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out } as const
+const one = { seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out } as const
 
 /** The log of one trial in which the client runs beside reference producers; the trial must be valid. */
 async function logOf(operator: (context: ScriptContext) => Promise<void>, seeds = 1): Promise<JudgedTrial['log']> {
@@ -26,7 +26,7 @@ async function logOf(operator: (context: ScriptContext) => Promise<void>, seeds 
       return []
     },
   })
-  const options = seeds === 1 ? one : ({ ...one, seeds, families: ['crash', 'partition'], chaosMs: 3_000 } as const)
+  const options = seeds === 1 ? one : ({ ...one, seeds, faults: ['crash', 'partition'], simTime: '3s' } as const)
   expect(await runTrials({ workload, ...options })).toMatchObject({ valid: seeds, anomalies: {} })
   return log
 }

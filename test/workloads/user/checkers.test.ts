@@ -136,7 +136,7 @@ describe('checkers of recorded operations', () => {
     ['bars', STALE, rising, 'class="bar evidence ok"'],
   ] as const)('draw %s in the report', LONG, async (_, calls, checker, picture) => {
     const workload = recording(calls, { checkers: [checker] })
-    const options = { workload, seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out }
+    const options = { workload, seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out }
     const message = await runTrials(options).then(String, (error: Error) => error.message)
     expect(readFileSync(/report +(\S+)/.exec(message)![1]!, 'utf8')).toContain(picture)
   })

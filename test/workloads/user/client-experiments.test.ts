@@ -64,7 +64,7 @@ it.each([
   ['isolate, skew-clock', ['isolate', 'skew-clock']],
 ])('--faults %s names faults that real processes lack', (faults, experiments) => {
   const workload = defineWorkload({ name: 'idle', clients: { async idle() {} }, check: () => true })
-  const reports = { out: '', unknown: 'fail', report: 'never', trace: 'off' }
+  const reports = { out: '', unknown: 'fail', report: false, trace: 'off' }
   const flags = { ...reports, faults, seeds: '1', maxFailures: '1', shrink: false, shrinkBudget: '0' }
   const subject = { workloads: [workload], areNamed: true, configFile: undefined, hasDefaultSeeds: true }
   expect(campaignRequestOf(flags, { ...subject, hasTypedFaults: true }).generate.experiments).toEqual(experiments)

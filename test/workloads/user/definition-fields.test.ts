@@ -13,7 +13,7 @@ import { LONG, NIGHTLY } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
-const one = { seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out } as const
+const one = { seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out } as const
 
 describe('a check', () => {
   it('sees key, value and headers of a record whole, as text and as bytes', async () => {
@@ -74,7 +74,7 @@ describe('consumer.run', () => {
     })
 
   it('handles each record, also of clients that die, and ends by itself', LONG, async () => {
-    const options = { ...one, seeds: 4, families: ['crash'], chaosMs: 3_000 } as const
+    const options = { ...one, seeds: 4, faults: ['crash'], simTime: '3s' } as const
     expect(await runTrials({ workload: workload(billing(true)), ...options })).toMatchObject({
       valid: 4,
       anomalies: {},

@@ -58,7 +58,7 @@ describe('a token of a client that was wrong', () => {
       workload: broken,
       seeds: 1,
       seed: 'mended',
-      families: [],
+      faults: [],
       shrinkBudget: 0,
       out,
     }).then(

@@ -9,7 +9,7 @@ import { LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
-const one = { seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out } as const
+const one = { seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out } as const
 
 it('copies in transactions, commits with its group, and learns of rebalances, commits and zombies', async () => {
   const seen: string[] = []

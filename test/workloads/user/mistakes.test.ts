@@ -142,10 +142,10 @@ describe('what a config file leaves running', () => {
     const text = 'setInterval(() => {}, 1_000)\nexport default { run: { ops: 5 } }\n'
     expect(await run('timer.ts', text)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\w+ offsets: /) })
     // More than the buffer of a pipe holds.
-    const line = `trial list defects --json --config timer.ts | (sleep 1; wc -l)`
+    const line = `trial list defects --reporter json --config timer.ts | (sleep 1; wc -l)`
     const [{ stdout }, whole] = [
       await inShell(folder, line),
-      await inShell(folder, 'trial list defects --json | wc -l'),
+      await inShell(folder, 'trial list defects --reporter json | wc -l'),
     ]
     expect([Number(stdout) > 100, stdout]).toEqual([true, whole.stdout])
   })

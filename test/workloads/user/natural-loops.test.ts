@@ -16,7 +16,7 @@ import { LONG, NIGHTLY } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
-const calm = { seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out } as const
+const calm = { seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out } as const
 const topics = [{ name: 'orders', partitions: 2 }]
 
 /** A client gets such a timer from a module that has copied the function before the package was imported. */
@@ -80,7 +80,7 @@ describe('a right consumer', () => {
     }
     expect(await trialOf({ billing }, { check: allWritten })).toMatchObject({ valid: 1 })
     const workload = defineWorkload({ name: 'loop', topics, clients: { billing, second: billing }, check: allWritten })
-    expect(await runTrials({ workload, ...calm, seeds: 4, families: ['crash'], chaosMs: 3_000 })).toMatchObject({
+    expect(await runTrials({ workload, ...calm, seeds: 4, faults: ['crash'], simTime: '3s' })).toMatchObject({
       valid: 4,
     })
   })
@@ -140,7 +140,7 @@ describe('a right consumer', () => {
       check: allWritten,
       allowed: ['client-error'],
     })
-    expect(await runTrials({ workload, ...calm, chaosMs: 4_000 })).toMatchObject({ valid: 1 })
+    expect(await runTrials({ workload, ...calm, simTime: '4s' })).toMatchObject({ valid: 1 })
   })
 
   it('is given up after a few errors, which are no lack of progress', LONG, async () => {
@@ -160,7 +160,7 @@ describe('a right consumer', () => {
       },
       allowed: ['client-error'],
     })
-    expect(await runTrials({ workload, ...calm, chaosMs: 4_000 })).toMatchObject({ valid: 1 })
+    expect(await runTrials({ workload, ...calm, simTime: '4s' })).toMatchObject({ valid: 1 })
     // Five restarts during the faults, the one of all machines when they have healed, and five after it.
     expect(lives).toBe(12)
   })
@@ -216,7 +216,7 @@ describe('a right consumer', () => {
     )
     const { workloads } = await loadConfig(config)
     expect(
-      await runTrials({ workload: workloads![0]!, ...calm, seeds: 2, families: ['crash'], chaosMs: 3_000 }),
+      await runTrials({ workload: workloads![0]!, ...calm, seeds: 2, faults: ['crash'], simTime: '3s' }),
     ).toMatchObject({ valid: 2 })
   })
 

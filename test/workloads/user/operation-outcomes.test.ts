@@ -130,7 +130,7 @@ it(
   },
 )
 
-const SMALL = { seeds: 1, faults: 'none', brokers: 1, chaosMs: 500 } as const
+const SMALL = { seeds: 1, faults: 'none', brokers: 1, simTime: '500ms' } as const
 
 it('runTrials prints the outcomes and the errors of a pass', LONG, async () => {
   const [log, warn] = [

@@ -9,7 +9,7 @@ import { LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
-const one = { seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out } as const
+const one = { seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out } as const
 
 /** What the check of one calm trial is given; the trial must be valid. */
 async function finished(

@@ -14,7 +14,7 @@ const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
 
 /** Short trials in which processes die often: that is what tells the three apart, with this seed in the first trial. */
-const CRASHES = { seed: 'own-28', families: ['crash'], faultRate: 'high', chaosMs: 3_000 } as const
+const CRASHES = { seed: 'own-28', faults: ['crash'], faultRate: 'high', simTime: '3s' } as const
 
 async function failureOf(run: Promise<unknown>): Promise<string> {
   return run.then(
@@ -59,7 +59,7 @@ describe('a consumer that keeps its offsets in its own database', () => {
 })
 
 describe("what a workload of one's own may do", () => {
-  const one = { seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out } as const
+  const one = { seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out } as const
 
   it('sends, reads and records by itself', async () => {
     const seen: string[] = []
@@ -117,12 +117,12 @@ describe("what a workload of one's own may do", () => {
       check: () => [{ anomaly: 'mine', title: 'always' }],
     } satisfies Parameters<typeof defineWorkload>[0]
     expect(
-      await failureOf(runTrials({ workload: defineWorkload(definition), ...one, profile: 'acks-all-min-2' })),
+      await failureOf(runTrials({ workload: defineWorkload(definition), ...one, configuration: 'acks-all-min-2' })),
     ).toMatch(/^FAIL mine/)
     const totals = await runTrials({
       workload: defineWorkload({ ...definition, allowed: ['mine'] }),
       ...one,
-      profile: 'acks-all-min-2',
+      configuration: 'acks-all-min-2',
     })
     expect(totals.anomalies).toMatchObject({ 'mine:allowed': 1 })
   })

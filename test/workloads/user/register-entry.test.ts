@@ -26,7 +26,7 @@ it('promise hooks are enabled only while a trial runs', () => {
     let inTrial
     const client = async context => context.record('read', null).ok((inTrial = isHooked()))
     const workload = defineWorkload({ name: 'own', topics: [], clients: { client }, check: () => true })
-    await runTrials({ workload, seeds: 1, faults: [], brokers: 1, chaosMs: 100 })
+    await runTrials({ workload, seeds: 1, faults: [], brokers: 1, simTime: '100ms' })
     await new Promise(setImmediate)
     console.log(JSON.stringify([inTrial, isHooked()]))`
   expect(outputOf(code)).toEqual([true, false])

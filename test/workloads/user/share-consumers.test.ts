@@ -9,7 +9,7 @@ import { LONG, NIGHTLY } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
-const one = { seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out } as const
+const one = { seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out } as const
 type Client = (context: ScriptContext) => Promise<void>
 
 const queue = (worker: Client, topic = 'jobs') =>
@@ -33,7 +33,7 @@ describe('a share consumer', () => {
       })
     }
     expect(await runTrials({ workload: queue(worker), ...one })).toMatchObject({ valid: 1, anomalies: {} })
-    const crashes = { ...one, seeds: 3, families: ['crash'], chaosMs: 3_000 } as const
+    const crashes = { ...one, seeds: 3, faults: ['crash'], simTime: '3s' } as const
     expect(await runTrials({ workload: queue(worker), ...crashes })).toMatchObject({ valid: 3, anomalies: {} })
   })
 

@@ -9,7 +9,7 @@ import { LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
-const calm = { seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out } as const
+const calm = { seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out } as const
 
 async function billing(context: ScriptContext): Promise<void> {
   const consumer = context.consumer({ groupId: 'billing', enableAutoCommit: false })

@@ -95,7 +95,7 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
   })
 
   it('fails if it hangs for `recoveryMs`, and its token keeps ZooKeeper mode', async () => {
-    const flags = ['--scenario', REFUSAL, '--metadata', 'zookeeper', '--report', 'never']
+    const flags = ['--scenario', REFUSAL, '--metadata', 'zookeeper', '--no-report']
     const { code, failures } = await run({ ON_ERROR: 'hangs' }, { recoveryMs: 3_000 }, ...flags)
     expect(code).toBe(1)
     expect(failures).toMatchObject([{ anomaly: 'no-progress', repetition: { round: REFUSAL, failed: 1, runs: 1 } }])

@@ -2,7 +2,7 @@
 import { defineConfig, defineService, defineWorkload } from 'kafka-trial'
 
 export default defineConfig({
-  profiles: { quick: { seeds: 1, faults: 'none', simTime: '1s', nodes: 3 } },
+  profiles: { quick: { seeds: 1, faults: 'none', simTime: '1s', brokers: 3 } },
   workloads: [
     defineService({
       name: 'copier',

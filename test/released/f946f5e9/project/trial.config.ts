@@ -7,7 +7,7 @@ const allowed = ['handled-twice']
 const command = (handler: string) => ['node', '--no-warnings', 'service.cjs', handler]
 
 export default defineConfig({
-  profiles: { quick: { seeds: 1, faults: 'none', simTime: '1s', nodes: 3 } },
+  profiles: { quick: { seeds: 1, faults: 'none', simTime: '1s', brokers: 3 } },
   workloads: [
     defineService({ ...shop, name: 'simulated-biller', entry: 'service.cjs', args: ['bill'], postgres }),
     defineService({ ...shop, name: 'copier', command: command('copy'), writes: [{ name: 'invoices' }], allowed }),

@@ -57,7 +57,7 @@ it('watches nothing after a trial with a trace', LONG, async () => {
     env: { MOODS: 'drops' },
   })
   // The report of a failure needs a trace.
-  const trials = runTrials({ workload, seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out })
+  const trials = runTrials({ workload, seed: 'x', seeds: 1, shrinkBudget: 0, faults: [], out })
   await expect(trials).rejects.toThrow('never-handled')
   expect(await lineLater()).toBeUndefined()
 })

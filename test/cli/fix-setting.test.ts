@@ -1,4 +1,4 @@
-/** Tests that fixes can be named by `fix` and by the released name `mend`, wherever settings come from. */
+/** Tests that fixes can be named wherever settings come from. */
 import { Command } from 'commander'
 import { expect, it } from 'vitest'
 import { arrangeWords } from '../../src/cli/arrange-words.ts'
@@ -19,23 +19,16 @@ function fixesOf(words: string[], config: TrialConfig = {}, environment: NodeJS.
   return generateOptionsOf(mergeSettings(command, command.opts<GenerateFlags>(), config, environment), 'bank').mends
 }
 
-it.each(['fix', 'mend'])('%s is a flag, a setting and an environment variable', name => {
-  expect(fixesOf([`--${name}`, ONE, OTHER])).toEqual([ONE, OTHER])
-  expect(fixesOf([`--${name}=${ONE}`])).toEqual([ONE])
-  expect(fixesOf([], { run: { [name]: ONE } })).toEqual([ONE])
-  expect(fixesOf([], {}, { [`TRIAL_${name.toUpperCase()}`]: ONE })).toEqual([ONE])
+it('fix is a flag, a setting and an environment variable', () => {
+  expect(fixesOf(['--fix', ONE, OTHER])).toEqual([ONE, OTHER])
+  expect(fixesOf([`--fix=${ONE}`], {}, { TRIAL_FIX: OTHER })).toEqual([ONE])
+  expect(fixesOf([], { run: { fix: ONE } })).toEqual([ONE])
+  expect(fixesOf([], { run: { fix: OTHER } }, { TRIAL_FIX: ONE })).toEqual([ONE])
 })
 
-it('the source decides which value counts, not the name', () => {
-  expect(fixesOf(['--mend', ONE], {}, { TRIAL_FIX: OTHER })).toEqual([ONE])
-  expect(fixesOf([], { run: { fix: OTHER } }, { TRIAL_MEND: ONE })).toEqual([ONE])
-})
-
-it('runTrials takes fixes under both names', LONG, async () => {
+it('fix is an option of runTrials', LONG, async () => {
   // The seed gives transaction.version 1, which this fix raises.
   const reached = async (options: Partial<RunTrialsOptions>) =>
-    (await runTrials({ workload: 'transactions', seed: 'a', seeds: 1, families: [], operations: 10, ...options })).marks
-  const fixed = await reached({ fixes: [OTHER] })
-  expect(fixed).toEqual(await reached({ mends: [OTHER] }))
-  expect(fixed).not.toEqual(await reached({}))
+    (await runTrials({ workload: 'transactions', seed: 'a', seeds: 1, faults: [], ops: 10, ...options })).marks
+  expect(await reached({ fix: [OTHER] })).not.toEqual(await reached({}))
 })
