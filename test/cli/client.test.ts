@@ -98,12 +98,12 @@ console.log = line => (line.includes('record_data') && JSON.parse(line).offset =
     const atTerminal = `CI= XDG_CACHE_HOME='${emptyFolder()}' node -r ./terminal.cjs '${MAIN}' client`
     const flags = `--consumer '${consumer[1]}' --faults none --reporter json`
     const { code, stdout, stderr } = await paste(folder, `${atTerminal} ${flags}`)
-    expect(stderr).toMatch(/ replay c1\w{10} --consumer /)
+    expect(stderr).toMatch(/ replay c2\w{10} --consumer /)
     expect({ code, ...JSON.parse(stdout) }).toMatchObject({ code: 1, cases: [{ anomaly: 'poll-skip' }] })
     const { run, verdict, reproduce } = modelIn(folder)
     expect(verdict).toMatchObject({ anomaly: 'poll-skip', causes: [{ code: 'client-library' }] })
     expect((await trial(folder, 'replay', run, '--no-report')).code).toBe(1)
-    const token = /c1-[\w-]+/.exec(reproduce.command)![0]
+    const token = /c2-[\w-]+/.exec(reproduce.command)![0]
     expect((await trial(folder, 'client', token, ...consumer)).code).toBe(1)
     // Without the consumer, the replay would pass whether or not the bug is fixed.
     expect((await trial(folder, 'replay', token, '--producer', 'node main.mjs producer')).code).toBe(64)

@@ -140,7 +140,6 @@ it('keeps the steps of a real process in the token of its failure', NIGHTLY, asy
   await runSubjects([first], {})
   const run = first.runs.at(-1)!
   const token = experimentToken({ workload: 'wallet', anomaly: 'check-failed', ...only, input: run.input })
-  expect(token).toMatch(/^r2-/)
   const again = new ProcessSubject(service(0), { ...options, switches: {}, only: readExperimentToken(token) })
   expect(await runSubjects([again], {})).toMatchObject([{ verdict: 'invalid' }])
 })

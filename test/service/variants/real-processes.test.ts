@@ -95,7 +95,7 @@ describe('the batches of a variant', () => {
       variant: MIXED,
     }
     const token = experimentToken(pinned)
-    expect([token.slice(0, 3), isExperimentToken(token), readExperimentToken(token)]).toEqual(['r4-', true, pinned])
+    expect([token.slice(0, 3), isExperimentToken(token), readExperimentToken(token)]).toEqual(['r5-', true, pinned])
   })
 })
 

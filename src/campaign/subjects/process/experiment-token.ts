@@ -1,11 +1,11 @@
 /**
  * Encodes and decodes the replay token for a failure of real processes. The token holds the experiments to run again,
- * and contains no command, path or secret. It is a prefix that names the format, followed by a compressed JSON array. A
- * token gets the oldest format that can express it, so that earlier releases read as many tokens as possible.
+ * and contains no command, path or secret. It is a prefix that names the format, followed by a compressed JSON array.
+ * Earlier formats have fewer of its fields.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { TrialError } from '../../../base/trial-error.ts'
-import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
+import { EXPERIMENT_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
 import { METADATA_MODES, type MetadataMode } from '../../../config/cluster.ts'
 import type { Batch } from './input-batches.ts'
 import { findWrongValue, isCount, isListOf, isOneOf, isOptional, isShaped } from '../../../base/value-checks.ts'
@@ -28,25 +28,7 @@ type StoredFault = [fault: string, point: string, sample?: string, response?: In
 type TokenFields = [workload: string, anomaly: string, instances: number, experiments: StoredFault[][], ...LaterFields]
 type LaterFields = [input?: StoredBatch[] | null, metadata?: MetadataMode, conditions?: Conditions, variant?: string]
 
-const PREFIX_1 = 'r1-'
-/** Format 2 adds generated input, further faults, and ZooKeeper mode. */
-const PREFIX_2 = 'r2-'
-/** Format 3 adds conditions. */
-const PREFIX_3 = 'r3-'
-/** Format 4 adds the input variant and these conditions, which a reader of format 3 would accept and then leave out. */
-const PREFIX_4 = 'r4-'
-const CONDITIONS_OF_FORMAT_4 = [
-  'idlePartitions',
-  'recordSize',
-  'recordAge',
-  'repeatedRequests',
-  'lateTopics',
-  'addedPartitions',
-  'rewind',
-  'startWithoutDatabase',
-]
-/** Format 5 adds the response with which a call is refused. A reader of format 4 would inject 503 instead. */
-const PREFIX_5 = 'r5-'
+const PREFIX = 'r5-'
 /** The limit for the decompressed content, since a damaged token could expand to any size. */
 const MAX_BYTES = 20_000_000
 
@@ -73,40 +55,21 @@ function readFault([name, point, sample, response]: StoredFault): AimedFault {
   return fault
 }
 
-const encode = (fields: readonly unknown[]): string => deflateRawSync(JSON.stringify(fields)).toString('base64url')
-
 export function experimentToken(pinned: PinnedFailure): string {
   const { workload, anomaly, instances, experiments, input, metadata, conditions = {}, variant } = pinned
-  const content = [
-    workload,
-    anomaly,
-    instances,
-    experiments.map(experiment =>
-      experiment.map(({ fault, point, sample, response }) =>
-        response ? [fault, point, String(sample ?? ''), response] : [fault, point, ...(sample ? [String(sample)] : [])],
-      ),
+  const stored = experiments.map(experiment =>
+    experiment.map(({ fault, point, sample, response }) =>
+      response ? [fault, point, String(sample ?? ''), response] : [fault, point, ...(sample ? [String(sample)] : [])],
     ),
-  ]
-  const isFormat4 = CONDITIONS_OF_FORMAT_4.some(name => name in conditions)
-  const withConditions = [...content, input ?? null, metadata ?? 'kraft', conditions]
-  if (experiments.flat().some(({ response }) => response !== undefined))
-    return PREFIX_5 + encode(variant === undefined ? withConditions : [...withConditions, variant])
-  if (variant !== undefined) return PREFIX_4 + encode([...withConditions, variant])
-  if (hasConditions(conditions)) return (isFormat4 ? PREFIX_4 : PREFIX_3) + encode(withConditions)
-  const stored = input?.map(({ backlog, ...batch }): StoredBatch =>
-    backlog === undefined ? batch : { ...batch, records: backlog, arrival: 'backlog' },
   )
-  const hasOnlyBasicFaults = experiments.flat().every(({ fault }) => BASIC_FAULTS.some(basic => basic === fault))
-  const withInput: unknown[] = [...content]
-  if (metadata === 'zookeeper') withInput.push(stored ?? null, metadata)
-  else if (stored !== undefined) withInput.push(stored)
-  const isFormat1 = withInput.length === content.length && hasOnlyBasicFaults
-  return (isFormat1 ? PREFIX_1 : PREFIX_2) + encode(withInput)
+  const fields: unknown[] = [workload, anomaly, instances, stored, input ?? null, metadata ?? 'kraft', conditions]
+  if (variant !== undefined) fields.push(variant)
+  return PREFIX + deflateRawSync(JSON.stringify(fields)).toString('base64url')
 }
 
 /** Returns undefined, or throws, if the token is damaged. */
 function decode(token: string): PinnedFailure | undefined {
-  const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX_1.length), 'base64url'), { maxOutputLength: MAX_BYTES })
+  const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
   const fields = JSON.parse(bytes.toString()) as TokenFields
   const [workload, anomaly, instances, storedExperiments, input, metadata, conditions, variant] = fields
   const experiments = storedExperiments.map(experiment => experiment.map(readFault))

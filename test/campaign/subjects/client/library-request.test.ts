@@ -33,9 +33,8 @@ it('takes conditions and calls only from a token', () => {
   const added = { conditions: { backlog: 7 }, calls: ['seek'] } as const
   const flags = { conditions: 'offsetGaps', calls: 'all' }
   const [first, second] = [libraryToken(FAILURE), libraryToken({ ...FAILURE, ...added })]
-  expect([first, second].map(token => token.slice(0, 2))).toEqual(['c1', 'c2'])
   expect(requestOf(flags, first)).toMatchObject({ only: [0], swept: [], conditions: undefined, calls: [] })
   expect(requestOf(flags, second)).toMatchObject({ only: [0], swept: [], ...added })
-  for (const damaged of [`c2${first.slice(2)}`, libraryToken({ ...FAILURE, conditions: { backlog: -1 } })])
+  for (const damaged of [`c1${first.slice(2, -4)}`, libraryToken({ ...FAILURE, conditions: { backlog: -1 } })])
     expect(() => requestOf({}, damaged)).toThrow(TrialError)
 })

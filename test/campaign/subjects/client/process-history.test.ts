@@ -140,7 +140,14 @@ it('replays the recording of a library from the package, without a test or a con
 
 describe('the token of a library', () => {
   const experiments = [[{ fault: 'cut', point: 'after Produce' } as const], 1, LEADER_MOVES] as const
-  const failure = { anomaly: 'lost-write', seed: 'a', metadata: 'kraft', experiments } as const
+  const failure = {
+    anomaly: 'lost-write',
+    seed: 'a',
+    metadata: 'kraft',
+    experiments,
+    conditions: {},
+    calls: [],
+  } as const
 
   it('holds its experiments', () => expect(readLibraryToken(libraryToken(failure))).toEqual(failure))
 

@@ -52,26 +52,24 @@ const batcher = (mistake = '', fields: Fields = {}) =>
   })
 
 describe('the token of a run under conditions', () => {
-  it('keeps the conditions and records, in the oldest format that can hold them', () => {
+  it('keeps the conditions and records', () => {
     const conditions = { backlog: 5, fullBatches: 4, brokenRecords: 1, abortedRecords: 1, repeatedEvents: 1 }
     const input = generateBatches(commandOf(batcher())!, 'a', 1, conditions)
     const ids = allInputOf(input).map(({ id }) => id)
     expect(ids).toEqual(ids.toSorted((a, b) => a - b))
     const pinned = { workload: 'batcher', anomaly: 'never-handled', instances: 1, experiments: [[]], input, conditions }
-    expect(experimentToken(pinned)).toMatch(/^r3-/)
     expect(readExperimentToken(experimentToken(pinned))).toEqual(pinned)
     const rewound = { ...pinned, conditions: { rewind: 1, recordSize: 2_000 } }
-    expect(experimentToken(rewound)).toMatch(/^r4-/)
     expect(readExperimentToken(experimentToken(rewound))).toEqual(rewound)
     const wrong = experimentToken({ ...pinned, conditions: { backlog: -1 } })
     expect(() => readExperimentToken(wrong)).toThrow(expect.objectContaining({ code: 'token' }))
-    const released = {
-      ...pinned,
-      conditions: undefined,
-      input: input.with(2, { ...input[2]!, records: [], targets: [] }),
-    }
-    expect(experimentToken(released)).toMatch(/^r2-/)
-    expect(readExperimentToken(experimentToken(released))).toEqual(released)
+  })
+
+  it('of format 2 has its backlog as a batch of its own', () => {
+    const { input } = readExperimentToken(
+      'r2-NccxCoAwDAXQu_w5Dq69SsgQ21DF0EIsXcS7u-jbHkNBaDYtll1bcSuglZhFiG-E5R7lQmIhDI1q40_o4RbfNOKY6kjYNJ_eKx6RFw',
+    )
+    expect(input).toEqual([{ records: [], targets: [], trailers: [], backlog: [] }])
   })
 })
 

@@ -44,14 +44,10 @@ describe('the tracker', () => {
   })
 })
 
-it.each([
-  ['cut', 'r1-'],
-  ['refuse', 'r2-'],
-] as const)('a token with the fault %s has format %s, and is rejected if it is truncated', (fault, prefix) => {
-  const experiments = [[{ fault, point: 'before Produce copies' }]]
+it('a token holds its experiments, and is rejected if it is truncated', () => {
+  const experiments = [[{ fault: 'cut', point: 'before Produce copies' } as const]]
   const pinned = { workload: 'a', anomaly: 'never-handled', instances: 1, experiments }
   const token = experimentToken(pinned)
-  expect(token.slice(0, 3)).toBe(prefix)
   expect(isExperimentToken(token)).toBe(true)
   expect(readExperimentToken(token)).toEqual(pinned)
   expect(() => readExperimentToken(token.slice(0, -8))).toThrow(expect.objectContaining({ code: 'token' }))

@@ -16,7 +16,7 @@ export interface LibraryToken {
   readonly seed: string
   readonly metadata: MetadataMode
   readonly experiments: readonly LibraryExperiment[]
-  /** The programs without which a replay proves nothing. Earlier releases neither write nor read this field. */
+  /** The programs without which a replay proves nothing. Early tokens lack this field. */
   readonly roles?: readonly ClientRole[] | undefined
   readonly conditions?: Conditions | undefined
   /** The calls that the consumers made. */
@@ -25,9 +25,8 @@ export interface LibraryToken {
 
 type Fields = [unknown, unknown, MetadataMode, [], ...unknown[]]
 
-const PREFIX = 'c1-'
-/** Format 2 has conditions and calls before the roles. */
-const PREFIX_2 = 'c2-'
+/** Format 1 lacks the conditions and calls before the roles. */
+const PREFIX = 'c2-'
 const MAX_BYTES = 100_000
 
 const isAimed = isListOf(isShaped({ fault: isOneOf(...EXPERIMENT_FAULTS), point: isText }))
@@ -37,9 +36,8 @@ const isOfFormat2 = isShaped({ conditions: isConditions, calls: isListOf(isOneOf
 
 export function libraryToken(token: LibraryToken): string {
   const { anomaly, seed, metadata, experiments, roles = [], conditions = {}, calls = [] } = token
-  const added = Object.keys(conditions).length + calls.length === 0 ? [] : [{ conditions, calls }]
-  const bytes = deflateRawSync(JSON.stringify([anomaly, seed, metadata, experiments, ...added, ...roles]))
-  return (added.length === 0 ? PREFIX : PREFIX_2) + bytes.toString('base64url')
+  const bytes = deflateRawSync(JSON.stringify([anomaly, seed, metadata, experiments, { conditions, calls }, ...roles]))
+  return PREFIX + bytes.toString('base64url')
 }
 
 /** @throws TrialError('token') */
@@ -47,7 +45,7 @@ export function readLibraryToken(token: string): LibraryToken {
   try {
     const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
     const [anomaly, seed, metadata, experiments, ...rest] = JSON.parse(bytes.toString()) as Fields
-    const added = token.startsWith(PREFIX_2) ? (Object(rest.shift()) as object) : undefined
+    const added = token.startsWith(PREFIX) ? (Object(rest.shift()) as object) : undefined
     const isWhole = added === undefined || findWrongValue(added, isOfFormat2) === undefined
     const roles = rest.length === 0 ? undefined : ROLES.filter(role => rest.includes(role))
     const hasFields = isText(anomaly) && isText(seed) && METADATA_MODES.includes(metadata)
@@ -59,6 +57,6 @@ export function readLibraryToken(token: string): LibraryToken {
   throw new TrialError(
     'token',
     'this is no whole token of `trial client`',
-    `copy it as one word; it begins with ${PREFIX} or ${PREFIX_2}`,
+    `copy it as one word; it begins with ${PREFIX}`,
   )
 }

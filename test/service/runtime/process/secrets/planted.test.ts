@@ -90,7 +90,9 @@ function dummiesIn(content: Buffer | string, depth = 4): readonly string[] {
       return []
     }
   })
-  const decoded = [...new Set(text.match(/[\w+/-]{16,}/g))].map(word => Buffer.from(word.replace(/^r1-/, ''), 'base64'))
+  const decoded = [...new Set(text.match(/[\w+/-]{16,}/g))].map(word =>
+    Buffer.from(word.replace(/^r\d-/, ''), 'base64'),
+  )
   return [...new Set([...found, ...[...unpacked, ...decoded].flatMap(inner => dummiesIn(inner, depth - 1))])]
 }
 
@@ -103,7 +105,7 @@ async function expectNoSecrets(cwd: string, ...args: readonly string[]) {
   const leaks = files.flatMap(file => dummiesIn(readFileSync(join(cwd, 'out', file))).map(one => `${one} in ${file}`))
   expect([...dummiesIn(stdout + stderr), ...leaks]).toEqual([])
   const folder = join('out', dirname(files.find(file => file.endsWith('session.jsonl.gz'))!))
-  return { stderr, folder, token: /r1-[\w-]+/.exec(stdout)![0] }
+  return { stderr, folder, token: /r5-[\w-]+/.exec(stdout)![0] }
 }
 
 const REPORTERS = ['pretty', ...REPORTER_NAMES.map(name => `${name}=out/${name}.txt`)].join()
