@@ -4,17 +4,13 @@ import { type Cause, MISTAKES } from '../../checkers/catalogue/mistakes.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import type { DetectorContext } from './detector.ts'
 
-/**
- * The frameworks that catch the error of a handler and skip its record, each with its client and its own log line.
- * That line only fills the released field `evidence.framework`, and changes neither the cause nor the fix.
- */
+/** The frameworks that catch the error of a handler and skip its record, each with its client. */
 const FRAMEWORKS = [
-  { name: 'Spring for Apache Kafka', client: "Kafka's Java client", logs: /Backoff .* exhausted for / },
-  { name: 'FastStream', client: 'aiokafka', logs: /File ".*[/\\]faststream[/\\]/ },
+  { name: 'Spring for Apache Kafka', client: "Kafka's Java client" },
+  { name: 'FastStream', client: 'aiokafka' },
 ] as const
 
-export function withClientAdvice(found: Cause, context: DetectorContext): Cause {
-  const cause = withFramework(found, context)
+export function withClientAdvice(cause: Cause, context: DetectorContext): Cause {
   const possible = GOALS_OF_CAUSES[cause.code]
   // The settings belong to the usual fix, and would contradict one that the run has called for.
   if (possible === undefined || (cause.code === 'begins-at-end' && cause.fix !== MISTAKES[cause.code].fix)) return cause
@@ -37,14 +33,6 @@ export function withClientAdvice(found: Cause, context: DetectorContext): Cause 
     fix: [cause.fix, ...adviceFor(advised, goals), ...ofFramework].join(' '),
     evidence: { ...cause.evidence, ...(client !== undefined && { client }) },
   }
-}
-
-function withFramework(cause: Cause, { timeline, trace, activity, isReal }: DetectorContext): Cause {
-  if (cause.code !== 'swallowed-error' || isReal !== true) return cause
-  const since = activity?.reads[0]?.index ?? 0
-  const lines = observedEvents('service-wrote', 'note', timeline, trace).filter(({ index }) => index > since)
-  const framework = FRAMEWORKS.find(({ logs }) => lines.some(({ data }) => logs.test(data.line)))?.name
-  return framework === undefined ? cause : { ...cause, evidence: { ...cause.evidence, framework } }
 }
 
 /** Presumes kafkajs in the simulation, because the other client that runs there sends its name to the brokers. */

@@ -30,7 +30,7 @@ export function withGenerateFlags(command: Command): Command {
     .option(
       '--configuration <NAME>',
       `configuration that is fixed instead of random: ${CONFIGURATIONS.join(', ')}; default: any, safe for ` +
-        'a service, and required in a campaign of your own workload',
+        'a service, and required for your own workload',
     )
     .addOption(
       new ValueOption(

@@ -8,7 +8,11 @@ import { originOf, type SeedOrigin } from '../replay/seed-origin.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { UnusedOptions } from '../base/unused-options.ts'
 import { checkNamedConditions } from '../campaign/request/command-settings.ts'
-import { type GenerateFlags, generateOptionsOf } from '../campaign/request/generate-settings.ts'
+import {
+  type GenerateFlags,
+  generateOptionsOf,
+  withDefaultConfiguration,
+} from '../campaign/request/generate-settings.ts'
 import { supports } from '../config/service-runtimes.ts'
 import { checkFamilies } from '../plan/generate-options.ts'
 import { checkMetadata } from '../plan/metadata-mode.ts'
@@ -50,7 +54,11 @@ export function originOfFlags(seed: string, flags: SeedFlags, workloads: readonl
       `no seed decides a run of the real processes of '${workload.name}'`,
       'give the token of the failure, which starts them again',
     )
-  const generate = generateOptionsOf(flags, workload.name, workload.isService === true)
+  const generate = generateOptionsOf(
+    withDefaultConfiguration(flags, [workload]),
+    workload.name,
+    workload.isService === true,
+  )
   checkFamilies(generate, workload)
   checkNamedConditions(generate, [workload])
   checkMetadata(generate, [workload])

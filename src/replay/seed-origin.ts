@@ -97,6 +97,8 @@ export function originOf(
     ...(exotic && { exotic }),
     ...(isRequired && { givesRequired }),
   }).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(Reflect.get(defaults, name)))
+  // The default of such a workload is `required`, so its command must also name `any`.
+  if (workload.needsCleanElections && !givesRequired && others.profile === 'any') differing.push(['profile', 'any'])
   return {
     seed,
     workload: workload.name,

@@ -19,7 +19,7 @@ import { readCorpus } from '../subjects/simulation/corpus-file.ts'
 import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { checkNamedConditions, checkScenario, hasOnlySweeps } from './command-settings.ts'
-import { type GenerateFlags, generateOptionsOf } from './generate-settings.ts'
+import { type GenerateFlags, generateOptionsOf, withDefaultConfiguration } from './generate-settings.ts'
 import { type Switches, switchesFrom } from '../../config/switches.ts'
 import { isPortableSeed } from '../../base/token-form.ts'
 
@@ -65,9 +65,7 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
   const hasOnlyCommands = hasOnlySweeps(chosen)
   const { faults, ...withoutFaults } = flags
   const hasServices = chosen.some(({ isService }) => isService === true)
-  // `trial replay` keeps the default `any`, so that commands which earlier versions have printed give their plans.
-  const isRequired = flags.configuration === undefined && chosen.some(one => one.needsCleanElections)
-  const asked = { ...(hasOnlyCommands ? withoutFaults : flags), ...(isRequired && { configuration: 'required' }) }
+  const asked = withDefaultConfiguration(hasOnlyCommands ? withoutFaults : flags, chosen)
   const generate = generateOptionsOf(asked, chosen[0]!.name, hasServices)
   const fitting = chosen.filter(workload => belongsTo(workload, metadataOf(generate)))
   const workloads = areNamed || fitting.length === 0 ? chosen : fitting

@@ -17,9 +17,7 @@ export function checkNamedConditions({ conditions, variant }: GenerateOptions, w
     // A sweep may learn the feeds, and checks the conditions then.
     const facts = isReal && one.facts?.feeds.length === 0 ? undefined : one.facts
     checkConditions(conditions, isReal ? 'command' : 'entry', one.name, facts)
-    // Beside other workloads, a real process that lacks the variant keeps its input, as in earlier releases.
-    const needsVariant = variant !== undefined && (!isReal || hasOnlySweeps(workloads))
-    if (needsVariant && one.variants?.workload(variant) === undefined)
+    if (variant !== undefined && one.variants?.workload(variant) === undefined)
       throw new TrialError(
         'usage',
         `--variant names '${variant}', but '${one.name}' has no such input variant`,

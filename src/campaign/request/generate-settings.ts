@@ -1,4 +1,5 @@
 /** Reads the settings that control how plans are generated. An invalid value gives one sentence with a suggestion. */
+import type { Workload } from '../../../workloads/contract.ts'
 import { conditionsOf } from '../../plan/conditions/named-conditions.ts'
 import { DEFECTS, type DefectId } from '../../config/defects.ts'
 import { KNOWN_ISSUES, type KnownIssueId } from '../../config/known-issues/known-issues.ts'
@@ -80,6 +81,12 @@ function faultsOf(text: string, hasServices: boolean): Pick<GenerateOptions, 'fa
   const experiments = SIMULATED_FAULT_NAMES.filter(name => chosen.has(name)).map(faultNamed)
   return { families, ...(experiments.length > 0 && { experiments }) }
 }
+
+/** A user's workload gets only the settings of Kafka that give its `requires`, unless the user names others. */
+export const withDefaultConfiguration = (flags: GenerateFlags, workloads: readonly Workload[]): GenerateFlags =>
+  flags.configuration === undefined && workloads.some(one => one.needsCleanElections)
+    ? { ...flags, configuration: 'required' }
+    : flags
 
 /** @throws TrialError('usage') */
 export function generateOptionsOf(flags: GenerateFlags, workload: string, hasServices = false): GenerateOptions {

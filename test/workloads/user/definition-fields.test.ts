@@ -149,3 +149,11 @@ describe('brokerConfig', () => {
     expect(define({ 'offsets.retention.minutes': 5 })).toThrow(/offsets.retention.minutes is 5, not a text/)
   })
 })
+
+it.each([
+  [{ generator: () => ({ f: 'read', value: null }) }, 'client'],
+  [{ client: () => async () => null }, 'generator'],
+])('half of the fields of generated operations are refused beside `clients` (%#)', (half, missing) => {
+  const definition = { name: 'half', clients: { async idle() {} }, check: () => true, ...half }
+  expect(() => defineWorkload(definition as never)).toThrow(new RegExp(`has .*${missing}`))
+})

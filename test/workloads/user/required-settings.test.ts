@@ -58,13 +58,15 @@ it('a built-in workload keeps its plans and seeds in a campaign with a workload 
   expect(originOf({ seed }, { generate: mixed }, produceConsume).options).toEqual({})
 })
 
-it('the printed command of a default trial names its settings, and a command without them gets all', async () => {
+it('a replay has the default settings of a campaign, and a printed command names its settings', async () => {
   const workload = adder()
   const origin = originOf({ seed: UNCLEAN_SEED }, { generate: await optionsOf(workload) }, workload)
   expect(seedArguments(origin).slice(-2)).toEqual(['--configuration', 'required'])
+  const ofAny = originOfFlags(UNCLEAN_SEED, { workload: 'adder', configuration: 'any' }, [workload])
+  expect(seedArguments(ofAny).slice(-2)).toEqual(['--configuration', 'any'])
   const replayed = async (flags: object) => {
     const plan = await planOfOrigin(originOfFlags(UNCLEAN_SEED, { workload: 'adder', ...flags }, [workload]), workload)
     return guaranteeConfigOf(plan).uncleanLeaderElection
   }
-  expect([await replayed({ configuration: 'required' }), await replayed({})]).toEqual([false, true])
+  expect([await replayed({}), await replayed({ configuration: 'any' })]).toEqual([false, true])
 })
