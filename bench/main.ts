@@ -13,10 +13,6 @@
  *                 time
  *   costs         processor time of the standard trial with invariants, coverage, messages as bytes, interleavings and
  *                 each batch codec, relative to the trial without
- *   zookeeper     the standard trials in ZooKeeper mode and with KRaft, as pairs: speed by processor time. With a
- *                 number after it, only that many fault schedules run, once each
- *   watch         processor time of `trial run --watch` after an edit, relative to a cold run of 15 billing trials;
- *                 `watch-memory`: its memory over 20 edits with 2 trials. Both run only by name, on Linux
  *   groups        a group of 1000 members over 3000 partitions, by each protocol, until every partition has its owner
  *   transactions  the standard transactional trial: virtual seconds per processor second, and growth by number of
  *                 transactions
@@ -31,11 +27,6 @@
  *
  *   speed      `trials`, the standard trial, `kernel` and `porcupine`
  *   porcupine  the linearizability checker and Porcupine on the same histories
- *
- * Only by name, because they need `redis-server`. Numbers after the name are numbers of trials.
- *
- *   fleet-overhead    a campaign with starter, worker and Redis, beside the same campaign without them
- *   fleet-throughput  campaigns on workers whose trials return at once: results per second, and memory
  */
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -54,7 +45,6 @@ import { benchKernel } from './kernel.ts'
 import { STANDARD, standardTrial } from './standard-trial.ts'
 import { benchServices } from './services.ts'
 import { benchTransactions } from './transactions.ts'
-import { benchZooKeeper } from './zookeeper.ts'
 
 interface Measured {
   readonly wallSeconds: number
@@ -195,8 +185,6 @@ function measureTrials(count: number): {
 
 const [name, entry] = process.argv.slice(2)
 
-const fleet = () => import('./fleet/measure-fleet.ts')
-
 const MEASUREMENTS: Readonly<Record<string, () => unknown>> = {
   kernel: () => benchKernel(processorClock),
   standard: measureStandard,
@@ -206,16 +194,10 @@ const MEASUREMENTS: Readonly<Record<string, () => unknown>> = {
   'duration-100': () => measureGrowth('duration', 100),
   costs: () => measureCosts(() => process.cpuUsage().user / 1000),
   trials: () => measureTrials(60),
-  zookeeper: () => benchZooKeeper(Number(entry ?? SCHEDULES), entry === undefined ? 3 : 1),
   groups: () => benchGroups(),
   transactions: () => benchTransactions(),
   services: () => benchServices(20, entry),
   state: async () => (await import('./state-comparison.ts')).benchStateComparison(Number(entry ?? 1_000)),
-  watch: async () => (await import('./watch.ts')).benchWatch(15, Number(entry ?? 2)),
-  'watch-memory': async () => (await import('./watch.ts')).benchWatch(2, Number(entry ?? 20)),
-  'fleet-overhead': async () => (await fleet()).measureOverhead(Number(entry ?? 600)),
-  'fleet-throughput': async () =>
-    (await fleet()).measureThroughput(entry === undefined ? [1e5, 1e6] : process.argv.slice(3).map(Number)),
 }
 
 /**
@@ -261,7 +243,6 @@ function all(): unknown {
     },
     costs: inOwnProcess('costs'),
     trials: inOwnProcess('trials'),
-    zookeeper: inOwnProcess('zookeeper'),
     groups: inOwnProcess('groups'),
     transactions: inOwnProcess('transactions'),
     services: inOwnProcess('services'),

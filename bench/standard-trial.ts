@@ -14,8 +14,6 @@ import { NO_COORDINATORS } from '../src/nemesis/draw-action.ts'
 import { faultSchedule } from '../src/nemesis/draw-faults.ts'
 import type { Fault, Trigger } from '../src/nemesis/fault.ts'
 import { FAULT_FAMILIES } from '../src/nemesis/fault.ts'
-import { faultFor } from '../src/nemesis/in-zookeeper-mode.ts'
-import { inZooKeeperMode } from '../src/plan/cluster-of.ts'
 import { settleBoundMs } from '../src/plan/recovery-time.ts'
 import { PLAN_FORMAT, type Plan } from '../src/plan/plan.ts'
 import { rootOf } from '../src/plan/seed-random.ts'
@@ -107,14 +105,6 @@ export function standardTrial({ seconds, records, firstMinute = 0 }: StandardTri
     beyondBudget: false,
     swarm: ['standard trial'],
   }
-}
-
-/** The same clients, operations and faults with Kafka 3.9 and three ZooKeeper servers, at their default timeouts. */
-export function withZooKeeper(plan: Plan): Plan {
-  const cluster = inZooKeeperMode(plan.cluster, 3, {})
-  const settleUs = settleBoundMs(cluster.server, TIMEOUTS.deliveryTimeoutMs, TIMEOUTS.requestTimeoutMs) * 1_000
-  const faults = plan.faults.map(fault => faultFor(cluster, fault))
-  return { ...plan, cluster, faults, timing: { ...plan.timing, settleUs } }
 }
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index)

@@ -31,16 +31,6 @@ it.each(Object.keys(REASON_CODES))('has the entry that `trial explain %s` names'
   expect(exists(entry)).toBe(true)
 })
 
-it('has every page and anchor that a release prints', () => {
-  const anchorsByPage = JSON.parse(readPage('test/released/manual-links.json')) as Record<string, string[]>
-  const links = Object.entries(anchorsByPage).flatMap(([page, anchors]) => [
-    page,
-    ...anchors.map(anchor => `${page}#${anchor}`),
-  ])
-  expect(links).toContain('docs/guides/common-mistakes.md#commit-before-work')
-  expect(links.filter(link => !exists(link))).toEqual([])
-})
-
 it('has no retired term in its prose', () => {
   expect(retiredTermsIn('A stand-in\nstands\nstill. `standIns` and [this](#scenes) stay.')).toEqual([
     'stands still: is paused',

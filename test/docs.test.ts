@@ -125,8 +125,7 @@ describe('the reference', () => {
 
 describe('the README and the manual', () => {
   it('have every page in the index', () => {
-    // `histories.md` only leads on from a path that early releases print.
-    const linked = ['README.md', 'histories.md', ...linksOf(PAGES.get('docs/README.md')!)].map(link => `docs/${link}`)
+    const linked = ['README.md', ...linksOf(PAGES.get('docs/README.md')!)].map(link => `docs/${link}`)
     expect(markdownFiles('docs').filter(page => !linked.includes(page))).toEqual([])
   })
 

@@ -13,7 +13,7 @@ import type { GenerateOptions } from '../../src/plan/generate-options.ts'
 
 /** Such as `valkey-server`. */
 const SERVER = process.env['REDIS_SERVER'] ?? 'redis-server'
-export const MAIN = join(PACKAGE, 'dist/src/cli/main.js')
+const MAIN = join(PACKAGE, 'dist/src/cli/main.js')
 
 /** See `instant-worker.ts`. */
 export interface InstantWorker {

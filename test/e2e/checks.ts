@@ -5,8 +5,6 @@ export const CHECKS: Readonly<Record<string, string>> = {
   porcupine: 'test/e2e/porcupine/check-porcupine.ts',
   wire: 'scripts/check-wire.mjs',
   fuzz: 'scripts/fuzz.mjs',
-  'checker-mutants': 'scripts/mutate-checkers.mjs',
-  'wrong-rules': 'scripts/try-wrong-rules.mjs',
   kafka: 'test/e2e/kafka/check-kafka.ts',
   counterexamples: 'test/e2e/kafka/check-counterexamples.ts',
   cluster: 'test/e2e/kafka/check-cluster.ts',

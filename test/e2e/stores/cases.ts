@@ -1,4 +1,4 @@
-/** What `npm run check -- stores` and `npm run bench:stores` know of a store. */
+/** What `npm run check -- stores` knows of a store. */
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 
 /** A service that is right, and one mistake in it. */
@@ -31,8 +31,6 @@ export interface StoreCases {
   readonly features?: Readonly<Record<string, StoreCase['definition']>>
   /** A program with a mistake, which `trial init` and `trial run` must find by themselves. */
   readonly unconfigured: { readonly entry: string; readonly anomaly: string }
-  /** Stores one row for each of `READINGS`, as `postgres/readings.js` does. */
-  readonly readings: Omit<ServiceOptions, 'name' | 'feeds'>
 }
 
 export const READINGS = [{ name: 'readings', value: (id: number) => ({ readingId: id, celsius: id % 30 }) }]

@@ -69,5 +69,4 @@ export const MONGODB: StoreCases = {
     ]),
   ),
   unconfigured: { entry: 'store.js', anomaly: 'handled-twice' },
-  readings: { entry: 'readings.js', mongodb: true },
 }

@@ -45,5 +45,4 @@ export const MYSQL: StoreCases = {
     knex: through('knex', 'knex-migrations'),
   },
   unconfigured: { entry: 'store.js', anomaly: 'handled-twice' },
-  readings: { entry: 'readings.js', mysql: { migrations: 'CREATE TABLE readings (id int PRIMARY KEY, celsius int)' } },
 }

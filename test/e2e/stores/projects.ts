@@ -77,9 +77,9 @@ export interface Outcome {
   readonly marks: Readonly<Record<string, number>>
 }
 
-export async function campaign(cwd: string, flags: readonly string[], started?: (pid: number) => void) {
+export async function campaign(cwd: string, flags: readonly string[]) {
   const words = ['run', '--progress', 'none', '--reporter', 'json', ...flags]
-  const { code, stdout, stderr } = await trial(cwd, words, started)
+  const { code, stdout, stderr } = await trial(cwd, words)
   if (!stdout.startsWith('{')) throw new Error(`trial run ended with ${code}\n${stdout}${stderr}`)
   return JSON.parse(stdout) as Outcome
 }

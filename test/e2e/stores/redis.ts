@@ -66,5 +66,4 @@ export const REDIS: StoreCases = {
   ],
   features: { 'redis-features': { entry: 'features.js', feeds: READINGS, records: [3, 3], instances: 1, redis: true } },
   unconfigured: { entry: 'claim.js', anomaly: 'never-handled' },
-  readings: { entry: 'readings.js', redis: { results: ['reading:*'] } },
 }
