@@ -30,4 +30,6 @@ jobs:
         if: always()
         with:
           name: kafka-trial
-          path: reports
+          path: |
+            reports
+            !reports/**/session.jsonl*

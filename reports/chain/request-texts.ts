@@ -1,10 +1,8 @@
 /** Describes a request of the user's code, and what the server did with it. */
-import { withoutCredentials } from '../../src/base/secrets/credentials.ts'
 import { count } from '../../src/base/words.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { offsets, shownWithin } from '../trace/words/phrases.ts'
-import { shownUrl } from '../story/attempts.ts'
 import { isRepeated, producerText } from '../story/leader-appends.ts'
 import { changesNothing, rowsChanged } from '../story/service-queries.ts'
 import { isOfSession, type UserRequest } from './effects.ts'
@@ -37,8 +35,7 @@ export function requestText(request: UserRequest, value: string | undefined): st
     return `${short(text)}${isHidden ? ` (with ${short(value)})` : ''}`
   }
   if (request.kind === 'call') {
-    const [url = '', body = ''] = given.split(/ (.*)/s, 2)
-    const call = `calls ${attempt!.template} ${shown(`${shownUrl(url)} ${withoutCredentials(body)}`)}`
+    const call = `calls ${attempt!.template} ${shown(given)}`
     return attempt!.result === undefined || request.error !== undefined
       ? `${call}, but gets ${request.error ?? 'no response'}`
       : `${call} → ${shown(got)}`

@@ -1,6 +1,5 @@
 /** Lists a service's Kafka sends, database statements and HTTP calls in one form, each with its start and outcome. */
 import { partitionName } from '../../src/base/partition-name.ts'
-import { withoutCredentials } from '../../src/base/secrets/credentials.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import { sendRequest } from '../../src/simulator/api/observations/service.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
@@ -42,12 +41,6 @@ export interface Attempt extends EventOfProcess {
 }
 
 const MAX_TEXT_LENGTH = 120
-
-/**
- * Masks credentials in the query string, which may have a token that the process got at run time. The path is left
- * alone, because its ids only look like tokens.
- */
-export const shownUrl = (url: string): string => url.replace(/\?.*/s, withoutCredentials)
 
 /** Returns a phrase such as `send to bills`. */
 export const attemptText = ({ kind, detail }: Attempt): string => `${kind} ${detail}`
@@ -178,7 +171,7 @@ export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       ...call,
       event: { ...call.event, source: call.event.source ?? injection?.event.source ?? null },
       kind: 'call',
-      detail: `${method} ${shownWithin(shownUrl(url), MAX_TEXT_LENGTH)}`,
+      detail: `${method} ${shownWithin(url, MAX_TEXT_LENGTH)}`,
       sink,
       template: method,
       contents: [`${url} ${body}`.trim()],

@@ -1,6 +1,6 @@
 /**
  * Prints the output of the command line. Uses colours where they are supported and wanted (NO_COLOR, FORCE_COLOR, a
- * terminal). The progress line uses carriage returns only on a terminal.
+ * terminal). The progress line uses carriage returns only on a terminal. Credentials are masked in all but `data`.
  */
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -10,6 +10,7 @@ import { writeTo } from '../replay/run-store/descriptors.ts'
 import { withCommandName } from '../replay/shell-command.ts'
 import { reasonOf } from '../replay/run-store/write-file.ts'
 import { plainText } from '../base/plain-text.ts'
+import { maskedOutput } from '../base/secrets/secrets.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { EXIT_CODE_MEANINGS, ExitCode, strongest } from '../base/exit-code.ts'
 import { withoutCredentials } from './redis-credentials.ts'
@@ -23,7 +24,7 @@ export type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan'
  */
 const ESCAPE = `<${randomBytes(8).toString('hex')}>`
 
-const displayed = (text: string): string => plainText(text).replaceAll(ESCAPE, '\u001b')
+const displayed = (text: string): string => plainText(maskedOutput(text)).replaceAll(ESCAPE, '\u001b')
 
 /**
  * The exit code for failed output: `Unwritten` after printing or writing a file has failed, `Internal` after any other
@@ -99,7 +100,9 @@ export class CliOutput {
   }
 
   style(style: Style, text: string): string {
-    return this.colour ? styleText(style, text, { validateStream: false }).replaceAll('\u001b', ESCAPE) : text
+    return this.colour
+      ? styleText(style, maskedOutput(text), { validateStream: false }).replaceAll('\u001b', ESCAPE)
+      : text
   }
 
   /**
@@ -149,7 +152,7 @@ export class CliOutput {
    */
   progress(line: string | (() => string), force = false): void {
     if (!this.showsProgress) return
-    const text = (): string => (typeof line === 'string' ? line : line())
+    const text = (): string => maskedOutput(typeof line === 'string' ? line : line())
     const now = Date.now()
     clearTimeout(this.heldBack)
     if (this.replacesProgress) {

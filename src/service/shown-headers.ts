@@ -20,7 +20,7 @@ export function shownHeaders(headers: Readonly<Record<string, string | readonly 
   return Object.entries(headers)
     .filter(([name]) => !OF_TRANSPORT.test(name))
     .flatMap(([name, given]) =>
-      [given ?? []].flat().map(value => `${name}: ${isOpenHeader(name, value) ? masked(value) : hidden(value)}`),
+      [given ?? []].flat().map(value => `${name}: ${isOpenHeader(name, value) ? value : hidden(value)}`),
     )
 }
 

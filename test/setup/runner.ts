@@ -3,6 +3,7 @@
  * own filter for tags would report the tests of another kind as skipped, which hides those that really were skipped.
  */
 import { inject, type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner } from 'vitest'
+import { forgetSecrets } from '../../src/base/secrets/secrets.ts'
 import { endWarmProcess } from '../cli/warm-process.ts'
 import { startMeasuring } from './processor-time.ts'
 
@@ -53,7 +54,10 @@ export default class Runner extends TestRunner {
 
   override async onAfterRunSuite(suite: RunnerTestSuite): Promise<void> {
     await super.onAfterRunSuite(suite)
-    if (suite === suite.file) this.endFile(`file\t${suite.name}`)
+    if (suite !== suite.file) return
+    this.endFile(`file\t${suite.name}`)
+    // Each service that a file defines or runs registers its secrets, and the next file shares the thread.
+    forgetSecrets()
   }
 
   private divide(file: RunnerTestFile): void {

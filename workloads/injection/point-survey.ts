@@ -41,6 +41,8 @@ export class PointSurvey {
   private readonly passed: (Place & { readonly point: InjectionPoint })[] = []
   /** A client of a workload has read its wall clock. */
   readsClock = false
+  /** Masks the credentials that the service has obtained in this run. */
+  hideObtained: HideSecrets = text => text
   private workedAt: Micros = 0
   private commitsByTimer = false
 
@@ -53,11 +55,12 @@ export class PointSurvey {
 
   /** @param bySteps gets the points that each input record or request has passed */
   result(
-    hide: HideSecrets = text => text,
+    hideKnown: HideSecrets = text => text,
     namerOf?: CallNamer,
     bySteps?: Map<InputOperation, StepPoint[]>,
   ): SurveyedPoints {
     const { commitsByTimer } = this
+    const hide: HideSecrets = text => this.hideObtained(hideKnown(text))
     const isCall = ({ protocol }: InjectionPoint): boolean => protocol === 'http'
     const namesHosts = new Set(this.passed.flatMap(({ point }) => (isCall(point) ? point.scope : []))).size > 1
     const passed = this.passed.filter(({ point }) => !isCall(point) || point.name.includes(' /') !== namesHosts)

@@ -1,5 +1,6 @@
 /** Runs a campaign inside a test, and throws unless `trial run` would end with exit code 0. */
 import { isShipped } from '../../../workloads/index.ts'
+import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { count } from '../../base/words.ts'
 import { statsLines } from '../../history/operation-stats.ts'
@@ -73,7 +74,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   for (const line of isAimed ? [] : unreachedBoundLines(outcome)) output.warn(line)
   if (outcome.failures.length === 0) signal?.throwIfAborted()
   record.printMistake()
-  if (record.exitCode() !== ExitCode.Valid) throw new Error(errorText(outcome, output))
+  if (record.exitCode() !== ExitCode.Valid) throw new Error(maskedOutput(errorText(outcome, output)))
   for (const text of [...operationTexts(outcome), ...incompleteSweeps(outcome)]) output.print(text)
   if (outcome.totals.sideEffects?.isStrict === false) output.warn(`not strict: ${NOT_STRICT}`)
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)

@@ -1,10 +1,13 @@
 /** The output of a campaign inside a test: warnings go to the console, and other text is kept for the test's error. */
 import { plainText } from '../../base/plain-text.ts'
+import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOutput } from '../../campaign/subjects/core/output.ts'
 
 /** Enough for the last output of a process that did not start. */
 const MAX_LINES = 40
+
+const shown = (text: string): string => plainText(maskedOutput(text))
 
 export class TestOutput implements CampaignOutput {
   /** The latest lines that the command line would have printed. */
@@ -12,7 +15,7 @@ export class TestOutput implements CampaignOutput {
   readonly errors: string[] = []
 
   line(text: string): void {
-    if (this.lines.push(plainText(text)) > MAX_LINES) this.lines.shift()
+    if (this.lines.push(shown(text)) > MAX_LINES) this.lines.shift()
   }
 
   note(text: string): void {
@@ -23,11 +26,11 @@ export class TestOutput implements CampaignOutput {
 
   /** For what a test shows also when it passes. A program that calls `runTrials` may use stdout for its own result. */
   print(text: string): void {
-    process.stderr.write(`${plainText(text)}\n`)
+    process.stderr.write(`${shown(text)}\n`)
   }
 
   warn(sentence: string): void {
-    console.warn(plainText(sentence))
+    console.warn(shown(sentence))
   }
 
   error(error: unknown): void {

@@ -49,19 +49,14 @@ export const distinctiveCredentialsIn = (name: string, value: string): readonly 
   ...new Set([...declaredCredentialsIn(name, value), ...generatedPartsOf(name, value)]),
 ]
 
+/** Most keys may also name a field, a class or an object, as in `key: orderId`. */
+export const mayIdentify = (name: string): boolean => /(?<!(?:api|access|private|secret)[_.-]?)keys?$/i.test(name)
+
 /** The distinctive ones that a name or a position shows to be credentials. In traffic, ids look generated too. */
 export function declaredCredentialsIn(name: string, value: string): readonly string[] {
-  // A key may also name a field or a class, as in `key: orderId`.
-  const isDistinctive = /keys?$/i.test(name) ? looksGenerated : isNoWord
+  const isDistinctive = mayIdentify(name) ? looksGenerated : isNoWord
   return credentialsIn(name, value).filter(text => isDistinctive(text) && !isHarmless(name, text))
 }
-
-/** Masks the credentials that only the name of their field reveals, such as the token of a login. */
-export const withoutCredentials = (text: string): string =>
-  declaredCredentialsIn('', text)
-    .filter(credential => !/^\[[\w.:~-]+\]$/.test(credential))
-    .toSorted((a, b) => b.length - a.length)
-    .reduce((shown, credential) => shown.replaceAll(credential, '[masked]'), text)
 
 export interface SettingValue {
   readonly name: string

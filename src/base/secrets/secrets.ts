@@ -1,7 +1,7 @@
 /**
- * Masks the confidential values that services of this thread have read. A simulation runs with the real values, so
- * digests and verdicts do not depend on this. What leaves it is masked: the result of a trial, and the rows of its
- * trace.
+ * Registers the secrets of services, whatever their runtime, and masks them. A simulation runs with the real values, so
+ * digests and verdicts do not depend on this. What leaves it is masked: the result of a trial, the rows of its trace,
+ * and last all that is printed.
  */
 import { unescape } from 'node:querystring'
 import { isSecretName } from './env-file.ts'
@@ -21,51 +21,94 @@ const MIN_CUT_LENGTH = 8
 const DISCRIMINATOR = /^(?:kind|type|f|phase|role|state|status|verdict|anomaly|checkers?|guarantee|owed|mend)$/
 const WORD = /^[a-z]+(?:-[a-z]+)*$/i
 
+/** A service may obtain a new token for each record, and every search takes longer with each of them. */
+const MAX_BRIEF = 500
+
+/** The names of the secrets of the project, by their values. */
 const names = new Map<string, string>()
+/** The credentials that runs have revealed, with the most recent last. */
+const revealed = new Map<string, { readonly name: string; readonly isKept: boolean }>()
 const weakByField = new Map<string, Set<string>>()
 const visible = new Set<string>()
-let masker: Masker | undefined
+let maskers: { all?: Masker; credentials?: Masker } = {}
 
 export function addSecret(name: string, value: string): void {
   if (names.has(value)) return
   names.set(value, name)
-  masker = undefined
+  maskers = {}
+}
+
+/**
+ * Registers a credential that only a run reveals, such as the token of a login.
+ * @param isKept false if only the result of that run can show it
+ */
+export function addCredential(name: string, value: string, isKept = true): void {
+  if (names.has(value)) return
+  const earlier = revealed.get(value)
+  revealed.delete(value)
+  revealed.set(value, { name: earlier?.name ?? name, isKept: isKept || earlier?.isKept === true })
+  if (earlier === undefined) for (const masker of Object.values(maskers)) masker.add(name, value)
+}
+
+/** Forgets the older credentials of runs whose results have been masked. Call this between trials. */
+export function forgetOldCredentials(): void {
+  const brief = [...revealed].filter(([, { isKept }]) => !isKept)
+  if (brief.length <= MAX_BRIEF) return
+  for (const [value] of brief.slice(0, -MAX_BRIEF / 2)) revealed.delete(value)
+  maskers = {}
 }
 
 /** A credential that is too short or too plain to be searched for by itself. */
 export function addFieldSecret(field: string, value: string): void {
   weakByField.set(field, (weakByField.get(field) ?? new Set<string>()).add(value))
-  masker = undefined
+  maskers = {}
 }
 
 /** Names that a plan has, such as those of topics, are no secrets: its token shows them. */
 export function keepVisible(texts: readonly string[]): void {
   for (const text of texts) {
-    if (!visible.has(text)) masker = undefined
+    if (!visible.has(text)) maskers = {}
     visible.add(text)
   }
 }
 
+const hasSecrets = (): boolean => names.size + revealed.size + weakByField.size > 0
+
 /** For tests, which share a process only while it knows no secret and no visible name. */
-export const isMaskingUsed = (): boolean => names.size + weakByField.size + visible.size > 0
+export const isMaskingUsed = (): boolean => hasSecrets() || visible.size > 0
 
 /** For tests, which share threads. */
 export function forgetSecrets(): void {
   names.clear()
+  revealed.clear()
   weakByField.clear()
-  masker = undefined
+  maskers = {}
 }
+
+/** A secret of the project keeps the name of its setting, also if a run has revealed it first. */
+const allSecrets = (): Named => new Map([...[...revealed].map(([value, { name }]) => [value, name] as const), ...names])
+
+const weakFields = (): readonly FieldSecret[] =>
+  [...weakByField].map(([field, values]) => new FieldSecret(field, [...values]))
 
 /** The value with `[NAME]` in place of each secret. What holds none is not copied. */
 export function masked<T>(value: T): T {
-  if (names.size + weakByField.size === 0) return value
-  masker ??= new Masker([...weakByField].map(([field, values]) => new FieldSecret(field, [...values])))
-  return masker.mask(value, '') as T
+  if (!hasSecrets()) return value
+  return (maskers.all ??= new Masker(allSecrets(), weakFields())).mask(value, '') as T
 }
 
-/** Unlike `masked`, it passes over plain words and paths, such as a database's name that a route has too. */
+/**
+ * The last filter on all output. Unlike `masked`, it passes over plain words and paths, such as the name of a database,
+ * because the harness's own sentences and commands may have them too.
+ */
+export function maskedOutput<T>(value: T): T {
+  if (!hasSecrets()) return value
+  return (maskers.credentials ??= new Masker(allSecrets(), [], mayBeCredential)).mask(value, '') as T
+}
+
+/** Only the secrets of the project count, so that the answer does not depend on the earlier trials of the thread. */
 export function hasCredential(value: unknown): boolean {
-  return masked(value) !== value && new Masker([], mayBeCredential).mask(value, '') !== value
+  return maskedOutput(value) !== value && new Masker(names, [], mayBeCredential).mask(value, '') !== value
 }
 
 const mayBeCredential = ({ name, text }: Secret): boolean =>
@@ -79,24 +122,30 @@ const asInspectedBytes = (value: string): readonly SecretForm[] =>
 
 type MaskOf = (name: string, length: number) => string
 
-class Masker {
-  private readonly search: SpellingSearch<Secret>
-  private readonly fields: readonly FieldSecret[]
-  /** A message stands in several rows of a trace, and readers know it again by its identity. */
-  private readonly copies = new WeakMap<object, unknown>()
+/** The names of secrets, by their values. */
+type Named = ReadonlyMap<string, string>
 
-  constructor(fields: readonly FieldSecret[], isWanted: (secret: Secret) => boolean = () => true) {
+class Masker {
+  private readonly search = new SpellingSearch<Secret>()
+  private readonly fields: readonly FieldSecret[]
+  private readonly isWanted: (secret: Secret) => boolean
+  /** A message stands in several rows of a trace, and readers know it again by its identity. */
+  private copies = new WeakMap<object, unknown>()
+
+  constructor(secrets: Named, fields: readonly FieldSecret[], isWanted: (secret: Secret) => boolean = () => true) {
     this.fields = fields
+    this.isWanted = isWanted
+    for (const [value, name] of secrets) this.add(name, value)
+  }
+
+  add(name: string, value: string): void {
     const shown = [...visible]
-    const all = [...names]
-      // The state comparison decodes queries and forms, into which a service may have put the value unescaped.
-      .flatMap(([value, name]) =>
-        [...new Set([value, unescape(value.replaceAll('+', ' '))])].map(text => [text, name] as const),
-      )
-      .flatMap(([value, name]) => [...formsOf(value), ...asInspectedBytes(value)].map(form => ({ ...form, name })))
-      .filter(({ text }) => text.length >= MIN_LENGTH && !shown.some(name => name.includes(text)))
-      .filter(isWanted)
-    this.search = new SpellingSearch(all.sort((a, b) => b.text.length - a.text.length))
+    // The state comparison decodes queries and forms, into which a service may have put the value unescaped.
+    const secrets = [...new Set([value, unescape(value.replaceAll('+', ' '))])]
+      .flatMap(text => [...formsOf(text), ...asInspectedBytes(text)].map(form => ({ ...form, name })))
+      .filter(({ text }) => text.length >= MIN_LENGTH && !shown.some(one => one.includes(text)))
+    for (const secret of secrets.filter(this.isWanted)) this.search.add(secret)
+    this.copies = new WeakMap()
   }
 
   mask(value: unknown, field: string): unknown {
@@ -152,7 +201,9 @@ class Masker {
     let [shown, end] = ['', 0]
     // Secrets may overlap, so the search goes on within each one.
     for (let found = this.search.next(text, 0); found !== undefined; found = this.search.next(text, found.at + 1)) {
-      const { at: index, matches: secrets } = found
+      const { at: index, matches } = found
+      // Of equally long matches, the shortest secret names the mask: it is the one that stands there as a whole.
+      const secrets = matches.toSorted((a, b) => b.text.length - a.text.length)
       const lengths = secrets.map(secret => lengthAt(text, index, secret))
       const length = Math.max(...lengths)
       if (length === 0 || index + length <= end) continue

@@ -87,30 +87,32 @@ const MAX_ALTERNATIVES = 2_000
 interface Group<T> {
   readonly order: number
   readonly start: RegExp
-  readonly wanted: readonly T[]
+  readonly wanted: T[]
 }
 
 export class SpellingSearch<T extends { readonly text: string }> {
   /** By the letters and digits that they begin with, which have only one spelling. */
   private readonly groups = new Map<string, Group<T>[]>()
-  private readonly starts: RegExp
+  /** By the pattern of their start. */
+  private readonly byStart = new Map<string, Group<T>>()
+  private starts: RegExp | undefined
 
-  constructor(wanted: readonly T[]) {
-    const groups = new Map<string, T[]>()
-    for (const one of wanted) {
-      const start = Array.from(one.text).slice(0, START_LENGTH).map(patternOf).join('')
-      groups.set(start, [...(groups.get(start) ?? []), one])
-    }
-    for (const [order, [start, group]] of [...groups].entries()) {
-      const [prefix] = /^[a-z\d]*/i.exec(start)!
-      const others = this.groups.get(prefix) ?? []
-      this.groups.set(prefix, [...others, { order, start: new RegExp(start, 'y'), wanted: group }])
-    }
-    this.starts = new RegExp(groups.size > MAX_ALTERNATIVES ? '[^]' : [...groups.keys()].join('|') || '(?!)', 'g')
+  add(one: T): void {
+    const start = Array.from(one.text).slice(0, START_LENGTH).map(patternOf).join('')
+    if (this.byStart.get(start)?.wanted.push(one) !== undefined) return
+    const group = { order: this.byStart.size, start: new RegExp(start, 'y'), wanted: [one] }
+    const [prefix] = /^[a-z\d]*/i.exec(start)!
+    this.byStart.set(start, group)
+    this.groups.set(prefix, [...(this.groups.get(prefix) ?? []), group])
+    this.starts = undefined
   }
 
   /** The next position at which some of the texts begin, and how far each of them matches. */
   next(text: string, from: number): { at: number; matches: readonly (T & Spelled)[] } | undefined {
+    this.starts ??= new RegExp(
+      this.byStart.size > MAX_ALTERNATIVES ? '[^]' : [...this.byStart.keys()].join('|') || '(?!)',
+      'g',
+    )
     this.starts.lastIndex = from
     for (let found = this.starts.exec(text); found !== null; found = this.starts.exec(text)) {
       const at = found.index

@@ -1,7 +1,6 @@
 /** Begins a campaign with the failures of earlier campaigns, and stores its own failures for the next one. */
 import { unlessSymptom } from '../../../checkers/catalogue/mistakes.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { masked } from '../../base/secrets/secrets.ts'
 import { without } from '../../base/without.ts'
 import { count } from '../../base/words.ts'
 import { supports } from '../../config/service-runtimes.ts'
@@ -112,7 +111,7 @@ export class EarlierFailures implements TrialListener {
       one.status = failure !== undefined ? failing : verdict === 'valid' ? 'passing now' : 'unknown'
       one.reasonCode = reasonCode
       one.hasMissedFaults = verdict === 'valid' && hasMissedFaults === true
-      if (output.verbose === true && reason !== undefined) output.note(masked(`${this.nameOf(one)}: ${reason}`))
+      if (output.verbose === true && reason !== undefined) output.note(`${this.nameOf(one)}: ${reason}`)
       // Sweeps have the first negative indices.
       if (typeof result !== 'string' && failure)
         failed.push({ ...without(result, ['hasMissedFaults']), index: -1 - request.workloads.length - at })

@@ -8,7 +8,6 @@ import { firstDifference } from '../../campaign/subjects/simulation/nondetermini
 import type { TracedRun } from '../../replay/failure-report.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import type { Replayed } from '../../campaign/replay/replayed.ts'
-import { masked } from '../../base/secrets/secrets.ts'
 import { CHECKPOINT_EVERY } from '../../simulator/kernel/digest.ts'
 import type { PinCheck } from '../../trial/pins/check-pin.ts'
 import { notesOf, noteTexts } from '../../trial/users/notes.ts'
@@ -40,9 +39,8 @@ export function printReplay(replayed: Replayed, output: CliOutput): void {
   if (run !== undefined) printRun(run, output)
   if (pin !== undefined) printPin(pin, output)
   if (failures.length === 0 && pendingReport !== undefined) output.note(`  report       ${pendingReport.path}`)
-  if (replayed.excusesClusterBug)
-    output.line(masked(`${verdict}: ${reason ?? 'nothing else was found'}; ${NOT_FAILING}`))
-  else if (failures.length > 0 && reason !== undefined) output.line(masked(`${verdict}: ${reason}`))
+  if (replayed.excusesClusterBug) output.line(`${verdict}: ${reason ?? 'nothing else was found'}; ${NOT_FAILING}`)
+  else if (failures.length > 0 && reason !== undefined) output.line(`${verdict}: ${reason}`)
 }
 
 /** The reader of a built-in workload looks for its anomalies, even if they leave the run valid. */
@@ -55,7 +53,7 @@ function printHeadline(replayed: Replayed, output: CliOutput): void {
   const why =
     reasonLine({ reason, reasonCode }) ?? (word === 'PASS' ? undefined : 'The run has anomalies that do not fail it.')
   const headline = output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${workload}`)
-  output.line(why === undefined ? headline : `${headline}  ${masked(why)}`)
+  output.line(why === undefined ? headline : `${headline}  ${why}`)
   for (const line of warnings) output.line(output.style('yellow', line))
 }
 

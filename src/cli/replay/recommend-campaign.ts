@@ -1,6 +1,5 @@
 /** Recommends the whole campaign when a replay passes, because a change can spare one trial and leave the bug. */
 import { isShipped } from '../../../workloads/index.ts'
-import { masked } from '../../base/secrets/secrets.ts'
 import type { ReplayTarget } from '../../campaign/replay/find-target.ts'
 import type { Replayed, ReplaySettings } from '../../campaign/replay/replayed.ts'
 import type { Switches } from '../../config/switches.ts'
@@ -32,7 +31,7 @@ export function recommendCampaign(
         ? ['run', replayed.workload, ...config, ...switches]
         : ['run', ...switches, ...ownService.words]
   output.note('One passing trial proves little: after a fix, run the whole campaign again.')
-  output.note(`next: ${trialCommand(...masked(words))}`)
+  output.note(`next: ${trialCommand(...words)}`)
 }
 
 /** A seed with its command does not say whether its trial once failed, so it counts too. */

@@ -7,6 +7,7 @@ import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { hostOf, sinkName } from '../../base/sink-name.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks } from '../definition/sinks.ts'
+import { withoutObtained } from '../secrets/run-credentials.ts'
 import type { ServiceMessage } from './service-message.ts'
 
 /** By the name of the injection point before the write. The name of an HTTP call has its host. */
@@ -25,7 +26,7 @@ export function sentWrites(
   const sinks = new Sinks(definition)
   const topics = [...definition.feeds, ...definition.writes].map(({ name }) => sinkName('topic', name))
   const all = [...SENT_WRITES.in(outside)].map(([point, sink]) => ({
-    point: withoutSecrets(point, hide),
+    point: withoutSecrets(point, text => withoutObtained(hide(text), outside)),
     ...(sinks.of(sink).entry === undefined && !topics.includes(sink) && { unnamedSink: hostOf(sink) }),
   }))
   return all.length === 0 ? {} : { sentWrites: all }

@@ -2,6 +2,7 @@
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import type { ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
+import { credentialsOfRun } from '../secrets/run-credentials.ts'
 import { MAX_BODY, shownBody } from '../shown-body.ts'
 import { shownHeaders } from '../shown-headers.ts'
 import { CALLER_HOST, REPEATED_REQUESTS, SENT_REQUESTS } from './sent-requests.ts'
@@ -44,6 +45,7 @@ export function observeRequests(
           const response = pieces && decodeResponse(pieces)
           if (response === undefined) return
           const { status } = response
+          credentialsOfRun({ env, outside }).responds(response)
           pieces = undefined
           const line = env.isTraced ? runtime.recentLine() : undefined
           const source = line === undefined ? null : `${pathBelow(root, line.path)}:${line.line}`

@@ -13,6 +13,7 @@ import { exchange, NO_LISTENER, type Outcome } from '../requests/exchange.ts'
 import { isAccepted, type RequestMessage } from '../requests/http-messages.ts'
 import { apiRouteOf, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
 import { REPEATED_REQUESTS, SENT_REQUESTS } from '../requests/sent-requests.ts'
+import { credentialsOfRun } from '../secrets/run-credentials.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { Json } from '../../history/operation.ts'
@@ -74,6 +75,9 @@ export class Caller {
     }
     const listener = to
     const message = makeMessage()
+    const credentials = credentialsOfRun(this.context)
+    // The body is input. Its credentials are those of samples, or values that the trial has made up.
+    credentials.calls({ ...message, url: message.path, body: '' })
     const { connection, outcome: first } = exchange(env, to, message, call?.timeoutMs)
     const key = operation.input?.entity?.key
     const request = { id, route, ...(key && { key }), ...message, body: decodeUtf8(message.body), host: to.env.node }
@@ -94,6 +98,7 @@ export class Caller {
         return completion.type === 'fail' ? invoked.fail(result) : invoked.info(result)
       }
       const { status, headers, body } = result
+      credentials.responds(result)
       sent.set(connection, { ...request, response: { status, headers, body } })
       balancer.responded(listener, balanced, status)
       if (completion.type !== 'ok') return invoked[completion.type](`status ${status}`)

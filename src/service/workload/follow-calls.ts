@@ -19,6 +19,7 @@ import type { ProcessPoints } from '../injection/process-points.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { decodeResponse } from '../requests/http-messages.ts'
 import type { ByteTap, CallFate, HttpRequest, Surroundings } from '../runtime/runtime.ts'
+import { credentialsOfRun, type RunCredentials } from '../secrets/run-credentials.ts'
 import { MAX_BODY, shownBody } from '../shown-body.ts'
 import { shownHeaders } from '../shown-headers.ts'
 import { isTelemetry } from '../telemetry.ts'
@@ -77,6 +78,7 @@ export function followCalls(
   const { env, outside, facts } = context
   const [credentials, process] = [OBTAINED_CREDENTIALS.of(outside), processOf(env)]
   const expiresCredentials = facts.refusesOldCredentials === true && 'idleTime' in facts.conditions
+  const secrets = credentialsOfRun(context)
   const noteCall = noteCalls(context, name, traffic)
   // A call is observed when it arrives, and by then the line that began it is no longer on the stack.
   const lines = new Map<string, { readonly line: OfLine; pending: number }>()
@@ -97,6 +99,7 @@ export function followCalls(
       lines.set(key, { line: pending === 0 || isDeepStrictEqual(other, own) ? own : common, pending: pending + 1 })
     },
     calls(request) {
+      secrets.calls(request)
       if (isTelemetry(request)) return undefined
       points?.call('before', request)
       const fate = fateOf(context, request, note)
@@ -107,7 +110,9 @@ export function followCalls(
     },
     called(call) {
       const { response: usual, isOfRegistry } = TRIAL_FEEDS.in(outside)!.respond(call)
-      if (isOfRegistry || isTelemetry(call)) return usual
+      if (isOfRegistry) return usual
+      if (usual !== undefined) secrets.gets(call, usual)
+      if (isTelemetry(call)) return usual
       const isRefused = credentials.isRefused(process, call, expiresCredentials ? traffic.now() : undefined)
       const response = isRefused ? refusalResponse({ status: UNAUTHORIZED }) : usual
       credentials.got(process, call, response, traffic.now())
@@ -126,7 +131,7 @@ export function followCalls(
     followAccepted({ peer }: Connection): ByteTap | undefined {
       traffic.loadedTopics?.serves(env)
       const ofCaller = peer === env.node ? undefined : CALLERS.in(outside).get(peer)
-      return ofCaller && followServed(ofCaller, env.isTraced)
+      return ofCaller && followServed(ofCaller, secrets, env.isTraced)
     },
   }
 }
@@ -200,7 +205,7 @@ function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall)
  * Records the calls on an accepted connection. Clients send no request before they have the previous response, but a
  * server may respond before the request's body is complete.
  */
-function followServed(note: NoteCall, isTraced: boolean): ByteTap {
+function followServed(note: NoteCall, secrets: RunCredentials, isTraced: boolean): ByteTap {
   const reader = new RequestReader()
   let request: ReadRequest | undefined
   let status: number | undefined
@@ -209,6 +214,7 @@ function followServed(note: NoteCall, isTraced: boolean): ByteTap {
     if (request === undefined || (status === undefined && !isTraced)) return
     const { method, path, headers, bytes } = request
     const call = { method, url: `http://${headers['host']}${path}`, headers, body: bytes.toString(), bytes }
+    secrets.calls(call)
     if (!isTelemetry(call)) note(call, status ?? null, { isInternal: true, isPending: status === undefined, response })
     if (status !== undefined) request = status = response = undefined
   }
@@ -218,8 +224,9 @@ function followServed(note: NoteCall, isTraced: boolean): ByteTap {
       settle()
     },
     sends(bytes, send) {
-      const decoded = isTraced && status === undefined ? decodeResponse([bytes]) : undefined
-      if (decoded !== undefined) response = shownBody(decoded)
+      const decoded = status === undefined ? decodeResponse([bytes]) : undefined
+      secrets.responds(decoded ?? { body: bytes })
+      if (isTraced && decoded !== undefined) response = shownBody(decoded)
       status ??= statusIn(bytes)
       settle()
       send()

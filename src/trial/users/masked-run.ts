@@ -1,6 +1,6 @@
 /** Keeps the secrets of a service out of all that a run hands to its caller: result, observations and errors. */
 import type { Workload } from '../../../workloads/contract.ts'
-import { keepVisible, masked } from '../../base/secrets/secrets.ts'
+import { forgetOldCredentials, keepVisible, masked } from '../../base/secrets/secrets.ts'
 import type { Observer } from '../../simulator/api/observation.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { RunOptions } from '../running-trial.ts'
@@ -15,6 +15,7 @@ export async function runMasked<Options extends RunOptions>(
 ): Promise<TrialResult> {
   // Only users' code reads files.
   if (workload.isAsync !== true) return run(options)
+  forgetOldCredentials()
   return withMaskedErrors(plan, workload, async () => {
     const result = await run({ ...options, observers: (options.observers ?? []).map(maskedObserver) })
     // The other fields hold only what the simulator has named, and runs are compared and repeated by them.

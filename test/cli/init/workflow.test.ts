@@ -58,7 +58,7 @@ it.each<[string, Files, readonly string[]]>([
 it('installs at the top of a workspace, and runs in its package', () => {
   const { steps, runs } = workflowIn({ 'pnpm-lock.yaml': '' }, { here: 'apps/a', config: 'my trial.ts' })
   expect(steps.slice(-3).map(step => step['working-directory'])).toEqual([undefined, 'apps/a', undefined])
-  expect(steps.at(-1)!.with).toMatchObject({ path: 'apps/a/reports' })
+  expect(steps.at(-1)!.with).toMatchObject({ path: 'apps/a/reports\n!apps/a/reports/**/session.jsonl*\n' })
   expect(runs.at(-1)).toBe("pnpm exec trial run --config 'my trial.ts'")
 })
 

@@ -1,5 +1,7 @@
 /** Tests chains that only resemble a known mistake. A checker would accept each of their predictions. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { forgetSecrets } from '../../../src/base/secrets/secrets.ts'
+import { RunCredentials } from '../../../src/service/secrets/run-credentials.ts'
 import { SuiteTrace } from './suite-trace.ts'
 
 const COUNTER = { name: 'linearizable', model: 'counter' }
@@ -222,6 +224,8 @@ it.each([
 ])('masks a credential in the %s of a call', (_, query, body) => {
   const trace = added()
   const call = { method: 'POST', url: `https://login.example/token${query}`, source: null } as const
+  onTestFinished(forgetSecrets)
+  new RunCredentials().calls({ ...call, headers: {}, body })
   trace.run.observe(trace.now, 'client-1', { kind: 'service-called', ...call, body })
   const { text } = lossIn(trace.end(1)).story[0]!
   expect([text.includes('client_secret'), text.includes('Xk29fjQ8zLp4Vw7R')]).toEqual([true, false])

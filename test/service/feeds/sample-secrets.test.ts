@@ -6,7 +6,7 @@ import { afterAll, afterEach, expect, it } from 'vitest'
 import { forgetSecrets, masked } from '../../../src/base/secrets/secrets.ts'
 import { givenRecords, givenRoutes } from '../../../src/cli/init/given/given-input.ts'
 import { withSamples } from '../../../src/service/feeds/samples/sampled-input.ts'
-import { findSecrets } from '../../../src/service/runtime/process/secrets/project-secrets.ts'
+import { projectSecrets } from '../../../src/service/secrets/project-secrets.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
 
@@ -27,7 +27,7 @@ function load(sample: object | string, ids: readonly string[] = [], input: 'feed
   const warn = (sentence: string): void => void warnings.push(sentence)
   if (input === 'feeds') givenRecords([file], String, warn)
   else givenRoutes(`/orders=${file}`, String, warn)
-  return { sent, warnings, shown: [masked(sent), findSecrets({ feeds: [], ...given }, folder).masks.hide(sent)] }
+  return { sent, warnings, shown: [masked(sent), projectSecrets({ feeds: [], ...given }, folder).masks.hide(sent)] }
 }
 
 it.each([

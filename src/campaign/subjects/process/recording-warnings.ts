@@ -5,12 +5,12 @@
 import { distinctiveCredentialsIn } from '../../../base/secrets/credentials.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { NO_HTTP2 } from '../../../service/runtime/process/calls.ts'
-import type { ProcessEvent } from '../../../service/runtime/process/events.ts'
-import { projectSecrets } from '../../../service/runtime/process/secrets/project-secrets.ts'
+import type { RecordedEvent } from '../../../service/runtime/process/events.ts'
+import { projectSecrets } from '../../../service/secrets/project-secrets.ts'
 import type { CommandService } from '../../../service/workload/command-workload.ts'
 
-const eventsOf = ({ served }: Plan): readonly ProcessEvent[] =>
-  [...served!.inputs].flatMap(input => (input[1] === 'service' ? [input[3] as ProcessEvent] : []))
+const eventsOf = ({ served }: Plan): readonly RecordedEvent[] =>
+  [...served!.inputs].flatMap(input => (input[1] === 'service' ? [input[3] as RecordedEvent] : []))
 
 /** Lists the unsupported features that the processes have used, such as HTTP/2. Later output may hide those lines. */
 export const harnessLimitsHit = (plan: Plan): readonly string[] =>
@@ -27,6 +27,7 @@ export function secretsInData(plan: Plan, service: Pick<CommandService, 'definit
   const sent = [
     ...settings.flatMap(({ name, value }) => distinctiveCredentialsIn(name, value).map(one => [name, one] as const)),
     ...ofSamples,
+    ...eventsOf(plan).flatMap(({ credentials = [] }) => credentials),
   ].filter(([, credential]) => data.includes(credential))
   if (sent.length === 0) return []
   const names = [...new Set(sent.map(([name]) => name))].join(', ')

@@ -4,7 +4,7 @@
  */
 import { isSecretName } from '../../../base/secrets/env-file.ts'
 import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../../config/injection-point.ts'
-import type { ProjectSecrets } from '../../../service/runtime/process/secrets/project-secrets.ts'
+import type { ProjectSecrets } from '../../../service/secrets/project-secrets.ts'
 import { withEndpoint } from '../../../service/injection/call-names.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 

@@ -35,6 +35,8 @@ export interface WorkflowRequest {
 }
 
 const REPORTERS = 'pretty,github,junit=reports/results.xml,html=reports/index.html'
+/** The recording of a `command`, finished or not. Its records and statements are not masked. */
+const RECORDINGS = 'session.jsonl*'
 const SEED = "${{ github.event_name == 'schedule' && github.run_id || 'fixed' }}"
 const RISKS = "${{ github.event_name != 'schedule' && '--no-risks' || '' }}"
 const NAMESPACES: WorkflowStep = {
@@ -70,6 +72,7 @@ export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text
   if (isGlobal) missing.push(`commit the package file of Kafka Trial, which \`npm pack\` makes, as ${PACKAGE_FILE}`)
   const node = isGlobal ? globalSetup(request.packages) : projectSetup(checkout, here)
   const flags = `${config === undefined ? '' : `--config ${shellWord(config)} `}--time 10m --reporter ${REPORTERS}`
+  const reports = posix.join(here, 'reports')
   const steps: readonly WorkflowStep[] = [
     { uses: 'actions/checkout@v5' },
     ...node.steps,
@@ -81,7 +84,7 @@ export function workflowOf(checkout: Checkout, request: WorkflowRequest): { text
     {
       uses: 'actions/upload-artifact@v6',
       if: 'always()',
-      with: { name: 'kafka-trial', path: posix.join(here, 'reports') },
+      with: { name: 'kafka-trial', path: `${reports}\n!${reports}/**/${RECORDINGS}\n` },
     },
   ]
   return { text: textOf(steps), missing }

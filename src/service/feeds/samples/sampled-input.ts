@@ -23,6 +23,8 @@ const MAX_IDS = 20_000
 const LOADED = Symbol.for('kafka-trial.samples')
 
 export interface LoadedSamples {
+  /** The absolute path of their file. */
+  readonly path: string
   readonly samples: readonly Sample[]
   /** The samples that need no earlier step. They are sent by themselves, and take turns by id. */
   readonly singles: readonly Sample[]
@@ -178,7 +180,14 @@ function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refu
         'change it in the file, or add that field to `ids`',
       )
   }
-  const loaded: LoadedSamples = { samples, ids, amounts, shared, ...bySteps(samples, where) }
+  const loaded: LoadedSamples = {
+    path: resolve(where.folder, given.file),
+    samples,
+    ids,
+    amounts,
+    shared,
+    ...bySteps(samples, where),
+  }
   const partsOf = (id: number): SampleParts => {
     const uuids: string[] = []
     const round = isModelId(id) ? ordinaryId(id) : Math.floor(id / Math.max(1, loaded.singles.length))

@@ -9,6 +9,7 @@ import { LOOPBACK } from '../../../backend/served/broker-port.ts'
 import type { Responses } from '../../feeds/responses.ts'
 import { parseAddress } from '../../definition/isolation.ts'
 import { portOf, REGISTRY_URL } from '../../registry/addresses.ts'
+import { credentialsOfSession } from '../../secrets/run-credentials.ts'
 import type { Address, OutsideAnswer } from '../runtime.ts'
 import { type Authority, NEEDS_HTTP2 } from './certificates.ts'
 import { SECOND_LOOPBACK } from './network/bare-hosts.ts'
@@ -18,6 +19,9 @@ import { type Call, maskedCall } from './secrets/masked-call.ts'
 
 /** These headers are not recorded, because they describe one connection or would differ between instances. */
 const HOP_HEADERS = /^(?:host|connection|keep-alive|proxy-.*|upgrade|http2-settings|transfer-encoding)$/
+
+/** So much of a forwarded response is searched for credentials. */
+const MAX_LOGIN_BYTES = 16_384
 
 export const NO_HTTP2 =
   'the service has tried a call with HTTP/2, as gRPC does. ' +
@@ -102,10 +106,16 @@ export class Calls {
   private admit(sent: Call): { readonly call: Call; readonly answer?: OutsideAnswer } {
     const url = new URL(sent.url)
     const answer = this.hosts.responses.to(sent, url)
-    const call = maskedCall(sent, this.caller.secrets.masks)
+    const call = this.masked(sent)
+    if (answer !== undefined) credentialsOfSession(this.caller.session).gets(sent, answer)
     if (answer !== undefined || !this.hosts.isRegistry(url)) return { call, answer: answer ?? {} }
     // The service reads its schemas and subjects back, so they stay as they are.
     return { call: { ...sent, url: REGISTRY_URL + url.pathname + url.search, headers: call.headers } }
+  }
+
+  private masked(sent: Call): Call {
+    const { secrets, session } = this.caller
+    return maskedCall(sent, secrets.masks, credentialsOfSession(session).ofLogins)
   }
 
   /** Forwards a call to a real server or another program. A call to a program is an injection point, too. */
@@ -118,7 +128,7 @@ export class Calls {
     const { caller, hosts } = this
     const { socket, method, headers } = request
     const cut = (): void => reset(socket)
-    const call = hosts.isPassedThrough(address) ? undefined : maskedCall(sent, caller.secrets.masks)
+    const call = hosts.isPassedThrough(address) ? undefined : this.masked(sent)
     const gate = call && caller.session.callGate(caller.host, { ...call, original: sent }, cut, address.host)
     await gate?.request()
     if (socket.destroyed) return
@@ -128,7 +138,15 @@ export class Calls {
     const forwarded = send({ method, headers, path: pathname + search, createConnection: () => server }, async got => {
       got.on('error', cut)
       if (got.statusCode! < 300) await gate?.response()
-      if (!socket.destroyed) got.pipe(response.writeHead(got.statusCode!, got.headers))
+      if (socket.destroyed) return
+      let start = Buffer.alloc(0)
+      // The credentials are registered before the process gets them, so that it cannot print them earlier.
+      got.on('data', (piece: Buffer) => {
+        if (start.length >= MAX_LOGIN_BYTES) return
+        start = Buffer.concat([start, piece])
+        credentialsOfSession(caller.session).gets(sent, { headers: got.headers, body: start })
+      })
+      got.pipe(response.writeHead(got.statusCode!, got.headers))
     })
     forwarded.on('error', cut).end(sent.bytes)
     response.on('close', () => server.destroy())
@@ -143,6 +161,7 @@ export class Calls {
     const kept = Object.entries(request.headers).filter(([name]) => !HOP_HEADERS.test(name))
     const headers = Object.fromEntries(kept.map(([name, value]) => [name, String(value)]))
     const asSent = { method, url: target, headers, bytes: sent, body: sent.toString() }
+    credentialsOfSession(caller.session).calls(asSent)
     const address = { host: parsed.hostname, port: portOf(parsed) }
     if (this.hosts.isPassedThrough(address) || this.hosts.isProgram(address.host))
       return this.passOn(request, response, asSent, address)

@@ -5,6 +5,7 @@
  */
 import { type Outside, OutsideKey } from '../../../../workloads/outside.ts'
 import { followClientIds } from '../../../backend/served/early-timeouts.ts'
+import { addCredential } from '../../../base/secrets/secrets.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { BROKER_PORT } from '../../../config/cluster.ts'
 import { type Chunk, chunkFrame } from '../../../simulator/api/network.ts'
@@ -17,9 +18,9 @@ import type { CommandRuntime } from './contract.ts'
 import { DATABASES, type DatabaseName } from './databases.ts'
 import { type ProcessEvent, type RealHalf, type RecordedEvent, START_REAL } from './events.ts'
 import { isFromStoredRecording, originalCall } from './secrets/masked-call.ts'
-import type { Masks } from './secrets/masks.ts'
+import type { Masks } from '../../secrets/masks.ts'
 import { HAS_STORED_CALLS } from './secrets/missing-values.ts'
-import { projectSecrets } from './secrets/project-secrets.ts'
+import { projectSecrets } from '../../secrets/project-secrets.ts'
 import { MAX_FETCH_WAIT_MS } from './server-settings.ts'
 import { refusalResponse } from '../../dependencies/refusal-response.ts'
 
@@ -43,7 +44,6 @@ const SHORT_FETCHES: Subscriber = {
 export function commandRuntime(definition: ServiceDefinition, home: string): CommandRuntime {
   return {
     start(surroundings, { folder, environment }) {
-      // A replay needs the masks too, because its report may show what the process has sent.
       const { masks } = projectSecrets(definition, home)
       noteGiven(Object.values(environment), folder)
       const process = new CommandProcess(surroundings, definition, masks)
@@ -99,6 +99,7 @@ class CommandProcess implements ServiceProcess {
   receive(event: RecordedEvent): void {
     const { surroundings, pipes } = this
     const { env } = surroundings
+    for (const [name, value] of event.credentials ?? []) addCredential(name, value)
     if (!env.isAlive || event.incarnation !== env.incarnation) return
     switch (event.kind) {
       case 'open': {

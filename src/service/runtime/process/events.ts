@@ -5,6 +5,7 @@
 import { optionalKey } from '../../../../workloads/outside.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
+import type { Credential } from '../../secrets/http-credentials.ts'
 import type { OutsideAnswer } from '../runtime.ts'
 import type { Wire } from './contract.ts'
 
@@ -29,7 +30,11 @@ export type ProcessEvent =
   | { readonly kind: 'exit'; readonly reason: string }
 
 /** An event that arrives after the end of its simulated process is dropped. */
-export type RecordedEvent = ProcessEvent & { readonly incarnation: number }
+export type RecordedEvent = ProcessEvent & {
+  readonly incarnation: number
+  /** The obtained credentials that this event holds unmasked. A replay could not know them, and so not mask them. */
+  readonly credentials?: readonly Credential[]
+}
 
 /** The real process behind a simulated one. Its methods are called from events of the simulation. */
 export interface RealHalf {

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
+import { credentialsOfSession } from '../../secrets/run-credentials.ts'
 import type { OutsideAnswer } from '../runtime.ts'
 import { Calls, type Hosts } from './calls.ts'
 import type { ClassArchive } from './class-archive.ts'
@@ -15,7 +16,7 @@ import type { ProcessEvent, RealHalf, RecordedEvent } from './events.ts'
 import type { InstanceNetwork } from './network/network.ts'
 import type { CommandOptions, Processes, ProcessGroup } from '../../../backend/processes/process-group.ts'
 import { type Caller, Relay, reset } from './relay.ts'
-import type { ProjectSecrets } from './secrets/project-secrets.ts'
+import type { ProjectSecrets } from '../../secrets/project-secrets.ts'
 import type { UnpackedJar } from './unpacked-jar.ts'
 import { ServedRequests } from './served-requests.ts'
 
@@ -123,7 +124,9 @@ export class RealProcess implements RealHalf, Caller {
 
   enter(event: ProcessEvent): void {
     this.mayHaveInput ||= event.kind === 'listens'
-    const recorded: RecordedEvent = { ...event, incarnation: this.env.incarnation }
+    const credentials = credentialsOfSession(this.session).heldBy(event)
+    const { incarnation } = this.env
+    const recorded: RecordedEvent = { ...event, incarnation, ...(credentials.length > 0 && { credentials }) }
     if (!this.isKilled) this.session.input(this.host, recorded as Json)
   }
 

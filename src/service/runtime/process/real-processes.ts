@@ -29,7 +29,7 @@ import { connectTo } from './network/sockets.ts'
 import { Processes } from '../../../backend/processes/process-group.ts'
 import { type Destination, type Machine, RealProcess } from './real-process.ts'
 import { UnpackedJar } from './unpacked-jar.ts'
-import { projectSecrets } from './secrets/project-secrets.ts'
+import { projectSecrets } from '../../secrets/project-secrets.ts'
 
 export interface RealProcessesOptions {
   readonly definition: ServiceDefinition

@@ -8,7 +8,7 @@ import { withoutTls } from '../../databases/mysql/packets.ts'
 import type { Hold, LiveSession, Wire } from './contract.ts'
 import type { ProcessEvent } from './events.ts'
 import { WITHOUT_LOGINS } from './secrets/logins.ts'
-import type { ProjectSecrets } from './secrets/project-secrets.ts'
+import type { ProjectSecrets } from '../../secrets/project-secrets.ts'
 
 /** What a connection or call needs of its process. */
 export interface Caller {

@@ -20,7 +20,7 @@ import { IsolatedNetwork, namespacesOfSetup } from './network/isolated-network.t
 import { addInstance, type Client, type NetworkContext } from './network/network.ts'
 import { type Destination, NOISE } from './real-process.ts'
 import { Relay, reset } from './relay.ts'
-import { type ProjectSecrets, projectSecrets } from './secrets/project-secrets.ts'
+import { type ProjectSecrets, projectSecrets } from '../../secrets/project-secrets.ts'
 
 type Sessions = ReadonlyMap<string, SetupSession>
 

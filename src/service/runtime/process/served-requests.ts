@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { decodeResponse, isCutOff, type ResponseMessage } from '../../requests/http-messages.ts'
 import type { InstanceNetwork } from './network/network.ts'
 import type { Caller } from './relay.ts'
+import { credentialsOfSession } from '../../secrets/run-credentials.ts'
 import { maskedCall } from './secrets/masked-call.ts'
 
 /** This port number stands for the port in the variable PORT, which differs between instances and runs. */
@@ -80,6 +81,7 @@ export class ServedRequests {
     const kept = Object.fromEntries(Object.entries(headers).filter(([name]) => !FRAMING.includes(name)))
     const sent = { method: '', url: '', headers: kept, bytes: Buffer.from(body), body }
     const { masks } = this.caller.secrets
+    credentialsOfSession(this.caller.session).responds(sent)
     const { headers: masked, bytes } = maskedCall(sent, masks)
     const open = Object.fromEntries(
       OF_RESOURCE.flatMap(name => (name in kept ? [[name, masks.hide(kept[name]!)]] : [])),

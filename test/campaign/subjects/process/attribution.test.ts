@@ -10,7 +10,7 @@ import type { ServiceMessage } from '../../../../src/service/injection/service-m
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
 import { noRequestedTopics } from '../../../../src/service/traffic/requested-topics.ts'
 import { withMaskedNames } from '../../../../src/campaign/subjects/process/token-point-names.ts'
-import { Masks } from '../../../../src/service/runtime/process/secrets/masks.ts'
+import { Masks } from '../../../../src/service/secrets/masks.ts'
 
 type Write = (name: string, more?: Partial<ServiceMessage>) => ServiceMessage | undefined
 

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { msToUs } from '../../../../src/base/time.ts'
 import { LiveCluster } from '../../../../src/campaign/subjects/process/live-cluster.ts'
 import { type FirstInstance, mayMigrate, StartOrder } from '../../../../src/campaign/subjects/process/start-order.ts'
-import { Masks } from '../../../../src/service/runtime/process/secrets/masks.ts'
+import { Masks } from '../../../../src/service/secrets/masks.ts'
 
 /** Returns the time at which the further instances start, if the first one sends a statement every 100 ms. */
 function releasedAtMs(first: Partial<FirstInstance>, statementAt: (ms: number) => string | undefined): number {

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { decodeLeniently } from '../../../../base/file-text.ts'
+import { noteFileRead } from '../../../secrets/file-settings.ts'
 import { lazyExports, loadsLazily, SCRATCH_MODULE, scratchBuffer } from './costly-packages.ts'
 import type { GlobalBindings } from './global-bindings.ts'
 import { type EsModule, exposeEarly, isAssigned, type Located, ModuleGraph, type OtherModule } from './module-graph.ts'
@@ -311,6 +312,7 @@ function withStack(error: NodeJS.ErrnoException & { readonly requireStack?: stri
 }
 
 function parseJson(file: string): unknown {
+  noteFileRead(file)
   try {
     return JSON.parse(decodeLeniently(readFileSync(file)))
   } catch (error) {

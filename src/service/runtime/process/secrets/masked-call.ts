@@ -3,11 +3,12 @@
  * possible credentials get fingerprints (keyed hashes). Sinks and injection points are named after the masked call.
  */
 import { createHmac, randomBytes } from 'node:crypto'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import zlib from 'node:zlib'
 import { declaredCredentialsIn } from '../../../../base/secrets/credentials.ts'
 import { isOpenHeader, schemeOf } from '../../../shown-headers.ts'
 import { idsIn, withIdsUnescaped } from '../../../side-effects.ts'
-import type { Masks } from './masks.ts'
+import { Masks } from '../../../secrets/masks.ts'
 
 export interface Call {
   readonly method: string
@@ -17,8 +18,13 @@ export interface Call {
   readonly body: string
 }
 
-/** This key is never stored, so nobody can test a guessed password against a fingerprint. */
-const KEY = randomBytes(32)
+const KEY_NAME = 'kafka-trial:fingerprint-key'
+/**
+ * This key is never stored, so nobody can test a guessed password against a fingerprint. Worker threads inherit it,
+ * because their runs are compared with each other.
+ */
+const KEY = (getEnvironmentData(KEY_NAME) as string | undefined) ?? randomBytes(32).toString('hex')
+setEnvironmentData(KEY_NAME, KEY)
 
 const CODINGS = new Map([
   ['gzip', [zlib.gunzipSync, zlib.gzipSync]],
@@ -31,8 +37,9 @@ const CODINGS = new Map([
  */
 const originals = new WeakMap<Call['headers'], Call>()
 
-export function maskedCall(call: Call, masks: Masks): Call {
-  const hide = (text: string): string => masks.hide(text)
+/** @param ofLogins the credentials that the processes of this run have obtained */
+export function maskedCall(call: Call, masks: Masks, ofLogins = new Masks([])): Call {
+  const hide = (text: string): string => ofLogins.hide(masks.hide(text), fingerprint)
   const hideUnknown = (value: string): string => (/^\[[^[\]]+\]$/.test(hide(value)) ? hide(value) : fingerprint(value))
   const headers = mapHeaders(call, (value, name) => {
     if (isOpenHeader(name, value)) return hide(value)
@@ -47,7 +54,8 @@ export function maskedCall(call: Call, masks: Masks): Call {
     declaredCredentialsIn(name, value).length > 0 ? `${name}=${fingerprint(value)}` : all,
   )
   originals.set(headers, call)
-  return { ...withBody(call, hide), url: scheme + hide(host) + hide(path) + parameters, headers }
+  const address = [host, path].map(part => ofLogins.hideAlike(masks.hide(part))).join('')
+  return { ...withBody(call, hide), url: scheme + address + parameters, headers }
 }
 
 export const isFromStoredRecording = (call: Call): boolean => !originals.has(call.headers)

@@ -7,11 +7,10 @@ import type { CheckResult } from '../../../../../checkers/contract.ts'
 import { optionalKey, type Outside, OutsideKey, type ReadonlyOutside } from '../../../../../workloads/outside.ts'
 import { SERVICE_CALLS } from '../../../../../workloads/user/scripts/service-calls.ts'
 import { coded, untrusted } from '../../../../../checkers/verdict.ts'
+import { MASK } from '../../../secrets/masks.ts'
 
 /** This key is set if the trial's calls come from a stored recording, so that their originals are not in memory. */
 export const HAS_STORED_CALLS = optionalKey<true>('service-has-stored-calls')
-
-const MASK = /\[[a-z_][\w.~:-]*\]/i
 
 const MISSING_VALUES = new OutsideKey('service-missing-values', () => new Set<string>())
 

@@ -1,19 +1,15 @@
 /** Plants dummy secrets in each place from which a real process takes them, and searches all that a user may share. */
-import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
 import { REPORTER_NAMES } from '../../../../../src/cli/reporters/index.ts'
-import { emptyFolder, filesIn, removeFolders, trial } from '../../../../cli/run-cli.ts'
+import { filesIn, removeFolders, trial } from '../../../../cli/run-cli.ts'
 import { LONG } from '../../../../long.ts'
 import tokens from '../../../../released/f946f5e9/tokens.json' with { type: 'json' }
 import { releasedProject } from '../../../../released/project.ts'
+import { CLIENT, dummiesIn, project } from '../../../secrets/dummies.ts'
 
 afterAll(removeFolders)
-
-const ROOT = join(import.meta.dirname, '../../../../..')
-/** `init` writes a `command` for this client. KafkaJS is installed under its name, so that no add-on is needed. */
-const CLIENT = '@confluentinc/kafka-javascript'
 
 /** It commits before it calls, so that a report is written. */
 const SERVICE = `const { readFileSync } = require('fs')
@@ -66,35 +62,6 @@ export default { workloads: [defineService({
     '*': (call, response) => { response.status = 404 },
   },
 })] }`
-
-function project(files: Readonly<Record<string, string>>): string {
-  const cwd = emptyFolder()
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text)
-  const links = { 'kafka-trial': '.', [CLIENT]: 'node_modules/kafkajs', ioredis: 'node_modules/ioredis' }
-  for (const [name, target] of Object.entries(links)) {
-    mkdirSync(dirname(join(cwd, 'node_modules', name)), { recursive: true })
-    symlinkSync(join(ROOT, target), join(cwd, 'node_modules', name))
-  }
-  return cwd
-}
-
-/** Also those within gzip, deflate and base64, in any nesting. */
-function dummiesIn(content: Buffer | string, depth = 4): readonly string[] {
-  const text = content.toString('latin1')
-  const found = text.match(/DUMMY\w*/gi) ?? []
-  if (depth === 0) return found
-  const unpacked = [gunzipSync, inflateSync, inflateRawSync].flatMap(unpack => {
-    try {
-      return [unpack(content)]
-    } catch {
-      return []
-    }
-  })
-  const decoded = [...new Set(text.match(/[\w+/-]{16,}/g))].map(word =>
-    Buffer.from(word.replace(/^r\d-/, ''), 'base64'),
-  )
-  return [...new Set([...found, ...[...unpacked, ...decoded].flatMap(inner => dummiesIn(inner, depth - 1))])]
-}
 
 /** Runs a command line that fails and writes below `out`. */
 async function expectNoSecrets(cwd: string, ...args: readonly string[]) {

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { secretsIn } from '../../../../../src/base/secrets/credentials.ts'
 import { addSecret, forgetSecrets, masked } from '../../../../../src/base/secrets/secrets.ts'
 import { maskedCall } from '../../../../../src/service/runtime/process/secrets/masked-call.ts'
-import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'
+import { Masks } from '../../../../../src/service/secrets/masks.ts'
 import { valuesOfCommand, WrittenValues } from '../../../../../src/cli/init/written-values.ts'
 
 afterEach(forgetSecrets)

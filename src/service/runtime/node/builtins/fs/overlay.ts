@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { isInPackages, withSlashes } from '../../../../../base/native-path.ts'
 import type { Disk, File, FileSystem } from '../../../../../simulator/api/disk.ts'
 import { readForService } from '../../../../env-files.ts'
+import { noteFileRead } from '../../../../secrets/file-settings.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import { fileError } from '../system-error.ts'
 
@@ -141,7 +142,10 @@ export class Overlay {
 
   read(path: string): Uint8Array {
     const file = this.find(path)
-    return file === undefined ? readForService(path) : file.read(0, file.size)
+    if (file !== undefined) return file.read(0, file.size)
+    const bytes = readForService(path)
+    noteFileRead(path)
+    return bytes
   }
 
   names(path: string): string[] {

@@ -4,16 +4,10 @@
  * sink is still named like one. A mask is named after its setting, so a token also works for a colleague who has other
  * secrets.
  */
-import { FAILURE_WORD } from '../../../definition/released-roles.ts'
-import { formsOf, MIN_LENGTH, type SecretForm } from '../../../../base/secrets/secret-forms.ts'
-import {
-  followsWord,
-  isInWord,
-  type Spelled,
-  SpellingSearch,
-  withSpelling,
-} from '../../../../base/secrets/spellings.ts'
-import { idsIn, withoutIds } from '../../../side-effects.ts'
+import { FAILURE_WORD } from '../definition/released-roles.ts'
+import { formsOf, MIN_LENGTH, type SecretForm } from '../../base/secrets/secret-forms.ts'
+import { followsWord, isInWord, type Spelled, SpellingSearch, withSpelling } from '../../base/secrets/spellings.ts'
+import { idsIn, withoutIds } from '../side-effects.ts'
 
 interface Form extends SecretForm {
   /** The suffix after the setting's name in the mask, such as `.host`. */
@@ -21,9 +15,12 @@ interface Form extends SecretForm {
 }
 
 interface Secret extends SecretForm {
+  readonly name: string
   /** The text with which the secret's mask begins. */
   readonly label: string
 }
+
+export const MASK = /\[[a-z_][\w.~:-]*\]/i
 
 /** This many characters cover an id, and the character beside it that shows where the id ends. */
 const ID_CONTEXT = 8
@@ -34,41 +31,49 @@ export class Masks {
   private readonly masks = new Map<string, string>()
   private readonly texts = new Map<string, string>()
   private readonly secrets: Secret[] = []
-  private readonly search: SpellingSearch<Secret>
+  private readonly search = new SpellingSearch<Secret>()
+  private readonly labels = new Set<string>()
+  /** Thousands of samples may have a field of the same name, so numbering goes on where it has stopped. */
+  private readonly counts = new Map<string, number>()
+  private readonly visible: readonly string[]
 
   /** @param visible topic names and the like, which are no secrets even if a setting has them */
   constructor(secrets: readonly (readonly [name: string, value: string])[], visible: readonly string[] = []) {
-    const labels = new Set<string>()
-    // Thousands of samples may have a field of the same name, so numbering goes on where it has stopped.
-    const counts = new Map<string, number>()
-    for (const [name, value] of secrets)
-      for (const form of namedForms(value)) {
-        const text = Buffer.from(form.text).toString('latin1')
-        if (text.length < MIN_LENGTH || this.masks.has(text) || visible.includes(text.replace(/^\//, ''))) continue
-        let label = name + form.part
-        const first = maskOf(label, text)
-        let count = counts.get(first) ?? 1
-        while (this.texts.has(maskOf(label, text))) label = `${name}${form.part}~${++count}`
-        counts.set(first, count)
-        const mask = maskOf(label, text)
-        this.masks.set(text, mask)
-        this.texts.set(mask, text)
-        // Masks that differ only in an id or a leading slash share a label, but masks of other spellings cannot.
-        while (labels.has(label)) label += '_'
-        labels.add(label)
-        this.secrets.push({ ...form, label })
-      }
-    this.search = new SpellingSearch(this.secrets)
+    this.visible = visible
+    for (const [name, value] of secrets) this.add(name, value)
   }
 
-  hide(text: string): string {
+  add(name: string, value: string): void {
+    const { labels, counts, visible } = this
+    for (const form of namedForms(value)) {
+      const text = Buffer.from(form.text).toString('latin1')
+      if (text.length < MIN_LENGTH || this.masks.has(text) || visible.includes(text.replace(/^\//, ''))) continue
+      let label = name + form.part
+      const first = maskOf(label, text)
+      let count = counts.get(first) ?? 1
+      while (this.texts.has(maskOf(label, text))) label = `${name}${form.part}~${++count}`
+      counts.set(first, count)
+      const mask = maskOf(label, text)
+      this.masks.set(text, mask)
+      this.texts.set(mask, text)
+      // Masks that differ only in an id or a leading slash share a label, but masks of other spellings cannot.
+      while (labels.has(label)) label += '_'
+      labels.add(label)
+      const secret = { ...form, label, name }
+      this.secrets.push(secret)
+      this.search.add(secret)
+    }
+  }
+
+  /** @param otherMask makes masks that `reveal` cannot undo, from the text as it stands there and the secret's name */
+  hide(text: string, otherMask?: (secret: string, name: string) => string): string {
     let [shown, end] = ['', 0]
     for (let found = this.search.next(text, 0); found; found = this.search.next(text, Math.max(end, found.at + 1))) {
       const { at, matches } = found
       const [match] = matches.filter(one => isWhole(text, at, one)).sort((a, b) => b.end - a.end)
       if (match === undefined) continue
       const secret = text.slice(at, match.end)
-      const mask = this.masks.get(secret) ?? spelledMask(match, match.spelling)
+      const mask = otherMask?.(secret, match.name) ?? this.masks.get(secret) ?? spelledMask(match, match.spelling)
       const before = text.slice(Math.max(0, at - ID_CONTEXT), at)
       const after = text.slice(match.end, match.end + ID_CONTEXT)
       // A match stays unmasked if its mask would destroy an id, as the secret `order-1` would in `order-1000001`.
@@ -77,6 +82,11 @@ export class Masks {
       end = match.end
     }
     return shown + text.slice(end)
+  }
+
+  /** All secrets of one name get the same mask, so that a path is the same in every run, whichever token it has. */
+  hideAlike(text: string): string {
+    return this.hide(text, (secret, name) => maskOf(name, secret))
   }
 
   /** Masks the name of an injection point, in which `{id}` has already replaced everything that looks like an id. */

@@ -2,15 +2,15 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { findSecrets } from '../../../../../src/service/runtime/process/secrets/project-secrets.ts'
-import { emptyFolder, removeFolders } from '../../../../cli/run-cli.ts'
+import { projectSecrets } from '../../../src/service/secrets/project-secrets.ts'
+import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
 
 afterAll(removeFolders)
 
 function hidden(text: string, files: Readonly<Record<string, string>>): string {
   const folder = emptyFolder()
   for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content)
-  return findSecrets({ name: 'a', feeds: [] }, folder).masks.hide(text)
+  return projectSecrets({ name: 'a', feeds: [] }, folder).masks.hide(text)
 }
 
 it.each([

@@ -2,19 +2,21 @@
  * Lists every value in the env and configuration files of a folder, so that the secrets among them can be masked.
  * Syntax errors are ignored, because a build may still turn such a file into one that the service reads.
  */
-import { join } from 'node:path'
-import { declaredCredentialsIn, type SettingValue } from '../../../../base/secrets/credentials.ts'
-import { isEnvFile, isExampleFile } from '../../../../base/secrets/env-file.ts'
-import { LimitError, warnOfSkipped } from '../../../../base/input-limits.ts'
-import { TrialError } from '../../../../base/trial-error.ts'
-import { ComposeProject, servicesIn } from '../../../../config/formats/compose-services.ts'
-import { assignmentsIn, unexpanded, upToClosingQuote } from '../../../../config/formats/env-file.ts'
-import { propertiesParser } from '../../../../config/formats/parsers.ts'
-import { textIfKnown } from '../../../../config/formats/places.ts'
-import { isPlainFile, withPlainLines } from '../../../../config/formats/read-text.ts'
-import { parseYamlNodes, type YamlNode } from '../../../../config/formats/yaml-nodes.ts'
-import { envTextAt, readingsAt } from '../../../env-files.ts'
-import { entriesOf, readText } from '../../../project-files.ts'
+import { basename, join, sep } from 'node:path'
+import { declaredCredentialsIn, secretsIn, type SettingValue } from '../../base/secrets/credentials.ts'
+import { isEnvFile, isExampleFile } from '../../base/secrets/env-file.ts'
+import { LimitError, warnOfSkipped } from '../../base/input-limits.ts'
+import { onReload } from '../../base/reload.ts'
+import { addCredential } from '../../base/secrets/secrets.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { ComposeProject, servicesIn } from '../../config/formats/compose-services.ts'
+import { assignmentsIn, unexpanded, upToClosingQuote } from '../../config/formats/env-file.ts'
+import { propertiesParser } from '../../config/formats/parsers.ts'
+import { textIfKnown } from '../../config/formats/places.ts'
+import { isPlainFile, withPlainLines } from '../../config/formats/read-text.ts'
+import { parseYamlNodes, type YamlNode } from '../../config/formats/yaml-nodes.ts'
+import { envTextAt, readingsAt } from '../env-files.ts'
+import { entriesOf, readText } from '../project-files.ts'
 
 type Pair = readonly [name: string, value: string]
 
@@ -34,13 +36,16 @@ const assignedIn = (text: string): readonly Pair[] =>
  * @returns in `written`, the values as the files have them; in `resolved`, the variables that Compose would pass on,
  * also from other files; and in `readings`, every value that some tool may read from an env file
  */
-export function settingsInFolder(folder: string): Record<'written' | 'resolved' | 'readings', readonly SettingValue[]> {
+export function settingsInFolder(
+  folder: string,
+  skipped: readonly string[],
+): Record<'written' | 'resolved' | 'readings', readonly SettingValue[]> {
   const documents: YamlNode[] = []
   const envFiles: string[] = []
   const names = entriesOf(folder).map(({ name }) => name)
   const written = names.sort().flatMap(name => {
     const path = join(folder, name)
-    if (isExampleFile(name) || !isPlainFile(path)) return []
+    if (isExampleFile(name) || skipped.includes(path) || !isPlainFile(path)) return []
     if (isEnvFile(name)) {
       envFiles.push(path)
       return settingsOf([...new Map(assignedIn(envTextAt(path) ?? ''))], true)
@@ -59,6 +64,19 @@ export function settingsInFolder(folder: string): Record<'written' | 'resolved' 
       ),
     ),
   }
+}
+
+const noted = new Set<string>()
+onReload(() => noted.clear())
+
+/** Call this when a simulated service reads a file. It may be a configuration file outside the likely folders. */
+export function noteFileRead(path: string): void {
+  if (!CONFIG_FILE.test(basename(path)) || noted.has(path)) return
+  noted.add(path)
+  if (isExampleFile(path) || path.split(sep).includes('node_modules')) return
+  const pairs = unlessRefused(() => pairsIn(path, []))
+  for (const setting of settingsOf(pairs.map(withDefaults), false))
+    for (const secret of secretsIn(setting)) addCredential(setting.name, secret)
 }
 
 /** Replaces placeholders by their defaults. Spring writes `${NAME:default}`, and Compose `${NAME:-default}`. */

@@ -1,15 +1,15 @@
 /** Masked calls hold no secret, and keep all that the check and the tokens depend on. */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { forgetSecrets } from '../../../../../src/base/secrets/secrets.ts'
-import type { Plan } from '../../../../../src/plan/plan.ts'
-import { type Call, maskedCall, originalCall } from '../../../../../src/service/runtime/process/secrets/masked-call.ts'
-import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'
-import { secretsInData } from '../../../../../src/campaign/subjects/process/recording-warnings.ts'
-import { messageOfCall } from '../../../../../src/service/injection/statement-messages.ts'
-import { withMaskedNames } from '../../../../../src/campaign/subjects/process/token-point-names.ts'
-import { idsIn, sideEffectOfCall } from '../../../../../src/service/side-effects.ts'
-import { resolveService } from '../../../../../src/service/definition/resolve-service.ts'
+import { forgetSecrets } from '../../../src/base/secrets/secrets.ts'
+import type { Plan } from '../../../src/plan/plan.ts'
+import { type Call, maskedCall, originalCall } from '../../../src/service/runtime/process/secrets/masked-call.ts'
+import { Masks } from '../../../src/service/secrets/masks.ts'
+import { secretsInData } from '../../../src/campaign/subjects/process/recording-warnings.ts'
+import { messageOfCall } from '../../../src/service/injection/statement-messages.ts'
+import { withMaskedNames } from '../../../src/campaign/subjects/process/token-point-names.ts'
+import { idsIn, sideEffectOfCall } from '../../../src/service/side-effects.ts'
+import { resolveService } from '../../../src/service/definition/resolve-service.ts'
 
 const SECRETS = [
   ['HOOK', 'https://chat.test/hooks/DUMMY1'],
