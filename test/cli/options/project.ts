@@ -6,6 +6,7 @@ import { emptyFolder, ENTRY, type Outcome } from '../run-cli.ts'
 import { HISTORIES } from './histories.ts'
 import { PROGRAM_FILES, RELEASED, SERVICE } from './programs.ts'
 
+const VARIED = "sinks: {}, feeds: [{ name: 'orders', vary: true, value: id => ({ id, cents: 12 - (id % 7) }) }]"
 const CONFIG = `import { defineService, defineWorkload } from ${JSON.stringify(ENTRY)}
 const check = () => [{ anomaly: 'always', title: 'This check always fails.' }]
 const shop = { instances: 1, feeds: [{ name: 'orders', partitions: 1 }], writes: [{ name: 'invoices' }] }
@@ -66,13 +67,9 @@ const INPUTS: Readonly<Record<string, string>> = {
   'generated.mjs':
     "import fc from 'fast-check'\n" +
     CONFIG.replace('partitions: 1', '$&, value: id => fc.record({ id: fc.constant(id), cents: fc.nat() })'),
-  'varied.mjs': CONFIG.replace(
-    "'service.cjs', check",
-    "'service.cjs', sinks: {}, feeds: [{ name: 'orders', vary: true, value: id => ({ id, cents: 12 - (id % 7) }) }]",
-  ),
-  'varied-command.mjs': CONFIG.replace(
+  'varied.mjs': CONFIG.replace("'service.cjs', check", `'service.cjs', ${VARIED}`).replace(
     "['node', 'service.cjs']",
-    "$&, sinks: {}, feeds: [{ name: 'orders', vary: true, value: id => ({ id, cents: 12 - (id % 7) }) }]",
+    `$&, ${VARIED}`,
   ),
   'changed.mjs': CONFIG.replace("'simulated'", "'generated'")
     .replace(/const check = .*/, 'const check = () => []')

@@ -73,8 +73,8 @@ const OF_PROCESSES = `--isolate ${SCENARIO} ${CONDITIONS} --rounds 2 --no-shrink
   --no-risks --fail-on-cluster-bug`
 const isolated = (subject: string): Comparison[] =>
   each(`run --seed a --print-config --isolate ${subject}`, '--allow-real-servers')
-const varied = (subject: string, config = 'varied'): Comparison[] => [
-  [`run --print-config --config in/${config}.mjs ${subject}`, { [VARIANT]: /"variant": "large-amounts"/ }],
+const varied = (subject: string): Comparison[] => [
+  [`run --print-config --config in/varied.mjs ${subject}`, { [VARIANT]: /"variant": "large-amounts"/ }],
 ]
 const withScenario = (subject: string, options: string) =>
   [`run --print-config ${SCENARIO} ${subject}`, `--faults kill ${options}`] as const
@@ -115,7 +115,7 @@ export const RUN_FORMS: readonly Form[] = [
       ...received('copier', `${OF_PROCESSES} --jobs 77`),
       ...isolated('copier'),
       // The usual `copier` has no variants, so it refuses this flag.
-      ...varied('copier', 'varied-command'),
+      ...varied('copier'),
       [
         'run copier --seed a --jobs 1 --faults none',
         { ...REPORTING, ...CONFIG_ACTS, '--faults deploy': /^ +faults +deploy\b/m, '--rounds 1': /^1 experiment: /m },
