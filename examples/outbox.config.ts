@@ -8,7 +8,6 @@ const outbox: ServiceOptions = {
   name: 'debezium',
   cwd: './outbox',
   command: ['.venv/bin/python', 'main.py'],
-  isolate: true,
   services: {
     connect: {
       cwd: './outbox',

@@ -23,7 +23,6 @@ export default defineConfig({
         },
         shipping: program('shipping', 'node', 'main.js'),
       },
-      isolate: true,
       requests: [{ path: '/orders', body: id => ({ orderId: id, customer: 'ada', cents: 1250 }) }],
       writes: [{ name: 'order-placed' }, { name: 'order-paid' }, { name: 'order-shipped' }],
       postgres: { server: 'postgres' },

@@ -22,6 +22,7 @@ import type {
   WorkloadShape,
 } from '../src/config/workload.ts'
 import type { GivenSettings } from '../src/config/given-settings.ts'
+import type { Switches } from '../src/config/switches.ts'
 import type { Env } from '../src/simulator/api/env.ts'
 import type { History, Json, Operation } from '../src/history/operation.ts'
 import type { WorkloadDefinition } from './user/define-workload.ts'
@@ -341,7 +342,7 @@ export interface Workload extends InModes {
    */
   prepare?(migratedAtMs?: number, recorded?: RecordedEvents): Promise<void>
   /** Present if `prepare` runs a user's commands. Where they cannot be isolated, they must be allowed first. */
-  readonly setup?: { readonly output: readonly string[]; allow(allowsRealServers: boolean): void }
+  readonly setup?: { readonly output: readonly string[]; allow(switches: Switches): void }
   /** Sentences on what has changed outside the user's code since the plan with these operations was made. */
   differences?(operations: readonly PlanOperation[]): readonly string[]
   /** Called after each trial, also after one that has thrown an error. */

@@ -8,7 +8,6 @@ const invoices = (MISTAKE: string) =>
     name: 'invoices',
     cwd: './python-invoices',
     command: ['.venv/bin/python', 'main.py'],
-    isolate: true,
     instances: 1,
     env: { MISTAKE },
     feeds: [{ name: 'orders', value: id => ({ order_id: id, customer: 'ada', cents: 12 }) }],

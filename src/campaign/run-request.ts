@@ -65,7 +65,7 @@ export async function runRequest(
   const planned = workloads.filter(hasPlans)
   const swept = workloads.filter(workload => !planned.includes(workload))
   for (const workload of planned.filter(({ setup }) => setup !== undefined)) {
-    workload.setup!.allow(request.switches.allowRealServers === true)
+    workload.setup!.allow(request.switches)
     // Before any thread starts, so that the commands run only once.
     await workload.prepare!().finally(() => workload.ended?.())
   }

@@ -8,5 +8,5 @@ export const realServersOption = (): Option =>
 
 export const withIsolationFlags = (command: Command): Command =>
   command
-    .option('--isolate', 'run each instance of a command in a network namespace, as `isolate: true` does')
+    .option('--isolate', 'isolate a command even if its definition has `isolate: false`')
     .addOption(realServersOption())

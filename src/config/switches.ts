@@ -3,7 +3,7 @@
 export interface Switches {
   /** A cluster bug is a failure, too. */
   readonly failOnClusterBug?: boolean
-  /** Isolates a service even if its definition has no `isolate`. */
+  /** Isolates a service even if its definition has `isolate: false`. */
   readonly isolate?: boolean
   /** Starts a service or its `setup` where it cannot be isolated, although it could reach real servers. */
   readonly allowRealServers?: boolean

@@ -21,7 +21,7 @@ export async function scenariosAt(at: string, request: CampaignRequest): Promise
     )
   if (generate.scenario !== undefined || search === 'learning')
     throw new TrialError('usage', '`at` chooses the faults, so leave out `scenario`, `search` and `corpus`')
-  workload.setup?.allow(switches.allowRealServers === true)
+  workload.setup?.allow(switches)
   const { points } = await surveyPoints(inVariant(workload, generate.variant))
   const scenarios = experimentsAt(at, points, sweptFaults(generate, workload))
   if (scenarios.length > 0) return scenarios

@@ -99,7 +99,7 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly rounds?: number
   /**
-   * Run a `command` in a network of its own, as `--isolate` does.
+   * Isolate a `command` even if its definition has `isolate: false`, as `--isolate` does.
    * @default false
    */
   readonly isolate?: boolean

@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import type { Writable } from 'node:stream'
@@ -24,10 +24,14 @@ const POLL_MS = 20
 /** A daemon that has escaped may keep the pipes open. */
 const MAX_OUTPUT_WAIT_MS = 200
 
+export const FOLDER_PREFIX = 'trial-command-'
+
 export interface CommandOptions {
   readonly command: readonly string[]
   /** A program with arguments that replaces itself with the command, such as `nsenter`. */
   readonly wrapper?: readonly string[]
+  /** The path by which the harness sees the root folder of the wrapper's mount namespace. */
+  readonly root?: string
   readonly cwd: string
   /** The complete environment. No variable is inherited. */
   readonly env: Readonly<Record<string, string>>
@@ -48,7 +52,7 @@ export interface ProcessExit {
 
 /** Starts commands, and has a private folder for their files. Neither outlives `close` or the harness. */
 export class Processes {
-  readonly folder = join(resolve(tmpdir()), `trial-command-${randomBytes(6).toString('hex')}`)
+  readonly folder = join(resolve(tmpdir()), FOLDER_PREFIX + randomBytes(6).toString('hex'))
   private readonly keeper = spawnKeeper(this.folder)
   private readonly running = new Set<ProcessGroup>()
   private readonly keeperEnded = new Promise(ended => this.keeper.on('close', ended).on('error', ended))
@@ -105,6 +109,14 @@ export class Processes {
   }
 }
 
+let lasting: Promise<Processes> | undefined
+
+/** Makes a temporary folder that lasts as long as this thread. */
+export async function lastingFolder(name: string): Promise<string> {
+  const { folder } = await (lasting ??= Processes.open().then(opened => opened.unref()))
+  return mkdtempSync(join(folder, `${name}-`))
+}
+
 export class ProcessGroup {
   /** Resolves when all of its processes are gone and their output has been read. Never rejects. */
   readonly ended: Promise<ProcessExit>
@@ -142,11 +154,11 @@ export class ProcessGroup {
   }
 
   private async run(options: CommandOptions): Promise<ProcessExit> {
-    const { command, wrapper = [], cwd, env, onLine = () => {}, hasInput = false } = options
+    const { command, wrapper = [], root = '', cwd, env, onLine = () => {}, hasInput = false } = options
     if (wrapper.length > 0) checkProgram(options)
     const [program = '', ...args] = [...wrapper, ...command]
     const child = spawn(program, args, {
-      cwd,
+      cwd: root + cwd,
       env,
       detached: true,
       stdio: [hasInput ? 'pipe' : 'ignore', 'pipe', 'pipe'],
@@ -192,9 +204,9 @@ const exitOf = (child: ChildProcess): Promise<string> =>
   })
 
 /** Throws what `spawn` would. A wrapper would only end with an exit code, as if the command had failed. */
-function checkProgram({ command: [program = ''], cwd, env }: CommandOptions): void {
+function checkProgram({ command: [program = ''], root = '', cwd, env }: CommandOptions): void {
   const folders = program.includes('/') ? [''] : (env['PATH'] ?? '/usr/bin:/bin').split(delimiter)
-  const paths = folders.map(folder => resolve(cwd, folder, program))
+  const paths = folders.map(folder => root + resolve(cwd, folder, program))
   if (!paths.some(isProgram)) throw Object.assign(new Error(), { code: paths.some(existsSync) ? 'EACCES' : 'ENOENT' })
 }
 

@@ -93,7 +93,7 @@ export class EarlierFailures implements TrialListener {
     // As in a campaign, the commands of `setup` run before any thread starts.
     for (const workload of new Set(failures.map(one => one.workload))) {
       if (workload.setup === undefined || !supports(workload, 'random-trials')) continue
-      workload.setup.allow(request.switches.allowRealServers === true)
+      workload.setup.allow(request.switches)
       await workload.prepare!().finally(() => workload.ended?.())
     }
     for (const [at, one] of failures.entries()) {

@@ -12,7 +12,7 @@ export async function replay(
 ): Promise<Replayed> {
   settings.signal?.throwIfAborted()
   if (target.kind === 'plan') {
-    target.reproduction.workload.setup?.allow(settings.switches.allowRealServers === true)
+    target.reproduction.workload.setup?.allow(settings.switches)
     return simulate(target.reproduction, settings, output)
   }
   // The runtime for real processes takes a while to load.

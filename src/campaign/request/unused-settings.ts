@@ -89,8 +89,10 @@ export function unusedByFaults({ families, experiments, scenario, exotic }: Gene
 export function withoutIsolation(workloads: CampaignRequest['workloads'], isolate = false): Rules {
   const isAsked =
     isolate ||
-    workloads.some(({ command, setup }) => setup ?? (command as CommandService | undefined)?.definition.isolate)
-  return [!isAsked && { flags: ['--allow-real-servers'], why: 'is for a service that asks for isolation' }]
+    workloads.some(
+      ({ command, setup }) => setup ?? (command as CommandService | undefined)?.definition.isolate !== false,
+    )
+  return [!isAsked && { flags: ['--allow-real-servers'], why: 'is not used with `isolate: false`' }]
 }
 
 function needsSimulation({ families }: GenerateOptions): boolean {

@@ -72,7 +72,7 @@ export function defineInit(command: Command): void {
 
 async function init(flags: InitFlags, words: readonly string[], output: CliOutput): Promise<ExitCode> {
   const { config, workflow, service, try: isTried } = flags
-  const switches = readSwitches({ ...flags, isolate: true })
+  const switches = readSwitches(flags)
   const metadata = flags.metadata === undefined ? undefined : metadataMode(flags.metadata)
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)

@@ -84,7 +84,6 @@ const SHORT_HELP: ShortHelp = {
     ['--faults', 'which faults, such as crash,partition; all or none'],
     '--feed',
     '--writes',
-    ['--isolate', 'run that command in a network namespace of its own'],
     ['--reporter', 'pretty, json, junit and others; NAME=PATH writes a file'],
     '--jobs',
     '--config',
@@ -92,7 +91,7 @@ const SHORT_HELP: ShortHelp = {
   examples: [
     '--seeds 1000',
     '--time 10m --reporter pretty junit=results.xml',
-    '--isolate --feed orders --writes shipments -- java -jar app.jar',
+    '--feed orders --writes shipments -- java -jar app.jar',
   ],
 }
 
@@ -100,7 +99,7 @@ const EXAMPLES = `
 Examples:
   ${trialCommand('run', '--seeds', '1000')}
   ${trialCommand('run', 'produce-consume', '--defect', 'KAFKA-7128', '--until-failure')}
-  ${trialCommand('run', '--isolate', '--feed', 'orders', '--writes', 'shipments', '--', 'java', '-jar', 'app.jar')}
+  ${trialCommand('run', '--feed', 'orders', '--writes', 'shipments', '--', 'java', '-jar', 'app.jar')}
   ${trialCommand('run', '--profile', 'ci', '--reporter', 'junit=results.xml')}
 `
 

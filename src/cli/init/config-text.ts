@@ -59,7 +59,7 @@ function writerOf({ written }: DraftProgram, root: string, here: string) {
  * Writes the fields that say how a program starts.
  * @param between fields to put after `command` or `entry`
  */
-function startFields(program: DraftProgram, path: (file: string) => string, between: readonly string[] = []) {
+function startFields(program: DraftProgram, path: (file: string) => string) {
   const { entry, preload, cwd, ports, database, written, envFile = [], setup = [] } = program
   const commandText = (one: string | readonly string[]): string =>
     typeof one === 'string' ? quoted(written.text(one)) : listed(written.words(one))
@@ -67,7 +67,6 @@ function startFields(program: DraftProgram, path: (file: string) => string, betw
   const env = Object.fromEntries(Object.entries(program.env).map(([key, value]) => [key, written.setting(key, value)]))
   return [
     command ? block('command: ', command.map(quoted), '[]') : `entry: ${entry === '' ? "''" : path(entry)}`,
-    ...between,
     ...field('args', args.map(quoted), '[]'),
     ...field('preload', preload.map(quoted), '[]'),
     ...(path(cwd) === "'./'" || path(cwd) === "'.'" ? [] : [`cwd: ${path(cwd)}`]),
@@ -124,7 +123,7 @@ function fieldsText(draft: Draft, root: string, here: string): string {
   ]
   const fields = [
     `name: ${quoted(name)}`,
-    ...startFields(draft, path, command ? ['isolate: true'] : []),
+    ...startFields(draft, path),
     ...field('services', programs, '{}'),
     // A `command` without known input gets no `feeds`, so that the trial learns its topics when it runs.
     ...(command && feeds.length === 0 && requests === undefined

@@ -50,7 +50,7 @@ export interface ConfigPlace {
 /** @throws TrialError if the draft is refused */
 export async function workloadOf(draft: Draft, { file, root, here, switches }: ConfigPlace): Promise<Workload> {
   const workload = (await evaluateConfig(configText(draft, root, here), file)).workloads![0]!
-  workload.setup?.allow(switches?.allowRealServers === true)
+  workload.setup?.allow(switches ?? {})
   return workload
 }
 

@@ -44,7 +44,7 @@ export function checkSetup(definition: ServiceDefinition, refuse: Refuse): void 
   if (commands.length === 0) return
   if (definition.sqlite !== undefined)
     refuse(
-      'has both `setup` and `sqlite`, but a real process would change your own database file',
+      "has both `setup` and `sqlite`, but a real process cannot reach the trial's SQLite database",
       'give the SQL or the program for Node in `migrations` of `sqlite`',
     )
 }
@@ -77,11 +77,11 @@ function checkCommand({ command, entry }: ProgramDefinition, refuse: Refuse): vo
     )
 }
 
-function checkIsolation({ isolate = false, command }: ServiceDefinition, refuse: Refuse): void {
+function checkIsolation({ isolate = true, command }: ServiceDefinition, refuse: Refuse): void {
   if (typeof isolate === 'boolean') return
   const example = "{ passThrough: ['localhost:5672'] }"
   if (typeof isolate !== 'object' || isolate === null || Array.isArray(isolate))
-    refuse(`has isolate: ${shown(isolate)}`, `give \`true\`, or ${example}`)
+    refuse(`has isolate: ${shown(isolate)}`, `give \`false\`, or ${example}`)
   checkFields(isolate, ['passThrough'], ' in `isolate`', refuse)
   const { passThrough = [] } = isolate
   // The value is not shown, since a URL may have a password.

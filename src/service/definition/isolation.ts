@@ -2,6 +2,7 @@
  * Reads the option `isolate` of a service's definition. Isolated processes can only reach the trial's servers, and the
  * real servers whose addresses `passThrough` lists.
  */
+import type { Switches } from '../../config/switches.ts'
 import type { ServiceDefinition } from './definition.ts'
 import { plainName } from '../registry/addresses.ts'
 import type { Address } from '../runtime/runtime.ts'
@@ -18,6 +19,10 @@ export function parseAddress(text: unknown): Address | undefined {
   const [, host, port] = (typeof text === 'string' && /^([\w.-]+):([1-9]\d*)$/.exec(text)) || []
   return host === undefined || Number(port) > MAX_PORT ? undefined : { host: canonicalHost(host), port: Number(port) }
 }
+
+/** Whether real processes are kept away from the user's servers and files, as far as the system allows. */
+export const isIsolated = ({ isolate }: Pick<ServiceDefinition, 'isolate'>, switches: Switches): boolean =>
+  isolate !== false || switches.isolate === true
 
 /** The real servers that the service may connect to. */
 export const passThroughOf = ({ isolate }: Pick<ServiceDefinition, 'isolate'>): readonly Address[] =>

@@ -6,18 +6,25 @@
 import { createHash, randomUUID } from 'node:crypto'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { RecordedEvents } from '../../../workloads/contract.ts'
+import type { WrittenFiles } from '../../backend/processes/files/run-files.ts'
 import { EPOCH_MS, type Millis } from '../../base/time.ts'
+import type { Switches } from '../../config/switches.ts'
 import type { MigratedStore } from '../databases/migration-program.ts'
 import { POSTGRES_HOST, type PostgresHost } from '../databases/postgres-host.ts'
 import { SetupSession, type TimedInput } from '../databases/setup-session.ts'
 import type { StoreHost } from '../databases/store-host.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
+import { isIsolated } from '../definition/isolation.ts'
+import { programsOf } from '../definition/programs.ts'
 import { variablesOfProgram } from '../env-files.ts'
 import { inProcessNode } from '../runtime/node/in-process-node.ts'
+import { projectPaths } from '../runtime/process/project-paths.ts'
 
 interface Recording {
   readonly id: string
   readonly output: readonly string[]
+  /** What the commands wrote, unless they could change the real files. */
+  readonly files: WrittenFiles | undefined
   /** The time that the commands saw in the databases. */
   readonly nowMs: Millis
   /** What the commands sent, by the host of the database. */
@@ -38,7 +45,7 @@ export class Setup {
     const programs = [definition, ...Object.values(definition.services ?? {})]
     if (programs.every(({ setup = [] }) => setup.length === 0)) return undefined
     const causes = [
-      folder,
+      projectPaths(programsOf(definition, 0), folder),
       definition.command === undefined,
       databases.map(({ name }) => [name, definition[name]]),
       programs.map(one => [one.setup, one.cwd, one.env, one.ports, one.database, variablesOfProgram(one, folder)]),
@@ -62,18 +69,22 @@ export class Setup {
     return this.recording?.output ?? []
   }
 
+  get files(): WrittenFiles | undefined {
+    return this.recording?.files
+  }
+
   /** Falls back to the environment variable, because some commands of `trial` and remote workers never call `allow`. */
-  private get allowsRealServers(): boolean {
-    const allowed = getEnvironmentData(`${this.key}:allowed`) as boolean | undefined
-    return allowed ?? /^(?:true|1)$/.test(process.env['TRIAL_ALLOW_REAL_SERVERS'] ?? '')
+  private get switches(): Switches {
+    const given = getEnvironmentData(`${this.key}:switches`) as Switches | undefined
+    return given ?? { allowRealServers: /^(?:true|1)$/.test(process.env['TRIAL_ALLOW_REAL_SERVERS'] ?? '') }
   }
 
   private get recording(): Recording | undefined {
     return getEnvironmentData(this.key) as Recording | undefined
   }
 
-  allow(allowsRealServers: boolean): void {
-    setEnvironmentData(`${this.key}:allowed`, allowsRealServers)
+  allow(switches: Switches): void {
+    setEnvironmentData(`${this.key}:switches`, switches)
   }
 
   /** As `Workload#prepare`. @throws TrialError('config') */
@@ -83,7 +94,10 @@ export class Setup {
     if (databases.length === 1 && databases[0]!.name === POSTGRES_HOST && (recorded?.(POSTGRES_HOST).length ?? 0) > 0)
       return databases[0]!.prepare(inProcessNode, nowMs, recorded)
     // A replay must see the times that its run saw.
-    const fits = recording !== undefined && (recorded === undefined || recording.nowMs === nowMs)
+    const fits =
+      recording !== undefined &&
+      (recorded === undefined || recording.nowMs === nowMs) &&
+      (recording.files !== undefined) === isIsolated(this.definition, this.switches)
     if (fits && (await this.apply(recording, recorded))) return
     const made = await this.record(nowMs)
     setEnvironmentData(this.key, made)
@@ -105,11 +119,11 @@ export class Setup {
   private async record(nowMs: Millis): Promise<Recording> {
     const { runSetup } = await import('../runtime/process/run-setup.ts')
     const [id, sessions] = [randomUUID(), new Map<string, SetupSession>()]
-    let output: readonly string[] = []
+    let result: Pick<Recording, 'output' | 'files'> = { output: [], files: undefined }
     // A command may use all databases, so each waits after its migrations until the others have had theirs.
     const prepare = async ([first, ...others]: Databases): Promise<void> => {
       if (first === undefined)
-        return void (output = await runSetup(this.definition, this.folder, sessions, this.allowsRealServers))
+        return void (result = await runSetup(this.definition, this.folder, sessions, this.switches))
       const run = (store: MigratedStore): Promise<void> => {
         sessions.set(store.host, new SetupSession(store, nowMs))
         return prepare(others)
@@ -117,6 +131,6 @@ export class Setup {
       await first.prepare(inProcessNode, nowMs, undefined, { key: id, run })
     }
     await prepare(this.databases)
-    return { id, nowMs, output, inputs: new Map([...sessions].map(([host, { inputs }]) => [host, inputs])) }
+    return { id, nowMs, ...result, inputs: new Map([...sessions].map(([host, { inputs }]) => [host, inputs])) }
   }
 }

@@ -140,7 +140,7 @@ for (const example of chosen) if (await check(example.folder, () => build(exampl
 
 if (!options.isolate) {
   const config = join(folder, 'trial.config.ts')
-  writeFileSync(config, readFileSync(config, 'utf8').replaceAll('isolate: true', 'isolate: false'))
+  writeFileSync(config, readFileSync(config, 'utf8').replace(/^ +command: /gm, '  isolate: false,\n$&'))
 }
 
 // Each ends by itself when this process is gone.

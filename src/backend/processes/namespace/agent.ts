@@ -5,14 +5,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import {
-  type AgentMessage,
-  type AgentMethods,
-  type AgentRequest,
-  ownNamespaces,
-  type NamespaceSetup,
-} from './messages.ts'
-import { hideSockets, mountFiles } from './mounts.ts'
+import { type AgentMessage, type AgentMethods, type AgentRequest, ownNamespace } from './messages.ts'
 import { NameServer } from './name-server.ts'
 import {
   addRoutes,
@@ -27,7 +20,6 @@ import {
 const names = new NameServer()
 const connectedNames = new Set<string>()
 const servers = new Map<number, Server>()
-let setup: NamespaceSetup
 /** The path of nft. It is set once the nftables rules are installed. */
 let nft: string | undefined
 
@@ -50,11 +42,9 @@ function accept(socket: Socket): void {
 const listenOn = (port: number): Server => createServer({ pauseOnConnect: true, noDelay: true }, accept).listen(port)
 
 const methods: AgentMethods = {
-  async setUp(given) {
-    if (ownNamespaces().some(one => given.outerNamespaces.includes(one))) throw new Error('unshare made no namespace')
-    setup = given
+  async setUp(setup) {
+    if (ownNamespace() === setup.outerNamespace) throw new Error('unshare made no namespace')
     addRoutes(setup.tools.ip)
-    mountFiles(setup)
     await names.listen()
     if (setup.tools.nft === undefined) return false
     try {
@@ -75,11 +65,7 @@ const methods: AgentMethods = {
     await Promise.all(added.map(port => once(servers.get(port)!, 'listening')))
   },
 
-  async hideSockets(paths) {
-    hideSockets(paths, setup)
-    // This runs before each process starts. The wait lets an earlier process's queued connections arrive first.
-    await sleep(1)
-  },
+  settle: () => sleep(1),
 
   async connect(port) {
     // The socket is paused, because any bytes that the agent read would never reach the harness.

@@ -10,18 +10,12 @@ export interface RequestedAddress {
 export interface NamespaceOptions {
   /** Ports of `localhost` that lead to the harness, even if a process inside listens there. This needs nft. */
   readonly redirectedPorts: readonly number[] | 'all'
-  /** Folders that appear empty, so that a socket stays hidden when its server creates it later. */
-  readonly hiddenFolders: readonly string[]
 }
 
 export interface NamespaceSetup extends NamespaceOptions {
-  /** The namespaces of the harness, which the agent must never change. */
-  readonly outerNamespaces: readonly string[]
-  /** The folder for the files that replace those in /etc. */
-  readonly folder: string
-  /** The user's line for /etc/passwd. */
-  readonly user: string | undefined
-  readonly tools: { readonly ip: string; readonly mount: string; readonly nft: string | undefined }
+  /** The network namespace of the harness, which the agent must never change. */
+  readonly outerNamespace: string
+  readonly tools: { readonly ip: string; readonly nft: string | undefined }
 }
 
 /** The connection attempts in a namespace that did not reach the harness. */
@@ -37,7 +31,8 @@ export interface AgentMethods {
   setUp(setup: NamespaceSetup): Promise<boolean>
   /** Listens on exactly these ports, for all addresses of the namespace. */
   listen(ports: readonly number[]): Promise<void>
-  hideSockets(paths: readonly string[]): Promise<void>
+  /** Resolves when the connections that an earlier process has queued have arrived. */
+  settle(nothing: null): Promise<void>
   /** The socket is sent with the response. */
   connect(port: number): Promise<unknown>
   /** Prepares the namespace for its next user. */
@@ -54,4 +49,4 @@ export type AgentMessage =
   | { readonly id: number; readonly result?: unknown; readonly error?: string }
   | { readonly connection: RequestedAddress }
 
-export const ownNamespaces = (): readonly string[] => ['net', 'mnt'].map(kind => readlinkSync(`/proc/self/ns/${kind}`))
+export const ownNamespace = (): string => readlinkSync('/proc/self/ns/net')

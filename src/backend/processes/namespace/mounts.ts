@@ -1,63 +1,126 @@
-/** Sets up the mounts of a namespace, which send name lookups to its DNS server and hide the host's Unix sockets. */
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { hostname } from 'node:os'
+/**
+ * The mount namespace that all processes of one run share. For isolated processes, it sends name lookups to the DNS
+ * server of their network namespace, and hides the host's Unix sockets.
+ */
+import { existsSync, mkdtempSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
+import { hostname, userInfo } from 'node:os'
 import { join } from 'node:path'
-import type { NamespaceSetup } from './messages.ts'
-import { runTool } from './run-tool.ts'
+import { enter, type Held, hold, runInside, seenBy, tool } from './holder.ts'
+import { type ParentNamespace, parentNamespace } from './parent-namespace.ts'
 
-type Mount = readonly [source: string, target: string, type: string, options: string]
+export type Mount = readonly [source: string, target: string, type: string, options: string]
 
-export function mountFiles(setup: NamespaceSetup): void {
-  const { folder, hiddenFolders, user } = setup
-  const files = {
-    'resolv.conf': 'nameserver 127.0.0.1\nsearch .\n',
-    'nsswitch.conf': 'passwd: files\ngroup: files\nhosts: files dns\nservices: files\nprotocols: files\n',
-    hosts: `127.0.0.1 localhost ${hostname()}\n`,
-    // The user is added to /etc/passwd, because the socket of a directory service such as SSSD is hidden.
-    ...(user !== undefined && { passwd: `${readFileSync('/etc/passwd', 'utf8').trimEnd()}\n${user}\n` }),
+export class MountNamespace {
+  readonly parent: ParentNamespace
+  readonly held: Held
+  /** Lets the namespace end with its last process. */
+  readonly release: () => void
+  private readonly folder: string
+
+  /**
+   * @param folder lasts as long as the namespace, which must keep seeing it
+   * @throws Error with the reason for which the system refuses
+   */
+  static async create(folder: string): Promise<MountNamespace> {
+    const parent = await parentNamespace()
+    const { held, release } = await hold(enter(parent), [], parent.hasUserNamespace)
+    return new MountNamespace(parent, held, release, mkdtempSync(join(folder, 'mounts-')))
   }
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
-  const mounts = [
-    ...Object.keys(files).map((name): Mount => [join(folder, name), join('/etc', name), 'none', 'bind']),
-    ...hiddenFolders.map((path): Mount => ['trial', path, 'tmpfs', 'size=1m']),
-  ]
-  mountAll(
-    mounts.filter(([, target]) => existsSync(target)),
-    setup,
-  )
-}
 
-/** A socket in the file system can be reached from any network namespace. @throws if one stays visible */
-export function hideSockets(paths: readonly string[], setup: NamespaceSetup): void {
-  const visible = paths.filter(isSocket)
-  if (visible.length === 0) return
-  let cause = ''
-  try {
-    mountAll(
-      visible.map(path => ['/dev/null', path, 'none', 'bind']),
-      setup,
-    )
-  } catch (error) {
+  private constructor(parent: ParentNamespace, held: Held, release: () => void, folder: string) {
+    this.parent = parent
+    this.held = held
+    this.release = release
+    this.folder = folder
+  }
+
+  /** @param hiddenFolders appear empty, so that a socket stays hidden when its server creates it later */
+  isolate(hiddenFolders: readonly string[]): void {
+    const user = passwdLine()
+    const files = {
+      'resolv.conf': 'nameserver 127.0.0.1\nsearch .\n',
+      'nsswitch.conf': 'passwd: files\ngroup: files\nhosts: files dns\nservices: files\nprotocols: files\n',
+      hosts: `127.0.0.1 localhost ${hostname()}\n`,
+      // The user is added to /etc/passwd, because the socket of a directory service such as SSSD is hidden.
+      ...(user !== undefined && { passwd: `${readFileSync('/etc/passwd', 'utf8').trimEnd()}\n${user}\n` }),
+    }
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(this.folder, name), text)
+    const mounts = [
+      ...Object.keys(files).map((name): Mount => [join(this.folder, name), join('/etc', name), 'none', 'bind']),
+      ...hiddenFolders.map((path): Mount => ['trial', path, 'tmpfs', 'size=1m']),
+    ]
+    this.mount(mounts.filter(([, target]) => existsSync(target)))
+  }
+
+  /** A socket in the file system can be reached from any network namespace. @throws if one stays visible */
+  hideSockets(paths: readonly string[]): void {
+    const isSocket = (path: string): boolean => {
+      try {
+        // An absolute link on the way would lead back to the mounts of the harness.
+        return statSync(seenBy(this.held, realpathSync(path))).isSocket()
+      } catch {
+        return false
+      }
+    }
+    const visible = paths.filter(isSocket)
     // A server may have removed its socket in the meantime, so only the result counts.
-    cause = `: ${(error as Error).message}`
+    const cause = this.tryToMount(visible.map(path => ['/dev/null', path, 'none', 'bind']))
+    const left = visible.find(isSocket)
+    if (left !== undefined) throw new Error(`the socket ${left} could not be hidden: ${cause}`)
   }
-  const left = visible.find(isSocket)
-  if (left !== undefined) throw new Error(`the socket ${left} could not be hidden${cause}`)
+
+  /** Uses an fstab file so that one `mount` process suffices, since a desktop has dozens of sockets to hide. */
+  mount(mounts: readonly Mount[]): void {
+    if (mounts.length === 0) return
+    const escaped = (field: string): string =>
+      field.replace(/[ \t\n\\]/g, character => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`)
+    const table = join(this.folder, 'fstab')
+    writeFileSync(table, mounts.map(mount => `${mount.map(escaped).join(' ')}\n`).join(''))
+    runInside(this.held, [tool('mount'), '--no-mtab', '--all', '--fstab', table])
+  }
+
+  /** Mounts all that can be mounted. @returns why the first of the others has failed */
+  tryToMount(mounts: readonly Mount[]): string | undefined {
+    try {
+      return void this.mount(mounts)
+    } catch (error) {
+      return (error as Error).message
+    }
+  }
+
+  /**
+   * Returns the prefix that runs a command in the namespace without forking.
+   * @param cwd is set by the prefix, because entering a mount namespace changes the working directory
+   * @param network the file of a network namespace to enter as well
+   */
+  wrapper(cwd: string, network?: string): readonly string[] {
+    const { held } = this
+    // A nested user namespace maps root back to the user's own ids.
+    const ids = held.hasUserNamespace ? [`--map-user=${process.getuid!()}`, `--map-group=${process.getgid!()}`] : []
+    return [
+      ...enter(held, ...(network === undefined ? [] : [`--net=${network}`])),
+      tool('unshare'),
+      ...ids,
+      `--wd=${cwd}`,
+      '--',
+    ]
+  }
 }
 
-function isSocket(path: string): boolean {
+/** Returns the mount points that a process sees, each with whether its topmost mount is read-only. */
+export function mountPointsOf(pid: number | 'self'): ReadonlyMap<string, boolean> {
+  const unescaped = (field: string): string =>
+    field.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)))
+  const lines = readFileSync(`/proc/${pid}/mountinfo`, 'utf8').trimEnd().split('\n')
+  return new Map(lines.map(line => line.split(' ')).map(fields => [unescaped(fields[4]!), fields[5]!.startsWith('ro')]))
+}
+
+function passwdLine(): string | undefined {
   try {
-    return statSync(path).isSocket()
+    const { username, uid, gid, homedir, shell } = userInfo()
+    return [username, 'x', uid, gid, '', homedir, shell].join(':')
   } catch {
-    return false
+    // Containers run with user ids that have no name.
+    return undefined
   }
-}
-
-/** Uses an fstab file so that one `mount` process suffices, since a desktop has dozens of sockets to hide. */
-function mountAll(mounts: readonly Mount[], { folder, tools }: NamespaceSetup): void {
-  const escaped = (field: string): string =>
-    field.replace(/[ \t\n\\]/g, character => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`)
-  const table = join(folder, 'fstab')
-  writeFileSync(table, mounts.map(mount => `${mount.map(escaped).join(' ')}\n`).join(''))
-  runTool(tools.mount, ['--no-mtab', '--all', '--fstab', table])
 }

@@ -1,9 +1,12 @@
 /** Pools network namespaces, since each needs a new Node process, and checks whether the system supports them. */
-import { existsSync, mkdtempSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Processes } from '../process-group.ts'
+import { lastingFolder } from '../process-group.ts'
+import { missingTools } from './holder.ts'
 import type { MissedConnections, NamespaceOptions } from './messages.ts'
-import { missingTools, Namespace } from './namespace.ts'
+import { MountNamespace } from './mounts.ts'
+import { Namespace } from './namespace.ts'
+import { runTool } from './run-tool.ts'
 
 export type NamespaceSupport =
   | { readonly isAvailable: true; readonly acceptsAnyPort: boolean }
@@ -20,8 +23,6 @@ const RESTRICTIONS = [
 export class NamespacePool {
   private readonly options: NamespaceOptions
   private idle: Namespace[] = []
-  /** Owns the temporary folder of the namespaces, which is removed when the harness exits. */
-  private keeper: Promise<Processes> | undefined = undefined
   private probed: Promise<NamespaceSupport> | undefined = undefined
 
   constructor(options: NamespaceOptions) {
@@ -35,7 +36,7 @@ export class NamespacePool {
 
   async take(): Promise<Namespace> {
     this.idle = this.idle.filter(({ isAlive }) => isAlive)
-    return this.idle.pop() ?? Namespace.create(this.options, await this.newFolder())
+    return this.idle.pop() ?? Namespace.create(this.options)
   }
 
   /** Returns a namespace to the pool. All commands in it must have exited. */
@@ -46,11 +47,6 @@ export class NamespacePool {
     return missed
   }
 
-  private async newFolder(): Promise<string> {
-    const { folder } = await (this.keeper ??= Processes.open().then(opened => opened.unref()))
-    return mkdtempSync(join(folder, 'namespace-'))
-  }
-
   private async probe(): Promise<NamespaceSupport> {
     const unavailable = (reason: string, remedy: string): NamespaceSupport => ({ isAvailable: false, reason, remedy })
     if (process.platform !== 'linux')
@@ -58,14 +54,27 @@ export class NamespacePool {
     const [missing] = missingTools()
     if (missing !== undefined)
       return unavailable(`\`${missing}\` is not installed`, 'install util-linux, iproute2 and nftables')
-    const folder = await this.newFolder()
+    const folder = await lastingFolder('probe')
     try {
-      const namespace = await Namespace.create(this.options, folder)
+      const namespace = await Namespace.create(this.options)
+      await tryCommand(namespace, folder)
       this.idle.push(namespace)
       return { isAvailable: true, acceptsAnyPort: namespace.acceptsAnyPort }
     } catch (error) {
       return unavailable(`the system refuses a network namespace (${(error as Error).message})`, remedy())
     }
+  }
+}
+
+/** Old tools lack some flags. That must show now, and not as a failure of the user's command. */
+async function tryCommand(network: Namespace, folder: string): Promise<void> {
+  const mounts = await MountNamespace.create(folder)
+  try {
+    mounts.isolate([])
+    const [program, ...args] = mounts.wrapper('/', await network.enter())
+    runTool(program!, [...args, '/bin/sh', '-c', ':'])
+  } finally {
+    mounts.release()
   }
 }
 

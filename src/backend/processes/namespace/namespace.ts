@@ -1,28 +1,24 @@
 /**
- * A Linux network and mount namespace for running commands. A helper process inside it (agent.ts) hands their outgoing
+ * A Linux network namespace for running commands. A helper process inside it (agent.ts) hands their outgoing
  * connections to the harness.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
-import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { PACKAGE } from '../../../base/package-folder.ts'
 import { onPath } from '../on-path.ts'
+import { enter, tool } from './holder.ts'
 import {
   type AgentMessage,
   type AgentMethods,
   type MissedConnections,
   type NamespaceOptions,
-  ownNamespaces,
+  ownNamespace,
   type RequestedAddress,
 } from './messages.ts'
-import { runTool } from './run-tool.ts'
+import { type ParentNamespace, parentNamespace } from './parent-namespace.ts'
 
 const AGENT = join(PACKAGE, 'dist/src/backend/processes/namespace/agent.js')
-const REQUIRED_TOOLS = ['unshare', 'nsenter', 'mount', 'ip'] as const
-
-export const missingTools = (): readonly string[] => REQUIRED_TOOLS.filter(name => onPath([name]) === undefined)
-const tool = (name: (typeof REQUIRED_TOOLS)[number]): string => onPath([name]) ?? name
 
 export interface NamespaceListener {
   connection(socket: Socket, address: RequestedAddress): void
@@ -35,27 +31,20 @@ export class Namespace {
   acceptsAnyPort = false
   listener: NamespaceListener | undefined = undefined
   private readonly agent: ChildProcess
-  private readonly hasUserNamespace: boolean
   private readonly pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>()
   private requests = 0
   private failure: Error | undefined = undefined
 
-  /**
-   * @param folder an empty one, which lasts as long as the namespace
-   * @throws Error with the reason for which the system refuses
-   */
-  static async create(options: NamespaceOptions, folder: string): Promise<Namespace> {
-    const attempt = (hasUserNamespace: boolean) => new Namespace(hasUserNamespace).setUp(options, folder)
-    // In a user namespace, root would lose its access to the files of other users.
-    return process.getuid!() === 0 ? attempt(false).catch(() => attempt(true)) : attempt(true)
+  /** @throws Error with the reason for which the system refuses */
+  static async create(options: NamespaceOptions): Promise<Namespace> {
+    return new Namespace(await parentNamespace()).setUp(options)
   }
 
-  private constructor(hasUserNamespace: boolean) {
-    this.hasUserNamespace = hasUserNamespace
-    const flags = [...(hasUserNamespace ? ['--map-root-user'] : []), '--net', '--mount', '--propagation=slave']
+  private constructor(parent: ParentNamespace) {
+    const [program, ...args] = [...enter(parent), tool('unshare'), '--net', process.execPath, AGENT]
     const { NODE_OPTIONS: _options, NODE_EXTRA_CA_CERTS: _certificates, ...env } = process.env
     // The agent is detached so that it survives Ctrl-C, and keeps serving the processes while they shut down.
-    this.agent = spawn(tool('unshare'), [...flags, process.execPath, AGENT], {
+    this.agent = spawn(program!, args, {
       detached: true,
       cwd: '/',
       env,
@@ -84,17 +73,10 @@ export class Namespace {
     return this.ask('connect', port) as Promise<Socket>
   }
 
-  /**
-   * Hides these Unix sockets, and returns the prefix that runs a command in the namespace without forking.
-   * @param cwd is set by the prefix, because entering a mount namespace changes the working directory
-   */
-  async wrapper(cwd: string, hiddenSockets: readonly string[]): Promise<readonly string[]> {
-    await this.ask('hideSockets', hiddenSockets)
-    const enter = [tool('nsenter'), `--target=${this.agent.pid}`, '--net', '--mount']
-    if (!this.hasUserNamespace) return [...enter, tool('unshare'), `--wd=${cwd}`, '--']
-    // A nested user namespace maps root back to the user's own ids.
-    const ids = [`--map-user=${process.getuid!()}`, `--map-group=${process.getgid!()}`]
-    return [...enter, '--user', '--preserve-credentials', tool('unshare'), ...ids, `--wd=${cwd}`, '--']
+  /** Prepares the start of a process. @returns the file by which it enters the namespace */
+  async enter(): Promise<string> {
+    await this.ask('settle', null)
+    return `/proc/${this.agent.pid}/ns/net`
   }
 
   /** Closes the namespace's listeners, so that another set of processes can use it. */
@@ -103,14 +85,10 @@ export class Namespace {
     return this.ask('reset', null)
   }
 
-  private async setUp(options: NamespaceOptions, folder: string): Promise<this> {
-    const tools = { ip: tool('ip'), mount: tool('mount'), nft: onPath(['nft']) }
+  private async setUp(options: NamespaceOptions): Promise<this> {
+    const tools = { ip: tool('ip'), nft: onPath(['nft']) }
     try {
-      const setup = { ...options, folder, tools, user: passwdLine(), outerNamespaces: ownNamespaces() }
-      this.acceptsAnyPort = await this.ask('setUp', setup)
-      // Old tools lack some flags. That must show now, and not as a failure of the user's command.
-      const [program, ...args] = await this.wrapper('/', [])
-      runTool(program!, [...args, '/bin/sh', '-c', ':'])
+      this.acceptsAnyPort = await this.ask('setUp', { ...options, tools, outerNamespace: ownNamespace() })
       return this
     } catch (error) {
       this.agent.kill('SIGKILL')
@@ -157,15 +135,5 @@ export class Namespace {
     for (const { reject } of this.pending.values()) reject(this.failure)
     this.pending.clear()
     this.listener?.lost(this.failure)
-  }
-}
-
-function passwdLine(): string | undefined {
-  try {
-    const { username, uid, gid, homedir, shell } = userInfo()
-    return [username, 'x', uid, gid, '', homedir, shell].join(':')
-  } catch {
-    // Containers run with user ids that have no name.
-    return undefined
   }
 }

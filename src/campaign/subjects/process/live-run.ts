@@ -3,7 +3,6 @@
  * the runs of a sweep and its reference runs (the same input without faults) use this class.
  */
 import { INTERRUPTED } from '../core/subject.ts'
-import { untilDeadline } from '../core/until-deadline.ts'
 import { masked } from '../../../base/secrets/secrets.ts'
 import { brokersOf, type MetadataMode } from '../../../config/cluster.ts'
 import type { Observer } from '../../../simulator/api/observation.ts'
@@ -112,12 +111,12 @@ export class LiveRun {
   /** Starts the processes, lets `work` feed them once they are ready, and stops them. */
   async serve(trial: RunningTrial, work: () => Promise<void>): Promise<void> {
     const { cluster, runner, processes } = this
-    const { feeds, signal, speedsUpUntil = 0 } = this.options
+    const { feeds, signal } = this.options
     const interrupt = (): void => cluster.fail(INTERRUPTED)
     cluster.attach(trial)
     signal?.addEventListener('abort', interrupt)
     try {
-      await untilDeadline(speedsUpUntil, signal, limited => processes.open(trial.outside, limited))
+      await processes.open(trial.outside, signal)
       cluster.begin(() => processes.turned())
       if (signal?.aborted === true) interrupt()
       if (this.backlog.length > 0) runner.feedBacklog(this.backlog)

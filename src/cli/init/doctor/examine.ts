@@ -34,7 +34,7 @@ export const asExamination = (observed: Observed): Examination => ({
 
 export async function examine(workload: Workload, options: SurveyOptions): Promise<Examination> {
   if (!supports(workload, 'deterministic')) return asExamination(await observeCommand(async () => workload, options))
-  workload.setup?.allow(options.switches.allowRealServers === true)
+  workload.setup?.allow(options.switches)
   const { feeds } = workload.serviceDefinition as ResolvedService
   const plan = baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1), options.metadata)
   const observed = await observeSimulated(workload, plan)

@@ -4,8 +4,7 @@
  */
 import { existsSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs'
 import { basename, delimiter, join, resolve } from 'node:path'
-import type { CommandOptions } from '../../../backend/processes/process-group.ts'
-import { jvmFolderKeeper } from './jvm-folder.ts'
+import { type CommandOptions, lastingFolder } from '../../../backend/processes/process-group.ts'
 
 /** With these options, a JVM may refuse to start with this archive, or the user has chosen another archive. */
 const CONFLICTING_OPTION =
@@ -14,6 +13,9 @@ const CONFLICTING_OPTION =
 const CLASS_PATH = ['-cp', '-classpath', '--class-path']
 
 const archives = new Map<string, ClassArchive>()
+let folderOfArchives: Promise<string> | undefined
+
+export const archiveFolder = (): Promise<string> => (folderOfArchives ??= lastingFolder('archives'))
 
 /** @param wasStopped whether the process was sent SIGTERM */
 type OnEnd = (reason: string, wasStopped: boolean) => void
@@ -34,7 +36,7 @@ export class ClassArchive {
     const folders = java.includes('/') ? [cwd] : (env['PATH'] ?? '').split(delimiter)
     const path = folders.map(folder => resolve(folder, java)).find(existsSync)
     if (path === undefined || !existsSync(join(realpathSync(path), '../../lib/server/classes.jsa'))) return undefined
-    const { folder } = await jvmFolderKeeper()
+    const folder = await archiveFolder()
     const key = JSON.stringify([cwd, program])
     if (!archives.has(key)) archives.set(key, new ClassArchive(join(folder, `${archives.size}.jsa`)))
     return archives.get(key)

@@ -69,8 +69,11 @@ export interface LiveSession {
 export interface RealProcesses {
   /** Gets the observations of the simulation, such as those of pauses and of processes that end. */
   readonly observer: Observer
-  /** Opens the ports, and leaves in `outside` what the runtime needs to start processes. Called before any starts. */
-  open(outside: Outside, stopsUnpacking?: AbortSignal): Promise<void>
+  /**
+   * Opens the ports, and leaves in `outside` what the runtime needs to start processes. Called before any starts.
+   * @param signal ends the copying of the project, after which no process starts
+   */
+  open(outside: Outside, signal?: AbortSignal): Promise<void>
   /** Called when virtual time has advanced, so that processes and ports can follow the state of the simulation. */
   turned(): void
   /** The last lines that the processes of this machine have written. */

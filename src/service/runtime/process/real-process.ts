@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { RunFiles } from '../../../backend/processes/files/run-files.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
@@ -17,7 +18,6 @@ import type { InstanceNetwork } from './network/network.ts'
 import type { CommandOptions, Processes, ProcessGroup } from '../../../backend/processes/process-group.ts'
 import { type Caller, Relay, reset } from './relay.ts'
 import type { ProjectSecrets } from '../../secrets/project-secrets.ts'
-import type { UnpackedJar } from './unpacked-jar.ts'
 import { ServedRequests } from './served-requests.ts'
 
 /** Where a port leads: to a simulated broker or database, or to the external HTTP host `origin`. */
@@ -31,7 +31,7 @@ export interface Machine extends Hosts {
   readonly addressOf: AddressOf
   readonly options: CommandOptions
   readonly archive: ClassArchive | undefined
-  readonly jar: UnpackedJar | undefined
+  readonly files: RunFiles
   readonly network: InstanceNetwork
   /** The ports at which the machine's program takes the requests of the trial. */
   readonly servedPorts: readonly number[]
@@ -71,7 +71,6 @@ export class RealProcess implements RealHalf, Caller {
   private stopSignal: string | undefined = undefined
   private isKilled = false
   private isPaused = false
-  private mayHaveInput = false
   private ids = 0
   private lines = 0
 
@@ -123,7 +122,6 @@ export class RealProcess implements RealHalf, Caller {
   }
 
   enter(event: ProcessEvent): void {
-    this.mayHaveInput ||= event.kind === 'listens'
     const credentials = credentialsOfSession(this.session).heldBy(event)
     const { incarnation } = this.env
     const recorded: RecordedEvent = { ...event, incarnation, ...(credentials.length > 0 && { credentials }) }
@@ -161,7 +159,6 @@ export class RealProcess implements RealHalf, Caller {
   private serve(socket: Socket, destination: Destination): void {
     if ('origin' in destination) return this.calls.accept(socket, destination.origin)
     this.machine.used(destination.protocol)
-    this.mayHaveInput ||= destination.protocol === 'kafka'
     const id = ++this.ids
     const relay = new Relay(this, id, socket, destination)
     this.relays.set(id, relay)
@@ -175,35 +172,31 @@ export class RealProcess implements RealHalf, Caller {
   }
 
   private async run(predecessor: RealProcess | undefined): Promise<void> {
-    const { jar, network, options: common } = this.machine
+    const { files, network, options: common } = this.machine
     const options = { ...common, command: [...common.command, ...this.machine.nextArguments()] }
     await predecessor?.ended
     while (!this.isKilled && this.stopSignal === undefined && this.session.mayStart?.(this.host) === false)
       await sleep(ASK_EVERY_MS)
-    const wrapper = await network.wrapper(options.cwd)
+    const namespace = await network.enter()
     // Connections that the predecessor has left in the backlog of a port are refused first.
     await sleep(1)
     if (this.isKilled) return
     if (this.stopSignal !== undefined) return this.enter({ kind: 'exit', reason: this.stopSignal })
-    const unpacked = jar?.use(options)
-    const running = this.execute({ ...(unpacked ?? options), wrapper })
+    if (files.note !== undefined) this.tell(`kafka-trial: ${files.note}`)
+    const running = this.execute(options, namespace)
     for (const port of this.machine.servedPorts) void this.served.awaitListener(port, () => this.isKilled)
-    let reason = await running
-    const isByItself = !this.isKilled && this.stopSignal === undefined
-    const fallsBack = unpacked !== undefined && jar!.ended(isByItself || !this.mayHaveInput)
-    if (fallsBack && !isByItself && !this.mayHaveInput)
-      this.tell('kafka-trial: this process ran from an unpacked copy of its jar. A command with `sh -c` prevents that')
-    // The exit of a process that may have had input is never hidden. Its successor gets the user's command.
-    if (fallsBack && isByItself && !this.mayHaveInput) reason = await this.execute({ ...options, wrapper })
+    const reason = await running
     const closed = Promise.all([...this.relays.values()].map(relay => relay.closed))
     await Promise.race([closed, sleep(MAX_CLOSE_WAIT_MS, undefined, { ref: false })])
     this.enter({ kind: 'exit', reason })
   }
 
   /** @returns why the process has ended */
-  private async execute(options: CommandOptions): Promise<string> {
-    const archiving = this.machine.archive?.use(options)
-    this.group = this.machine.processes.start({ ...(archiving?.options ?? options), onLine: line => this.wrote(line) })
+  private async execute(options: CommandOptions, namespace: string | undefined): Promise<string> {
+    const { archive, files, processes } = this.machine
+    const archiving = archive?.use(options)
+    const onLine = (line: string): void => this.wrote(line)
+    this.group = processes.start(files.optionsFor({ ...(archiving?.options ?? options), onLine }, namespace))
     this.follow()
     const { reason, error } = await this.group.ended
     archiving?.ended(reason, this.stopSignal !== undefined)

@@ -4,9 +4,10 @@
  */
 import type { Socket } from 'node:net'
 import type { Outside } from '../../../../workloads/outside.ts'
+import { RunFiles, type WrittenFiles } from '../../../backend/processes/files/run-files.ts'
 import { LOOPBACK } from '../../../backend/served/broker-port.ts'
 import { observeUnsupported } from '../../../backend/served/unsupported-protocols.ts'
-import type { RefusedUser } from '../../../plan/sweep/sweep.ts'
+import type { NetworkKind, RefusedUser } from '../../../plan/sweep/sweep.ts'
 import { BROKER_PORT } from '../../../config/cluster.ts'
 import type { Observer } from '../../../simulator/api/observation.ts'
 import type { PortProtocol, ServiceDefinition } from '../../definition/definition.ts'
@@ -16,7 +17,7 @@ import type { Program } from '../../definition/programs.ts'
 import { portOf, registryAddresses } from '../../registry/addresses.ts'
 import type { Address } from '../runtime.ts'
 import { Authority } from './certificates.ts'
-import { ClassArchive } from './class-archive.ts'
+import { archiveFolder, ClassArchive } from './class-archive.ts'
 import type { Connections, LiveSession, RealProcesses, Wire } from './contract.ts'
 import { DATABASES } from './databases.ts'
 import { START_REAL } from './events.ts'
@@ -28,7 +29,7 @@ import { addInstance, type Network, type NetworkContext } from './network/networ
 import { connectTo } from './network/sockets.ts'
 import { Processes } from '../../../backend/processes/process-group.ts'
 import { type Destination, type Machine, RealProcess } from './real-process.ts'
-import { UnpackedJar } from './unpacked-jar.ts'
+import { projectPaths } from './project-paths.ts'
 import { projectSecrets } from '../../secrets/project-secrets.ts'
 
 export interface RealProcessesOptions {
@@ -38,16 +39,22 @@ export interface RealProcessesOptions {
   readonly folder: string
   readonly brokers: readonly { readonly nodeId: number; readonly host: string }[]
   readonly network: NetworkChoice
+  /** What keeps the processes from changing the user's files. By default it follows from the network. */
+  readonly protection?: Protection
+  readonly setup?: { readonly files: WrittenFiles | undefined } | undefined
   /** By program, the ports at which it takes the requests of the trial. */
   readonly servedPorts?: ReadonlyMap<string, readonly number[]>
   /** Words that are added to the command of each new process of a program. */
   readonly argumentsOf?: (program: string) => readonly string[]
   /** True for the lines of output that a checker reads. */
   readonly isChecked?: (line: string) => boolean
-  /** Whether a JVM may get a class archive and an unpacked jar. By default each command runs unchanged. */
+  /** Whether a JVM may get a class archive. By default each command runs unchanged. */
   readonly speedsUpStarts?: boolean
 }
 
+type Protection = 'layer' | 'copy' | 'none'
+
+const PROTECTIONS: Readonly<Record<NetworkKind, Protection>> = { isolated: 'layer', fallback: 'copy', open: 'none' }
 const MAX_KEPT_LINES = 200
 
 interface Instance {
@@ -67,6 +74,7 @@ class Instances implements RealProcesses {
   private readonly refusedUsers = new Set<RefusedUser>()
   private network: Network | undefined = undefined
   private processes: Processes | undefined = undefined
+  private files: RunFiles | undefined = undefined
   private authority: Authority | undefined = undefined
   private turns = 0
   private isClosed = false
@@ -86,11 +94,12 @@ class Instances implements RealProcesses {
     this.session = session
   }
 
-  async open(outside: Outside, stopsUnpacking?: AbortSignal): Promise<void> {
+  async open(outside: Outside, signal?: AbortSignal): Promise<void> {
     const { definition, programs, folder, network } = this.options
     const isIsolated = network.kind === 'isolated'
     try {
       this.processes = await Processes.open()
+      const { namespace } = await this.openFiles(signal)
       this.authority = new Authority(this.processes.folder, passThroughOf(definition).length > 0)
       const context: NetworkContext = {
         definition,
@@ -102,12 +111,12 @@ class Instances implements RealProcesses {
         refusedUser: user => void this.refusedUsers.add(user),
         fail: error => this.session.fail(error),
       }
-      this.network = isIsolated ? new IsolatedNetwork(context) : new HostNetwork(context, network)
+      this.network = isIsolated ? new IsolatedNetwork(context, namespace!) : new HostNetwork(context, network)
       await this.network.open()
       for (const program of programs) {
         const bareHosts = network.bareHosts.get(program.name)
         const launch = new Launch(definition, program.definition, folder, { isIsolated, bareHosts })
-        for (const host of program.hosts) await this.addInstance(program, launch, host, stopsUnpacking)
+        for (const host of program.hosts) await this.addInstance(program, launch, host)
       }
     } catch (error) {
       await this.close()
@@ -116,7 +125,7 @@ class Instances implements RealProcesses {
     START_REAL.set(outside, env => {
       const instance = this.instances.get(env.node)!
       const process = (instance.process = new RealProcess(env, instance.machine, instance.process))
-      if (this.isClosed) process.kill()
+      if (this.isClosed || signal?.aborted === true) process.kill()
       return process
     })
   }
@@ -136,8 +145,21 @@ class Instances implements RealProcesses {
   async close(): Promise<Connections> {
     this.isClosed = true
     for (const { process } of this.instances.values()) process?.kill()
-    await this.processes?.close()
+    await this.processes?.close().finally(() => this.files?.close())
     return { used: this.used, refused: (await this.network?.close()) ?? [], refusedUsers: [...this.refusedUsers] }
+  }
+
+  private async openFiles(signal: AbortSignal | undefined): Promise<RunFiles> {
+    const { programs, folder, network, setup, speedsUpStarts, protection = PROTECTIONS[network.kind] } = this.options
+    this.files = new RunFiles({
+      paths: protection === 'none' ? [] : projectPaths(programs, folder),
+      hasNamespaces: protection === 'layer',
+      ownFolders: [this.processes!.folder, ...(speedsUpStarts ? [await archiveFolder()] : [])],
+      written: setup?.files,
+      signal,
+    })
+    await this.files.open()
+    return this.files
   }
 
   private destinationOf(protocol: PortProtocol, address: Address): Destination {
@@ -165,7 +187,7 @@ class Instances implements RealProcesses {
     return (running[this.turns++ % running.length] ?? all[0]!).machine.network.connect(port)
   }
 
-  private async addInstance(program: Program, launch: Launch, host: string, signal?: AbortSignal): Promise<void> {
+  private async addInstance(program: Program, launch: Launch, host: string): Promise<void> {
     const { brokers, definition, speedsUpStarts } = this.options
     const { network, addresses } = await addInstance(
       this.network!,
@@ -186,7 +208,7 @@ class Instances implements RealProcesses {
       nextArguments: () => this.options.argumentsOf?.(program.name) ?? [],
       isChecked: this.options.isChecked ?? (() => false),
       archive: speedsUpStarts ? await ClassArchive.for(program.definition.command!, options) : undefined,
-      jar: speedsUpStarts ? await UnpackedJar.for(options, signal) : undefined,
+      files: this.files!,
       secrets: projectSecrets(definition, this.options.folder),
       responses: new Responses(definition.responses),
       addressOf(nodeId) {

@@ -3,13 +3,15 @@
  * routed to the trial's databases, and their connections to Kafka and HTTP hosts are refused.
  */
 import type { Socket } from 'node:net'
+import { RunFiles, type WrittenFiles } from '../../../backend/processes/files/run-files.ts'
 import { type CommandOptions, Processes, type ProcessGroup } from '../../../backend/processes/process-group.ts'
 import { SERVER_WAITS } from '../../../base/server-waits.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { masked } from '../../../base/secrets/secrets.ts'
+import type { Switches } from '../../../config/switches.ts'
 import type { SetupInput, SetupSession } from '../../databases/setup-session.ts'
 import type { ServiceDefinition } from '../../definition/definition.ts'
-import { addressText } from '../../definition/isolation.ts'
+import { addressText, isIsolated } from '../../definition/isolation.ts'
 import { programsOf } from '../../definition/programs.ts'
 import { Authority } from './certificates.ts'
 import { type DatabaseName, DATABASES } from './databases.ts'
@@ -17,7 +19,8 @@ import { Launch } from './launch.ts'
 import { chooseNetwork } from './network/choose-network.ts'
 import { HostNetwork } from './network/host-network.ts'
 import { IsolatedNetwork, namespacesOfSetup } from './network/isolated-network.ts'
-import { addInstance, type Client, type NetworkContext } from './network/network.ts'
+import { addInstance, type Client, type Network, type NetworkContext } from './network/network.ts'
+import { projectPaths } from './project-paths.ts'
 import { type Destination, NOISE } from './real-process.ts'
 import { Relay, reset } from './relay.ts'
 import { type ProjectSecrets, projectSecrets } from '../../secrets/project-secrets.ts'
@@ -35,17 +38,18 @@ const NO_CONNECTION = '(this command has connected to no database of the trial)'
 const NO_GATE = { request: () => undefined, response: () => undefined }
 
 /**
- * @returns the output of the commands
+ * @returns the output of the commands, and the files that they have written
  * @throws TrialError('config'), with the property `setup` if a command has failed
  */
 export async function runSetup(
   given: ServiceDefinition,
   folder: string,
   sessions: Sessions,
-  allowRealServers: boolean,
-): Promise<readonly string[]> {
+  switches: Switches,
+): Promise<{ readonly output: readonly string[]; readonly files: WrittenFiles | undefined }> {
+  const { allowRealServers = false } = switches
   const output: string[] = []
-  const definition = { ...given, isolate: false }
+  const definition = { ...given, isolate: true }
   const programs = programsOf(definition, 0)
     .filter(({ definition: { setup = [] } }) => setup.length > 0)
     .map(program => ({ ...program, hosts: program.hosts.slice(0, 1) }))
@@ -60,9 +64,7 @@ export async function runSetup(
     )
   const choice = support.isAvailable
     ? undefined
-    : await chooseNetwork({ definition, programs, folder }, { isolate: true, allowRealServers }, text =>
-        output.push(text),
-      )
+    : await chooseNetwork({ definition, programs, folder }, { allowRealServers }, text => output.push(text))
   const processes = await Processes.open()
   const authority = new Authority(processes.folder)
   const client = new SetupCommands(sessions, authority, projectSecrets(given, folder))
@@ -77,8 +79,15 @@ export async function runSetup(
     refusedUser() {},
     fail: client.fail,
   }
-  const all = choice === undefined ? new IsolatedNetwork(context, true) : new HostNetwork(context, choice)
+  const files = new RunFiles({
+    paths: isIsolated(given, switches) ? projectPaths(programsOf(given, 0), folder) : [],
+    hasNamespaces: support.isAvailable,
+    ownFolders: [processes.folder],
+  })
+  let all: Network | undefined
   try {
+    await files.open()
+    all = choice === undefined ? new IsolatedNetwork(context, files.namespace!, true) : new HostNetwork(context, choice)
     await all.open()
     for (const program of programs) {
       const options = { isIsolated: support.isAvailable, bareHosts: choice?.bareHosts.get(program.name) }
@@ -91,14 +100,19 @@ export async function runSetup(
       for (const command of [program.definition.setup!].flat()) {
         const isLine = typeof command === 'string'
         const start = launch.optionsFor(addresses, isLine ? ['/bin/sh', '-c', command] : command)
-        const wrapper = await network.wrapper(start.cwd)
         const shown = masked(isLine ? command : command.join(' '))
-        output.push(`== ${shown}`, ...(await client.run(shown, processes, { ...start, wrapper })))
+        output.push(
+          `== ${shown}`,
+          ...(await client.run(shown, processes, files.optionsFor(start, await network.enter()))),
+        )
       }
     }
-    return output
+    return { output, files: files.keep() }
   } finally {
-    await processes.close().finally(() => all.close())
+    await processes
+      .close()
+      .finally(() => all?.close())
+      .finally(() => files.close())
   }
 }
 

@@ -4,13 +4,14 @@
  */
 import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { MountNamespace } from '../../../../src/backend/processes/namespace/mounts.ts'
 import { NamespacePool } from '../../../../src/backend/processes/namespace/namespace-pool.ts'
 import { Processes } from '../../../../src/backend/processes/process-group.ts'
 import { databaseSockets, SOCKET_FOLDERS } from '../../../../src/service/runtime/process/network/usual-addresses.ts'
 import { emptyFolder, MAIN } from '../../../cli/run-cli.ts'
 import { flagsFor } from '../../../setup/v8-flags.ts'
 
-const machines = new NamespacePool({ redirectedPorts: [], hiddenFolders: SOCKET_FOLDERS })
+const machines = new NamespacePool({ redirectedPorts: [] })
 
 /** For `beforeAll`. Without namespaces no test may start, because its connections would reach the real machine. */
 export async function requireNamespaces(): Promise<void> {
@@ -40,13 +41,17 @@ export async function trialOn({ decoys, without, prefix = [] }: Machine, cwd: st
     },
   }
   await machine.listen(decoys)
+  const mounts = await MountNamespace.create(processes.folder)
+  mounts.isolate(SOCKET_FOLDERS)
+  mounts.hideSockets(databaseSockets())
   const { reason } = await processes.start({
-    wrapper: await machine.wrapper(cwd, databaseSockets()),
+    wrapper: mounts.wrapper(cwd, await machine.enter()),
     command: [...prefix, process.execPath, ...flagsFor(args), MAIN, ...args],
     cwd,
     env: { PATH: tools + delimiter + process.env['PATH'] },
     onLine: line => void lines.push(line),
   }).ended
+  mounts.release()
   await Promise.all([processes.close(), machines.release(machine)])
   return { code: Number(reason.split(' ').at(-1)), output: lines.join('\n'), reached }
 }

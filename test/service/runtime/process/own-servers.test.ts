@@ -1,6 +1,6 @@
-/** `trial init` and `trial run` beside the user's own servers: with isolation, with the fallback, and as released. */
+/** `trial init` and `trial run` beside the user's own servers: with isolation, with the fallback, and without. */
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import type { Sweep } from '../../../../src/plan/sweep/sweep.ts'
@@ -14,13 +14,18 @@ const LAPTOP = [5432, 6379, 8080]
 /** Without the trial's preload, Node connects as a program in any other language does. */
 const COMMAND = ['env', '-u', 'NODE_OPTIONS', process.execPath, 'main.cjs']
 
+const marks = emptyFolder()
+/** This file lies outside the project, where a process can still write. */
+const started = (project: string): string => join(marks, basename(project))
+
 /** A consumer that first flushes the cache at this address. */
 function project(cache: string, brokers = 'process.env.KAFKA_BROKERS'): string {
   const folder = emptyFolder()
-  symlinkSync(join(PACKAGE, 'node_modules'), join(folder, 'node_modules'))
+  mkdirSync(join(folder, 'node_modules'))
+  symlinkSync(join(PACKAGE, 'node_modules/kafkajs'), join(folder, 'node_modules/kafkajs'))
   writeFileSync(
     join(folder, 'main.cjs'),
-    `require('fs').writeFileSync('started', '')
+    `require('fs').writeFileSync(${JSON.stringify(started(folder))}, '')
     require('net').connect(${cache}).on('error', () => {}).resume().end('*1\\r\\n$7\\r\\nFLUSHDB\\r\\n')
     const consumer = new (require('kafkajs').Kafka)({ brokers: ${brokers}.split(',') }).consumer({ groupId: 'a' })
     const eachMessage = ({ message }) => fetch(process.env.HOOK, { method: 'PUT', body: message.value })
@@ -29,12 +34,19 @@ function project(cache: string, brokers = 'process.env.KAFKA_BROKERS'): string {
   return folder
 }
 
+const configure = (cwd: string, fields: object): void =>
+  writeFileSync(
+    join(cwd, 'trial.config.mjs'),
+    `import { defineService } from ${JSON.stringify(ENTRY)}
+    export default { workloads: [defineService(${JSON.stringify({ name: 'a', command: COMMAND, ...fields })})] }`,
+  )
+
 async function run(machine: Machine, cwd: string, ...flags: readonly string[]) {
   const usual =
     '--seed a --feed orders --instances 1 --faults none --add-reporter json=result --env HOOK={http} REDIS_HOST=cache'
   const outcome = await trialOn(machine, cwd, 'run', ...usual.split(' '), ...flags, '--', ...COMMAND)
   const passes: readonly Sweep[] = outcome.code > 2 ? [] : JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')).passes
-  return { ...outcome, network: passes[0]?.network, hasStarted: existsSync(join(cwd, 'started')) }
+  return { ...outcome, network: passes[0]?.network, hasStarted: existsSync(started(cwd)) }
 }
 
 const REFUSED = [{ host: 'localhost', port: 6379, protocol: 'redis' }]
@@ -48,7 +60,7 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
     ['as an ordinary user', { prefix: ['unshare', '--map-user=1000', '--map-group=1000'] }],
     ['without nft', { without: 'nft' }],
   ])('an isolated service works with its own addresses, %s', async (_, machine) => {
-    const outcome = await run({ decoys: LAPTOP, ...machine }, project(HOST_ONLY, "'kafka:9092'"), '--isolate')
+    const outcome = await run({ decoys: LAPTOP, ...machine }, project(HOST_ONLY, "'kafka:9092'"))
     expect(outcome, outcome.output).toMatchObject({
       code: 0,
       reached: [],
@@ -66,26 +78,21 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
   ])('without namespaces nothing starts if it could reach %s', async (server, decoys, setting) => {
     const cwd = project(HOST_ONLY)
     writeFileSync(join(cwd, 'app.ini'), setting)
-    const outcome = await run({ decoys, without: 'unshare' }, cwd, '--isolate')
+    const outcome = await run({ decoys, without: 'unshare' }, cwd)
     expect(outcome).toMatchObject({ code: 64, reached: [], hasStarted: false, output: expect.stringContaining(server) })
   })
 
   it('without namespaces, `passThrough` does not open other HTTPS hosts', async () => {
     const cwd = project(HOST_ONLY)
-    const service = { name: 'a', command: COMMAND, isolate: { passThrough: ['localhost:5672'] } }
+    configure(cwd, { isolate: { passThrough: ['localhost:5672'] } })
     writeFileSync(join(cwd, 'app.ini'), 'payments = https://pay.test/charges')
-    writeFileSync(
-      join(cwd, 'trial.config.mjs'),
-      `import { defineService } from ${JSON.stringify(ENTRY)}
-      export default { workloads: [defineService(${JSON.stringify(service)})] }`,
-    )
     const outcome = await trialOn({ decoys: [], without: 'unshare' }, cwd, 'run')
     expect(outcome).toMatchObject({ code: 64, output: expect.stringContaining('pay.test:443') })
   })
 
   it('the flag starts it all the same, the free default ports are held, and an unused database is told', async () => {
     const cwd = project(HOST_ONLY, "'localhost:9092'")
-    const flags = ['--isolate', '--allow-real-servers', '--postgres']
+    const flags = ['--allow-real-servers', '--postgres']
     const outcome = await run({ decoys: [3306], without: 'unshare' }, cwd, ...flags)
     const network = { kind: 'fallback', refused: REFUSED, unusedDatabases: ['postgres'] }
     expect(outcome, outcome.output).toMatchObject({ code: 0, reached: [], network })
@@ -94,9 +101,12 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
   variants.each([
     [HOST_ONLY, []],
     ["6379, 'localhost'", ['localhost:6379']],
-  ])('a definition without `isolate` runs after a warning, and connect(%s) reaches %j', async (cache, reached) => {
-    const outcome = await run({ decoys: LAPTOP }, project(cache))
-    expect(outcome, outcome.output).toMatchObject({ code: 0, network: { kind: 'open' } })
+  ])('a definition with `isolate: false` runs after a warning, and connect(%s) reaches %j', async (cache, reached) => {
+    const cwd = project(cache)
+    const env = { HOOK: '{http}', REDIS_HOST: 'cache' }
+    configure(cwd, { isolate: false, instances: 1, feeds: [{ name: 'orders' }], env })
+    const outcome = await trialOn({ decoys: LAPTOP }, cwd, 'run', '--seed', 'a', '--faults', 'none')
+    expect(outcome.code, outcome.output).toBe(0)
     // The reference run starts the service again, so it connects more than once.
     expect([...new Set(outcome.reached)]).toEqual(reached)
     expect(outcome.output).toMatch(/^warning: .*localhost:5432.*localhost:6379/m)
@@ -113,13 +123,12 @@ describe.skipIf(process.platform !== 'linux')("beside the user's servers", LONG,
       '.venv/pyvenv.cfg': '',
       // The tests need only Node, so this interpreter only makes the connection that alembic would.
       '.venv/bin/python': `#!/bin/sh\n[ "$2" = alembic ] || exit 1\nNODE_OPTIONS= exec '${process.execPath}' -e "
-        net.connect(5432, 'localhost', () => { fs.writeFileSync('migrated', ''); process.exit() })"`,
+        net.connect(5432, 'localhost', () => { fs.writeFileSync('${started(cwd)}', ''); process.exit() })"`,
     }
     for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text, { mode: 0o755 })
     const { reached, output } = await trialOn({ decoys: LAPTOP, without }, cwd, 'init')
     const config = readFileSync(join(cwd, 'trial.config.ts'), 'utf8')
     expect(reached).toEqual([])
-    expect(config).toContain('isolate: true')
-    expect([existsSync(join(cwd, 'migrated')), config.includes('alembic')], output).toEqual([!without, !without])
+    expect([existsSync(started(cwd)), config.includes('alembic')], output).toEqual([!without, !without])
   })
 })

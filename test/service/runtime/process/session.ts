@@ -49,7 +49,8 @@ export async function withSession(
   const { gate = OPEN, callGate = OPEN, followBytes, closed = () => {} } = hooks
   // The status tells the trial's responses from a real server's.
   const responses: ServiceDefinition['responses'] = { '*': (_call, response) => void (response.status = 201) }
-  const definition = { name: 'app', feeds: [], responses, ...given }
+  // Short tests cannot rely on namespaces.
+  const definition = { name: 'app', feeds: [], responses, isolate: false, ...given }
   const programs = programsOf(definition, 0)
   const topics = [{ name: 'orders', partitions: 1 }]
   const cold = servedPlan({ brokers: 3, topics, server: COMMAND_SERVER, seed: 's', beyondBudget: false }, Date.now())

@@ -8,6 +8,7 @@ import type { Conditions } from '../../../../config/conditions.ts'
 import type { Plan } from '../../../../plan/plan.ts'
 import type { Program } from '../../../../service/definition/programs.ts'
 import { INTERRUPTED } from '../../core/subject.ts'
+import { canIsolate } from '../../../../service/runtime/process/network/choose-network.ts'
 import { realProcesses } from '../../../../service/runtime/process/real-processes.ts'
 import { RUNNER_HOST } from '../../../../service/workload/experiment-state.ts'
 import { attributeRun } from '../../../../trial/attribution/attribute-findings.ts'
@@ -83,6 +84,7 @@ export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun
       folder: process.cwd(),
       brokers: brokersOf(plan.cluster),
       network: { kind: 'open', heldPorts: [], bareHosts: new Map() },
+      protection: (await canIsolate()) ? 'layer' : 'copy',
       argumentsOf: program => (program === 'producer' ? prefixFlags(++producers) : []),
       isChecked: line => readLine(line) !== undefined,
     },
@@ -94,7 +96,7 @@ export async function runLibrary(options: LibraryRunOptions): Promise<LibraryRun
     cluster.attach(trial)
     signal?.addEventListener('abort', interrupt)
     try {
-      await real.open(trial.outside)
+      await real.open(trial.outside, signal)
       cluster.begin(() => real.turned())
       if (signal?.aborted === true) interrupt()
       await run.all()

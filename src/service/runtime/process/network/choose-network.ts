@@ -7,7 +7,7 @@ import { masked } from '../../../../base/secrets/secrets.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { boundSocketPaths } from '../../../../backend/processes/listening-sockets.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
-import { includesAddress, passThroughOf } from '../../../definition/isolation.ts'
+import { includesAddress, isIsolated, passThroughOf } from '../../../definition/isolation.ts'
 import type { Program } from '../../../definition/programs.ts'
 import { Launch } from '../launch.ts'
 import { BareHosts, NO_HOST } from './bare-hosts.ts'
@@ -33,7 +33,7 @@ interface Service {
   readonly definition: ServiceDefinition
   readonly programs: readonly Program[]
   readonly folder: string
-  readonly setup?: { allow(allowsRealServers: boolean): void } | undefined
+  readonly setup?: { allow(switches: Switches): void } | undefined
 }
 
 /** This error says that nothing was started, because the service could reach these real servers. */
@@ -61,8 +61,8 @@ export async function chooseNetwork(
   warn: (sentence: string) => void,
 ): Promise<NetworkChoice> {
   const { definition } = service
-  service.setup?.allow(switches.allowRealServers === true)
-  const support = switches.isolate === true || definition.isolate ? await namespaces().support() : undefined
+  service.setup?.allow(switches)
+  const support = isIsolated(definition, switches) ? await namespaces().support() : undefined
   if (support?.isAvailable === true) {
     if (!support.acceptsAnyPort)
       warn('without a working `nft` (package nftables), only the usual ports and the listed `ports` lead to the trial')
@@ -72,7 +72,7 @@ export async function chooseNetwork(
   if (support === undefined) {
     const servers = [...local.map(localServerText), ...sockets]
     const reached = servers.length === 0 ? 'any server' : `your servers at ${listed(servers)}`
-    warn(`its processes are not isolated, and can reach ${reached}. Use \`isolate: true\` or --isolate`)
+    warn(`with \`isolate: false\`, its processes are not isolated, and can change your files and reach ${reached}`)
   } else {
     warn(`its processes are not isolated, because ${support.reason}. To enable isolation, ${support.remedy}`)
     const servers = [

@@ -84,7 +84,7 @@ export class HostNetwork implements Network {
       await sleep(1)
       const connect = (): Promise<Socket> => connectTo({ host: LOOPBACK, port: own })
       if (listeners.every(({ port }) => port.isOpen))
-        return { ports, own, nowhere, follow, connect, wrapper: async () => [] }
+        return { ports, own, nowhere, follow, connect, enter: async () => undefined }
       follow(() => false)
     }
     throw new TrialError('usage', 'other programs have taken the free ports again and again', 'run the trial again')

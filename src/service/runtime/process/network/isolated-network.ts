@@ -6,6 +6,7 @@ import type { Socket } from 'node:net'
 import type { RefusedConnection } from '../../../../plan/sweep/sweep.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { boundSocketPaths } from '../../../../backend/processes/listening-sockets.ts'
+import type { MountNamespace } from '../../../../backend/processes/namespace/mounts.ts'
 import type { Namespace } from '../../../../backend/processes/namespace/namespace.ts'
 import { NamespacePool } from '../../../../backend/processes/namespace/namespace-pool.ts'
 import type { PortProtocol } from '../../../definition/definition.ts'
@@ -29,12 +30,11 @@ const SILENCE_MS = { withMysql: 1_500, otherwise: 10_000 }
 
 let pool: NamespacePool | undefined
 export const namespaces = (): NamespacePool =>
-  (pool ??= new NamespacePool({ redirectedPorts: [...usualPorts().keys()], hiddenFolders: SOCKET_FOLDERS }))
+  (pool ??= new NamespacePool({ redirectedPorts: [...usualPorts().keys()] }))
 
 let poolOfSetup: NamespacePool | undefined
 /** The namespaces for `setup` commands redirect every port of `localhost`, since a migration tool may use any port. */
-export const namespacesOfSetup = (): NamespacePool =>
-  (poolOfSetup ??= new NamespacePool({ redirectedPorts: 'all', hiddenFolders: SOCKET_FOLDERS }))
+export const namespacesOfSetup = (): NamespacePool => (poolOfSetup ??= new NamespacePool({ redirectedPorts: 'all' }))
 
 const isolationError = (error: Error): TrialError =>
   error instanceof TrialError
@@ -52,6 +52,7 @@ interface Sender {
 
 export class IsolatedNetwork implements Network {
   private readonly context: NetworkContext
+  private readonly mounts: MountNamespace
   private readonly isSetup: boolean
   private readonly pool: NamespacePool
   private readonly passThrough: readonly Address[]
@@ -64,14 +65,22 @@ export class IsolatedNetwork implements Network {
    */
   private readonly refused = new Map<string, RefusedConnection | null>()
 
-  constructor(context: NetworkContext, isSetup = false) {
+  constructor(context: NetworkContext, mounts: MountNamespace, isSetup = false) {
+    this.mounts = mounts
     this.isSetup = isSetup
     this.pool = isSetup ? namespacesOfSetup() : namespaces()
     this.context = context
     this.passThrough = passThroughOf(context.definition)
   }
 
-  async open(): Promise<void> {}
+  async open(): Promise<void> {
+    try {
+      this.mounts.isolate(SOCKET_FOLDERS)
+      this.hideSockets()
+    } catch (error) {
+      rethrow(error as Error)
+    }
+  }
 
   async addInstance(program: Program, host: string, destinations: readonly Destination[]): Promise<InstanceNetwork> {
     const { context } = this
@@ -104,8 +113,11 @@ export class IsolatedNetwork implements Network {
         open = wanted
         namespace.listen([...fixed, ...open]).catch(fail)
       },
-      wrapper: cwd =>
-        namespace.wrapper(cwd, [...new Set([...boundSocketPaths(), ...databaseSockets()])]).catch(rethrow),
+      enter: () =>
+        namespace
+          .enter()
+          .finally(() => this.hideSockets())
+          .catch(rethrow),
       // A service that takes its port from a variable listens at `own`, whichever port its callers use.
       connect: port => {
         // If this connection is refused, it must not be reported as an attempt of the service to reach a server.
@@ -124,6 +136,10 @@ export class IsolatedNetwork implements Network {
       if (!namespace.acceptsAnyPort) all.push(...unusedNames.map(host => ({ host })))
     }
     return all
+  }
+
+  private hideSockets(): void {
+    this.mounts.hideSockets([...new Set([...boundSocketPaths(), ...databaseSockets()])])
   }
 
   /** Lists the ports that need a listener in the namespace. The service cannot use them, so they are kept few. */

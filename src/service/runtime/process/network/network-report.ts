@@ -47,7 +47,7 @@ export function networkWarnings(report: NetworkReport, definition: ServiceDefini
 const refusedUserText = (user: RefusedUser): string =>
   user === 'unknown'
     ? 'a database of the trial ignored a client that closed its connection before its user could be checked. ' +
-      'If that was the service, let it wait for the response, or use --isolate'
+      'If that was the service, let it wait for the response, or isolate it'
     : `a database of the trial refused a connection of user id ${user}. ` +
       'If that was the service, as in a container, run it under your own user id'
 

@@ -44,8 +44,8 @@ export interface InstanceNetwork {
   readonly nowhere: number
   /** Opens and closes the ports, so that the port of a destination that is down refuses connections. */
   follow(isUp: (destination: Destination) => boolean): void
-  /** Prepares the start of a process. @returns the words that go before its command */
-  wrapper(cwd: string): Promise<readonly string[]>
+  /** Prepares the start of a process. @returns the file of its network namespace, if it has one */
+  enter(): Promise<string | undefined>
   /** Connects to the server of the instance, which a caller expects at this port. */
   connect(port: number): Promise<Socket>
 }

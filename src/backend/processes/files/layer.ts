@@ -1,0 +1,164 @@
+/**
+ * Covers folders with overlays in a mount namespace. Processes there see the user's files at their own paths, and their
+ * writes go to a layer in the harness's folder. A folder that cannot have an overlay becomes read-only.
+ */
+import { createHash } from 'node:crypto'
+import { chmodSync, chownSync, cpSync, existsSync, lstatSync, mkdirSync, mkdtempSync } from 'node:fs'
+import { readlinkSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { runInside, seenBy, tool } from '../namespace/holder.ts'
+import { type Mount, type MountNamespace, mountPointsOf } from '../namespace/mounts.ts'
+import type { ParentNamespace } from '../namespace/parent-namespace.ts'
+import { entriesOf, ifReadable, isWithin, realPathOf } from './paths.ts'
+
+/** A larger file beside a mount point is read-only, because each run would have to copy it. */
+const MAX_COPIED_BYTES = 16 * 2 ** 20
+
+/** What gets one mount. */
+interface Part {
+  readonly path: string
+  /** A frame has mount points below it. Its overlay shows copies of its files, and each subfolder is a further part. */
+  readonly kind: 'folder' | 'frame' | 'file'
+}
+
+export class Layer {
+  /** Holds what the processes have written. */
+  readonly folder: string
+  /** The folders and files that have become read-only. */
+  readonly readOnly: readonly string[]
+  /** Why the first overlay could not be mounted. */
+  readonly problem: string | undefined
+  private readonly namespace: MountNamespace
+  private readonly roots: readonly string[]
+
+  /**
+   * Mounts the overlays out of sight, since they would hide folders that later mounts need. `cover` puts them in place.
+   * @param roots none lies within another
+   * @param below the folder of an earlier layer, on which this one builds
+   */
+  static prepare(namespace: MountNamespace, roots: readonly string[], below: string | undefined): Layer {
+    const { disk, memory } = namespace.parent
+    // The kernel refuses layers that lie within each other.
+    if (roots.some(root => isWithin(realPathOf(disk), root))) return new Layer(namespace, roots, memory, below, true)
+    // Not every file system can hold a layer, such as that of a container, which is an overlay itself.
+    const onDisk = new Layer(namespace, roots, disk, below, false)
+    if (onDisk.problem === undefined || onDisk.readOnly.length > 0) return onDisk
+    removeLayer(namespace.parent, onDisk.folder)
+    return new Layer(namespace, roots, memory, below, true)
+  }
+
+  private constructor(
+    namespace: MountNamespace,
+    roots: readonly string[],
+    store: string,
+    below: string | undefined,
+    isLastTry: boolean,
+  ) {
+    this.namespace = namespace
+    this.roots = roots
+    this.folder = join(realPathOf(store), basename(mkdtempSync(this.seen(join(realPathOf(store), 'layer-')))))
+    const mountPoints = [...mountPointsOf('self').keys()]
+    const parts = roots.flatMap(root => this.partsOf(root, mountPoints))
+    for (const root of roots) mkdirSync(this.seen(this.staged(root)), { recursive: true })
+    const folders = parts.filter(({ kind }) => kind !== 'file')
+    this.problem = namespace.tryToMount(folders.map(part => this.overlayOf(part, below)))
+    const mounted = mountPointsOf(namespace.held.pid)
+    const failed = parts.filter(({ path }) => !mounted.has(this.staged(path)))
+    const isGivenUp = failed.length === parts.length && !isLastTry
+    this.readOnly = isGivenUp ? [] : failed.flatMap(({ path, kind }) => (kind === 'frame' ? [] : path))
+    if (!isGivenUp) this.protect(failed)
+  }
+
+  /**
+   * @param replaced paths within the roots, each with the real file or folder that processes get there
+   * @throws Error
+   */
+  cover(replaced: readonly (readonly [path: string, source: string])[]): void {
+    const { roots, folder } = this
+    const binds = replaced.filter(([path]) => roots.some(root => isWithin(path, root)))
+    const hidesLayer = (root: string): number => Number(isWithin(folder, root))
+    this.namespace.mount(binds.map(([path, source]) => [source, this.staged(path), 'none', 'bind,X-mount.mkdir']))
+    for (const root of roots.toSorted((a, b) => hidesLayer(a) - hidesLayer(b)))
+      runInside(this.namespace.held, [tool('mount'), '--no-mtab', '--move', this.staged(root), root])
+  }
+
+  /** A user namespace may not look under the mounts of the host, so it cannot have one overlay for a folder with any. */
+  private partsOf(path: string, mountPoints: readonly string[]): readonly Part[] {
+    const lower = this.seen(partFolder(this.folder, path, 'lower'))
+    mkdirSync(dirname(lower))
+    const inner = mountPoints.filter(one => one !== path && isWithin(one, path))
+    if (inner.length === 0) {
+      // The options of an overlay cannot hold every path, so they name a link.
+      symlinkSync(path, lower)
+      return [{ path, kind: 'folder' }]
+    }
+    mkdirSync(lower)
+    const parts = entriesOf(path).flatMap(({ name }): readonly Part[] => {
+      const [source, target] = [join(path, name), join(lower, name)]
+      const stats = ifReadable(() => lstatSync(source))
+      if (stats?.isDirectory() === true) {
+        mkdirSync(target)
+        return this.partsOf(source, inner)
+      }
+      if (stats?.isSymbolicLink() === true) symlinkSync(readlinkSync(source), target)
+      if (stats?.isFile() !== true) return []
+      if (stats.size > MAX_COPIED_BYTES) {
+        writeFileSync(target, '')
+        return [{ path: source, kind: 'file' }]
+      }
+      ifReadable(() => cpSync(source, target, { preserveTimestamps: true }))
+      return []
+    })
+    return [{ path, kind: 'frame' }, ...parts]
+  }
+
+  private overlayOf({ path }: Part, below: string | undefined): Mount {
+    const [lower, upper, work] = ['lower', 'upper', 'work'].map(name => partFolder(this.folder, path, name))
+    for (const folder of [upper!, work!]) mkdirSync(this.seen(folder))
+    // The top folder of an overlay has the mode and the owner of the upper one.
+    const { mode, uid, gid } = statSync(path)
+    const { hasUserNamespace } = this.namespace.held
+    chmodSync(this.seen(upper!), mode)
+    if (!hasUserNamespace) chownSync(this.seen(upper!), uid, gid)
+    const earlier =
+      below === undefined ? [] : [partFolder(below, path, 'upper')].filter(one => existsSync(this.seen(one)))
+    // Without `volatile`, the end of each run would wait until the whole file system is flushed.
+    const options = [`lowerdir=${[...earlier, lower].join(':')}`, `upperdir=${upper}`, `workdir=${work}`, 'volatile']
+    return ['trial', this.staged(path), 'overlay', [...options, ...(hasUserNamespace ? ['userxattr'] : [])].join()]
+  }
+
+  /** Shows these parts without an overlay. @throws Error if one of the user's is then writable */
+  private protect(parts: readonly Part[]): void {
+    const cause = this.namespace.tryToMount(
+      parts.map(({ path, kind }) =>
+        kind === 'frame'
+          ? [partFolder(this.folder, path, 'lower'), this.staged(path), 'none', 'bind']
+          : // A user namespace may not drop the last two flags from a mount that has them.
+            [path, this.staged(path), 'none', 'bind,ro,nosuid,nodev'],
+      ),
+    )
+    const isReadOnly = mountPointsOf(this.namespace.held.pid)
+    const open = this.readOnly.find(path => isReadOnly.get(this.staged(path)) === false)
+    if (open !== undefined) throw new Error(`${open} could not be made read-only: ${cause}`)
+  }
+
+  private staged(path: string): string {
+    return join(this.folder, 'stage', path)
+  }
+
+  private seen(path: string): string {
+    return seenBy(this.namespace.parent, path)
+  }
+}
+
+const partFolder = (layer: string, path: string, name: string): string =>
+  join(layer, createHash('sha256').update(path).digest('hex').slice(0, 16), name)
+
+/** The parent namespace has none of the layer's mounts, so no file of the user lies below the folder there. */
+export function removeLayer(parent: ParentNamespace, folder: string): void {
+  try {
+    runInside(parent, ['/bin/sh', '-c', 'PATH=$PATH:/bin:/usr/bin; rm -rf "$0"', folder])
+  } catch {
+    // A daemon that has escaped may still write there. The folder then goes when the harness ends.
+  }
+}

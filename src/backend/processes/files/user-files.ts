@@ -1,0 +1,120 @@
+/** Finds the files that a real process must not change: the project, the home, and what their links lead to. */
+import { existsSync, lstatSync, type Stats, statSync } from 'node:fs'
+import { homedir, tmpdir, userInfo } from 'node:os'
+import { dirname, isAbsolute, join } from 'node:path'
+import { PACKAGE } from '../../../base/package-folder.ts'
+import { TrialError } from '../../../base/trial-error.ts'
+import { mountPointsOf } from '../namespace/mounts.ts'
+import { ancestorsOf, ifReadable, isWithin, isWritable, outermost, realPathOf, walk } from './paths.ts'
+
+/** Their files are devices and state of the kernel, as the target of a link to standard output is. */
+const SYSTEM_FOLDERS = ['/dev', '/proc', '/sys']
+/** A home is too large to search. Links to other disks are near its top, such as `.cache` or `.m2/repository`. */
+const HOME_DEPTH = 2
+const STICKY = 0o1000
+const EXECUTABLE = 0o111
+
+const statOf = (path: string): Stats | undefined => ifReadable(() => statSync(path))
+
+/** A JVM takes the home from the user's account, and most other programs from HOME. */
+const homes = (): readonly string[] =>
+  [ifReadable(homedir), ifReadable(() => userInfo().homedir)]
+    .flatMap(home => (home !== undefined && isAbsolute(home) ? realPathOf(home) : []))
+    .filter(home => !isOfSystem(home) && statOf(home)?.isDirectory())
+
+const isOfSystem = (path: string): boolean => path === '/' || SYSTEM_FOLDERS.some(folder => isWithin(path, folder))
+
+/** A folder that holds the home or the temporary folder has far more than one project in it. */
+const isShared = (folder: string): boolean => [...homes(), realPathOf(tmpdir())].some(one => isWithin(one, folder))
+
+/** Returns the targets of the links below a folder that a process could write to. */
+function linkTargets(folder: string, depth?: number): readonly string[] {
+  const targets: string[] = []
+  for (const [path, entry] of walk(folder, depth)) if (entry.isSymbolicLink()) targets.push(realPathOf(path))
+  return targets.filter(target => {
+    if (isWithin(target, folder) || isOfSystem(target)) return false
+    const stats = statOf(target)
+    if (stats === undefined) return isWritable(dirname(target))
+    return stats.isDirectory() || (stats.isFile() && isWritable(target))
+  })
+}
+
+export class UserFiles {
+  /** The real paths of the project's folders, and of the files and folders to which its links lead. */
+  readonly project: readonly string[]
+  /** Targets of links that are too large to copy, or that would not work elsewhere. */
+  private readonly linked: string[] = []
+
+  /**
+   * @param paths the folders and files that the definition names
+   * @throws TrialError('config') if one is the root folder
+   */
+  constructor(paths: readonly string[]) {
+    const named = paths.map(path => realPathOf(path))
+    if (named.includes('/'))
+      throw new TrialError(
+        'config',
+        'the project is the root folder, which cannot be protected from its processes',
+        'move the project into a folder of its own',
+      )
+    const project = [...outermost(named.flatMap(path => [path, ...surroundingsOf(path)]))]
+    // The list grows, so that the links below each target are followed too.
+    for (const folder of project)
+      for (const target of linkTargets(folder)) {
+        if (project.some(one => isWithin(target, one))) continue
+        const stats = statOf(target)
+        // A program such as the interpreter of a virtual environment finds its libraries by its own path.
+        const isProgram = stats?.isFile() === true && (stats.mode & EXECUTABLE) !== 0
+        const stays = isProgram || target === realPathOf(PACKAGE) || isShared(target)
+        ;(stays ? this.linked : project).push(target)
+      }
+    this.project = outermost(project)
+  }
+
+  /** Returns the folders for a layer. Their size does not matter there, so they reach as far up as they are the user's. */
+  folders(): readonly string[] {
+    // A folder with a mount below it needs many overlays, and the temporary folder is not the project's.
+    const limits = [...mountPointsOf('self').keys(), join(realPathOf(tmpdir()), 'any')]
+    const widened = (path: string): string => {
+      const parent = dirname(path)
+      const stats = statOf(parent)
+      const isOwn = stats !== undefined && isMine(stats) && (stats.mode & STICKY) === 0
+      return isOwn && !limits.some(one => one !== parent && isWithin(one, parent)) ? widened(parent) : path
+    }
+    const ofHomes = homes().flatMap(home => [home, ...linkTargets(home, HOME_DEPTH)])
+    const folderOf = (path: string): string => (statOf(path)?.isDirectory() === true ? path : dirname(path))
+    const all = [...this.project.map(folderOf).map(widened), ...[...this.linked, ...ofHomes].map(folderOf)]
+    return outermost(all.filter(folder => folder !== '/' && existsSync(folder)))
+  }
+
+  /**
+   * Whether a process may write a file of the project that has another owner or group, or lies in such a folder. A user
+   * namespace knows only the user's own ids, so its layer would refuse that write.
+   */
+  hasOtherOwners(layerFolders: readonly string[]): boolean {
+    const isOther = (path: string): boolean => {
+      const stats = ifReadable(() => lstatSync(path))
+      return stats !== undefined && !stats.isSymbolicLink() && !isMine(stats)
+    }
+    const isInLayer = (path: string): boolean => layerFolders.some(folder => isWithin(dirname(path), folder))
+    return this.project.some(root => {
+      if ([root, ...ancestorsOf(root)].some(path => isInLayer(path) && isOther(path)) && isWritable(root)) return true
+      const others = new Set<string>()
+      for (const [path] of walk(root))
+        if ((others.has(dirname(path)) || isOther(path)) && others.add(path) && isWritable(path)) return true
+      return false
+    })
+  }
+}
+
+const isMine = ({ uid, gid }: Stats): boolean => uid === process.getuid!() && gid === process.getgid!()
+
+/** Returns the repository around a path, and the folders above it from which Node loads packages. */
+function surroundingsOf(path: string): readonly string[] {
+  const above = [path, ...ancestorsOf(path)].filter(folder => !isShared(folder) || existsSync(join(folder, '.git')))
+  const repository = above.find(
+    folder => existsSync(join(folder, '.git')) && folder !== '/' && !homes().includes(folder),
+  )
+  const withPackages = above.filter(folder => !isShared(folder) && existsSync(join(folder, 'node_modules')))
+  return [...(repository === undefined ? [] : [repository]), ...withPackages]
+}
