@@ -88,7 +88,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     feature: 'files',
     runtime: 'entry',
     text: 'files are simulated, and lose unsynced writes in a power failure',
-    instead: 'files are real, and writes to them are not checked',
+    instead: 'writes to files are thrown away, and not checked',
     fields: { sqlite: 'the files of a real process are not seen; use `postgres`, or check the topics that it writes' },
   },
   {
