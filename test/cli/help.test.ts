@@ -13,7 +13,7 @@ const SCREEN = { lines: 40, columns: 80 }
 const NAMES = COMMANDS.map(({ usage }) => usage.split(' ')[0]!)
 /** The commands whose `-h` is shorter than their `--help`, with the options that it lists. */
 const SHORT = {
-  run: '--seeds --time --until-failure --seed --watch --faults --feed --writes --isolate --reporter --jobs --config',
+  run: '--seeds --time --until-failure --seed --watch --faults --feed --writes --reporter --jobs --config',
   serve: '--port --topic --set --brokers --faults --fault-rate --seed --strict',
   replay: '--until --step --inspect-brk --fix --exact --write --workload --out --config',
   check: '--checkers --model --consistency-model --acks --isolation --time --reporter',

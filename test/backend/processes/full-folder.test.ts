@@ -11,7 +11,7 @@ const IN_SMALL_FOLDER = 'mount -t tmpfs -o "size=$0" tmpfs "$TMPDIR" && exec "$@
 
 it.skipIf(process.platform !== 'linux').for([
   ['before the certificates are written', '4k', { command: ['true'] }],
-  ['while a process runs', '8m', { command: ['sh', '-c', 'head -c 9000000 /dev/zero > small/file'] }],
+  ['while a process runs', '8m', { command: ['sh', '-c', 'head -c 9000000 /dev/zero > {disk}/file'] }],
   ['while MariaDB starts', '8m', { entry: './main.js', mysql: true }],
 ] as const)('names a folder that is full %s', LONG, ([, size, service]) => {
   const cwd = mkdtempSync(join(tmpdir(), 'full-'))

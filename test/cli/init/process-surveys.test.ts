@@ -96,21 +96,22 @@ it('checks the topic of a program that only prints, and says that no fault has h
 })
 
 it('ends a crash loop after a few crashes, although the service writes before each', NIGHTLY, async () => {
+  const crashes = join(installed({}), 'crashes')
   const cwd = installed({
     'main.js': program({
       brokers,
       handler: `await fetch(process.env.LABELS_URL + '/labels', { method: 'PUT', body: message.value })
-        require('node:fs').appendFileSync('crashes', 'x'); process.exit(1)`,
+        require('node:fs').appendFileSync('${crashes}', 'x'); process.exit(1)`,
     }),
     'trial.config.mjs': `import { defineService } from 'kafka-trial'
       export default { workloads: [defineService({
-        name: 'sorter', command: ['node', 'main.js'], isolate: true, instances: 1,
+        name: 'sorter', command: ['node', 'main.js'], instances: 1,
         env: { LABELS_URL: 'http://labels.example' }, feeds: [{ name: 'parcels', partitions: 1 }],
       })] }`,
   })
   const { code, stdout } = await trial(cwd, 'doctor')
   expect(code, stdout).toBe(2)
-  expect(readFileSync(join(cwd, 'crashes')).length).toBeLessThanOrEqual(SURVEY_CRASHES + 1)
+  expect(readFileSync(crashes).length).toBeLessThanOrEqual(SURVEY_CRASHES + 1)
 })
 
 it('finishes the config of a process that also reads its dead-letter topic', NIGHTLY, async () => {

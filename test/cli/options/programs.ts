@@ -1,11 +1,13 @@
-/** Small programs that show what an option has done to them. They append what they see to `noted.txt`. */
+/** Small programs that show what an option has done to them. They note what they see in a file beside the project. */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
 export const RELEASED = resolve('test/released/ccbae3c2/project')
 export const SERVICE = readFileSync(join(RELEASED, 'service.cjs'), 'utf8')
 const PRODUCER = readFileSync(join(RELEASED, 'producer.cjs'), 'utf8')
-const NOTE = "const note = text => require('node:fs').appendFileSync('noted.txt', text + ' ')\n"
+const NOTE = `const note = text => require('node:fs').appendFileSync(
+  require('node:os').tmpdir() + '/' + require('node:path').basename(process.cwd()) + '.noted', text + ' ')
+`
 
 const servedClient = (body: string): string => `${NOTE}const { Kafka } = require('kafkajs')
 const { KAFKA_BOOTSTRAP_SERVERS, KAFKA_TRIAL_CONTROL } = process.env

@@ -1,5 +1,5 @@
 /** The project in which the test of options runs a command line, and what can be observed afterwards. */
-import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { UNHARMED } from '../../trial/follow/unharmed-plan.ts'
 import { emptyFolder, ENTRY, type Outcome } from '../run-cli.ts'
@@ -30,7 +30,7 @@ const FILES: Readonly<Record<string, string>> = {
   'other.mjs': `console.error('other config')\n${CONFIG}`,
   'namespace.mjs': CONFIG.replace(
     "['node', 'service.cjs']",
-    "[process.execPath, 'in/namespace.cjs'], env: { CACHE: process.env.CACHE ?? '' }",
+    "[process.execPath, 'in/namespace.cjs'], isolate: false, env: { CACHE: process.env.CACHE ?? '' }",
   ),
   'service.cjs': SERVICE,
   'broken.trial.json': '{',
@@ -121,7 +121,10 @@ export function observe(cwd: string, { code, stdout, stderr }: Outcome): string 
       const isShown = basename(path) === 'plan.json' || !/^(?:reports|out)\//.test(path)
       return `file ${path} ${isShown ? text().replace(/\s+/g, '') : ''}`
     })
-  return [`exit ${code}`, stderr, stdout, ...files].join('\n').replaceAll(cwd, '.')
+  const notes = existsSync(`${cwd}.noted`)
+    ? [`file noted.txt ${readFileSync(`${cwd}.noted`, 'utf8').replace(/\s+/g, '')}`]
+    : []
+  return [`exit ${code}`, stderr, stdout, ...files, ...notes].join('\n').replaceAll(cwd, '.')
 }
 
 export const CONFIG_ACTS = { '--config other.mjs': /other config/ }

@@ -125,7 +125,7 @@ export const REPLAY_FORMS: readonly Form[] = [
     command: 'replay',
     of: 'a token of real processes',
     acts: [[`replay ${releasedToken} --config in/brief.mjs`, REPORTER_ACTS]],
-    warns: `${PROGRAMS} --allow-real-servers`,
+    warns: PROGRAMS,
     refuses: `${OF_SEEDS} ${OF_PLANS} ${SERVICE}`,
     nightly: [
       ...reports(`replay ${processToken('kill')}`),

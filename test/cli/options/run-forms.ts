@@ -122,7 +122,7 @@ export const RUN_FORMS: readonly Form[] = [
       ],
       ['run copier --seed a --jobs 1 --faults none', { '--print-config': /"baseSeed"/ }],
     ],
-    warns: '--seeds 1 --resume --allow-real-servers',
+    warns: '--seeds 1 --resume',
     alsoWarns: [withScenario('copier', '--rounds 2 --jobs 2')],
     refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} ${SERVICE}`,
     nightly: [
@@ -158,7 +158,7 @@ export const RUN_FORMS: readonly Form[] = [
       ],
       [`run --seed a --faults none ${TYPED}`, { '--print-config': /"baseSeed"/ }],
     ],
-    warns: '--seeds 1 --shrink-budget 9 --jobs 2 --config other.mjs --allow-real-servers',
+    warns: '--seeds 1 --shrink-budget 9 --jobs 2 --config other.mjs',
     refuses: `${NOT_FOR_PROCESSES} ${GENERATING} ${SIMULATOR} --resume`,
     nightly: [
       watched('-- node -e 0'),

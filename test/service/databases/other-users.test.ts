@@ -127,6 +127,7 @@ describe.skipIf(process.platform !== 'linux' || process.getuid!() !== 0)('anothe
     )
     const service = {
       command: [process.execPath, 'main.mjs'],
+      isolate: false,
       postgres: { server: 'postgres' },
       ports: Object.fromEntries(fixed.map((port, at) => [port, DATABASES[at]])),
       env: { TARGETS: JSON.stringify(given) },

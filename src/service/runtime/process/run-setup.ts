@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import { RunFiles, type WrittenFiles } from '../../../backend/processes/files/run-files.ts'
-import { type CommandOptions, Processes, type ProcessGroup } from '../../../backend/processes/process-group.ts'
+import { Processes, type ProcessGroup } from '../../../backend/processes/process-group.ts'
 import { SERVER_WAITS } from '../../../base/server-waits.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { masked } from '../../../base/secrets/secrets.ts'
@@ -54,14 +54,7 @@ export async function runSetup(
     .filter(({ definition: { setup = [] } }) => setup.length > 0)
     .map(program => ({ ...program, hosts: program.hosts.slice(0, 1) }))
   const support = await namespacesOfSetup().support()
-  if (!support.isAvailable && !allowRealServers)
-    throw new TrialError(
-      'config',
-      `the setup of service '${definition.name}' was not started, because it could reach your own databases: ` +
-        support.reason,
-      `${support.remedy}; if the commands may change any database that they name, add --allow-real-servers, ` +
-        'or set TRIAL_ALLOW_REAL_SERVERS=1',
-    )
+  if (!support.isAvailable && !allowRealServers) throw refusal(definition.name, support)
   const choice = support.isAvailable
     ? undefined
     : await chooseNetwork({ definition, programs, folder }, { allowRealServers }, text => output.push(text))
@@ -101,10 +94,11 @@ export async function runSetup(
         const isLine = typeof command === 'string'
         const start = launch.optionsFor(addresses, isLine ? ['/bin/sh', '-c', command] : command)
         const shown = masked(isLine ? command : command.join(' '))
-        output.push(
-          `== ${shown}`,
-          ...(await client.run(shown, processes, files.optionsFor(start, await network.enter()))),
+        const namespace = await network.enter()
+        const lines = await client.run(shown, onLine =>
+          processes.start(files.optionsFor({ ...start, onLine }, namespace)),
         )
+        output.push(`== ${shown}`, ...lines)
       }
     }
     return { output, files: files.keep() }
@@ -115,6 +109,14 @@ export async function runSetup(
       .finally(() => files.close())
   }
 }
+
+const refusal = (name: string, support: { readonly reason: string; readonly remedy: string }): TrialError =>
+  new TrialError(
+    'config',
+    `the setup of service '${name}' was not started, because it could reach your own databases: ` + support.reason,
+    `${support.remedy}; if the commands may change any database that they name, add --allow-real-servers, ` +
+      'or set TRIAL_ALLOW_REAL_SERVERS=1',
+  )
 
 /** Runs one setup command at a time, and relays its connections to the databases. */
 class SetupCommands implements Client {
@@ -151,14 +153,14 @@ class SetupCommands implements Client {
     this.group?.signal('SIGKILL')
   }
 
-  async run(command: string, processes: Processes, options: CommandOptions): Promise<readonly string[]> {
+  async run(command: string, start: (onLine: (line: string) => void) => ProcessGroup): Promise<readonly string[]> {
     const [lines, connections] = [[] as string[], this.ids]
     const onLine = (line: string): void => void (NOISE.test(line) || (lines.push(line) > KEPT_LINES && lines.shift()))
     const began = performance.now()
     let overdue: string | undefined
     this.notes.clear()
     this.kafkaAt = Infinity
-    const group = (this.group = processes.start({ ...options, onLine }))
+    const group = (this.group = start(onLine))
     const timer = setInterval(() => {
       const now = performance.now()
       SERVER_WAITS.publish(undefined)

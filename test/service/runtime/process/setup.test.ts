@@ -1,7 +1,7 @@
 /** `envFile` and `setup`, on a machine whose decoy databases the project's files name. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
@@ -31,8 +31,10 @@ async function eachMessage({ message }) {
   await db.query('update rules set uses = uses + 1')
 }
 consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ eachMessage }))`
+/** The runs of `setup` are counted outside the project, where a process can still write. */
+const COUNTS = emptyFolder()
 /** It sends back a key that the server has generated. */
-const SEED = `require('fs').appendFileSync('runs', 'x')
+const SEED = `require('fs').appendFileSync('${COUNTS}/' + require('path').basename(process.cwd()), 'x')
 const db = new (require('pg').Pool)({ connectionString: process.argv[2] })
 db.query('insert into kinds default values returning id')
   .then(({ rows }) => db.query('insert into rules values ($1, 0)', [rows[0].id]))
@@ -49,7 +51,7 @@ const SERVICE = {
   postgres: { migrations: 'schema.sql' },
   setup: [[process.execPath, 'seed.cjs', 'postgres://shop@localhost:7002/shop']],
 } as const satisfies ServiceOptions
-const AS_COMMAND = { entry: undefined, command: [process.execPath, 'main.cjs'], isolate: true }
+const AS_COMMAND = { entry: undefined, command: [process.execPath, 'main.cjs'] }
 
 /** @param more further fields of the definition, as source */
 function project(fields: object = {}, files: Readonly<Record<string, string>> = {}, more = ''): string {
@@ -68,7 +70,7 @@ function project(fields: object = {}, files: Readonly<Record<string, string>> = 
 const RUN = ['run', '--seed', 'a', '--faults', 'none']
 const ONE = [...RUN, '--seeds', '1', '--jobs', '1']
 const runsIn = (folder: string): number =>
-  existsSync(join(folder, 'runs')) ? readFileSync(join(folder, 'runs')).length : 0
+  existsSync(join(COUNTS, basename(folder))) ? readFileSync(join(COUNTS, basename(folder))).length : 0
 /** A check that fails unless the expression is true. */
 const checking = (expression: string): string => `defaultCheck: true, check: trial => ${expression}`
 
@@ -144,7 +146,7 @@ describe.skipIf(process.platform !== 'linux')('setup', LONG, () => {
   })
 
   it('a failing command has its masked output in the error', async () => {
-    const setup = ['true', 'echo "key $PARTNER"; exit 3', 'touch runs']
+    const setup = ['true', 'echo "key $PARTNER"; exit 3', `touch ${COUNTS}/$(basename $PWD)`]
     const folder = project()
     await expect(serviceIn(folder, { ...SERVICE, setup }).prepare!()).rejects.toMatchObject({
       code: 'config',
