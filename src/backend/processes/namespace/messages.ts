@@ -12,7 +12,7 @@ export interface NamespaceOptions {
   readonly redirectedPorts: readonly number[] | 'all'
 }
 
-export interface NamespaceSetup extends NamespaceOptions {
+interface NamespaceSetup extends NamespaceOptions {
   /** The network namespace of the harness, which the agent must never change. */
   readonly outerNamespace: string
   readonly tools: { readonly ip: string; readonly nft: string | undefined }
