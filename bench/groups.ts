@@ -15,6 +15,7 @@ import { Consumer } from '../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG } from '../src/config/client.ts'
 import { DEFAULT_SERVER_CONFIG } from '../src/config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../src/config/cluster.ts'
+import { NEWEST_REVISION } from '../src/config/revision.ts'
 import { objectFrameCodec } from '../src/kafka/protocol/frame-codec.ts'
 import { Simulation } from '../src/simulator/kernel/simulation.ts'
 
@@ -37,6 +38,7 @@ function cluster(): { simulation: Simulation; config: ClusterConfig } {
   }))
   const config: ClusterConfig = {
     clusterId: 'AAAAAAAAAAAAAAAAAAAAAw',
+    revision: NEWEST_REVISION,
     servers,
     server: { ...DEFAULT_SERVER_CONFIG, offsetsTopicNumPartitions: 1 },
   }

@@ -9,6 +9,7 @@ import { draw32 } from '../src/base/random.ts'
 import { type Micros, US_PER_SECOND } from '../src/base/time.ts'
 import { DEFAULT_SERVER_CONFIG, type ServerSpec } from '../src/config/cluster.ts'
 import { type KnownIssueId, KNOWN_ISSUES } from '../src/config/known-issues/known-issues.ts'
+import { NEWEST_REVISION } from '../src/config/revision.ts'
 import type { ClientSpec, PlanOperation } from '../src/config/workload.ts'
 import { NO_COORDINATORS } from '../src/nemesis/draw-action.ts'
 import { faultSchedule } from '../src/nemesis/draw-faults.ts'
@@ -78,7 +79,7 @@ export function standardTrial({ seconds, records, firstMinute = 0 }: StandardTri
     workload: 'produce-consume',
     seed,
     rootKey,
-    cluster: { clusterId: 'kafkaTrialClusterBENCH', servers, server },
+    cluster: { clusterId: 'kafkaTrialClusterBENCH', revision: NEWEST_REVISION, servers, server },
     topics: [
       {
         name: TOPIC,

@@ -173,37 +173,22 @@ export interface ServerConfig {
   readonly metadataVersion: number
   /** The newest metadata.version that this server release supports. */
   readonly metadataVersionSupported: number
-  /**
-   * Whether controllers register (KIP-919), as they always do in Kafka. Absent in older plans: false, because the
-   * additional records would change how these plans run.
-   */
-  readonly controllerRegistration?: boolean
-  /** Brokers time their heartbeats as before KAFKA-19294. Only in plans of the released version; absent: false. */
-  readonly backsOffHeartbeats?: boolean
-  /**
-   * Whether a heartbeat times out in the controller's queue, and a damaged batch length fails a read or a follower's
-   * append, as always in Kafka. Absent: false, because these errors would change how older plans run.
-   */
-  readonly exactErrors?: boolean
   readonly eligibleLeaderReplicasEnable: boolean
   // clients outside the simulation
   /** auto.create.topics.enable; absent: false, unlike in Kafka. */
   readonly autoCreateTopicsEnable?: boolean
-  /**
-   * Whether a response has every field and error of Kafka's, including those that only some clients read. Absent in
-   * older plans: false, because a response of another size would change how these plans run.
-   */
-  readonly exactResponses?: boolean
   /** connections.max.idle.ms. Only the condition `idleTime` sets it; absent: brokers keep idle connections. */
   readonly connectionsMaxIdleMs?: Millis
   /** A consumer's fetch returns within this time, as on busy partitions. Only the condition `clockSkew` sets it. */
   readonly consumerFetchMaxWaitMs?: Millis
   /** The cleanup policies that brokers do not apply, so that a run in which days pass keeps its records. */
   readonly pausedCleanup?: readonly ('delete' | 'compact')[]
+  /** Not in plans: a server gets the revision of its cluster when it starts. */
+  readonly revision?: number
 }
 
 /** Settings for clients that are not part of the simulation. */
-export const OUTSIDE_CLIENT_SETTINGS = { autoCreateTopicsEnable: true, exactResponses: true } as const
+export const OUTSIDE_CLIENT_SETTINGS = { autoCreateTopicsEnable: true } as const
 
 export const DEFAULT_SERVER_CONFIG: ServerConfig = Object.freeze({
   quorumElectionTimeoutMs: 1_000,
@@ -305,6 +290,8 @@ export type MetadataMode = (typeof METADATA_MODES)[number]
 
 export interface ClusterConfig {
   readonly clusterId: string
+  /** Selects the behaviour of the simulated servers; see `revision.ts`. */
+  readonly revision: number
   /** Absent: `kraft`. In ZooKeeper mode no server has the role `controller`, since any broker may be elected. */
   readonly metadata?: MetadataMode
   readonly servers: readonly ServerSpec[]

@@ -22,7 +22,7 @@ const ELSEWHERE = 'a workload or a scenario generates it, together with what dep
 const MEASURE = 'the scale of the plan generates it, and the lengths of faults follow it'
 const REFUSES = 'a lower value refuses clients whose progress the checkers demand'
 
-export const SERVER_RANGES: Ranges<ServerConfig> = {
+export const SERVER_RANGES: Ranges<Omit<ServerConfig, 'revision'>> = {
   ...all(['connectionsMaxIdleMs', 'consumerFetchMaxWaitMs'], 'a condition of a service sets it'),
   quorumElectionTimeoutMs: percent(40, 250),
   quorumFetchTimeoutMs: percent(70, 300),

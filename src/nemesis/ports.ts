@@ -197,8 +197,6 @@ interface CommonPort {
   reconfigure(host: string, server: Partial<ServerConfig>): void
   /** Do file systems have checksums of their own? Then damaged files cannot be read. */
   readonly checksFiles: boolean
-  /** Do brokers notice a batch length that is too small (`ServerConfig.exactErrors`)? */
-  readonly checksLengths: boolean
   /** Reports that a log of this host is damaged where no CRC covers it. Without a topic: a file of ZooKeeper. */
   observeDamage(host: string, topic?: string, partition?: number): void
   /**

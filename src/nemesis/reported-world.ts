@@ -22,9 +22,6 @@ export function reportedWorld(world: WorldPort, fault: number): WorldPort {
     get checksFiles() {
       return world.checksFiles
     },
-    get checksLengths() {
-      return world.checksLengths
-    },
     machine: host => world.machine(host),
     isOutside: host => world.isOutside?.(host) === true,
     rackOf: host => world.rackOf(host),

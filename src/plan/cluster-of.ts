@@ -9,6 +9,7 @@ import {
   type ServerConfig,
   type ServerSpec,
 } from '../config/cluster.ts'
+import { NEWEST_REVISION } from '../config/revision.ts'
 import type { ShareSettings } from '../config/share.ts'
 import type { ZooKeeperSettings } from '../config/zookeeper.ts'
 import type { Swarm } from './swarm.ts'
@@ -29,11 +30,16 @@ export function scaledMs({ scale }: Swarm, ms: number): number {
 
 export function clusterOf(features: Swarm, replication: Replication, share: Partial<ShareSettings>): ClusterConfig {
   const clusterId = 'kafkaTrialClusterAAAAA'
+  const revision = NEWEST_REVISION
   const servers = serversOf(features)
   const server = serverConfigOf(features, replication)
-  if (features.hasZooKeeper !== true) return { clusterId, servers, server: { ...server, share } }
+  if (features.hasZooKeeper !== true) return { clusterId, revision, servers, server: { ...server, share } }
   const zookeeper = scaledZooKeeper(ms => scaledMs(features, ms))
-  return inZooKeeperMode({ clusterId, servers, server: { ...server, share: {} } }, features.controllers, zookeeper)
+  return inZooKeeperMode(
+    { clusterId, revision, servers, server: { ...server, share: {} } },
+    features.controllers,
+    zookeeper,
+  )
 }
 
 /** Converts a cluster to Kafka 3.9's ZooKeeper mode. An ensemble of `size` servers replaces the controllers. */
@@ -51,6 +57,7 @@ export function inZooKeeperMode(
   }))
   return {
     clusterId: cluster.clusterId,
+    revision: cluster.revision,
     metadata: 'zookeeper',
     servers: [...brokers, ...ensemble],
     server: { ...cluster.server, transactionVersion: 1, eligibleLeaderReplicasEnable: false, zookeeper },

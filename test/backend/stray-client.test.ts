@@ -1,5 +1,6 @@
 /** The stray client of the fault `bad-requests`, and the monitor that checks what it is told. */
 // @module-tag long
+import { NEWEST_REVISION } from '../../src/config/revision.ts'
 import { describe, expect, it } from 'vitest'
 import { copied, hasError, made, withFlaw } from '../../src/backend/simulated/stray/bad-request.ts'
 import { BAD_REQUESTS, badRequest } from '../../src/backend/simulated/stray/stray-client.ts'
@@ -11,12 +12,13 @@ import { NIGHTLY, oneIn } from '../long.ts'
 import { drawn } from '../plan/fixture.ts'
 
 const KNOWN = { topic: 'a', topicId: 'AAAAAAAAAAAAAAAAAAAAAw' }
+const WITHOUT_EXACT_RESPONSES = 3
 
-function run(workload: string, apiKeys: readonly number[], exactResponses = false) {
+function run(workload: string, apiKeys: readonly number[], revision = NEWEST_REVISION) {
   const plan = drawn(1, { workload, families: [], chaosMs: 1_500 })
   const topic = plan.topics[0]!.name
   const action = { kind: 'bad-requests', target: { host: 'broker-1' }, topic, apiKeys, durationUs: 1_500_000 } as const
-  const cluster = { ...plan.cluster, server: { ...plan.cluster.server, exactResponses } }
+  const cluster = { ...plan.cluster, revision }
   const strayed: Plan = { ...plan, cluster, faults: [{ id: 0, when: { at: 0 }, action }] }
   return runPlan(strayed, findWorkload(workload)!)
 }
@@ -50,12 +52,12 @@ it('an error counts at any level of a response', () => {
 })
 
 oneIn(4, NIGHTLY).each([
-  ['produce-consume', true],
-  ['copy-exactly-once', false],
-  ['rebalance', true],
-  ['share-queue', false],
-] as const)('servers refuse all bad requests, and %s goes on', (workload, exactResponses) => {
-  const { verdict, marks } = run(workload, Object.values(ApiKey), exactResponses)
+  ['produce-consume', NEWEST_REVISION],
+  ['copy-exactly-once', WITHOUT_EXACT_RESPONSES],
+  ['rebalance', NEWEST_REVISION],
+  ['share-queue', WITHOUT_EXACT_RESPONSES],
+] as const)('servers refuse all bad requests, and %s goes on', (workload, revision) => {
+  const { verdict, marks } = run(workload, Object.values(ApiKey), revision)
   expect(verdict).toBe('valid')
   expect(marks['bad-request-refused']).toBeGreaterThan(250)
 })

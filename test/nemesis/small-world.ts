@@ -145,7 +145,6 @@ export class SmallWorld implements WorldPort, AdminPort {
   }
 
   checksFiles = false
-  checksLengths = false
 
   observeDamage(host: string, topic: string, partition: number): void {
     this.faults.push(`${this.simulation.now / MS} damage ${host} ${topic}-${partition}`)

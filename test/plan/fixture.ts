@@ -4,6 +4,7 @@
  */
 import { targetsOf } from '../../src/nemesis/fault.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
+import { NEWEST_REVISION } from '../../src/config/revision.ts'
 import { shareSettings } from '../../src/config/share.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
@@ -38,6 +39,7 @@ export const SMALL: Plan = {
   rootKey: 1,
   cluster: {
     clusterId: 'AAAAAAAAAAAAAAAAAAAAAw',
+    revision: NEWEST_REVISION,
     servers: [
       { nodeId: 1, host: 'broker-1', roles: ['broker'], rack: null },
       { nodeId: 2, host: 'broker-2', roles: ['broker'], rack: null },

@@ -24,6 +24,15 @@ const kindsIn = (plans: readonly Plan[]): Set<FaultKind> =>
   new Set(plans.flatMap(plan => plan.faults.map(({ action }) => action.kind)))
 const producersIn = (plan: Plan) => plan.clients.flatMap(client => (client.kind === 'producer' ? [client.config] : []))
 
+const SERVER_ERRORS = [
+  'a coordinator without a new partition',
+  'a disk that fails at a marker',
+  'a damaged batch length',
+  'a controller that throws',
+  'a busy controller',
+  'a fault during a request between servers',
+]
+
 describe('the seed', () => {
   it('decides the plan', () => {
     for (const workload of WORKLOAD_NAMES) expect(drawn(3, { workload })).toEqual(drawn(3, { workload }))
@@ -176,7 +185,7 @@ describe('what the user fixes', () => {
           .filter(({ swarm }) => faultRate === 'low' || !swarm.some(word => /^(coincidences|bad requests)$/.test(word)))
           .filter(({ swarm }) => !swarm.includes('an administrator'))
           // So do the causes of errors between servers.
-          .filter(({ cluster }) => faultRate === 'low' || cluster.server.exactErrors !== true)
+          .filter(({ swarm }) => faultRate === 'low' || !swarm.some(word => SERVER_ERRORS.includes(word)))
           // Nor do stalls, interrupted restarts and the faults around them.
           .filter(
             ({ faults }) =>

@@ -3,6 +3,7 @@
  * over all workloads, profiles and families of faults.
  */
 // @module-tag long
+import { behaviourOf } from '../../src/config/revision.ts'
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
@@ -35,7 +36,7 @@ it('the old engine imports the packages that generate its plans, and their versi
 })
 
 it('only plan files of the released version keep its timing of heartbeats', () => {
-  const backsOff = (path: string) => readPlanFile(path).plan.cluster.server.backsOffHeartbeats
+  const backsOff = (path: string) => behaviourOf(readPlanFile(path).plan.cluster).backsOffHeartbeats
   expect(backsOff('test/released/run-folder/repro.trial.json')).toBe(true)
-  expect(backsOff('test/corpus/kip-101-truncation-to-high-watermark.trial.json')).toBeUndefined()
+  expect(backsOff('test/corpus/kip-101-truncation-to-high-watermark.trial.json')).toBe(false)
 })

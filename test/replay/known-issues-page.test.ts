@@ -1,14 +1,13 @@
 /** A valid run that shows a known issue of Kafka has a report that explains it. */
-import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { traceRun } from '../../src/replay/failure-report.ts'
-import type { PlanFile } from '../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { LONG } from '../long.ts'
 
 it('explains the known issue, and calls the run valid', LONG, async () => {
-  const file = new URL('../corpus/known-deleted-value-lives-on.trial.json', import.meta.url)
-  const { plan } = JSON.parse(readFileSync(file, 'utf8')) as PlanFile
+  const file = 'test/corpus/known-deleted-value-lives-on.trial.json'
+  const { plan } = readPlanFile(file)
   const size = { operations: 0, faults: 0, servers: 0, partitions: 0, virtualUs: 0 }
   const run = await traceRun(
     { plan, token: undefined, before: size, after: size, executions: 0, cutShort: false, remaining: [] },

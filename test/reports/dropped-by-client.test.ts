@@ -1,6 +1,7 @@
 /** Tests whose fault it is if a send of kafkajs to two partitions loses a record after a leader change. */
 import { expect, it } from 'vitest'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
+import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import { LONG, NIGHTLY, variants } from '../long.ts'
 import { run, sent, service } from './planted-mistakes.ts'
 
@@ -10,7 +11,10 @@ function afterLeaderChange(MODE: string) {
   const workload = service({ entry: '../service/programs/batch-send.cjs', env: { MODE }, writes })
   const target = { role: 'leader', pick: 0, topic: 'bills', partition: 1 } as const
   const action = { kind: 'move-leader', target, scope: 'all' } as const
-  return run('a', [{ when: sent(ApiKey.OffsetCommit, 1, 20_000), action }], workload)
+  // The revision decides on which brokers the partitions lie.
+  const base = baselinePlan(workload, 3)
+  const plan = { ...base, cluster: { ...base.cluster, revision: 5 } }
+  return run('a', [{ when: sent(ApiKey.OffsetCommit, 1, 20_000), action }], workload, plan)
 }
 
 it('names kafkajs if the send has resolved', LONG, async () => {

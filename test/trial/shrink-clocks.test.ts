@@ -1,5 +1,4 @@
 /** Tests that a failure names a wrong clock only if it needs one, with the fewest hosts and the smallest skew. */
-import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { defineWorkload, type ScriptContext, type Workload } from '../../src/index.ts'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
@@ -9,6 +8,7 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { traceRun } from '../../src/replay/failure-report.ts'
 import { reportFailure, withoutReport } from '../../src/replay/run-store/report-failure.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { type RunCandidate, shrinkClocks } from '../../src/trial/shrink-clocks.ts'
@@ -141,8 +141,8 @@ it('names the broker whose retention deletes a record early, also in a replay', 
 })
 
 it('names the clock of a known issue in a built-in workload', NIGHTLY, async () => {
-  const file = new URL('../corpus/known-clock-step-fences.trial.json', import.meta.url)
-  const { plan } = JSON.parse(readFileSync(file, 'utf8')) as { plan: Plan }
+  const file = 'test/corpus/known-clock-step-fences.trial.json'
+  const { plan } = readPlanFile(file)
   const failed = await failureOf(
     plan,
     WORKLOADS.find(({ name }) => name === plan.workload)!,

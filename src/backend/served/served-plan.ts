@@ -16,6 +16,7 @@ import { type LatencyModel, PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { RECORDING_FORMAT } from '../../plan/served-session.ts'
 import { rootOf } from '../../plan/seed-random.ts'
 import { type Millis, US_PER_MS } from '../../base/time.ts'
+import { NEWEST_REVISION } from '../../config/revision.ts'
 
 export interface ClusterRequest {
   readonly brokers: number
@@ -76,7 +77,12 @@ export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
 
 function clusterOf(request: ClusterRequest): ClusterConfig {
   const server = serverConfigOf(request)
-  const cluster = { clusterId: 'kafkaTrialClusterAAAAA', servers: serversOf(request, server), server }
+  const cluster = {
+    clusterId: 'kafkaTrialClusterAAAAA',
+    revision: NEWEST_REVISION,
+    servers: serversOf(request, server),
+    server,
+  }
   if (request.metadata !== 'zookeeper') return cluster
   const { sessionTimeoutMs, tickTimeMs: usualTickMs } = zookeeperSettings(server)
   // ZooKeeper allows session timeouts of 2 to 20 ticks, and must detect a failed server within one session timeout.
@@ -100,7 +106,6 @@ function serverConfigOf({ brokers, server }: ClusterRequest): ServerConfig {
     transactionStateLogMinIsr: minIsr,
     groupInitialRebalanceDelayMs: 0,
     brokerHeartbeatIntervalMs: heartbeatMs(server),
-    controllerRegistration: true,
     ...server,
     share: {
       shareCoordinatorStateTopicReplicationFactor: replicas,

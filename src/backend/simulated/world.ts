@@ -19,6 +19,7 @@ import type { Env } from '../../simulator/api/env.ts'
 import type { Observer } from '../../simulator/api/observation.ts'
 import type { Capability, InstancesPort, WorldPort } from '../../nemesis/ports.ts'
 import { type Fixes, fixesIn } from '../../config/known-issues/known-issues.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { bytesFrameCodec, objectFrameCodec } from '../../kafka/protocol/frame-codec.ts'
 import { diskId } from '../../simulator/kernel/disk-id.ts'
@@ -113,7 +114,7 @@ export class World implements WorldPort {
       ...(options.flip === undefined ? {} : { flip: options.flip }),
       epochMs: options.epochMs ?? EPOCH_MS,
       // Third-party clients rely on the operating system to time out unresponsive connections.
-      connectionsTimeOut: options.backend.hasRealClients || server.exactResponses === true,
+      connectionsTimeOut: options.backend.hasRealClients || behaviourOf(cluster).hasExactResponses,
     })
     if (options.trace !== undefined)
       this.disturb = (node, effect, change) => this.simulation.disturb(node, effect, change)
@@ -128,10 +129,6 @@ export class World implements WorldPort {
   /** Whether file systems have their own checksums, so that reading a corrupted file fails. */
   get checksFiles(): boolean {
     return this.fixes.has('served-beyond-crc')
-  }
-
-  get checksLengths(): boolean {
-    return this.cluster.server.exactErrors === true
   }
 
   get now(): number {

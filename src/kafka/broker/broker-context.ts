@@ -1,5 +1,6 @@
 /** The parts of a broker that request handlers use. */
 import type { ClusterConfig } from '../../config/cluster.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import type { TopicConfig } from '../../config/topic.ts'
 import type { ControllerChannel } from '../controller/controller-channel.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
@@ -61,9 +62,9 @@ export interface BrokerContext {
   properties(): ReadonlyMap<string, string>
 }
 
-/** See ServerConfig#exactResponses. */
+/** See `hasExactResponses`. */
 export function isExact({ cluster }: Pick<BrokerContext, 'cluster'>): boolean {
-  return cluster.server.exactResponses === true
+  return behaviourOf(cluster).hasExactResponses
 }
 
 /** Finds the topic of a request by id (newer versions) or by name. */

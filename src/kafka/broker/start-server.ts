@@ -48,7 +48,9 @@ function createKRaftBroker(env: Env, cluster: ClusterConfig, spec: ServerSpec, r
   return new Broker(env, cluster, spec, broker => new KRaftControlPlane(broker, raft, snapshots))
 }
 
-export function startServer(env: Env, cluster: ClusterConfig, spec: ServerSpec): ServerHandle {
+export function startServer(env: Env, planned: ClusterConfig, spec: ServerSpec): ServerHandle {
+  // Most parts of a server know only its configuration.
+  const cluster = { ...planned, server: { ...planned.server, revision: planned.revision } }
   if (spec.roles.includes('zookeeper')) return startZooKeeperServer(env, cluster, spec)
   return cluster.metadata === 'zookeeper'
     ? startZooKeeperBroker(env, cluster, spec)

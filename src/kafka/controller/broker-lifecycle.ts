@@ -15,6 +15,7 @@
  * A shutdown was clean if the epoch in the broker's clean-shutdown file is the registered epoch. The new broker epoch
  * is the offset of the first record in the batch, not of the registration record.
  */
+import { behaviourOf } from '../../config/revision.ts'
 import { checkBrokerFeatures } from '../metadata/features.ts'
 import type { BrokerRegistration } from '../metadata/metadata-image.ts'
 import { ApiError } from '../protocol/api-error.ts'
@@ -162,7 +163,8 @@ export function processHeartbeat(
     // A broker that was just fenced or shuts down has left all leaderships and ISRs. Kafka writes these changes twice,
     // which shows in the epochs of the partitions.
     const hasLeft = next !== current && next !== 'unfenced'
-    if (!hasLeft || context.server.exactResponses === true) removeReplicasIn(state, context, draft, brokerId, failed)
+    if (!hasLeft || behaviourOf(context.server).hasExactResponses)
+      removeReplicasIn(state, context, draft, brokerId, failed)
     unregisterDirectories(draft, broker, failed)
   }
   if (request.cordonedLogDirs !== null) cordonDirectories(state, draft, broker, request.cordonedLogDirs)

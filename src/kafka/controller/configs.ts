@@ -187,11 +187,22 @@ function valueProblem(
   return problem === undefined ? undefined : `Invalid value ${value} for configuration ${name}: ${problem}`
 }
 
+/**
+ * Like Kafka's own tests (internal.segment.bytes), generated plans have segments below Kafka's minimum. So it applies
+ * only to clusters with `OUTSIDE_CLIENT_SETTINGS`, and only if their own segments are not smaller.
+ */
+function allowsSmallSegments(server: ServerConfig): boolean {
+  const smallest = Math.min(
+    server.logSegmentBytes,
+    server.offsetsTopicSegmentBytes,
+    server.transactionStateLogSegmentBytes,
+  )
+  return server.autoCreateTopicsEnable === undefined || smallest < MIN_SEGMENT_BYTES
+}
+
 function topicProblem(server: ServerConfig, name: string, value: string): string | undefined {
   const problem = topicConfigProblem(name, value)
-  // Like Kafka's own tests, drawn plans have smaller segments everywhere (internal.segment.bytes).
-  if (problem !== undefined || server.exactResponses !== true || server.logSegmentBytes < MIN_SEGMENT_BYTES)
-    return problem
+  if (problem !== undefined || allowsSmallSegments(server)) return problem
   return name === 'segment.bytes' && Number(value) < MIN_SEGMENT_BYTES
     ? `Invalid value ${value} for configuration ${name}: Value must be at least ${MIN_SEGMENT_BYTES}`
     : undefined

@@ -3,6 +3,7 @@
  * ControllerApis, and AbstractRequest#getErrorResponse of each request).
  */
 import type { ServerConfig } from '../../config/cluster.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import { featuresOfController, KRAFT_VERSION_FEATURE } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { ApiKey, apiVersions, type RequestOf, type ResponseOf } from '../protocol/api-keys.ts'
@@ -82,17 +83,19 @@ export const CONTROLLER_APIS: ReadonlyMap<number, ControllerApi> = new Map<numbe
       results: [...deletions, ...upsertions].map(({ name }) => ({ user: name, errorCode, errorMessage: null })),
     }),
   ),
-  api(ApiKey.ElectLeaders, electLeaders, ({ topicPartitions }, errorCode, { exactResponses }) => ({
+  api(ApiKey.ElectLeaders, electLeaders, ({ topicPartitions }, errorCode, server) => ({
     errorCode,
-    replicaElectionResults: (exactResponses === true ? (topicPartitions ?? []) : []).map(({ topic, partitions }) => ({
-      topic,
-      partitionResult: partitions.map(partitionId => ({ partitionId, errorCode, errorMessage: null })),
-    })),
+    replicaElectionResults: (behaviourOf(server).hasExactResponses ? (topicPartitions ?? []) : []).map(
+      ({ topic, partitions }) => ({
+        topic,
+        partitionResult: partitions.map(partitionId => ({ partitionId, errorCode, errorMessage: null })),
+      }),
+    ),
   })),
-  api(ApiKey.AlterPartitionReassignments, alterPartitionReassignments, ({ topics }, errorCode, { exactResponses }) => ({
+  api(ApiKey.AlterPartitionReassignments, alterPartitionReassignments, ({ topics }, errorCode, server) => ({
     errorCode,
     errorMessage: null,
-    responses: (exactResponses === true ? topics : []).map(({ name, partitions }) => ({
+    responses: (behaviourOf(server).hasExactResponses ? topics : []).map(({ name, partitions }) => ({
       name,
       partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, errorMessage: null })),
     })),
@@ -131,7 +134,8 @@ export function controllerApiVersions(
   kraftVersion: number,
 ): ApiVersionsResponse {
   // Older plans lack this API.
-  const isListed = (key: number): boolean => server.exactResponses === true || key !== ApiKey.AlterUserScramCredentials
+  const isListed = (key: number): boolean =>
+    behaviourOf(server).hasExactResponses || key !== ApiKey.AlterUserScramCredentials
   return {
     errorCode: ErrorCode.NONE,
     apiKeys: CONTROLLER_SERVED_APIS.filter(isListed).map(apiKey => {

@@ -30,7 +30,7 @@ const ANONYMOUS = Uint8Array.of(0, 0, ...compact('User'), ...compact('ANONYMOUS'
 
 /**
  * The body of an Envelope request. Fields that `body` lacks get their defaults.
- * @param hasPrincipal the `exactResponses` of the cluster, with which controllers ask for a principal
+ * @param hasPrincipal the `hasExactResponses` of the cluster, with which controllers ask for a principal
  */
 export function encodeEnvelope(request: EnvelopedRequest, hasPrincipal = false): EnvelopeRequest {
   const { apiKey, apiVersion, correlationId, clientId, body } = request

@@ -11,6 +11,7 @@ import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { CONTROLLER_PORT } from '../../config/cluster.ts'
 import type { ServerConfig, ServerSpec } from '../../config/cluster.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import type { ControllerRegistration } from '../metadata/controller-registration.ts'
 import {
@@ -82,8 +83,9 @@ export class RegistrationSender {
         incarnationId: this.incarnationId,
         zkMigrationReady: false,
         listeners: [{ name: LISTENER_NAME, host, port: CONTROLLER_PORT, securityProtocol: 0 }],
-        features:
-          this.server.exactResponses === true ? featuresOfController(this.server) : supportedFeatures(this.server),
+        features: behaviourOf(this.server).hasExactResponses
+          ? featuresOfController(this.server)
+          : supportedFeatures(this.server),
       })
       .wait()
     this.isSending = false

@@ -6,6 +6,7 @@
 import { type Millis, msToUs } from '../../base/time.ts'
 import { CONTROLLER_PORT, controllersOf } from '../../config/cluster.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../config/cluster.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import { isForced } from '../../simulator/api/force.ts'
 import { describeControllers } from '../metadata/describe-cluster.ts'
@@ -44,7 +45,9 @@ export function startController(
   raft: RaftClient,
 ): ControllerHandle {
   const { clusterId, server } = cluster
-  const registration = server.controllerRegistration === true ? registrationSender(env, server, spec, raft) : undefined
+  const registration = behaviourOf(cluster).registersControllers
+    ? registrationSender(env, server, spec, raft)
+    : undefined
   const controller = new QuorumController(env, {
     nodeId: spec.nodeId,
     clusterId,
@@ -110,7 +113,7 @@ function serveEnvelope(apis: ControllerApis, request: RpcRequest<'Envelope'>): v
   const respond = (response: object): void => request.respond(response)
   let inner: EnvelopedRequest
   try {
-    inner = decodeEnvelope(request.body, apis.server.exactResponses)
+    inner = decodeEnvelope(request.body, behaviourOf(apis.server).hasExactResponses)
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     respond({ responseData: null, errorCode: error.code })
@@ -190,7 +193,7 @@ function receiveHeartbeat(
   request: BrokerHeartbeatRequest,
 ): Deadline | undefined {
   const isActive = controller.contact(request.brokerId, request.brokerEpoch)
-  if (!isActive || server.exactErrors !== true) return undefined
+  if (!isActive) return undefined
   return {
     at: env.now() + msToUs(Math.floor(server.brokerHeartbeatIntervalMs / 2)),
     expired: (state, context) => processExpiredHeartbeat(state, context, request),

@@ -4,6 +4,7 @@
  *
  * Unlike Kafka, there is no authorizer or create-topic policy, and responses keep the order of the request.
  */
+import { behaviourOf } from '../../config/revision.ts'
 import { topicNameProblem, topicNamesCollide } from '../../config/topic.ts'
 import { describeNewConfigs, duplicatesOf, METADATA_TOPIC } from '../metadata/new-topics.ts'
 import { ApiError } from '../protocol/api-error.ts'
@@ -75,7 +76,7 @@ function createTopic(
   if (configError.errorCode !== ErrorCode.NONE)
     throw new ApiError(configError.errorCode, configError.errorMessage ?? undefined)
   // A new topic has no ELR, so this record of Kafka shows only in the metadata log.
-  if (context.server.exactResponses === true) drafted.push(...clearElr(state, context, drafted).records)
+  if (behaviourOf(context.server).hasExactResponses) drafted.push(...clearElr(state, context, drafted).records)
   const assignments =
     topic.assignments.length > 0 ? manualAssignments(state, topic) : drawnAssignments(state, context, topic)
   context.chargePartitions(assignments.length)

@@ -193,7 +193,7 @@ const shown = (key: ConfigKey, text: string): string =>
 /** Settings of topics that the simulation did not have from the start. */
 const LATER_FIELDS: readonly (keyof TopicConfig)[] = ['messageTimestampBeforeMaxMs', 'messageTimestampAfterMaxMs']
 
-/** Name and value of the settings that responses in older plans have. See ServerConfig#exactResponses. */
+/** Name and value of the settings that responses in older plans have. See `hasExactResponses`. */
 export function simulatedTopicConfigs(effective: TopicConfig): [name: string, value: string, type: string][] {
   return Object.entries(TOPIC_CONFIGS).flatMap(([name, { field }]) => {
     if (field === undefined || LATER_FIELDS.includes(field)) return []

@@ -7,6 +7,7 @@
  * kraft.version (see VoterHistory), which never changes.
  */
 import type { ServerConfig } from '../../config/cluster.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
@@ -41,7 +42,7 @@ export function supportedFeatures(server: ServerConfig): readonly FeatureRange[]
     { name: 'group.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
     { name: ELR_FEATURE, minSupportedVersion: 0, maxSupportedVersion: 1 },
     // Without this feature, clients outside the simulation do not begin to use share groups.
-    ...(server.exactResponses === true
+    ...(behaviourOf(server).hasExactResponses
       ? [{ name: 'share.version', minSupportedVersion: 0, maxSupportedVersion: 1 }]
       : []),
   ]

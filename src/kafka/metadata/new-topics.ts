@@ -1,5 +1,6 @@
 /** What CreateTopics has in common in KRaft and in ZooKeeper mode. */
 import type { ServerConfig } from '../../config/cluster.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import { changedSettings } from '../../config/server-properties.ts'
 import type {
   CreateTopicsRequestCreatableTopic,
@@ -20,7 +21,7 @@ export function describeNewConfigs(
   schema?: ConfigSchema,
 ): CreateTopicsResponseCreatableTopicResult['configs'] {
   const own = new Map(topic.configs.map(config => [config.name, config.value!]))
-  if (server.exactResponses === true) {
+  if (behaviourOf(server).hasExactResponses) {
     const entries = new ServerConfigs(image, nodeId, changedSettings(server), schema).topicEntries(own)
     return entries.map(({ name, value, readOnly, configSource, isSensitive }) => ({
       name,

@@ -1,6 +1,7 @@
 /** DescribeQuorum (KafkaRaftClient#handleDescribeQuorumRequest). */
 import { usToMs } from '../../base/time.ts'
 import { CONTROLLER_PORT } from '../../config/cluster.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type {
@@ -39,7 +40,7 @@ export function describeQuorum(
   if (role.kind !== 'leader') return answer({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, leaderId, leaderEpoch })
   const { voters } = role.progress
   const silentSince = quorum.env.now() - OBSERVER_SESSION_US
-  const isExact = quorum.options.config.exactResponses === true
+  const isExact = behaviourOf(quorum.options.config).hasExactResponses
   const observers = [...role.progress.observers, ...(isExact ? role.progress.replacedObservers.values() : [])].filter(
     ([, { lastFetch }]) => lastFetch > silentSince,
   )

@@ -4,6 +4,7 @@
  */
 import type { Task } from '../../base/task.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { FetchResponse, FetchResponsePartitionData } from '../protocol/generated/types.ts'
@@ -169,7 +170,7 @@ export class LeaderReplication {
   }
 
   private refuseFetch(request: RpcRequest<'Fetch'>, errorCode: number): undefined {
-    const isExact = this.quorum.options.config.exactResponses === true
+    const isExact = behaviourOf(this.quorum.options.config).hasExactResponses
     this.respondToFetch(request, { errorCode, ...(isExact && { highWatermark: -1 }) })
   }
 

@@ -1,5 +1,6 @@
 /** What the handlers of raft requests check first, and what their responses have in common (Kafka: RaftUtil). */
 import { CONTROLLER_PORT } from '../../config/cluster.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import { type Quorum, TOPIC_NAME } from './quorum.ts'
@@ -47,7 +48,7 @@ export function errorForLeader(quorum: Quorum, epoch: number): number {
 /** The address of the leader, if it is known. Simulated nodes do not read it, so only exact responses have it. */
 export function leaderEndpoints(quorum: Quorum): { nodeId: number; host: string; port: number }[] {
   const nodeId = quorum.leaderId
-  const host = quorum.options.config.exactResponses === true ? quorum.hostOf(nodeId) : undefined
+  const host = behaviourOf(quorum.options.config).hasExactResponses ? quorum.hostOf(nodeId) : undefined
   return host === undefined ? [] : [{ nodeId, host, port: CONTROLLER_PORT }]
 }
 

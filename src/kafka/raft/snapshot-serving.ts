@@ -6,6 +6,7 @@
  * Kafka 4.3.1 cannot serialize a partition without records, and sends UNKNOWN_SERVER_ERROR instead of each error of the
  * partition. The follower then starts over after its fetch timeout. Only exact responses do the same.
  */
+import { behaviourOf } from '../../config/revision.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { FetchSnapshotResponse, FetchSnapshotResponsePartitionSnapshot } from '../protocol/generated/types.ts'
@@ -29,7 +30,7 @@ export function handleFetchSnapshot(quorum: Quorum, request: RpcRequest<'FetchSn
       topics: [{ name, partitions: [partition] }],
       nodeEndpoints: leaderEndpoints(quorum),
     }
-    const isLost = partition.unalignedRecords === undefined && quorum.options.config.exactResponses === true
+    const isLost = partition.unalignedRecords === undefined && behaviourOf(quorum.options.config).hasExactResponses
     request.respond(isLost ? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR } : response)
   }
   const partitionRequest = body.topics

@@ -152,12 +152,12 @@ export function validateOwnRecords(bytes: Uint8Array, config: TopicConfig): numb
 /**
  * Validates fetched batches; returns the positions of the batches that the follower may append. Stops at the first
  * batch with an epoch above `maxEpoch`: after a leader change, the response to an older fetch may contain such batches
- * (KAFKA-18723). `checksLengths`: see `ServerConfig.exactErrors`.
+ * (KAFKA-18723).
  * @throws ApiError CORRUPT_MESSAGE, INVALID_RECORD when offsets do not increase
  */
-export function validateReplicatedRecords(bytes: Uint8Array, maxEpoch: number, checksLengths: boolean): number[] {
+export function validateReplicatedRecords(bytes: Uint8Array, maxEpoch: number): number[] {
   const whole = batchPositions(bytes)
-  if (checksLengths) checkNextLength(bytes, whole.at(-1))
+  checkNextLength(bytes, whole.at(-1))
   const positions: number[] = []
   let lastOffset = -1
   for (const at of whole) {

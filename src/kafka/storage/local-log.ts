@@ -22,8 +22,6 @@ export interface LocalLogOptions {
   readonly segments: SegmentList
   readonly endOffset: number
   readonly recoveryPoint: number
-  /** See `ServerConfig.exactErrors`. Otherwise a damaged batch length looks like the end of its segment. */
-  readonly checksLengths: boolean
 }
 
 export class LocalLog {
@@ -32,7 +30,6 @@ export class LocalLog {
   private end: number
   /** All records below this offset are durable. */
   private durableEnd: number
-  readonly checksLengths: boolean
   private readonly env: Env
   private readonly directory: string
   private readonly config: () => TopicConfig
@@ -46,7 +43,6 @@ export class LocalLog {
     this.env = env
     this.directory = o.directory
     this.config = o.config
-    this.checksLengths = o.checksLengths
     this.segments = o.segments
     this.end = o.endOffset
     this.durableEnd = o.recoveryPoint
@@ -78,7 +74,7 @@ export class LocalLog {
       const endPosition = isWhole ? segment.size : (segment.positionOf(endOffset) ?? segment.size)
       const bytes = segment.read(startOffset, maxBytes, endPosition, minOneMessage)
       if (bytes !== undefined) return bytes
-      if (this.checksLengths && segment.hasDamagedLengthFrom(startOffset))
+      if (segment.hasDamagedLengthFrom(startOffset))
         throw new ApiError(ErrorCode.CORRUPT_MESSAGE, `a batch length in ${segment.log.path} is too small`)
       segment = next
     }
@@ -112,7 +108,7 @@ export class LocalLog {
    */
   roll(first?: number): boolean {
     const { active } = this.segments
-    const isDamaged = this.checksLengths && active.hasDamagedLengthFrom(this.end)
+    const isDamaged = active.hasDamagedLengthFrom(this.end)
     const adjacent = first === undefined || isDamaged ? this.end : Math.min(this.end, active.nextOffset())
     const offset = first !== undefined && first - adjacent > MAX_RELATIVE_OFFSET ? first : adjacent
     if (active.baseOffset === offset) {

@@ -65,8 +65,8 @@ export class LogAppender {
 
   /** See Log#appendAsFollower. */
   appendAsFollower(records: Uint8Array, maxEpoch: number): AppendInfo {
-    const { endOffset, checksLengths } = this.local
-    const headers = validateReplicatedRecords(records, maxEpoch, checksLengths).map(at => readBatchHeader(records, at))
+    const { endOffset } = this.local
+    const headers = validateReplicatedRecords(records, maxEpoch).map(at => readBatchHeader(records, at))
     const first = headers[0]
     const last = headers.at(-1)
     if (first === undefined || last === undefined) return nothingAppended(endOffset)

@@ -104,7 +104,6 @@ export class Log {
       segments: loaded.segments,
       endOffset: loaded.logEndOffset,
       recoveryPoint: Math.max(loaded.recoveryPoint, loaded.logStartOffset),
-      checksLengths: options.server.exactErrors === true,
     })
     this.producers = new LogProducers(env, options.config, this.local, loaded.producers, this.observer)
     this.appender = new LogAppender(this, { local: this.local, config: options.config, observer: this.observer })

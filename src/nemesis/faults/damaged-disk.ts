@@ -27,10 +27,7 @@ const SIGN_BIT = 7
 const replaced = (durationUs: Micros): string => `the disk is replaced after ${duration(durationUs)}`
 
 const fields = { target: isTarget, pick: isCount, durationUs: isCount }
-/**
- * `inLength`: the bit is the sign of the length of the partition's newest batch. No CRC covers it, so it is within the
- * budget only with `exactErrors`, with which brokers notice it.
- */
+/** `inLength`: the bit is the sign of the length of the newest batch. No CRC covers it, but brokers notice it. */
 const bitFlipFields = { ...fields, covered: isFlag, inLength: isOptional(isFlag) }
 
 export const bitFlip = defineFault('bit-flip', bitFlipFields, {
@@ -49,7 +46,7 @@ export const bitFlip = defineFault('bit-flip', bitFlipFields, {
   draw: sources => ({ target: sources.broker(), covered: fc.boolean(), pick, durationUs: sources.outageUs() }),
 
   inject: (context, action) => {
-    const isNoticed = action.inLength === true ? context.world.checksLengths : action.covered
+    const isNoticed = action.inLength === true || action.covered
     return damageDisk(context, action, isNoticed, ({ bytes, batches, batch, layout }) => {
       if (action.inLength === true) return flipped(bytes, batches.at(-1)!.start + layout.lengthAt, SIGN_BIT)
       const [from, to] = action.covered ? [layout.coveredFrom, batch.end - batch.start] : layout.uncovered

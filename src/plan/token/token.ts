@@ -7,6 +7,7 @@ import { mix } from '../../base/random.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { MAX_UNPACKED_BYTES, packPlan, unpackPlan } from './pack-plan.ts'
 import type { Plan } from '../plan.ts'
+import { withRevision } from '../with-revision.ts'
 import { CHECK_LETTERS, decodeLetters, encodeLetters, hasValidChecksum, letterCountOf } from './letters.ts'
 
 const PREFIX = 't5'
@@ -91,7 +92,7 @@ function contentOf(bytes: Uint8Array): TokenContent {
   const head = new DataView(bytes.buffer, 0, HEAD_BYTES)
   const digests = head.getUint32(0)
   return {
-    plan: unpackPlan(bytes.subarray(HEAD_BYTES)),
+    plan: withRevision(unpackPlan(bytes.subarray(HEAD_BYTES))),
     eventBits: Math.floor(digests / 2 ** 12),
     historyBits: digests % 2 ** 12,
     buildBits: head.getUint16(4),

@@ -8,6 +8,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { findWrongValue, isCount, isListOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
 import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { RECORDING_FORMAT } from '../../plan/served-session.ts'
+import { withRevision } from '../../plan/with-revision.ts'
 import { planProblem } from './plan-problems.ts'
 import { migratedPlan, RELEASED_BUILD } from '../released/migrate-plan.ts'
 import { StoredRecording } from '../../backend/served/stored-session.ts'
@@ -84,7 +85,8 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
       `'${name}' has a recording of format ${recording}, and this version reads formats up to ${RECORDING_FORMAT}`,
       'upgrade kafka-trial, or use the version that wrote it',
     )
-  const problem = planProblem(file.plan)
+  const plan = file.build === RELEASED_BUILD ? migratedPlan(file.plan) : withRevision(file.plan)
+  const problem = planProblem(plan)
   if (problem !== undefined) {
     throw new TrialError('input', `the plan in '${name}' cannot run: ${problem}`, 'correct this value in the file')
   }
@@ -108,7 +110,7 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
       'use the version of kafka-trial that wrote it',
     )
   }
-  return (file.build === RELEASED_BUILD ? { ...file, plan: migratedPlan(file.plan) } : file) as PlanFile
+  return { ...file, plan } as PlanFile
 }
 
 /** A plan names the file with its session, which lies beside it. */

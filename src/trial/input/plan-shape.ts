@@ -23,6 +23,7 @@ import { isClientConfig } from '../../config/client-problems.ts'
 import { isDefectId } from '../../config/defects.ts'
 import { BROKEN_KINDS } from '../../config/feeding.ts'
 import { isKnownIssueId } from '../../config/known-issues/known-issues.ts'
+import { NEWEST_REVISION } from '../../config/revision.ts'
 import { isServerConfig } from '../../config/server-checks.ts'
 import { INSPECTIONS, type PlanOperation } from '../../config/workload.ts'
 import { CLUSTER_FAMILIES, isFault } from '../../nemesis/fault.ts'
@@ -222,12 +223,18 @@ const isNameIn = (what: string, isKnown: (name: string) => boolean): ValueCheck<
 
 const isTopics = (least: number): ValueCheck<unknown> => isListWithin(isTopic, least, MAX_PARTITIONS)
 
+const isRevision = check(
+  `a whole number from 1 to ${NEWEST_REVISION}, or else it needs a newer version of kafka-trial`,
+  isWholeWithin(1, NEWEST_REVISION),
+)
+
 const PLAN = {
   workload: isText,
   rootKey: isWholeWithin(0, 2 ** 32 - 1),
   redraw: isOptional(isCount),
   cluster: isShaped({
     clusterId: isOptional(isText),
+    revision: isRevision,
     metadata: isOneOf(undefined, 'kraft', 'zookeeper'),
     servers: isListWithin(isServer, 1, MAX_SERVERS),
     server: isServerConfig,

@@ -3,7 +3,9 @@
  * other timings it shifts a few runs past theirs, which today's timing shows again.
  */
 import type { Workload } from '../../../workloads/contract.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { revisionOf } from '../../plan/with-revision.ts'
 import { runPlan } from '../run-plan.ts'
 import { releasedFinding } from './released-engine.ts'
 
@@ -12,8 +14,8 @@ export async function withFittingTiming(migrated: Plan, workloads: readonly Work
   // A user's code may have been fixed since, so a run without findings says nothing about the timing.
   if (workload === undefined || workload.isAsync === true) return migrated
   if (runPlan(migrated, workload).findings.length > 0) return migrated
-  const { backsOffHeartbeats: _, ...server } = migrated.cluster.server
-  const plan = { ...migrated, cluster: { ...migrated.cluster, server } }
+  const revision = revisionOf({ controllerRegistration: behaviourOf(migrated.cluster).registersControllers })
+  const plan = { ...migrated, cluster: { ...migrated.cluster, revision } }
   const anomaly = (await releasedFinding(plan, workloads))?.anomaly
   return runPlan(plan, workload).findings.some(finding => finding.anomaly === anomaly) ? plan : migrated
 }

@@ -7,6 +7,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import type { WorkloadDefinition } from '../../../workloads/user/define-workload.ts'
 import { programFile } from '../../base/package-folder.ts'
 import { TrialError, type TrialErrorCode } from '../../base/trial-error.ts'
+import { behaviourOf } from '../../config/revision.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { migratedPlan } from './migrate-plan.ts'
 
@@ -64,7 +65,9 @@ export async function releasedFinding(plan: Plan, workloads: readonly Workload[]
   const { runTrial } = await engine()
   const workload = (await releasedWorkloads(workloads)).find(({ name }) => name === plan.workload)
   if (workload === undefined) return undefined
-  const { findings } = await runTrial(plan, workload)
+  // The old engine knows no revisions.
+  const server = { ...plan.cluster.server, controllerRegistration: behaviourOf(plan.cluster).registersControllers }
+  const { findings } = await runTrial({ ...plan, cluster: { ...plan.cluster, server } }, workload)
   return findings.find(({ status }) => status === 'bad') ?? findings[0]
 }
 

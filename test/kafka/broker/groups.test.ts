@@ -171,7 +171,7 @@ describe('the classic protocol', () => {
     })
     expect(seen).toEqual({
       described: [['Stable', 2]],
-      listed: [{ groupId: 'g', protocolType: 'consumer', groupState: 'Stable', groupType: 'Classic' }],
+      listed: [{ groupId: 'g', protocolType: 'consumer', groupState: 'Stable', groupType: 'classic' }],
       left: [0, 0],
       // Without a readable subscription, the coordinator must assume that the members consume every topic.
       codes: ['GROUP_SUBSCRIBED_TO_TOPIC', 'NON_EMPTY_GROUP', 'NONE', 'NONE'],

@@ -7,6 +7,7 @@ import { BROKER_PORT, DEFAULT_SERVER_CONFIG, brokersOf } from '../../../src/conf
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
 import type { FixSwitch } from '../../../src/config/known-issues/known-issues.ts'
+import { NEWEST_REVISION } from '../../../src/config/revision.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import { inZooKeeperMode, scaledZooKeeper } from '../../../src/plan/cluster-of.ts'
@@ -48,7 +49,7 @@ function clusterOf(combined: boolean, server: Partial<ServerConfig> = {}): Clust
       servers.push({ nodeId: 100 + id, host: `controller-${100 + id}`, roles: ['controller'], rack: null })
     }
   }
-  return { clusterId: 'AAAAAAAAAAAAAAAAAAAAAw', servers, server: { ...SERVER, ...server } }
+  return { clusterId: 'AAAAAAAAAAAAAAAAAAAAAw', revision: NEWEST_REVISION, servers, server: { ...SERVER, ...server } }
 }
 
 export class World {

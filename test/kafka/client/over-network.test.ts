@@ -12,6 +12,7 @@ import type { SendResult } from '../../../src/kafka/client/send-result.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG, DEFAULT_PRODUCER_CONFIG } from '../../../src/config/client.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../../../src/config/cluster.ts'
+import { NEWEST_REVISION } from '../../../src/config/revision.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
 import { bytesFrameCodec } from '../../../src/kafka/protocol/frame-codec.ts'
 import { Simulation } from '../../../src/simulator/kernel/simulation.ts'
@@ -25,6 +26,7 @@ const servers: ServerSpec[] = [1, 2, 3].map(nodeId => ({
 }))
 const CLUSTER: ClusterConfig = {
   clusterId: 'AAAAAAAAAAAAAAAAAAAAAw',
+  revision: NEWEST_REVISION,
   servers,
   server: {
     ...DEFAULT_SERVER_CONFIG,

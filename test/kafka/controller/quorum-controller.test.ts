@@ -17,6 +17,7 @@ describe('activation', () => {
       'transaction.version': 2,
       'group.version': 1,
       'eligible.leader.replicas.version': 1,
+      'share.version': 1,
     })
     harness.raft.elect(102, 2)
     harness.raft.elect(101, 3)

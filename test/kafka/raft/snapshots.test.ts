@@ -281,7 +281,8 @@ describe("a follower behind the start of the leader's log", () => {
 })
 
 describe('FetchSnapshot', () => {
-  const { quorum, leader, end } = cleaned()
+  // With exact responses, every error of the partition arrives as UNKNOWN_SERVER_ERROR.
+  const { quorum, leader, end } = cleaned({ config: { revision: 4 } })
   const { epoch } = quorum.node(leader).raft.leaderAndEpoch
   const ask = (o: {
     to?: number

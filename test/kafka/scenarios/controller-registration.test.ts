@@ -40,7 +40,7 @@ function* raise(clients: Clients): Task<string> {
 }
 
 test('a controller that is missing or of an older release holds a feature back', () => {
-  const cluster = new SmallCluster({ server: { metadataVersion: 29, controllerRegistration: true } })
+  const cluster = new SmallCluster({ server: { metadataVersion: 29 } })
   const late = cluster.simulation.machine('controller-103')
   late.crashProcess()
   const said = [
@@ -71,7 +71,7 @@ test('a controller that is missing or of an older release holds a feature back',
 })
 
 test('any controller names them all, as a broker the brokers', () => {
-  const cluster = new SmallCluster({ server: { controllerRegistration: true } })
+  const cluster = new SmallCluster({})
   const seen = cluster.client(function* (clients) {
     yield* clients.createTopic('orders', [[1, 2, 3]])
     const rpc = new RpcClient(clients.env, {

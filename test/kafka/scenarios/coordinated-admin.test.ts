@@ -66,9 +66,7 @@ it.each(['classic', 'consumer'] as const)('lists, describes, changes and deletes
     },
   ])
   expect(seen.whileUsed).toMatchObject({ ok: false, error: 'NON_EMPTY_GROUP', definite: true })
-  expect(seen.listed).toMatchObject([
-    { groupId: 'g', state: 'Empty', type: groupProtocol === 'classic' ? 'Classic' : 'Consumer' },
-  ])
+  expect(seen.listed).toMatchObject([{ groupId: 'g', state: 'Empty', type: groupProtocol }])
   expect(seen.offsets.get('orders-0')).toMatchObject({ offset: 0 })
   expect(seen.altered).toEqual([
     { ok: true, value: null },

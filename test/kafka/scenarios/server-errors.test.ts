@@ -20,7 +20,6 @@ const QUIET: Plan = {
   faults: [],
   beyondBudget: false,
 }
-const EXACT: Plan = { ...QUIET, cluster: { ...QUIET.cluster, server: { ...QUIET.cluster.server, exactErrors: true } } }
 
 function marksOf(plan: Plan, observers: readonly Observer[] = []): TrialResult['marks'] {
   const { verdict, drained, skippedFaults, marks } = runPlan(plan, findWorkload(plan.workload)!, { observers })
@@ -55,14 +54,13 @@ describe('a heartbeat that waits half an interval in the queue of the controller
   ]
 
   it('gets REQUEST_TIMED_OUT, and still extends the session', () => {
-    const marks = marksOf({ ...EXACT, faults: busy(0.8) })
+    const marks = marksOf({ ...QUIET, faults: busy(0.8) })
     expect(marks['heartbeat-timed-out']).toBeGreaterThan(3)
     expect(marks['broker-fenced']).toBe(0)
   })
 
-  it('does not time out sooner, nor in an older plan', () => {
-    expect(marksOf({ ...EXACT, faults: busy(0.02) })['heartbeat-timed-out']).toBeUndefined()
-    expect(marksOf({ ...QUIET, faults: busy(0.8) })['heartbeat-timed-out']).toBeUndefined()
+  it('does not time out sooner', () => {
+    expect(marksOf({ ...QUIET, faults: busy(0.02) })['heartbeat-timed-out']).toBeUndefined()
   })
 })
 
@@ -88,13 +86,12 @@ it('a leader returns CORRUPT_MESSAGE for a damaged batch length, and its followe
   expect(marks['follower-fetch-corrupt']).toBeGreaterThanOrEqual(plan.topics[0]!.replicationFactor)
 })
 
-it.each([false, true])('without exactErrors, a damaged batch length is beyond the budget (covered: %s)', covered => {
+it.each([false, true])('a damaged batch length is within the budget (covered: %s)', covered => {
   const plan = withOnly('a damaged batch length', 'produce-consume', 2)
   const flip = plan.faults[1]!
   const faults = [plan.faults[0]!, { ...flip, action: { ...flip.action, covered } }]
-  const cluster = { ...plan.cluster, server: { ...plan.cluster.server, exactErrors: false } }
-  const { skippedFaults } = runPlan({ ...plan, cluster, faults }, findWorkload(plan.workload)!, {})
-  expect(skippedFaults).toMatchObject([{ id: flip.id }])
+  const { skippedFaults } = runPlan({ ...plan, faults }, findWorkload(plan.workload)!, {})
+  expect(skippedFaults).toEqual([])
 })
 
 it('a coordinator whose metadata lacks a new partition returns UNKNOWN_TOPIC_OR_PARTITION to its leader', () => {

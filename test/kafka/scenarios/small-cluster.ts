@@ -16,6 +16,7 @@ import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
 import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import { NEWEST_REVISION } from '../../../src/config/revision.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
 import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { objectFrameCodec } from '../../../src/kafka/protocol/frame-codec.ts'
@@ -187,6 +188,7 @@ export class SmallCluster {
       .map(({ nodeId, host }) => ({ id: nodeId, directoryId: diskId(o.rootKey ?? 1, host, 0), host }))
     this.config = {
       clusterId: 'AAAAAAAAAAAAAAAAAAAAAw',
+      revision: NEWEST_REVISION,
       servers,
       server: { ...DEFAULT_SERVER_CONFIG, ...SERVER, ...o.server },
       ...(o.recordsVoters === true ? { initialVoters: voters } : {}),

@@ -116,17 +116,16 @@ describe('Log append and read', () => {
   })
 
   it.each([
-    { exactErrors: true, length: -1, maxEpoch: 1, error: ErrorCode.CORRUPT_MESSAGE, end: 0 },
-    { exactErrors: true, length: 13, maxEpoch: 0, error: ErrorCode.CORRUPT_MESSAGE, end: 0 },
-    { exactErrors: true, length: 10_000, maxEpoch: 1, error: undefined, end: 2 },
-    { exactErrors: false, length: -1, maxEpoch: 1, error: undefined, end: 2 },
-  ])('follows up to $end if a later batch has the length $length (exactErrors: $exactErrors)', one => {
+    { length: -1, maxEpoch: 1, error: ErrorCode.CORRUPT_MESSAGE, end: 0 },
+    { length: 13, maxEpoch: 0, error: ErrorCode.CORRUPT_MESSAGE, end: 0 },
+    { length: 10_000, maxEpoch: 1, error: undefined, end: 2 },
+  ])('follows up to $end if a later batch has the length $length', one => {
     const leader = openLog(new FakeEnv())
     fill(leader, 1)
     fill(leader, 2, 1, 1)
     const fetched = Buffer.from(leader.read(0, 10_000, 3, true))
     fetched.writeInt32BE(one.length, batchPositions(fetched)[2]! + 8)
-    const follower = openLog(new FakeEnv(), { server: { exactErrors: one.exactErrors } })
+    const follower = openLog(new FakeEnv())
     expect(errorCode(() => follower.appendAsFollower(fetched, one.maxEpoch))).toBe(one.error)
     expect(follower.logEndOffset).toBe(one.end)
   })

@@ -16,7 +16,8 @@ const NEEDY: readonly FaultKind[] = ['alter-config', 'alter-client-quota', 'bad-
 async function injectAlone(kind: FaultKind): Promise<string | undefined> {
   let outcome: string | undefined
   const isSeen = new Error('seen')
-  const plan = sessionPlan({ server: { quorumKraftVersion: 1 } })
+  // With this key, the broker that the faults hit follows the partition, so it can become its leader.
+  const plan = { ...sessionPlan({ server: { quorumKraftVersion: 1 } }), rootKey: 3 }
   await runServed(plan, served, trial => {
     const session = new Session(trial)
     createTopic(session, 'orders')

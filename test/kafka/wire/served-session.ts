@@ -1,6 +1,7 @@
 /** A served cluster with clients in the test: they send bytes, as real ones do, while virtual time passes. */
 import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
+import { NEWEST_REVISION } from '../../../src/config/revision.ts'
 import type { FaultAction } from '../../../src/nemesis/fault.ts'
 import { PLAN_FORMAT, type Plan } from '../../../src/plan/plan.ts'
 import type { SessionInput } from '../../../src/plan/served-session.ts'
@@ -30,6 +31,7 @@ export function sessionPlan({ server, defects = [], topics = [] }: SessionSetup 
     rootKey: 1,
     cluster: {
       clusterId: 'kafkaTrialClusterAAAAA',
+      revision: NEWEST_REVISION,
       servers: [
         ...[1, 2, 3].map(id => ({ nodeId: id, host: `broker-${id}`, roles: ['broker' as const], rack: null })),
         ...[101, 102, 103].map(id => ({

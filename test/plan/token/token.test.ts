@@ -1,5 +1,5 @@
 /** Tests that a token holds its whole plan, also for later versions, and that a damaged token is rejected. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -9,13 +9,14 @@ import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { decodeToken, encodeToken, type TokenContent } from '../../../src/plan/token/token.ts'
 import { isToken } from '../../../src/base/token-form.ts'
+import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { WORKLOADS } from '../../../workloads/index.ts'
 import { itScaled, LONG } from '../../long.ts'
 
 const CORPUS = fileURLToPath(new URL('../../corpus/', import.meta.url))
 const corpus = readdirSync(CORPUS)
   .filter(name => name.endsWith('.trial.json'))
-  .map(name => (JSON.parse(readFileSync(CORPUS + name, 'utf8')) as { readonly plan: Plan }).plan)
+  .map(name => readPlanFile(CORPUS + name).plan)
 
 const digests = { eventBits: 0xabcde, historyBits: 0x123, buildBits: 0xffff, witnessBits: 0 }
 const asData = (plan: Plan): unknown => JSON.parse(JSON.stringify({ ...plan, swarm: [] }))
@@ -50,7 +51,7 @@ const FIRST = [
 describe('a token', () => {
   it('of the first version of this format is still understood', () => {
     const name = 'kafka-5494-duplicate-window.trial.json'
-    const { plan } = JSON.parse(readFileSync(CORPUS + name, 'utf8')) as { readonly plan: Plan }
+    const { plan } = readPlanFile(CORPUS + name)
     const digests = { eventBits: 1, historyBits: 2, buildBits: 3, witnessBits: 4 }
     expect(decodeToken(FIRST)).toEqual({ plan: asData(plan), ...digests })
   })

@@ -31,7 +31,7 @@ export interface BadRequests {
   /** A good request that goes before each bad one, on the same connection. */
   readonly before?: (copy: never) => readonly [ApiName, object]
   readonly flaws: readonly Flaw[]
-  /** Only servers with `exactResponses` check this. */
+  /** Only servers with `hasExactResponses` check this. */
   readonly needsExact?: true
 }
 

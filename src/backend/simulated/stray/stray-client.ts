@@ -3,6 +3,7 @@
  * request that gets a response without an error.
  */
 import { BROKER_PORT, brokersOf, type ClusterConfig } from '../../../config/cluster.ts'
+import { behaviourOf } from '../../../config/revision.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { Frame } from '../../../simulator/api/network.ts'
 import type { StrayPort } from '../../../nemesis/ports.ts'
@@ -47,7 +48,7 @@ export class StrayClient implements StrayPort {
   }
 
   sendBadRequests(apiKeys: readonly number[], broker: string, topic: string): () => void {
-    const isExact = this.cluster.server.exactResponses === true
+    const isExact = behaviourOf(this.cluster).hasExactResponses
     const chosen = BAD_REQUESTS.filter(one => apiKeys.includes(keyOf(one)) && (isExact || one.needsExact !== true))
     const { env, rpc } = (this.process ??= this.start())
     const brokers = brokersOf(this.cluster)

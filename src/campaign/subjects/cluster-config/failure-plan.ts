@@ -14,6 +14,7 @@ import {
   OFFSETS_TOPIC,
   TRANSACTIONS_TOPIC,
 } from '../../../config/described-cluster.ts'
+import { NEWEST_REVISION } from '../../../config/revision.ts'
 import type { ClientSpec, TopicSpec } from '../../../config/workload.ts'
 import { PLAN_FORMAT, type Plan } from '../../../plan/plan.ts'
 import { settleBoundMs } from '../../../plan/recovery-time.ts'
@@ -72,6 +73,7 @@ export function planOf(
     rootKey: rootOf(seed).rootKey,
     cluster: {
       clusterId: 'kafkaTrialClusterAAAAA',
+      revision: NEWEST_REVISION,
       ...(cluster.metadata === 'zookeeper' && { metadata: 'zookeeper' }),
       servers: servers.map(({ nodeId, host, roles, rack }) => ({ nodeId, host, roles, rack })),
       server,

@@ -118,7 +118,7 @@ export function checkNodeId(name: string, brokerId: number): void {
 const SIMULATED_TYPES: Readonly<Record<string, number>> = { boolean: 1, string: 2, number: 5 }
 
 /**
- * What clients of the simulation get: the settings of topics that have an effect. See ServerConfig#exactResponses.
+ * What clients in older plans get: the settings of topics that have an effect. See `hasExactResponses`.
  * @throws ApiError
  */
 function simulatedEntriesOf(

@@ -64,7 +64,7 @@ function observeUncheckedRecords(env: Env, state: ReplicaFetchState, leaderStart
  * (Partition#appendRecordsToFollowerOrFutureReplica).
  */
 export function makeRoomForCutBatch(
-  { env, server }: Pick<PartitionHost, 'env' | 'server'>,
+  { env }: Pick<PartitionHost, 'env'>,
   log: Pick<HostedLog, 'logStartOffset' | 'logEndOffset' | 'truncateFullyAndStartAt'>,
   records: Uint8Array,
   maxEpoch: number,
@@ -73,6 +73,6 @@ export function makeRoomForCutBatch(
   const end = log.logEndOffset
   const isCut = end === log.logStartOffset && baseOffsetOf(records, 0) < end && lastOffsetOf(records, 0) >= end
   // Kafka validates first. If the append failed after the truncation, the log would end before the fetch offset.
-  if (isCut && validateReplicatedRecords(records, maxEpoch, server.exactErrors === true).length > 0)
+  if (isCut && validateReplicatedRecords(records, maxEpoch).length > 0)
     log.truncateFullyAndStartAt(baseOffsetOf(records, 0))
 }

@@ -32,8 +32,7 @@ export function drawBadRequests(bounds: ScenarioBounds, random: Random): Scenari
   const at = drawOne(fc.oneof(fc.constant(0), fc.nat(Math.floor(chaosUs / 2))), random)
   const drawn = drawOne(drawAction('bad-requests', schedule.bounds, undefined, ['any-broker']), random)
   const action = { ...drawn, durationUs: Math.floor(chaosUs / 2) }
-  const server = drawOne(fc.constantFrom({}, { exactResponses: true }), random)
-  return { server, faults: [{ id: firstId, when: { at }, action }], wordsOfFaults: ['bad requests'] }
+  return { faults: [{ id: firstId, when: { at }, action }], wordsOfFaults: ['bad requests'] }
 }
 
 function needsMet(bounds: ScenarioBounds): CoincidenceBounds['has'] {

@@ -67,9 +67,7 @@ export function drawRolling(
     },
   }
   return {
-    server: isUpgrade
-      ? { metadataVersion: bornWith, metadataVersionSupported: bornWith, controllerRegistration: true }
-      : {},
+    server: isUpgrade ? { metadataVersion: bornWith, metadataVersionSupported: bornWith } : {},
     faults: [fault],
     wordsOfFaults: [isUpgrade ? 'rolling upgrade' : 'rolling change'],
   }

@@ -52,7 +52,6 @@ export function drawServerErrors(bounds: ScenarioBounds, random: Random, mayAddT
   if (!chain.faults.every(({ action }) => families.includes(definitionOf(action.kind).family))) return {}
   return {
     ...parts,
-    server: { ...parts.server, exactErrors: true },
     faults: chain.faults,
     words: [...(parts.words ?? []), words],
   }

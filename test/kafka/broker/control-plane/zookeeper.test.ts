@@ -64,7 +64,10 @@ describe('a broker in ZooKeeper mode', () => {
   it('serves the versions of 3.9, names the real controller, and hands over its leadership', () => {
     const cluster = new Cluster()
     const { host, id } = cluster.leader
-    const { apiKeys, finalizedFeatures } = cluster.ask(host, ApiKey.ApiVersions, {})
+    const { apiKeys, finalizedFeatures } = cluster.ask(host, ApiKey.ApiVersions, {
+      clientSoftwareName: 'test',
+      clientSoftwareVersion: '1',
+    })
     expect(apiKeys.map(({ apiKey, maxVersion }) => `${apiKey}:${maxVersion}`)).toEqual(HIGHEST.trim().split(/\s+/))
     expect(finalizedFeatures).toEqual([])
     const heartbeat = cluster.ask(host, ApiKey.ConsumerGroupHeartbeat, { groupId: 'g' })

@@ -17,6 +17,7 @@ const STATE_PARTITIONS = 3
 /** Two partitions with one leader: `cutOff` has its share coordinator on the broker `away`, `served` elsewhere. */
 function build() {
   const cluster = new ShareCluster({
+    rootKey: 3,
     partitions: PARTITIONS,
     share: {
       groupShareRecordLockDurationMs: 30_000,

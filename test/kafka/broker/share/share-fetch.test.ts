@@ -61,8 +61,8 @@ it('waits for minBytes, also beside a partition with an error, and before it ref
 })
 
 it('divides maxBytes among the partitions', () => {
-  const cluster = new ShareCluster({ partitions: 4 })
-  const other = [1, 2, 3].find(partition => cluster.leader(undefined, partition) === cluster.leader())!
+  const cluster = new ShareCluster({ partitions: 6 })
+  const other = [1, 2, 3, 4, 5].find(partition => cluster.leader(undefined, partition) === cluster.leader())!
   for (const partition of [0, 0, other, other]) cluster.produce(1, {}, partition)
   cluster.run(function* (env) {
     const { fetch } = yield* member(env, cluster)

@@ -16,6 +16,7 @@ import { DEFAULT_SERVER_CONFIG } from '../../../../src/config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../../../../src/config/cluster.ts'
 import type { DefectId } from '../../../../src/config/defects.ts'
 import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
+import { NEWEST_REVISION } from '../../../../src/config/revision.ts'
 import type { ShareSettings } from '../../../../src/config/share.ts'
 import type { Env } from '../../../../src/simulator/api/env.ts'
 import type { Observation, ObservationOf } from '../../../../src/simulator/api/observation.ts'
@@ -57,6 +58,7 @@ export class ShareCluster {
   ) {
     this.cluster = {
       clusterId: 'AAAAAAAAAAAAAAAAAAAAAw',
+      revision: NEWEST_REVISION,
       servers,
       server: {
         ...DEFAULT_SERVER_CONFIG,

@@ -2,6 +2,7 @@
 import type { Future } from '../../../../src/base/task.ts'
 import { msToUs } from '../../../../src/base/time.ts'
 import { type ClusterConfig, DEFAULT_SERVER_CONFIG } from '../../../../src/config/cluster.ts'
+import { NEWEST_REVISION } from '../../../../src/config/revision.ts'
 import type { ZooKeeperSettings } from '../../../../src/config/zookeeper.ts'
 import type { Observation } from '../../../../src/simulator/api/observation.ts'
 import { objectFrameCodec } from '../../../../src/kafka/protocol/frame-codec.ts'
@@ -68,7 +69,7 @@ export class Ensemble {
       rack: null,
     }))
     const server = { ...DEFAULT_SERVER_CONFIG, zookeeper: { ...SETTINGS, ...settings } }
-    this.cluster = { clusterId: 'test', metadata: 'zookeeper', servers, server }
+    this.cluster = { clusterId: 'test', revision: NEWEST_REVISION, metadata: 'zookeeper', servers, server }
     this.hosts = servers.map(({ host }) => host)
     const observe = (event: Observation, node: string): void => {
       const { kind } = event

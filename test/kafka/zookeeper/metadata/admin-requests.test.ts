@@ -30,7 +30,7 @@ const describeTopic = (name: string, allowAutoTopicCreation = false, host = cont
 
 describe('admin requests in ZooKeeper mode', LONG, () => {
   beforeAll(() => {
-    world = new World({ metadata: 'zookeeper', server: { exactResponses: true, autoCreateTopicsEnable: true } })
+    world = new World({ metadata: 'zookeeper', server: { autoCreateTopicsEnable: true } })
     run(2_000)
     controller = world.events.findLast(({ event }) => event.kind === 'controller-active')!.node
     other = controller === 'broker-1' ? 'broker-2' : 'broker-1'

@@ -1,5 +1,6 @@
 /** Has the active controller create missing topics. Sends at most one CreateTopics request per topic at a time. */
 import type { ServerConfig } from '../../../../config/cluster.ts'
+import { behaviourOf } from '../../../../config/revision.ts'
 import type { ControllerChannel } from '../../../controller/controller-channel.ts'
 import { encodeEnvelope } from '../../../controller/envelope.ts'
 import { ApiKey, apiVersions } from '../../../protocol/api-keys.ts'
@@ -34,7 +35,7 @@ export class ForwardedTopicCreation implements TopicCreation {
         clientId,
         body: this.requestFor(names),
       },
-      this.server.exactResponses,
+      behaviourOf(this.server).hasExactResponses,
     )
     this.end(names, this.channel.send(ApiKey.Envelope, envelope))
   }

@@ -5,6 +5,7 @@
  */
 import type { Task } from '../../../../base/task.ts'
 import type { Millis } from '../../../../base/time.ts'
+import { behaviourOf } from '../../../../config/revision.ts'
 import { decodeEnvelopeResponse, encodeEnvelope } from '../../../controller/envelope.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
 import type { RpcRequest } from '../../../rpc/rpc-server.ts'
@@ -25,7 +26,7 @@ export function* forward(
   // Correlation id 0: the envelope has its own, with which its response is recognised.
   const envelope = encodeEnvelope(
     { apiKey, apiVersion, correlationId: 0, clientId, body },
-    context.cluster.server.exactResponses,
+    behaviourOf(context.cluster).hasExactResponses,
   )
   const reply = yield* context.forwarding.send(ApiKey.Envelope, envelope).wait()
   return reply.ok ? decodeEnvelopeResponse(apiKey, apiVersion, reply.body) : undefined

@@ -5,6 +5,7 @@
 import { unit } from '../../../../base/random.ts'
 import type { Millis } from '../../../../base/time.ts'
 import type { ServerConfig } from '../../../../config/cluster.ts'
+import { behaviourOf } from '../../../../config/revision.ts'
 import type { Env } from '../../../../simulator/api/env.ts'
 
 /** With `backsOffHeartbeats` the delay doubles from this value up to broker.session.timeout.ms. */
@@ -12,12 +13,12 @@ const FIRST_BACKOFF_MS = 100
 const BACKOFF_JITTER = 0.02
 
 export function heartbeatTimeoutMs(server: ServerConfig): Millis {
-  return server.backsOffHeartbeats === true ? server.brokerSessionTimeoutMs / 2 : server.brokerHeartbeatIntervalMs
+  return behaviourOf(server).backsOffHeartbeats ? server.brokerSessionTimeoutMs / 2 : server.brokerHeartbeatIntervalMs
 }
 
 /** @param failures attempts that failed in a row before the last one */
 export function heartbeatRetryDelayMs(server: ServerConfig, failures: number, env: Env): Millis {
-  if (server.backsOffHeartbeats !== true) return server.brokerHeartbeatIntervalMs
+  if (!behaviourOf(server).backsOffHeartbeats) return server.brokerHeartbeatIntervalMs
   const delayMs = Math.min(FIRST_BACKOFF_MS * (1 << Math.min(failures, 30)), server.brokerSessionTimeoutMs)
   return delayMs * (1 + BACKOFF_JITTER * (2 * unit(env.draw('heartbeat-backoff', env.incarnation, failures)) - 1))
 }
