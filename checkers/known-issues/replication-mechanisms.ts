@@ -112,20 +112,52 @@ export function replicationMechanisms(cluster: ClusterObservations): Detectors {
   }
 }
 
+interface DroppedProposal {
+  readonly topicId: string
+  readonly proposed: readonly number[]
+  readonly partitionEpoch: number
+  readonly since: number
+  /** The leader has proposed another change since, and has no result of that yet. */
+  isFollowed: boolean
+}
+
 /** A leader commits records without a replica that the controller may elect. */
 function unsafeCommits({ registrations, replicas }: ClusterObservations): Detectors {
   /** By host and partition: an offset at or after the metadata record of the ISR that the leader knows. */
   const recordOffsets = new Map<string, number>()
   const learn = (event: InPartition, node: string): void =>
     void recordOffsets.set(`${node} ${keyOf(event)}`, registrations.metadataOffsetOf(event))
+  /** By host and partition. */
+  const dropped = new Map<string, DroppedProposal>()
   return {
-    'isr-committed': learn,
+    'isr-proposed': (event, node) => {
+      const earlier = dropped.get(`${node} ${keyOf(event)}`)
+      if (earlier !== undefined) earlier.isFollowed = true
+    },
+    // While the dropped proposal waits for its response, the leader's own AlterPartitionManager rejects the next one.
+    'isr-committed': (event, node) => {
+      learn(event, node)
+      const earlier = dropped.get(`${node} ${keyOf(event)}`)
+      if (earlier?.isFollowed !== true || earlier.topicId !== event.topicId) return undefined
+      const { proposed, partitionEpoch, since } = earlier
+      if (partitionEpoch !== event.partitionEpoch) return undefined
+      earlier.isFollowed = false
+      return {
+        issue: 'pending-isr-overwritten',
+        since,
+        until: untilIsrIsKnown(proposed, node, partitionEpoch),
+        keys: [keyOf(event)],
+        text: `gives up another ISR change, although the controller may still accept [${proposed.join(' ')}],`,
+      }
+    },
     'became-leader': learn,
     // The leader must have learned its ISR from the controller's response, and read the record of that ISR only now.
-    'isr-proposal-forgotten': (event, node) => {
+    'isr-proposal-forgotten': (event, node, since) => {
       const { proposed, partitionEpoch } = replicas.of(event, node)
       const isAhead = (recordOffsets.get(`${node} ${keyOf(event)}`) ?? Infinity) > replicas.metadataOffsetOf(node)
       if (!isAhead || proposed?.join() !== event.proposed.join()) return undefined
+      const { topicId } = event
+      dropped.set(`${node} ${keyOf(event)}`, { topicId, proposed, partitionEpoch, since, isFollowed: false })
       return {
         issue: 'pending-isr-overwritten',
         until: untilIsrIsKnown(event.proposed, node, partitionEpoch),

@@ -11,7 +11,7 @@ import type { TrialResult } from '../trial-result.ts'
 /** Serves one trial. Further runs that its checks need get the same fixes. */
 export class LateFixes {
   readonly fixes: readonly LateFix[]
-  /** The number of events before the last of the fixes was first found switched on. */
+  /** The number of events before the last of the fixes, or one that begins with it, was first found switched on. */
   private eventsBefore = Number.POSITIVE_INFINITY
   private runs = 0
 
@@ -25,7 +25,8 @@ export class LateFixes {
     const isFirst = ++this.runs === 1
     const has = (name: FixSwitch): boolean => {
       const index = fixes.findLastIndex(fix => fix.name === name && fix.since <= simulation().now)
-      if (isFirst && index === fixes.length - 1)
+      // An earlier fix that was moved to the time of the last one may act first, and even keep the last from acting.
+      if (isFirst && index >= 0 && fixes[index]!.since === fixes.at(-1)!.since)
         this.eventsBefore = Math.min(this.eventsBefore, simulation().digest.count)
       return index >= 0 || always.has(name)
     }

@@ -71,6 +71,26 @@ describe('a loss of committed records', () => {
     expectOnlyFirst('pending-isr-overwritten', [loses(unsafe(), 1), LOST], harmless)
   })
 
+  it('is explained by a dropped ISR change if the leader gives up the next one in the same partition epoch', () => {
+    const knows = (partitionEpoch: number): Observation => ({
+      kind: 'isr-committed',
+      ...WHERE,
+      leaderEpoch: 0,
+      partitionEpoch,
+      isr: [1],
+      maximalIsr: [1],
+    })
+    const lostAfter = (result: Observation): Case => {
+      const proposedAgain = cluster().see(knows(0)).see(forgotten).see(forgotten[0]!)
+      const recorded = replicate(proposedAgain, 1)
+        .see(result)
+        .wrote(2)
+        .see(commits(2, [1]))
+      return [loses(recorded, 2), at('lost-write', 2)]
+    }
+    expectOnlyFirst('pending-isr-overwritten', lostAfter(knows(0)), lostAfter(knows(1)))
+  })
+
   /** Broker 3 registers in epoch 1, is proposed for the ISR, and stops. */
   const restarted = (recorded: Recorded): Recorded =>
     recorded
