@@ -4,6 +4,7 @@ import { brokerEpochMechanisms } from './broker-epoch-mechanisms.ts'
 import { controllerMechanisms, lateRegistrations } from './controller-mechanisms.ts'
 import type { AnyDetector, Detection, Detectors } from './detector.ts'
 import { ensembleMechanisms } from './ensemble-mechanisms.ts'
+import { FileTimes } from './file-times.ts'
 import { groupMechanisms } from './group-mechanisms.ts'
 import { loadMechanisms } from './load-mechanisms.ts'
 import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechanisms.ts'
@@ -38,7 +39,8 @@ export class MechanismRecorder implements Observer {
     const replicas = new ReplicaStates()
     const minIsr = new MinIsrChanges(registrations)
     this.losses = new RecordLosses(registrations, replicas, this.seen)
-    const cluster = { registrations, replicas, minIsr, logs: this.losses }
+    const fileTimes = new FileTimes()
+    const cluster = { registrations, replicas, minIsr, fileTimes, logs: this.losses }
     const tables: readonly Detectors[] = [
       { 'partition-registered': event => registrations.follow(event) },
       this.seen.coordinators.detectors,
@@ -46,6 +48,7 @@ export class MechanismRecorder implements Observer {
       this.seen.facts.detectors,
       replicas.detectors,
       minIsr.detectors,
+      fileTimes.detectors,
       controllerMechanisms(registrations, minIsr),
       lateRegistrations(registrations),
       replicationMechanisms(cluster),

@@ -8,7 +8,7 @@ import type { ClusterObservations } from './observed-cluster.ts'
 import { ReaderPreconditions } from './reader-preconditions.ts'
 
 export function readerMechanisms(cluster: ClusterObservations): Detectors {
-  const run = new ReaderPreconditions()
+  const run = new ReaderPreconditions(cluster.fileTimes)
   return {
     ...run.detectors,
     ...shareGroupMechanisms(run, cluster),

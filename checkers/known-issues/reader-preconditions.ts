@@ -5,6 +5,7 @@
 import type { BatchSummary } from '../../src/simulator/api/log-contents.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type Detectors, type InPartition, keyOf } from './detector.ts'
+import type { FileTimes } from './file-times.ts'
 
 interface SharePartition {
   readonly deliveries: ObservationOf<'share-records'>[]
@@ -27,12 +28,17 @@ export class ReaderPreconditions {
   private readonly starts = new Map<string, { readonly loaded: number; readonly moves: ObservationOf<'log-start'>[] }>()
   /** By host and partition: the latest cleaning of each segment, in the order of the log. */
   private readonly cleanings = new Map<string, readonly ObservationOf<'log-cleaned'>[]>()
+  private readonly fileTimes: FileTimes
   /** By topic id: the number of partitions at its creation. */
   private readonly createdWith = new Map<string, number>()
   /** By group, then by topic id, then by partition. */
   private readonly shares = new Map<string, Map<string, Map<number, SharePartition>>>()
   /** By partition of the group coordinators' topic: its highest coordinator epoch. */
   private readonly coordinatorEpochs = new Map<number, number>()
+
+  constructor(fileTimes: FileTimes) {
+    this.fileTimes = fileTimes
+  }
 
   readonly detectors: Detectors = {
     'log-append': event => {
@@ -104,7 +110,7 @@ export class ReaderPreconditions {
 
   /**
    * The cleaner has left no matching record up to the end of the searched segment. A batch without records keeps its
-   * timestamp, and in Kafka a segment without batches has the time of its file, which is no later than its cleaning.
+   * timestamp, and in Kafka a segment without batches has the time at which the files that it replaces were last written.
    */
   matchesEmptiedSegment(event: ObservationOf<'timestamp-hidden'>, node: string): boolean {
     const { timestamp, searchedSegment } = event
@@ -115,7 +121,8 @@ export class ReaderPreconditions {
     if (searched?.from !== searchedSegment) return false
     const matches = ({ maxTimestamp }: BatchSummary): boolean => maxTimestamp >= timestamp
     if (cleanings.some(({ batches }) => batches.some(batch => matches(batch) && batch.recordCount > 0))) return false
-    return searched.batches.length === 0 ? searched.wallClock >= timestamp : searched.batches.some(matches)
+    if (searched.batches.length > 0) return searched.batches.some(matches)
+    return this.fileTimes.lastWriteOf(searched, node) >= timestamp
   }
 
   /** Beyond the end of a log, its replica may copy records that its own cleaner had removed. */

@@ -117,8 +117,8 @@ const issues = [
       'A search for an offset by timestamp stops at the first segment that has a matching record. If that record is ' +
       'below the log start, the broker returns no offset, although later segments have matching records.',
     notes:
-      'The search also stops at a segment that the cleaner has emptied, which counts with the time of its file, and ' +
-      'at a segment whose only match is a batch without records. A later cleaning may end this.',
+      'The search also stops at a segment that the cleaner has emptied, which counts with the time of its last write, ' +
+      'and at a segment whose only match is a batch without records. A later cleaning may end this.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java',
     methods: ['UnifiedLog#searchOffsetInLocalLog', 'LogSegment#largestTimestamp'],
     test: 'test/kafka/storage/time-index.test.ts',
@@ -138,10 +138,12 @@ const issues = [
       'A leader drops its pending ISR change when it applies metadata with a partition epoch that it already knows, ' +
       'but the controller may still accept the change. Until the new metadata arrives, the leader computes the high ' +
       'watermark without a replica that the controller may elect.',
-    notes: 'The leader still waits for the proposed follower as long as that counts as caught up.',
+    notes:
+      'The leader still waits for the proposed follower as long as that counts as caught up. Proposing it again does ' +
+      'not help: until the dropped change has its response, the leader rejects its own next change.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/cluster/Partition.scala',
     methods: ['Partition#makeLeader', 'Partition#maybeIncrementLeaderHW'],
-    plans: ['known-pending-isr'],
+    plans: ['known-pending-isr', 'known-pending-isr-proposed-again'],
     upstream: {
       status: 'not-found',
       searched: 'makeLeader, pending ISR expansion, same partition epoch',

@@ -106,6 +106,14 @@ class GuardedFile implements File {
     return this.file.size
   }
 
+  get modifiedAt(): number {
+    return this.file.modifiedAt
+  }
+
+  set modifiedAt(time: number) {
+    this.file.modifiedAt = time
+  }
+
   append(bytes: Uint8Array): void {
     this.disk.requireOnline()
     try {

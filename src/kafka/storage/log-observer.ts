@@ -86,7 +86,7 @@ export class LogObserver {
         if (lastOffsetOf(bytes, at) >= event.logStartOffset) batches.push(inspectBatch(bytes, at))
       }
     }
-    this.env.observe({ kind: 'log-loaded', ...this.identity, ...event, batches })
+    this.env.observe({ kind: 'log-loaded', ...this.identity, ...event, batches, wallClock: this.env.wallClock() })
     this.isLoaded = true
     this.stableOffset(log)
   }
@@ -117,8 +117,9 @@ export class LogObserver {
   appended(headers: readonly BatchHeader[], asLeader: boolean, changes: ProducerChanges): void {
     const { env, identity } = this
     const { topic, topicId, partition } = identity
+    const wallClock = env.wallClock()
     for (const header of headers)
-      env.observe({ kind: 'log-append', topic, topicId, partition, asLeader, batch: header })
+      env.observe({ kind: 'log-append', topic, topicId, partition, asLeader, batch: header, wallClock })
     for (const { acceptedFirstSequence: firstSequence, updated } of changes.appends) {
       if (firstSequence === NO_SEQUENCE) continue
       const { producerId, epoch: producerEpoch } = updated
@@ -265,7 +266,7 @@ export class LogObserver {
   }
 
   truncated(event: Omit<ObservationOf<'log-truncate'>, 'kind' | keyof Identity>): void {
-    this.env.observe({ kind: 'log-truncate', ...this.identity, ...event })
+    this.env.observe({ kind: 'log-truncate', ...this.identity, ...event, wallClock: this.env.wallClock() })
   }
 
   startMoved(

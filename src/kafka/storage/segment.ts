@@ -108,12 +108,9 @@ export class Segment {
     return this.firstTimestamp
   }
 
-  /**
-   * The timestamp for retention. Without timestamps in the records, Kafka uses the file's modification time. Unlike
-   * Kafka, this class uses the time when the segment was created or loaded.
-   */
+  /** For retention and searches. Without timestamps in the records, it is the modification time of the file. */
   get largestTimestamp(): number {
-    return this.largest.timestamp >= 0 ? this.largest.timestamp : this.created
+    return this.largest.timestamp >= 0 ? this.largest.timestamp : this.log.modifiedAt
   }
 
   /** True if a batch with this timestamp must go into a new segment because of segment.ms. */
@@ -308,11 +305,6 @@ export class Segment {
     }
     this.ending = ending
     this.abortIndex.moved(this.path(ABORT_INDEX_SUFFIX))
-  }
-
-  /** Copies the creation time of the segment that this cleaned segment replaces: cleaning does not restart its age. */
-  takeAgeOf(other: Segment): void {
-    this.created = other.created
   }
 
   /** Removes files with this name that remain from before a restart or a truncation. */

@@ -4,6 +4,7 @@
  * names (create, rename, remove) belong to the directory and need `syncDirectory` to be durable.
  */
 import type { Task } from '../../base/task.ts'
+import type { Millis } from '../../base/time.ts'
 
 /** The disk rejected an operation; the equivalent of Kafka's IOException. It ends a process that does not handle it. */
 export class DiskError extends Error {
@@ -24,6 +25,11 @@ export interface File {
   readonly path: string
   /** Length in bytes. */
   readonly size: number
+  /**
+   * The wall clock of the machine at the last write or truncation, or else at the creation. A program may set it. A
+   * power failure does not undo it.
+   */
+  modifiedAt: Millis
   /** Appends a copy of the bytes. @throws DiskError ENOSPC */
   append(bytes: Uint8Array): void
   /** Overwrites in place (may extend the file). @throws DiskError ENOSPC */

@@ -8,6 +8,7 @@ import { below, draw32 } from '../../base/random.ts'
 import { Future, type Task } from '../../base/task.ts'
 import type { Micros } from '../../base/time.ts'
 import { DiskError, type FileSystem } from '../api/disk.ts'
+import type { MachineClock } from './clock.ts'
 import { DigestKind } from './digest.ts'
 import { diskId } from './disk-id.ts'
 import type { Kernel } from './kernel.ts'
@@ -18,8 +19,15 @@ import { SimFile } from './sim-file.ts'
 /** Distinguishes the disks of a machine in digests. */
 const SLOT = 1 << 16
 
+interface MachineOfDisk {
+  readonly host: string
+  readonly index: number
+  readonly clock: MachineClock
+}
+
 export class SimDisk implements FileSystem {
   readonly id: string
+  readonly clock: MachineClock
   private readonly kernel: Kernel
   private readonly host: string
   /** Prefix for paths on this disk; empty on the machine's first disk. */
@@ -35,12 +43,14 @@ export class SimDisk implements FileSystem {
   private writeFaults: readonly ((path: string) => boolean)[] = []
 
   /** `replacement`: 0 for an original disk, then 1, 2, ...; `slot`: the disk's index in the machine, from 0. */
-  constructor(kernel: Kernel, host: string, machineIndex: number, replacement: number, slot = 0) {
+  constructor(kernel: Kernel, machine: MachineOfDisk, replacement: number, slot = 0) {
+    const { host, index, clock } = machine
     const drive = slot === 0 ? host : `${host}/disk-${slot + 1}`
     this.kernel = kernel
     this.host = host
+    this.clock = clock
     this.mount = slot === 0 ? '' : `disk-${slot + 1}/`
-    this.machineIndex = machineIndex + slot * SLOT
+    this.machineIndex = index + slot * SLOT
     this.id = diskId(kernel.rootKey, drive, replacement)
     this.key = draw32(kernel.rootKey, 'disk', drive, replacement)
   }

@@ -79,7 +79,7 @@ export class Machine {
     })
     this.interleaver = Interleaver.of(kernel, host)
     // The original disks have the replacement number 0; `replaceDisk` counts from 1 on.
-    this.disks_ = Array.from({ length: disks }, (_, slot) => new SimDisk(kernel, host, index, 0, slot))
+    this.disks_ = Array.from({ length: disks }, (_, slot) => new SimDisk(kernel, this, 0, slot))
   }
 
   /** The first disk. */
@@ -183,7 +183,7 @@ export class Machine {
     invariant(this.process_ === undefined, `the disk of ${this.host} is in use`)
     const replacement = ++this.replacements
     this.disks_ = this.disks_.map((disk, slot) =>
-      only === undefined || only === slot ? new SimDisk(this.kernel, this.host, this.index, replacement, slot) : disk,
+      only === undefined || only === slot ? new SimDisk(this.kernel, this, replacement, slot) : disk,
     )
     if (only === undefined) this.wiped = true
   }

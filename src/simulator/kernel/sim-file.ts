@@ -9,6 +9,7 @@
 import { invariant } from '../../base/assert.ts'
 import { copyBytes } from '../../base/bytes.ts'
 import { Future, type Task } from '../../base/task.ts'
+import type { Millis } from '../../base/time.ts'
 import { DiskError, type File } from '../api/disk.ts'
 import type { SimDirectory } from './sim-directory.ts'
 import type { SimDisk } from './disk.ts'
@@ -30,6 +31,7 @@ export class SimFile implements File {
   name: string
   /** The file has a bad sector, so reads fail. */
   isUnreadable = false
+  modifiedAt: Millis
   private readonly disk: SimDisk
   private buffer = EMPTY
   private length = 0
@@ -51,6 +53,7 @@ export class SimFile implements File {
     this.disk = disk
     this.parent = parent
     this.name = name
+    this.modifiedAt = disk.clock.wallClock()
   }
 
   get path(): string {
@@ -113,6 +116,7 @@ export class SimFile implements File {
     this.journal.push({ position: size, bytes: this.buffer.slice(size, this.length), size: this.length, written: 0 })
     this.length = size
     this.window = undefined
+    this.modifiedAt = this.disk.clock.wallClock()
     this.disk.noteTruncate(size)
   }
 
@@ -222,6 +226,7 @@ export class SimFile implements File {
       this.length = end
       this.window = undefined
     }
+    this.modifiedAt = this.disk.clock.wallClock()
     this.disk.noteWrite(this.buffer, position, end)
   }
 

@@ -74,19 +74,43 @@ it('a timestamp is hidden only by a matching record in a segment that remains be
 
 it('a timestamp is also hidden by a segment that has it only because the cleaner has emptied it', () => {
   const [record, emptyBatch] = [batch(0, { maxTimestamp: 50 }), batch(1, { maxTimestamp: 60, recordCount: 0 })]
+  const appended = (offset: number, wallClock: number): Observation => ({
+    kind: 'log-append',
+    ...WHERE,
+    asLeader: false,
+    batch: batch(offset),
+    wallClock,
+  })
   const segment = (from: number, to: number, ...batches: BatchSummary[]) =>
     ({ ...cleaned('value', from), to, batches, wallClock: 100 }) as Observation
   const isHidden = (timestamp: number, earlier: Observation[], searchedSegment = 0, node = 'broker-1') =>
-    new Recorded().see(earlier, node).see({ kind: 'timestamp-hidden', ...WHERE, timestamp, searchedSegment }).seen.list
-      .length > 0
+    new Recorded()
+      .see([appended(0, 40), appended(1, 70), appended(2, 90)])
+      .see(earlier, node)
+      .see({ kind: 'timestamp-hidden', ...WHERE, timestamp, searchedSegment }).seen.list.length > 0
+  const at80 = (event: Observation, bytesDropped = 0) => ({ ...event, wallClock: 80, bytesDropped }) as Observation
   const truncated = { endOffset: 0, previousEnd: 2, highWatermark: 0, reason: 'diverging-epoch' } as const
   expect({
-    empty: isHidden(50, [segment(0, 2)]),
+    empty: isHidden(70, [segment(0, 2)]),
     emptyBatch: isHidden(55, [segment(0, 2, record, emptyBatch)]),
     afterLoad: isHidden(50, [segment(0, 2), loaded(2)]),
-  }).toEqual({ empty: true, emptyBatch: true, afterLoad: true })
+    afterRecovery: isHidden(80, [at80(loaded(2), 10), segment(0, 2)]),
+    afterTruncation: isHidden(80, [
+      at80({ kind: 'log-truncate', ...WHERE, ...truncated, endOffset: 1 }),
+      segment(0, 2),
+    ]),
+    afterMove: isHidden(80, [loaded(3), at80(loaded(3)), segment(0, 2)]),
+  }).toEqual({
+    empty: true,
+    emptyBatch: true,
+    afterLoad: true,
+    afterRecovery: true,
+    afterTruncation: true,
+    afterMove: true,
+  })
   const others = {
-    laterThanTheCleaning: isHidden(101, [segment(0, 2)]),
+    laterThanTheLastAppend: isHidden(71, [segment(0, 2)]),
+    asLateAsTheLoad: isHidden(80, [at80(loaded(3)), segment(0, 2)]),
     ofAnotherBroker: isHidden(50, [segment(0, 2)], 0, 'broker-2'),
     nextSegmentSearched: isHidden(50, [segment(0, 2)], 2),
     withMatch: isHidden(50, [segment(0, 2, record, emptyBatch)]),

@@ -18,11 +18,13 @@ class FakeFile implements File {
   path: string
   bytes = new Uint8Array(0)
   synced = new Uint8Array(0)
+  modifiedAt: number
   private readonly disk: FakeDisk
 
   constructor(disk: FakeDisk, path: string) {
     this.disk = disk
     this.path = path
+    this.modifiedAt = disk.wallClock()
   }
 
   get size(): number {
@@ -38,6 +40,7 @@ class FakeFile implements File {
     grown.set(this.bytes)
     grown.set(bytes, position)
     this.bytes = grown
+    this.modifiedAt = this.disk.wallClock()
   }
 
   read(position: number, length: number): Uint8Array {
@@ -53,6 +56,7 @@ class FakeFile implements File {
   }
 
   truncate(size: number): void {
+    if (size < this.size) this.modifiedAt = this.disk.wallClock()
     this.bytes = this.bytes.slice(0, size)
   }
 
@@ -72,6 +76,8 @@ export class FakeDisk implements Disk {
   readonly files = new Map<string, FakeFile>()
   /** Set by the current env: lets other tasks run during an fsync. */
   delay: () => Task<void> = function* () {}
+  /** Set by the current env. */
+  wallClock = (): number => 0
 
   open(path: string): File {
     let file = this.files.get(path)
@@ -120,6 +126,7 @@ export class FakeDisk implements Disk {
       const twin = copy.open(path) as FakeFile
       twin.bytes = file.bytes.slice()
       twin.synced = file.synced.slice()
+      twin.modifiedAt = file.modifiedAt
     }
     return copy
   }
@@ -154,6 +161,7 @@ export class FakeEnv implements Env {
     this.buggify = o.buggify ?? NO_BUGGIFY
     this.clock = o.clock ?? 1_000_000
     disk.delay = () => this.turn()
+    disk.wallClock = () => this.wallClock()
   }
 
   now(): number {

@@ -34,6 +34,21 @@ const lost = (path: string, value: number): ChoiceModel => ({
 })
 
 describe('a file', () => {
+  it('has the time of its last change, by the clock of its machine', () => {
+    const { disk, clock } = world(['node']).machine('node')
+    const file = disk.open('file')
+    const created = clock.wallClock()
+    const timeAfter = (change: () => void): number => {
+      clock.step(10)
+      change()
+      return file.modifiedAt - created
+    }
+    expect(timeAfter(() => disk.rename('file', 'renamed'))).toBe(0)
+    expect(timeAfter(() => file.append(bytes('ab')))).toBe(20)
+    expect(timeAfter(() => file.truncate(2))).toBe(20)
+    expect(timeAfter(() => file.truncate(1))).toBe(40)
+  })
+
   it('reads back what was appended, overwritten and truncated, by copy or by view', () => {
     const { disk } = world(['node']).machine('node')
     const file = disk.open('a/b/file')

@@ -127,7 +127,8 @@ export class Cleaner {
       Segment.removeFiles(env, log.directory, cleaned.baseOffset, CLEANED_SUFFIX)
       throw error
     }
-    cleaned.takeAgeOf(segments.at(-1)!)
+    // Cleaning does not restart the age of a segment (Cleaner#cleanSegments).
+    cleaned.log.modifiedAt = segments.at(-1)!.log.modifiedAt
     this.observer.swap(cleaned, segments, lastRecords, () => log.replaceSegments(cleaned, segments))
     yield* env.disk.syncDirectory(log.directory)
   }

@@ -7,8 +7,11 @@ import type { IndexName } from '../disk.ts'
 import type { BatchSummary, RemovedRecord } from '../log-contents.ts'
 import type { Replica } from './replica.ts'
 
+/** `wallClock`: the clock of the broker's machine, which its files get. Real brokers do not report it. */
+type Written = Replica & { readonly wallClock?: number }
+
 export type LogObservation =
-  | (Replica & {
+  | (Written & {
       readonly kind: 'log-loaded'
       readonly cleanShutdown: boolean
       readonly logStartOffset: number
@@ -17,12 +20,12 @@ export type LogObservation =
       readonly bytesDropped: number
       readonly batches: BatchColumns
     })
-  | (Replica & {
+  | (Written & {
       readonly kind: 'log-append'
       readonly asLeader: boolean
       readonly batch: BatchSummary & { readonly isTransactional?: boolean }
     })
-  | (Replica & {
+  | (Written & {
       readonly kind: 'log-truncate'
       readonly endOffset: number
       readonly previousEnd: number

@@ -139,3 +139,15 @@ describe('a batch that fails its CRC', () => {
     expect(compacted.marks.filter(name => name === 'log-uncleanable')).toHaveLength(1)
   })
 })
+
+it('an emptied segment keeps the time of its last append, also after a restart', () => {
+  const compacted = new CompactedLog({ config: { segmentBytes: 100 } }).later(5)
+  const appendedAt = compacted.write('a=1').env.wallClock()
+  compacted.write(keyed('a=2', { timestamp: 2_000_000 })).clean()
+  expect(compacted.log.segments[0]!.size).toBe(0)
+  const restarted = new CompactedLog({ disk: compacted.env.disk, clock: 3_000_000 })
+  for (const { log } of [compacted, restarted]) {
+    expect(log.offsetForTimestamp(appendedAt)).toBeUndefined()
+    expect(log.offsetForTimestamp(appendedAt + 1)).toMatchObject({ offset: 1 })
+  }
+})
