@@ -80,6 +80,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     fields: {
       args: 'put the arguments into `command`',
       preload: "put it into `command`: ['node', '--require', 'dotenv/config', 'main.js']",
+      locale: "a real process takes its locale from `env`: { LC_ALL: 'de_DE.UTF-8' }",
       standIns: 'a real process loads its own modules',
     },
   },

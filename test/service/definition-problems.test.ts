@@ -40,6 +40,8 @@ describe('a definition of services', () => {
     [{ postgres: { migrations: { entry: 'knex/bin/cli.js', args: 'up' } } }, 'has the migration '],
     [{ postgres: { extensions: ['postgis'] } }, "has extensions with 'postgis'"],
     [{ instances: 0 }, 'has instances: 0'],
+    [{ locale: 'de_DE.UTF-8' }, "has locale: 'de_DE.UTF-8'"],
+    [{ locale: 'zz' }, "has locale: 'zz'"],
     [{ gracePeriodMs: '30s' }, "has gracePeriodMs: '30s'"],
     [{ scales: 'yes' }, "has scales: 'yes'"],
     [{ restart: 'sometimes' }, "has restart: 'sometimes'"],

@@ -33,6 +33,7 @@ import { checkApi } from '../api/problems.ts'
 import { resolveService, usesDefaultCheck } from './resolve-service.ts'
 import { ALWAYS_MEASURED, USUAL_DAMAGE } from '../../../checkers/exemptions.ts'
 import { checkFailureResponses } from './failure-responses.ts'
+import { isSupportedLocale } from '../../simulator/api/node/locale.ts'
 import { checkOperationOptions, OPERATION_FIELDS } from '../operations/definition.ts'
 
 const PROGRAM_FIELDS = [
@@ -40,6 +41,7 @@ const PROGRAM_FIELDS = [
   'command',
   'args',
   'preload',
+  'locale',
   'cwd',
   'env',
   'envFile',
@@ -241,6 +243,14 @@ function checkOther(
   checkProgram(program, folder, place, refuse)
 }
 
+function isLocale(tag: unknown): boolean {
+  try {
+    return typeof tag === 'string' && isSupportedLocale(tag)
+  } catch {
+    return false
+  }
+}
+
 function checkProgram(program: ProgramDefinition, folder: string, place: string, refuse: Refuse): void {
   const { entry, args = [], preload = [], cwd = '.', env = {}, instances = 1, restart = 'always' } = program
   if (program.command === undefined) checkEntry(entry, folder, place, refuse)
@@ -257,6 +267,8 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
       "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }",
     )
   checkEnvFiles(program, folder, place, refuse)
+  if (program.locale !== undefined && !isLocale(program.locale))
+    refuse(`has locale: ${shown(program.locale)}${place}`, "a language tag that Node knows, such as 'de-DE'")
   const { ports = {} } = program
   const isPort = ([port, protocol]: readonly [string, unknown]): boolean =>
     isCount(Number(port), 1, 65_535) && PROTOCOLS.includes(protocol as string)

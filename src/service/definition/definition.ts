@@ -45,6 +45,11 @@ export interface ProgramDefinition {
    */
   readonly preload?: readonly string[]
   /**
+   * The default locale of `entry`, for `Intl`, `toLocaleString` and `localeCompare`. The machine's is never used.
+   * @default 'en-US'
+   */
+  readonly locale?: string
+  /**
    * The folder in which the process starts.
    * @default that of the file of the definition
    */

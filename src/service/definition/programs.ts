@@ -69,6 +69,7 @@ export interface StartOptions {
   readonly args: readonly string[]
   readonly preload: readonly string[]
   readonly environment: Readonly<Record<string, string>>
+  readonly locale?: string | undefined
   /** The files of stubs, by the names of the modules that they replace. */
   readonly standIns?: ReadonlyMap<string, string>
 }
@@ -89,7 +90,7 @@ export const defaultVariables = (databases: readonly string[], hasRegistry: bool
  * @param databases the hosts of the trial's databases; `true` stands for PostgreSQL alone
  */
 export function startOptions(
-  { entry = '', args = [], preload = [], env = {}, cwd = '.', database }: ProgramDefinition,
+  { entry = '', args = [], preload = [], env = {}, cwd = '.', database, locale }: ProgramDefinition,
   folder: string,
   brokers: readonly string[],
   databases: boolean | readonly string[],
@@ -103,6 +104,7 @@ export function startOptions(
     folder: resolve(folder, cwd),
     args,
     preload,
+    locale,
     environment: Object.fromEntries(
       Object.entries(given).map(([key, value]) => [
         key,

@@ -8,6 +8,7 @@ import { EventEmitter } from 'node:events'
 import { inspect } from 'node:util'
 import { CLEAN_EXIT } from '../../../base/exit-reason.ts'
 import type { Micros } from '../../../base/time.ts'
+import { DEFAULT_LOCALE } from '../../../simulator/api/node/locale.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import { Handles } from './handles.ts'
 import { NO_CHAIN } from '../../../simulator/api/node/pace.ts'
@@ -37,6 +38,7 @@ export class Incarnation implements Runner {
   readonly signals = new EventEmitter({ captureRejections: false }).setMaxListeners(0)
   /** Whether callbacks keep their `AsyncLocalStorage` context. It is slow, so loading `async_hooks` turns it on. */
   keepsContext = false
+  locale = DEFAULT_LOCALE
   private hasEnded = false
   private isFailing = false
   /** The last error that the service did not catch. Its listener for such errors may exit later. */

@@ -38,6 +38,7 @@ export function startService(surroundings: Surroundings, options: StartOptions):
   const incarnation = new Incarnation(surroundings)
   // A trace needs the asynchronous context to name the line that began each operation.
   incarnation.keepsContext = surroundings.env.isTraced
+  if (options.locale !== undefined) incarnation.locale = options.locale
   enlist(incarnation, options.environment['TZ'] ?? 'UTC')
   const builtin = (name: string): unknown => builtins(name)
   const parts = partsOf(incarnation, { ...options, builtin, loader: () => loader })

@@ -1,18 +1,20 @@
 /**
  * Separates simulated services from the harness, which runs in the same thread. It tracks which simulated process is
  * running, and routes thread-wide things to that process: unhandled rejections, `nextTick` errors and warnings. It also
- * sets the time zone, blocks real sockets, and restores built-in prototypes between trials.
+ * sets the time zone and the locale, blocks real sockets, and restores built-in prototypes between trials.
  */
 import { Socket } from 'node:net'
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
 import { catchRejections, type RejectionHandler } from '../../../base/rejections.ts'
 import type { Surroundings } from '../runtime.ts'
 import { oldStyle } from '../../../simulator/api/node/callable.ts'
+import { followProcessLocales } from '../../../simulator/api/node/locale.ts'
 import { Pristine } from './pristine.ts'
 import { catchingPackage, isCalledByService, prepareStacks, type StackReader } from './stacks.ts'
 
 export interface Runner {
   readonly isOver: boolean
+  readonly locale: string
   readonly env: { now(): number }
   readonly surroundings: Pick<Surroundings, 'trial' | 'threw'>
   /** The global object of the process. */
@@ -50,6 +52,7 @@ let pristine: Pristine | undefined
 export function enlist(process: Process, timeZone: string): void {
   if (pristine === undefined) {
     prepareStacks(() => running && noteThrown)
+    followProcessLocales(() => running?.locale)
     pristine = new Pristine()
     catchWarnings()
     catchErrors()

@@ -33,8 +33,8 @@ export function globalsOf(incarnation: Incarnation, parts: Parts): Record<string
     fetch: (...given: Parameters<typeof fetch>) => parts.fetch()(...given),
     navigator: {
       hardwareConcurrency: 1,
-      language: 'en-US',
-      languages: ['en-US'],
+      language: incarnation.locale,
+      languages: [incarnation.locale],
       platform: 'linux',
       userAgent: 'Node.js',
     },

@@ -1,0 +1,91 @@
+/**
+ * Keeps the machine's locale out of trials. Node reads its default locale once, at its start, and cannot change it. So
+ * the functions that use the default are replaced, and get the trial's locale as an argument. Outside of trials they
+ * pass on what they are given.
+ */
+import { temporalIn } from './temporal.ts'
+
+/** The locale of Node in a container without `LANG`. */
+export const DEFAULT_LOCALE = 'en-US'
+
+let runningTrials = 0
+let localeOfProcess = (): string | undefined => undefined
+
+const currentLocale = (): string | undefined => localeOfProcess() ?? (runningTrials > 0 ? DEFAULT_LOCALE : undefined)
+
+/** Gives the default locale to all code that runs until the promise has settled: clients, checks and stubs. */
+export async function withFixedLocale<T>(runTrial: () => Promise<T>): Promise<T> {
+  replaceLocaleFunctions(globalThis)
+  runningTrials++
+  try {
+    return await runTrial()
+  } finally {
+    runningTrials--
+  }
+}
+
+/** `ofProcess` returns the locale of the simulated process whose code is running, if there is one. */
+export function followProcessLocales(ofProcess: () => string | undefined): void {
+  replaceLocaleFunctions(globalThis)
+  localeOfProcess = ofProcess
+}
+
+const supported = new Map<unknown, boolean>()
+
+/** Node falls back to its default for a locale that it does not have. @throws RangeError for a malformed one */
+export function isSupportedLocale(locales: Intl.LocalesArgument): boolean {
+  const isSupported = supported.get(locales) ?? Intl.NumberFormat.supportedLocalesOf(locales as string).length > 0
+  // A sort asks for each comparison.
+  if (typeof locales === 'string') supported.set(locales, isSupported)
+  return isSupported
+}
+
+/** For a function whose argument with this index is its locale. */
+function localeHandler(index: number): ProxyHandler<Function> {
+  const withLocale = (given: unknown[]): unknown[] => {
+    const [locale, own] = [currentLocale(), given[index] as Intl.LocalesArgument]
+    if (locale !== undefined && (own === undefined || !isSupportedLocale(own))) given[index] = locale
+    return given
+  }
+  return {
+    apply: (original, self, given) => Reflect.apply(original, self, withLocale(given)),
+    construct: (original, given, target) => Reflect.construct(original, withLocale(given), target) as object,
+  }
+}
+
+/** The text of a date ends with the name of the time zone, in the language of the locale. */
+const DATE_TEXT_HANDLER: ProxyHandler<Function> = {
+  apply(original, date: Date) {
+    const [text, locale] = [Reflect.apply(original, date, []) as string, currentLocale()]
+    if (locale === undefined || !text.endsWith(')')) return text
+    const parts = new Intl.DateTimeFormat(locale, { timeZoneName: 'long' }).formatToParts(date)
+    return `${text.slice(0, text.indexOf('('))}(${parts.find(({ type }) => type === 'timeZoneName')!.value})`
+  },
+}
+
+type Class = Function & { readonly supportedLocalesOf?: unknown }
+
+const classesIn = (namespace: object = {}): (readonly [string, Class])[] =>
+  Object.getOwnPropertyNames(namespace)
+    .map(name => [name, Reflect.get(namespace, name) as Class] as const)
+    .filter(([, value]) => typeof value === 'function' && value.prototype !== undefined)
+
+const replacedRealms = new WeakSet<object>()
+
+/** The replacements stay, because a module may keep one from its import. */
+export function replaceLocaleFunctions(realm: typeof globalThis): void {
+  if (replacedRealms.has(realm)) return
+  replacedRealms.add(realm)
+  const replace = (holder: object, name: string, handler = localeHandler(0)): void =>
+    void Reflect.set(holder, name, new Proxy(Reflect.get(holder, name) as Function, handler))
+  const ofTemporal = classesIn(temporalIn(realm)).map(([, one]) => one)
+  for (const { prototype } of [realm.Number, realm.BigInt, realm.Date, realm.String, ...ofTemporal])
+    for (const name of Object.getOwnPropertyNames(prototype)) if (name.startsWith('toLocale')) replace(prototype, name)
+  replace(realm.String.prototype, 'localeCompare', localeHandler(1))
+  for (const name of ['toString', 'toTimeString']) replace(realm.Date.prototype, name, DATE_TEXT_HANDLER)
+  for (const [name, { supportedLocalesOf, prototype }] of classesIn(realm.Intl)) {
+    if (supportedLocalesOf === undefined) continue
+    replace(realm.Intl, name)
+    Reflect.set(prototype, 'constructor', Reflect.get(realm.Intl, name))
+  }
+}
