@@ -18,7 +18,6 @@ export function refuseLostSequence(messages: readonly Message[]): void {
 
 /** Drops the responses to the first units. */
 export function withoutUnits(answers: Uint8Array, count: number): Uint8Array {
-  if (count === 0) return answers
   const { messages } = splitMessages(answers)
   const ends = messages.flatMap(({ type }, index) => (type === 'Z' ? [index] : []))
   return Buffer.concat(messages.slice(ends[count - 1]! + 1).map(({ bytes }) => bytes))

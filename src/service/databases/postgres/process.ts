@@ -7,6 +7,7 @@ import { CommitInterceptor, type CommitWaits, PendingCommit } from './commit-wai
 import type { EngineModule, FileSystem } from './engine-module.ts'
 import type { Engine, Outside } from './engine.ts'
 import type { Range } from './memory-copies.ts'
+import { message } from './protocol.ts'
 import type { Instance, Memory } from './web-assembly.ts'
 
 export type { Outside }
@@ -15,6 +16,8 @@ export type { Outside }
 const STATEMENT_FAILED = 100
 /** A cancelled statement may look at its latch a few times before it ends. */
 const MAX_WAITS = 100
+const IN_TRANSACTION = Buffer.from(message('Z', Buffer.from('T')))
+const FLUSH = message('H')
 
 export class PostgresProcess {
   /** The addresses that hold its process id, for `pg_backend_pid()`, `pg_locks` and `pg_stat_activity`. */
@@ -169,7 +172,11 @@ export class PostgresProcess {
     const commits = new CommitInterceptor(this.enter(), this, waits)
     const output = this.exchange(messages, engine => this.handleInput(engine, commits))
     const { postponedAt } = commits
-    return postponedAt === undefined ? output : new PendingCommit(output, postponedAt, this.enter().restOfInput)
+    if (postponedAt !== undefined) return new PendingCommit(output, postponedAt, this.enter().restOfInput)
+    // PostgreSQL drops its snapshot of the catalogs before it waits for the client, but PGlite only at the next message.
+    // CREATE INDEX CONCURRENTLY would wait for that snapshot.
+    if (IN_TRANSACTION.equals(output.subarray(-IN_TRANSACTION.length))) this.handle(FLUSH)
+    return output
   }
 
   /** Completes a postponed commit, which can still fail. @returns the whole response to its request */

@@ -5,14 +5,14 @@
  */
 import { type Chunk, chunkFrame, type Connection } from '../../../simulator/api/network.ts'
 import type { Catalog } from './catalog.ts'
+import { withoutUnits } from './moved-sessions.ts'
+import { type CompletedUnit, PreparedStatements } from './prepared-statements.ts'
 import type { PostgresProcess } from './process.ts'
 import {
   ASKS_FOR_TLS,
   ASKS_TO_ENCRYPT,
   CANCELS,
   commandTags,
-  type Message,
-  message,
   queryMessage,
   splitMessages,
   startupParameters,
@@ -33,13 +33,11 @@ import {
   settingsOfOptions,
   settingsQuery,
 } from './session-state.ts'
-import { hasEffect, type Preparation, type SessionState, type Unit, UnitReader } from './units.ts'
+import { hasEffect, type SessionState, type Unit, UnitReader } from './units.ts'
 
 /** These parameters of the startup message are not settings. */
 const NO_SETTINGS: ReadonlySet<string> = new Set(['user', 'database', 'replication', 'options'])
 
-/** Type of the response to a Parse message. */
-const PARSED = '1'
 const BEGINS = /(?:^|[;/\n])\s*(?:begin|start)\b/i
 /** Statements that take no lock. */
 const WITHOUT_LOCKS = /^(?:BEGIN|START TRANSACTION|SET|SHOW)$/
@@ -49,7 +47,7 @@ export class Session implements SessionState {
   readonly connection: Connection
   /** The pool may give this process to another session between two transactions. */
   process: PostgresProcess | undefined = undefined
-  /** The messages that restore settings and prepared statements in a new process, before the next unit. */
+  /** The messages that restore settings in a new process, before the next unit. */
   private missing: readonly Uint8Array[] = []
   /** Statements that bring back its defaults after a RESET. */
   private defaultsDue: string[] = []
@@ -83,8 +81,7 @@ export class Session implements SessionState {
   /** The settings to restore in another process, or undefined if they must be queried again. */
   private settings: readonly Setting[] | undefined = []
   private readonly customSettings = new Set<string>()
-  /** Parse messages of the statements with a name, which live as long as the session. */
-  private readonly prepared = new Map<string, Message>()
+  private readonly prepared = new PreparedStatements()
 
   constructor(id: number, server: PostgresServer, catalog: Catalog, connection: Connection) {
     this.catalog = catalog
@@ -140,8 +137,8 @@ export class Session implements SessionState {
   /** Adopts a process, and queues the messages that restore the session's state in it. */
   takes(process: PostgresProcess): void {
     this.process = process
-    const prepared = [...this.prepared.values()].map(({ bytes }) => Buffer.concat([bytes, message('S')]))
-    this.missing = [...this.settings!.map(one => queryMessage(setStatement(one))), ...prepared]
+    this.missing = this.settings!.map(one => queryMessage(setStatement(one)))
+    this.prepared.moved()
   }
 
   /** Queries the idle process for the session state that earlier statements may have changed. */
@@ -151,15 +148,23 @@ export class Session implements SessionState {
     if (this.bound === 'yes' || this.settings !== undefined) return
     for (const sql of this.defaultsDue.splice(0)) query(sql)
     this.settings = query(settingsQuery(this.customSettings)).map(({ name, value }) => [String(name), String(value)])
-    const names = query(PREPARED_QUERY).map(({ name }) => name)
-    for (const name of this.prepared.keys()) if (!names.includes(name)) this.prepared.delete(name)
+    this.prepared.keepOnly(query(PREPARED_QUERY).map(({ name }) => name))
   }
 
-  /** Takes the units that must run before the next one. */
-  takeMissing(): readonly Uint8Array[] {
-    const missing = [...this.missing, ...this.defaultsDue.splice(0).map(queryMessage)]
+  /** Adds to a unit what its process lacks of the session's state. The client does not get the responses to that. */
+  complete(unit: Unit): CompletedUnit {
+    const before = [
+      ...this.missing,
+      ...this.defaultsDue.splice(0).map(queryMessage),
+      ...this.prepared.takeNamedIn(unit),
+    ]
     this.missing = []
-    return missing
+    const own = this.prepared.complete(unit)
+    if (before.length === 0) return own
+    return {
+      bytes: Buffer.concat([...before, own.bytes]),
+      responseOf: answer => own.responseOf(withoutUnits(answer, before.length)),
+    }
   }
 
   send(bytes: Uint8Array): void {
@@ -191,7 +196,7 @@ export class Session implements SessionState {
     this.isOpening = false
     this.hasEffects = isInTransaction && (this.hasEffects || hasEffect(messages))
     this.hasLocks = isInTransaction && (this.hasLocks || prepares.length > 0 || !isWithoutLocks(statements, completed))
-    this.notePrepared(prepares, messages.filter(({ type }) => type === PARSED).length)
+    this.prepared.note(prepares, messages, completed)
     const { catalog } = this
     this.isListening ||= completed.includes('LISTEN') || catalog.mayRun(statements, mayListen)
     if (this.bound === 'yes' || catalog.mayRun(statements, mayBind)) this.bound = 'maybe'
@@ -205,15 +210,6 @@ export class Session implements SessionState {
     if (tags.some(tag => tag === 'RESET' || tag === 'DISCARD ALL'))
       this.defaultsDue = this.defaults.map(defaultStatement)
     catalog.update(tags.splice(0))
-  }
-
-  /** `parsed` is the number of Parse messages that succeeded. */
-  private notePrepared(prepares: readonly Preparation[], parsed: number): void {
-    let left = parsed
-    for (const { name, parse } of prepares) {
-      if (parse === undefined) this.prepared.delete(name)
-      else if (left-- > 0 && name !== '') this.prepared.set(name, parse)
-    }
   }
 
   private receive(bytes: Uint8Array): void {

@@ -102,6 +102,27 @@ describe('a session', LONG, () => {
     expect(lines).toEqual(['[{"balance":100}]', 'commits', '[{"balance":100}]'])
   })
 
+  it('waits for no lock of a prepared statement that it does not run, and can use the statement later', async () => {
+    const { lines } = await runWithDatabase(
+      database,
+      `${OTHERS}
+      const client = new Client({ host: 'postgres', user: 'app' })
+      await client.connect()
+      const ask = query => client.query(query).then(({ rowCount }) => rowCount, error => error.code)
+      const [one, two, three] = ['one', 'two', 'three'].map(name => ({ name, text: 'select from accounts' }))
+      for (const query of [one, two, three]) await client.query(query)
+      await others()
+      const other = await pool.connect()
+      await other.query('begin; lock table accounts')
+      print(await ask('select 1'), await ask('set lock_timeout = 50'), await ask(one))
+      await other.query('commit')
+      other.release()
+      await others()
+      print(await ask(one), await ask('deallocate two'), await ask(two), await ask('discard all'), await ask(three))`,
+    )
+    expect(lines).toEqual(['1 null 55P03', '2 null 26000 null 26000'])
+  })
+
   it('forgets settings of a transaction that was rolled back', async () => {
     const { lines } = await runWithDatabase(
       database,

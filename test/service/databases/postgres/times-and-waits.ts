@@ -92,6 +92,14 @@ export function describeTimesAndWaits(run: (source: string) => Promise<string>, 
     expect(await run(source)).toBe('["23505","23505","ok"]')
   })
 
+  it('builds an index concurrently beside a transaction that has read another table', async () => {
+    const source = `
+      await a.query('begin')
+      await a.query('select at from stamps where at < now() order by 1')
+      print(await code(b.query('create index concurrently on scratch (n)')))`
+    expect(await run(source)).toBe('ok')
+  })
+
   it('refuses a statement that polls without end', async () => {
     const source = `await a.query('do $$ begin loop perform pg_sleep(0.001); end loop; end $$')`
     await expect(run(source)).rejects.toMatchObject({ code: 'config', message: expect.stringContaining('has waited') })

@@ -19,7 +19,10 @@ export const SCHEMA = `
     update accounts set balance = balance - 60 where id = account;
   end $$`
 
-/** `#` stands for a number from 1 to 3, and `{a|b}` for one of its parts. Each kind has its weight. */
+/**
+ * `#` stands for a number from 1 to 3, and `{a|b}` for one of its parts. No foreign key is null, because PostgreSQL 15
+ * then locks the other table, and 19 does not.
+ */
 const STATEMENTS: Readonly<Record<string, readonly [weight: number, templates: string]>> = {
   transactions: [
     6,
@@ -52,9 +55,9 @@ const STATEMENTS: Readonly<Record<string, readonly [weight: number, templates: s
   upserts: [
     3,
     `insert into orders (key, account) values (# + 1, #) on conflict do nothing returning id
-    insert into orders (key) values (# + 1) on conflict (key) do update set state = orders.state || '+' returning id, state
+    insert into orders (key, account) values (# + 1, 3) on conflict (key) do update set state = orders.state || '+' returning id, state
     insert into accounts values (# + 1, 5) on conflict (id) do update set balance = accounts.balance + 5 returning balance
-    insert into orders (key) select 4 where not exists (select from orders where key = 4)
+    insert into orders (key, account) select 4, 3 where not exists (select from orders where key = 4)
     merge into accounts using (select # + 2 as id) new on accounts.id = new.id when matched then update set balance = 7 when not matched then insert values (new.id, 7)`,
   ],
   locks: [
