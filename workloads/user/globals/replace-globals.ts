@@ -9,6 +9,7 @@ import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers'
 import timersPromises from 'node:timers/promises'
+import { replaceLocaleFunctions } from '../../../src/simulator/api/node/locale.ts'
 import { Immediate, Timeout, type Timers } from '../../../src/simulator/api/node/timers.ts'
 import { temporalClockOf, temporalIn } from '../../../src/simulator/api/node/temporal.ts'
 
@@ -200,8 +201,10 @@ export function replaceGlobals(realm: Realm): () => void {
   const { performance } = realm
   if (replaceTimeOrigin(performance)) restores.push(() => Reflect.deleteProperty(performance, 'timeOrigin'))
   updateNamedImports(restores.length > 0)
+  const restoreLocale = replaceLocaleFunctions(realm)
   return () => {
     for (const restore of restores) restore()
+    restoreLocale()
     updateNamedImports(restores.length > 0)
   }
 }

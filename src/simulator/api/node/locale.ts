@@ -15,16 +15,17 @@ const currentLocale = (): string | undefined => localeOfProcess() ?? (runningTri
 
 /** Gives the default locale to all code that runs until the promise has settled: clients, checks and stubs. */
 export async function withFixedLocale<T>(runTrial: () => Promise<T>): Promise<T> {
-  replaceLocaleFunctions(globalThis)
+  const restore = replaceLocaleFunctions(globalThis)
   runningTrials++
   try {
     return await runTrial()
   } finally {
     runningTrials--
+    restore()
   }
 }
 
-/** `ofProcess` returns the locale of the simulated process whose code is running, if there is one. */
+/** `ofProcess` returns the locale of the simulated process whose code is running, if there is one. This lasts. */
 export function followProcessLocales(ofProcess: () => string | undefined): void {
   replaceLocaleFunctions(globalThis)
   localeOfProcess = ofProcess
@@ -70,14 +71,30 @@ const classesIn = (namespace: object = {}): (readonly [string, Class])[] =>
     .map(name => [name, Reflect.get(namespace, name) as Class] as const)
     .filter(([, value]) => typeof value === 'function' && value.prototype !== undefined)
 
-const replacedRealms = new WeakSet<object>()
+/** Trials may overlap, so the originals come back only when the last user of a realm's replacements has ended. */
+const replaced = new WeakMap<object, { users: number; readonly restore: () => void }>()
 
-/** The replacements stay, because a module may keep one from its import. */
-export function replaceLocaleFunctions(realm: typeof globalThis): void {
-  if (replacedRealms.has(realm)) return
-  replacedRealms.add(realm)
+/** @returns a function that ends this use of the replacements */
+export function replaceLocaleFunctions(realm: typeof globalThis): () => void {
+  const state = replaced.get(realm) ?? { users: 0, restore: replaceIn(realm) }
+  replaced.set(realm, state)
+  state.users++
+  return () => {
+    if (--state.users > 0) return
+    replaced.delete(realm)
+    state.restore()
+  }
+}
+
+function replaceIn(realm: typeof globalThis): () => void {
+  const restores: (() => void)[] = []
+  const set = (holder: object, name: string, value: unknown): void => {
+    const found: unknown = Reflect.get(holder, name)
+    Reflect.set(holder, name, value)
+    restores.push(() => Reflect.get(holder, name) === value && Reflect.set(holder, name, found))
+  }
   const replace = (holder: object, name: string, handler = localeHandler(0)): void =>
-    void Reflect.set(holder, name, new Proxy(Reflect.get(holder, name) as Function, handler))
+    set(holder, name, new Proxy(Reflect.get(holder, name) as Function, handler))
   const ofTemporal = classesIn(temporalIn(realm)).map(([, one]) => one)
   for (const { prototype } of [realm.Number, realm.BigInt, realm.Date, realm.String, ...ofTemporal])
     for (const name of Object.getOwnPropertyNames(prototype)) if (name.startsWith('toLocale')) replace(prototype, name)
@@ -86,6 +103,7 @@ export function replaceLocaleFunctions(realm: typeof globalThis): void {
   for (const [name, { supportedLocalesOf, prototype }] of classesIn(realm.Intl)) {
     if (supportedLocalesOf === undefined) continue
     replace(realm.Intl, name)
-    Reflect.set(prototype, 'constructor', Reflect.get(realm.Intl, name))
+    set(prototype, 'constructor', Reflect.get(realm.Intl, name))
   }
+  return () => restores.forEach(restore => restore())
 }
