@@ -124,7 +124,7 @@ const step = fc.record({
   protocol: fc.constantFrom('simple', 'extended', 'prepared'),
 })
 
-export const schedules = fc.noBias(
+const generated = fc.noBias(
   fc.record({
     /** Earlier connections with a transaction, which decide in what kind of process the sessions run. */
     others: fc.constantFrom(0, 0, 2, 6),
@@ -138,4 +138,11 @@ export const schedules = fc.noBias(
   }),
 )
 
-export type Schedule = typeof schedules extends fc.Arbitrary<infer Value> ? Value : never
+export type Schedule = typeof generated extends fc.Arbitrary<infer Value> ? Value : never
+
+/** Under serializable, the row that DO NOTHING meets counts as read in PostgreSQL 19, but not in 15. */
+export const schedules = generated.map((schedule): Schedule => {
+  if (!JSON.stringify(schedule).includes('serializable')) return schedule
+  const withUpdate = (sql: string): string => sql.replace('do nothing', "(key) do update set state = 'seen'")
+  return { ...schedule, steps: schedule.steps.map(one => ({ ...one, sql: withUpdate(one.sql) })) }
+})
