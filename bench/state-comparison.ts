@@ -20,7 +20,7 @@ const tableOf = (length: number, run: number) =>
 /** Processor milliseconds to learn the columns from two runs, and to compare a third. */
 function measure(length: number, repeats: number): number {
   const tables = [0, 1, 2].map(run => tableOf(length, run))
-  const sinks = new Sinks({ sinks: {}, writes: [], roles: 'declared' })
+  const sinks = new Sinks({ sinks: {}, writes: [] })
   const start = process.cpuUsage()
   for (let done = 0; done < repeats; done++) {
     const [first = [], second = [], trial = []] = tables.map(state => stateOf({ state, steps: [] }, sinks).get(SINK))

@@ -237,8 +237,6 @@ export interface ApiCounts {
 
 export interface SinkCounts {
   readonly api?: ApiCounts
-  /** The definition is not `strict`, so some violations cannot fail it. */
-  readonly isStrict?: false
   /** Feeds whose records were sent, but of which no side effect was demanded; absent: none. */
   readonly unchecked?: readonly string[]
   /** Topics that a service has subscribed to, and that got no record; absent: none. */

@@ -24,7 +24,7 @@ export const STEP_EXEMPTIONS = {
     label: 'not acknowledged or kept by Kafka',
     evidence: 'The producer got no acknowledgement, or the final log lacks the record.',
     limit: 'A record that is in the log must take effect, and one that never was there must not.',
-    beyond: '`never-handled`, or a warning if the definition is not strict; `handled-uncommitted`',
+    beyond: '`never-handled`; `handled-uncommitted`',
   },
   refused: {
     label: 'refused',
@@ -32,19 +32,19 @@ export const STEP_EXEMPTIONS = {
     limit:
       'The service must accept all requests again after the faults. After a 5xx, the request has all results or ' +
       'none. After a 4xx it has none, unless it is also rejected without faults.',
-    beyond: '`no-progress`; the risks `lastingRefusals` and `partialRequests`',
+    beyond: '`no-progress`; `limits.lastingRefusals` and `limits.partialRequests`',
   },
   'no-response': {
     label: 'without a response',
     evidence: 'The request timed out, or its connection was closed.',
     limit: 'As for a refused request, but a row without its record, or the reverse, is a failure.',
-    beyond: '`no-progress`; the risks `lastingRefusals` and `partialRequests`; `never-handled`',
+    beyond: '`no-progress`; `limits.lastingRefusals` and `limits.partialRequests`; `never-handled`',
   },
   'before-first-fetch': {
     label: 'sent before the service began to read',
     evidence: 'The first fetch of the partition asked for a later offset.',
     limit: 'The group had no committed offset, and skips no record after that fetch.',
-    beyond: 'the risk `skippedRecords`; `skipped-by-new-group`',
+    beyond: '`limits.skippedRecords`; `skipped-by-new-group`',
   },
   'consumer-lag': {
     label: 'not read yet',
@@ -56,20 +56,13 @@ export const STEP_EXEMPTIONS = {
     label: 'dead-lettered',
     evidence: 'A sink with the role `dead-letter` has the id, or the entity and values of a step without an id.',
     limit: 'The step is a dead letter in the reference run, too. The service must recover after the faults.',
-    beyond: 'the risks `deadLetters`, `partialDeadLetters` and `lastingRefusals`; `no-progress`',
-  },
-  'guessed-dead-letter': {
-    label: 'in a sink whose role was guessed',
-    evidence: 'The definition is not strict, and a sink that the baseline does not write has the id.',
-    limit:
-      "As for a dead letter. The sink must hold the record's value, its position, or its id in a field of its own.",
-    beyond: 'unknown, with the entry to add',
+    beyond: 'the risk `deadLetters`; `limits.partialDeadLetters` and `limits.lastingRefusals`; `no-progress`',
   },
   'own-check': {
     label: 'left to your check',
-    evidence: 'A `check` replaces the default check.',
-    limit: 'If any record has a result with its id, all records have one.',
-    beyond: 'a warning that names the records',
+    evidence: 'The definition has `defaultCheck: false`.',
+    limit: 'It has a `check`. Recovery, order and the positions of consumers are still checked.',
+    beyond: '`no-progress`',
   },
   'allowed-loss': {
     label: 'lost as allowed',
@@ -95,12 +88,11 @@ export const STEP_EXEMPTIONS = {
   filtered: {
     label: 'ignored by the service',
     evidence:
-      'The feed has `filtered: true`, and no step with the same content has a side effect without faults. For a ' +
-      'step of an input variant, it suffices that the step has none in the reference run. ' +
-      'For a whole feed beside a relay, a run without the feed has the same results.',
+      'The `filtered` of its feed names the record, all results of its feed are `optional`, or the step belongs to ' +
+      'an input variant.',
     limit:
-      'The service got the step, and has no error for it without faults. Another step of its feed has a result. ' +
-      'Beside a relay, a step of other checked input suffices, unless the feed states `checked: true`.',
+      'The service got the step, which has no result without faults either. Another step of its feed has one. ' +
+      'A step of a variant has no error without faults.',
     beyond: '`never-handled`, or unknown if the service rejects the input of the variant',
   },
   'incomplete-entity': {
@@ -125,12 +117,16 @@ export const STEP_EXEMPTIONS = {
   'without-id': {
     label: 'checked only by the final state',
     evidence: 'The reference run writes for the step, but keeps its id nowhere.',
-    limit: 'The service got the step, and a value that the input changes is equal in both runs.',
-    beyond: '`wrong-state`, or unknown if no value can be compared',
+    limit:
+      'The service got the step, and a value that the input changes is equal in both runs. Without faults, the ' +
+      'step changes each sink that others of its kind change, unless a timer or a relay writes that sink.',
+    beyond: '`never-handled`; `wrong-state`, or unknown if no value can be compared',
   },
   'not-expected': {
-    label: 'filtered, merged or overwritten',
-    evidence: 'The sink also lacks the step in a run without faults.',
+    label: 'in an optional sink, merged or overwritten',
+    evidence:
+      'The sink also lacks the id without faults. The sink is `optional`, the step has written a row that was later ' +
+      'replaced or removed, or the step belongs to an input variant.',
     limit: 'The step has some other result. If it was merged in an intermediate topic, a later record has its key.',
     beyond: '`never-handled`; unknown',
   },
@@ -173,7 +169,7 @@ export const VALUE_EXEMPTIONS = {
     limit:
       'The value is null only where it is null without faults. Two sinks that share it without faults still ' +
       'share it. A text still has the parts on which those runs agree and which come from the input.',
-    beyond: '`wrong-state`; the risk `mismatchedValues`',
+    beyond: '`wrong-state`; `limits.mismatchedValues`',
   },
   ignored: {
     label: 'listed in `ignore`',
@@ -187,7 +183,7 @@ export const VALUE_EXEMPTIONS = {
     limit:
       'The values count up in the baseline. Otherwise the service chooses them, and they are compared. ' +
       'A key that only one step has in each of two sinks without faults does not go to a second step.',
-    beyond: 'a missing or an unexpected row; the risk `mismatchedValues`',
+    beyond: 'a missing or an unexpected row; `limits.mismatchedValues`',
   },
   batched: {
     label: 'depends on batching',
@@ -201,20 +197,11 @@ export const VALUE_EXEMPTIONS = {
     limit: 'Such a write does not show that a step was handled.',
     beyond: '`never-handled`',
   },
-  'per-process': {
-    label: 'called once by each process',
-    evidence:
-      'The endpoint issues a token, or only the first step of its kind calls it, with no id, key or value of a step.',
-    limit:
-      'No process makes it twice, unless its response was lost, or it returns a credential. A request for a token ' +
-      'may have values of the input, but then each process makes a single request with those same values.',
-    beyond: '`handled-twice`',
-  },
   intermediate: {
     label: 'input of a service',
     evidence: 'One of your programs reads the topic or gets the call.',
     limit: 'It has each step that it has without faults, and the results of its reader are compared.',
-    beyond: '`never-handled`; behind a filter, a warning or unknown',
+    beyond: '`never-handled`; behind a filter, unknown',
   },
   'per-instance': {
     label: 'one file for each instance',
@@ -262,13 +249,7 @@ export const GENERAL_EXEMPTIONS = {
     label: 'a time from the clock',
     evidence: 'The column follows the clock in two runs without faults.',
     limit: 'The clocks explain the difference, with 15 minutes to spare. The tolerance for times is at least 12 hours.',
-    beyond: 'the risk `shiftedTimes`; beyond the tolerance, `wrong-state`',
-  },
-  'not-strict': {
-    label: 'not strict',
-    evidence: 'The definition has neither `strict` nor `sinks`.',
-    limit: 'A wrong state gets a warning, and the ids are checked.',
-    beyond: IDS_ARE_CHECKED,
+    beyond: '`limits.shiftedTimes`; beyond the tolerance, `wrong-state`',
   },
   'unfed-topic': {
     label: 'subscribed, but without a feed',
@@ -304,18 +285,21 @@ export const CALL_EXEMPTIONS = {
     label: 'also refused without faults',
     evidence: 'A run without faults refuses those steps too, or an instance refuses them as a standby does.',
     limit: 'A step that the run without faults accepts is accepted by some instance. No other refusal goes on.',
-    beyond: '`no-progress`; the risk `lastingRefusals`',
+    beyond: '`no-progress`; `limits.lastingRefusals`',
   },
 } as const satisfies Record<string, VerdictExemption>
 
 /**
- * Limits on damage that an exemption allows. Without its limit, the damage is a risk. With it, a larger amount in one
- * trial is a failure.
+ * How much damage of each kind one trial may have. More is a failure. Without a limit, a wrong result fails, and other
+ * damage is a risk.
  */
 export interface DamageLimits {
   /** How many steps may become dead letters although they get their results without faults. */
   readonly deadLetters?: number
-  /** How many of those may have changed a row without their id, such as a balance. A retry would change it again. */
+  /**
+   * How many of those may have changed a row without their id, such as a balance. A retry would change it again.
+   * @default 0
+   */
   readonly partialDeadLetters?: number
   /** By how many offsets a group may move its committed offset back. */
   readonly rewoundOffsets?: number
@@ -323,19 +307,37 @@ export interface DamageLimits {
   readonly copies?: number
   /** How many steps may lack a result that `allowed` does not require. */
   readonly lostRecords?: number
-  /** How many records a consumer may skip although its group has a committed offset, or had already joined. */
+  /**
+   * How many records a consumer may skip although its group has a committed offset, or had already joined.
+   * @default 0 after it has joined
+   */
   readonly skippedRecords?: number
   /** How many finished records may be handled again, or left out of commits, without a reason such as a crash. */
   readonly rereadRecords?: number
-  /** How many requests may have only some of their results after a 5xx or no response, or any after a 4xx. */
+  /**
+   * How many requests may have only some of their results after a 5xx or no response, or any after a 4xx.
+   * @default 0
+   */
   readonly partialRequests?: number
-  /** How many new steps a service may still refuse when its time for recovery is over, while it accepts others. */
+  /**
+   * How many new steps a service may still refuse when its time for recovery is over, while it accepts others.
+   * @default 0
+   */
   readonly lastingRefusals?: number
-  /** How many new records a group may fetch after the faults, in partitions where it no longer commits. */
+  /**
+   * How many new records a group may fetch after the faults, in partitions where it no longer commits.
+   * @default 0
+   */
   readonly uncommittedRecords?: number
-  /** How many steps may have different random values or generated keys in two sinks that share them without faults. */
+  /**
+   * How many steps may have different random values or generated keys in two sinks that share them without faults.
+   * @default 0
+   */
   readonly mismatchedValues?: number
-  /** How many times in the final state may differ from the reference run by more than the clocks explain. */
+  /**
+   * How many times in the final state may differ from the reference run by more than the clocks explain.
+   * @default 0
+   */
   readonly shiftedTimes?: number
 }
 
@@ -354,6 +356,16 @@ export const USUAL_DAMAGE: Required<DamageLimits> = {
   mismatchedValues: 0,
   shiftedTimes: 0,
 }
+
+/** This damage is a wrong result, so its limit is 0 unless the definition states another. */
+export const WRONG_RESULTS: readonly (keyof DamageLimits)[] = [
+  'partialDeadLetters',
+  'partialRequests',
+  'lastingRefusals',
+  'uncommittedRecords',
+  'mismatchedValues',
+  'shiftedTimes',
+]
 
 /** These are also measured if a user's `check` replaces the default check. */
 export const ALWAYS_MEASURED: readonly string[] = [

@@ -56,6 +56,10 @@ export type BaselineEvidence = {
   readonly onlyBaselineCommits?: boolean
   /** The entry of `sinks` that would accept the finding. Empty: none is offered, because it would hide a loss. */
   readonly accept?: string
+  /** The field of its feed or route that would accept the finding, such as `filtered: [2]`. */
+  readonly acceptInFeed?: string
+  /** The step misses or repeats this result even if it is sent alone and without faults. */
+  readonly isWithoutFaults?: boolean
   /** The errors of writes that also occur without faults. `code` is the database's own, or an HTTP status. */
   readonly baselineErrors?: readonly { readonly place: string; readonly code: string }[]
 }

@@ -76,8 +76,7 @@ export const REASON_CODES = {
   ],
   'no-side-effects': [
     'The trial cannot follow the records into a sink. Files and logs are not sinks.',
-    'Put the id into a field that the service stores, and declare its database and topics. If it stores only ' +
-      'totals, add `strict: true`.',
+    'Put the id into a field that the service stores, and declare its database and topics.',
     'If it ignores a feed, set `feeds[].value`, or `checked: false` if those records need no side effect. At ' +
       'least one feed must be checked.',
     'If records only reach an [intermediate topic](../reference/passing.md#intermediate-topics), find out ' +
@@ -118,11 +117,9 @@ export const REASON_CODES = {
   'sink-role-needed': [
     'The verdict depends on the role of a sink: [a topic without a ' +
       'role](../reference/passing.md#topics-without-a-role) got records, an [intermediate ' +
-      'topic](../reference/passing.md#intermediate-topics) lacks one after a refused send, or a sink only ' +
-      'mentions an id.',
+      'topic](../reference/passing.md#intermediate-topics) lacks one.',
     'Add the printed entry to `sinks`. For retries or alerts, use the role `bookkeeping`: a missing result is ' +
       'then a failure.',
-    'Without a refused send, a record that an intermediate topic lacks is only a warning.',
   ],
   'late-repeat': [
     'A timer or a relay writes a result again after the trial would have ended.',
@@ -131,9 +128,7 @@ export const REASON_CODES = {
   'unaccounted-record': [
     'A record is missing or differs, and neither a finding nor an [exception](../reference/passing.md#exceptions) ' +
       'explains that.',
-    "Look for its id in the report and in the service's output. Add `strict: true` or `--check-state`, so that " +
-      'the state comparison decides. If some generated values are meant to reach fewer sinks, write a ' +
-      '[`check`](properties.md#checks).',
+    "Look for its id in the report and in the service's output. Put the id of the input into each result.",
   ],
   'order-unknown': [
     'A value depends on the order of the records, and the writes do not show which order this trial had.',

@@ -44,11 +44,11 @@ export const SERVICE_OPTION_ANOMALIES = [
   },
   {
     id: 'limit-exceeded',
-    title: 'Allowed damage exceeded its limit',
+    title: 'Faults caused more damage than is allowed',
     checker: 'defineService',
     definition:
-      'With an entry such as `limits.deadLetters` or `limits.rewoundOffsets`: one trial had more of that damage. ' +
-      'Without the entry, the same damage is only a risk.',
+      'One trial had more damage of a kind than `limits` allows. The limit of a wrong result, such as a request with ' +
+      'only some of its effects, is 0 by default. Other damage, such as dead letters, is a risk unless it has a limit.',
     forbiddenBy: [],
     promise: 'Faults cause no more dead letters, repeats or accepted losses than the definition states.',
     link: 'https://kafka.apache.org/documentation/#semantics',

@@ -96,7 +96,8 @@ export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'ne
       )
     'waited-too-long': { id: number; waitedMs: number } & ((Position & { fromUs: number }) | { call: string })
     'consumer-crashed': { crashes: readonly { program: string; what: string; reason: string }[] }
-    'limit-exceeded': Partial<Position> & { limit: string; amount: number; id?: number; account?: AccountEvidence }
+    'limit-exceeded': Partial<Position> &
+      Pick<BaselineEvidence, 'accept'> & { limit: string; amount: number; id?: number; account?: AccountEvidence }
     /** Here `place` is the source line of the assertion. */
     'check-failed': { place: string | null; diff: readonly string[] }
   }

@@ -120,7 +120,7 @@ function circumstancesOf({ conditions, variant, faults, wrongClocks, brokenKinds
 }
 
 function boundsFor({ conditions, variant = '' }: Risk): string {
-  return conditionLines(conditions)[0] ?? (isUpdates(variant) ? statedUpdatesLine(variant) : 'strict: true')
+  return conditionLines(conditions)[0] ?? statedUpdatesLine(variant)
 }
 
 export const riskLines = (outcome: CampaignOutcome): readonly string[] =>

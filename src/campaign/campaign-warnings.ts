@@ -6,8 +6,6 @@ import { warningsOn } from '../trial/users/notes.ts'
 import type { CampaignTotals } from './subjects/totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 
-export const NOT_STRICT = 'some violations are only warnings or risks. A config with `strict: true` fails on them'
-
 /** The warnings that limit the verdict on a service. Every reporter shows them. */
 export const warningLines = (outcome: CampaignOutcome): readonly string[] => [
   ...(outcome.withoutTrial ?? []).map(name => `warning: ${name} got no trial, so it was not tested: raise --seeds`),

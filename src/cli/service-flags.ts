@@ -16,7 +16,6 @@ export interface ServiceFlags extends Switches {
   readonly instances?: string
   readonly postgres?: string | true
   readonly allow?: string[]
-  readonly checkState?: true
 }
 
 export interface TypedService {
@@ -25,8 +24,8 @@ export interface TypedService {
   readonly words: readonly string[]
 }
 
-const NAMES = ['feed', 'writes', 'value', 'header', 'env', 'instances', 'postgres', 'allow', 'checkState'] as const
-const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`
+const NAMES = ['feed', 'writes', 'value', 'header', 'env', 'instances', 'postgres', 'allow'] as const
+const flagOf = (name: string): string => `--${name}`
 export const SERVICE_FLAGS = [...ISOLATION_FLAGS, ...NAMES.map(flagOf)]
 
 export const withServiceFlags = (command: Command): Command =>
@@ -39,7 +38,6 @@ export const withServiceFlags = (command: Command): Command =>
     .option('--instances <N>', 'how many of its processes run; default: 2')
     .option('--postgres [MIGRATIONS]', 'give it a PostgreSQL, with the tables of this file or folder')
     .option('--allow <ANOMALY...>', 'anomalies of it that are no failure, such as handled-twice')
-    .option('--check-state', 'fail on a wrong final state, and guess no dead-letter sinks')
 
 /** What follows `--` on the command line. */
 export function wordsBehindDashes(): readonly string[] {
@@ -91,7 +89,6 @@ function optionsOf(flags: ServiceFlags, command: readonly string[]): ServiceOpti
     writes: listed(flags.writes).map(name => ({ name })),
     env: pairsOf('--env', env),
     allowed: listed(allow),
-    ...(flags.checkState && { sinks: {} }),
     ...(instances !== undefined && { instances: wholeNumber('--instances', instances, 1, 100) }),
     ...(postgres !== undefined && { postgres: postgres === true || { migrations: postgres } }),
   }

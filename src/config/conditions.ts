@@ -80,7 +80,7 @@ export type StatedConditions = { readonly [Name in ConditionName]?: number | boo
 /** What a definition requires of its service, however it is spelled. */
 export interface ResolvedConditions {
   /** What the definition has in `conditions`. */
-  readonly stated: StatedConditions | undefined
+  readonly stated: StatedConditions
   /** A violation is a failure up to these values, which may be infinite. Any other violation is a risk. */
   readonly bounds: Conditions
   /** No run gets these, unless the user names them. */
@@ -89,8 +89,6 @@ export interface ResolvedConditions {
   readonly ofInput: Conditions
   /** Every run checks the order of each key: in all feeds, or in the named ones. */
   readonly ordered: boolean | readonly string[]
-  /** The lines that the definition lacks for a violation in an input variant to be a failure. */
-  readonly unstatedForVariants: readonly string[]
   /** The variants `updates` that the definition states. Any other updates are inferred, and give only risks. */
   readonly statedUpdates?: readonly string[]
 }
@@ -105,7 +103,7 @@ export interface ServiceFacts {
   /** The user's `check` may rely on the input of the definition, so runs with an input variant leave it out. */
   readonly hasCheck?: boolean
   /** What a `check` or an arbitrary switches off. Each reason ends with the remedy. */
-  readonly switchedOff?: (skipsRisks: boolean) => readonly { readonly name: string; readonly reason: string }[]
+  readonly switchedOff?: () => readonly { readonly name: string; readonly reason: string }[]
   /** The number of records that an experiment needs. Undefined if it must get as many as a random trial. */
   readonly smallInput?: number | undefined
   /** It has no database, and all its results are topics. */

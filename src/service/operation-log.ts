@@ -4,7 +4,6 @@
  */
 import { OutsideKey } from '../../workloads/outside.ts'
 import type { Micros } from '../base/time.ts'
-import type { SideEffect } from './side-effects.ts'
 
 export const OPERATIONS = new OutsideKey('service-operations', () => new OperationLog())
 
@@ -16,6 +15,10 @@ export interface SinkWrite {
   readonly transactionIds?: ReadonlySet<number>
   /** False: the statement succeeded, but changed no row. */
   readonly hasChanged: boolean
+  /** The write has found a row, which had its values already. */
+  readonly isEqual?: boolean
+  /** The write went to a Redis key that is no result. */
+  readonly isUndeclared?: boolean
   /** The database has not counted the rows of this write, so `hasChanged` may be wrong. */
   readonly isUncounted?: boolean | undefined
   /** Set only for databases: the write may replace a row, as an UPDATE does. */
@@ -25,8 +28,6 @@ export interface SinkWrite {
   readonly stored?: { readonly partition: string; readonly offset: number; readonly isTransactional: boolean }
   /** Set only for records: how many the batch has. */
   readonly recordCount?: number
-  /** The records are kept only for a topic named like a dead-letter topic, which the final read may not cover. */
-  readonly records?: readonly SideEffect[]
 }
 
 /** An operation that a database, a broker or a host has refused. */

@@ -18,6 +18,8 @@ export interface PendingWrite {
   readonly ids: ReadonlySet<number>
   /** False if the statement changed no row. */
   readonly hasChanged: boolean
+  /** The write has found a row, which had its values already. Only set where that does not count as a change. */
+  readonly isEqual?: boolean
   /** The count of rows belongs to another part of the statement, so `hasChanged` may be wrong. */
   readonly isUncounted?: boolean
   /** The write may replace a row, as an UPDATE does. */

@@ -11,8 +11,6 @@ export interface ServiceFinding<A extends keyof ServiceEvidence | 'no-progress'>
   readonly evidence: EvidenceByAnomaly[A]
 }
 
-/**
- * This hint avoids two options: `checked: false` would keep faults away from the topic, and `allowed` would accept real
- * losses too.
- */
-export const ON_PURPOSE = 'If the service drops such input on purpose, leave it out, or give its feed `filtered: true`.'
+/** For a feed of which no record has a result. */
+export const ON_PURPOSE =
+  'If this input needs no result, as when it only fills a cache, give it `checked: false`, which hides every loss of it.'

@@ -9,7 +9,7 @@ import { type CampaignOutcome, failureText, problemLines } from '../../campaign/
 import { CampaignRecord } from '../../campaign/campaign-record.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 import { riskLines, unreachedBoundLines } from '../../campaign/campaign-risks.ts'
-import { campaignWarnings, NOT_STRICT, warningLines } from '../../campaign/campaign-warnings.ts'
+import { campaignWarnings, warningLines } from '../../campaign/campaign-warnings.ts'
 import { checkRequest, runRequest } from '../../campaign/run-request.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { isMinor } from '../../campaign/subjects/simulation/simulated-subject.ts'
@@ -76,7 +76,6 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   record.printMistake()
   if (record.exitCode() !== ExitCode.Valid) throw new Error(maskedOutput(errorText(outcome, output)))
   for (const text of [...operationTexts(outcome), ...incompleteSweeps(outcome)]) output.print(text)
-  if (outcome.totals.sideEffects?.isStrict === false) output.warn(`not strict: ${NOT_STRICT}`)
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)
   return outcome.totals
 }

@@ -64,7 +64,7 @@ function filesOfService({ serviceDefinition, userCode }: Workload): string[] {
   const named = valuesIn(serviceDefinition).flatMap(([place, value]) => {
     if (typeof value !== 'string' || !/^[^\n\0]{1,250}$/.test(value)) return []
     // These hold our own words, such as `result`, which a folder may have as its name.
-    if (/^\.(?:sinks|roles|severities|resolvedConditions)\b/.test(place)) return []
+    if (/^\.(?:sinks|resolvedConditions)\b/.test(place)) return []
     const path = resolve(folder, value)
     const isInside = path.startsWith(folder + sep)
     // An absolute path outside of the project, such as `/tmp` or the path of a request, is no part of it.

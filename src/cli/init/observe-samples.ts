@@ -41,7 +41,7 @@ export function withSampleWork(
         const { entity, follows } = steps.get(record.id)!
         const needsNoId = entity !== undefined || (keepsIds && !hasIds)
         const changed = needsNoId ? [...new Set(writes.map(({ sink }) => sink))] : []
-        const isFiltered = isIgnored && feed.filtered === true
+        const isFiltered = isIgnored && feed.filtered !== undefined
         found.set(record.id, { ...record, sample, entity, follows, changed, isIgnored, isFiltered })
       }
     }

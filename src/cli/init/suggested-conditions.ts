@@ -29,8 +29,8 @@ export function suggestedConditions(draft: Draft): readonly string[] {
   const facts = factsOf(service, programsOf(outline, 0), databases)
   const possible = CATALOGUE.filter(one => whyNotTried(one, command ? 'command' : 'entry', facts) === undefined)
   return possible.flatMap(({ name: condition, scale }) => {
-    if (scale?.suggested === undefined) return []
-    const bound = writtenAmount(scale.unit, scale.suggested)
+    if (scale?.defaultBound === undefined) return []
+    const bound = writtenAmount(scale.unit, scale.defaultBound)
     return `${condition}: ${scale.unit === 'records' ? bound : `'${bound}'`}`
   })
 }

@@ -15,7 +15,6 @@ import { conditionParts } from './condition-tables.ts'
 import { sweepTablesOf } from './sweep-lines.ts'
 import { processSweeps } from './totals-line.ts'
 import { type ConditionTotals, unreachedBounds } from '../../plan/conditions/condition-totals.ts'
-import { NOT_STRICT } from '../../campaign/campaign-warnings.ts'
 import {
   missedExperiments,
   runsWithoutVerdict,
@@ -73,7 +72,6 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
       printField('sent', sentParts(sideEffects), output)
     const noRace = conditions?.unstatedUpdates?.length ? 'lost updates (add the `variants` below)' : NO_RACE
     printField('not checked', others.length < notes.length ? [...notChecked, noRace] : notChecked, output)
-    if (word === 'PASS' && sideEffects?.isStrict === false) printField('not strict', [NOT_STRICT], output)
     const sweeps = processSweeps(outcome).filter(({ workload }) => workload === name)
     const isReal = sweeps.length > 0
     if (conditions !== undefined) printField('conditions', conditionParts(conditions, isReal), output)

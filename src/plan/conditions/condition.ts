@@ -52,6 +52,6 @@ interface Scale {
   readonly inRealTime?: { readonly command?: number; readonly client?: number }
   /** The largest bound that a service definition may state. It defaults to `most`. */
   readonly limit?: number
-  /** The bound that `trial init` writes. */
-  readonly suggested?: number
+  /** The bound of a service whose definition states none. */
+  readonly defaultBound?: number
 }

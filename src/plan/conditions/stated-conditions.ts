@@ -25,7 +25,9 @@ function readValue({ name, kind, scale }: Condition, given: unknown, refuse: Ref
 
 /** Returns the largest value of each condition that the service must tolerate. Optional conditions are omitted. */
 export function boundsOf(stated: StatedConditions): Conditions {
-  const values = CATALOGUE.map(({ name, kind }) => [name, stated[name] ?? kind === 'always'] as const)
+  const values = CATALOGUE.map(
+    ({ name, kind, scale }) => [name, stated[name] ?? scale?.defaultBound ?? kind === 'always'] as const,
+  )
   return Object.fromEntries(
     values.flatMap(([name, value]) => (value ? [[name, value === true ? Infinity : value]] : [])),
   )

@@ -13,11 +13,10 @@ export function unstatedOf(stated: ResolvedConditions, { conditions = {}, varian
 export const givesOnlyRisks = (stated: ResolvedConditions, variant: string): boolean =>
   variantLines(stated, variant).length > 0
 
-function variantLines({ statedUpdates = [], unstatedForVariants }: ResolvedConditions, name: string) {
+function variantLines({ statedUpdates = [] }: ResolvedConditions, name: string) {
   // An invented sequence may be impossible in production, so no setting requires all of them.
   if (name === SEQUENCES) return ['an entry in `entities` with the steps of the replay']
-  if (isUpdates(name)) return statedUpdates.includes(name) ? [] : [statedUpdatesLine(name)]
-  return unstatedForVariants
+  return isUpdates(name) && !statedUpdates.includes(name) ? [statedUpdatesLine(name)] : []
 }
 
 /** Returns the one line that states these conditions, or no line if there are none. */

@@ -13,7 +13,6 @@ import { idsIn } from '../side-effects.ts'
 import { type BaselineProblem, findProblem } from './broken-service.ts'
 import { mayBeResult, requiredTopics } from './intermediate-topics.ts'
 import { type RequiredSink, requiredSinks } from './required-sinks.ts'
-import { inboxNotes } from './inbox-notes.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { uncalledHosts } from '../definition/failure-responses.ts'
 
@@ -90,7 +89,6 @@ export function learnBaseline(
       ...baseline.notes,
       ...raceNotes(baseline),
       ...hostNotes(definition, runs),
-      ...inboxNotes(baseline, byRun[0]!, sinks),
     ],
   }
 }

@@ -5,10 +5,9 @@
 import { groupBy } from '../../base/group-by.ts'
 import { parseSink, sinkName } from '../../base/sink-name.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
-import { isNamedDeadLetterTopic, suggestsDeadLetters } from '../definition/released-roles.ts'
 import { resultTopicsOf, type Sinks } from '../definition/sinks.ts'
 import { storesOf } from '../definition/stores.ts'
-import { isTopic, locateSteps } from '../observation/locate-steps.ts'
+import { locateSteps } from '../observation/locate-steps.ts'
 import { byStep, type RunObservation } from '../observation/observation.ts'
 import type { SinkError, SinkWrite } from '../operation-log.ts'
 import { shortened } from '../../base/shortened.ts'
@@ -24,8 +23,6 @@ export interface BaselineProblem {
     | 'unchanged-table'
   readonly sink: string
   readonly text: string
-  /** If false, the problem is only a warning: it may be intended, and a definition without `sinks` cannot say so. */
-  readonly isCertain: boolean
 }
 
 const MAX_MESSAGE = 300
@@ -36,16 +33,14 @@ const errorText = ({ code, message }: SinkError): string => shortened(`${code} $
 
 export function findProblem(definition: ResolvedService, baseline: RunObservation, sinks: Sinks) {
   if (!baseline.gotInput) return undefined
-  const isStrict = definition.severities.suspectBaseline === 'unknown'
-  const all = [
-    failingWrite(baseline, sinks, isStrict),
-    deadLettered(definition, baseline, sinks),
-    emptyTopics(definition, baseline),
-    rejected(definition, baseline, sinks),
-    unreadPartition(baseline),
-    unchangedTable(baseline, sinks),
-  ].flatMap(problem => (problem === undefined ? [] : { ...problem, isCertain: isStrict || problem.isCertain }))
-  return all.find(({ isCertain }) => isCertain) ?? all[0]
+  return (
+    failingWrite(baseline, sinks) ??
+    deadLettered(baseline, sinks) ??
+    emptyTopics(definition, baseline) ??
+    rejected(definition, baseline, sinks) ??
+    unreadPartition(baseline) ??
+    unchangedTable(baseline, sinks)
+  )
 }
 
 /**
@@ -55,9 +50,8 @@ export function findProblem(definition: ResolvedService, baseline: RunObservatio
 function failingWrite(
   { steps, intervals, writes, errors }: RunObservation,
   sinks: Sinks,
-  isStrict: boolean,
 ): BaselineProblem | undefined {
-  const checked = steps.filter(({ checks }) => checks === 'all' || (isStrict && checks !== 'none'))
+  const checked = steps.filter(({ checks }) => checks !== 'none')
   const refused = errors.filter(({ sink, isConflict }) => sink !== undefined && !isConflict)
   for (const [sink, own] of groupBy(refused, error => sinks.endpointOf(error.sink!))) {
     if (sinks.of(sink).role !== 'result') continue
@@ -71,7 +65,7 @@ function failingWrite(
     const isNeverWritten = successes.length === 0 && checked.some(hasFailed)
     const isAlways = [...groupBy(checked, ({ source }) => source).values()].some(group => group.every(hasFailed))
     if (!isNeverWritten && !isAlways) continue
-    const { kind, name } = parseSink(sink)
+    const { name } = parseSink(sink)
     const failure = `fails for every record that tries it, and no retry succeeds: ${errorText(own.at(-1)!)}`
     const line = sinks.line(sink, { role: 'bookkeeping' })
     // A stored procedure does not say which tables it writes, so no entry of `sinks` can name it.
@@ -79,9 +73,7 @@ function failingWrite(
       name === ''
         ? `a routine of the database ${failure}`
         : `a write to ${sink} ${failure}. If that is intended, add to \`sinks\`: ${line}`
-    // A host only refuses a call if `responses` says so, and a refusal of some records may be intended too.
-    const isCertain = isAlways && kind !== 'call' && name !== ''
-    return { code: 'failing-write', sink, text, isCertain }
+    return { code: 'failing-write', sink, text }
   }
   return undefined
 }
@@ -97,36 +89,22 @@ function isSameResource(one: string, other: string): boolean {
  * Finds a feed whose records are all dead-lettered. One record may get through, because the first of several equal
  * records passes a unique key.
  */
-function deadLettered(definition: ResolvedService, run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
-  const { writes, postgres, sqlite } = definition
-  // A service may have the job of writing to a sink with such a name, if its definition names no other.
-  const hasOneSink =
-    writes.length === 1 &&
-    !('isObserved' in writes[0]!) &&
-    (postgres ?? sqlite ?? storesOf(definition)[0]) === undefined
-  const isGuessed = (sink: string): boolean =>
-    !sinks.areDeclared && !hasOneSink && isTopic(sink) && isNamedDeadLetterTopic(parseSink(sink).name)
+function deadLettered(run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
   const checked = locateSteps(run, sinks).filter(({ checks }) => checks === 'all')
   for (const [source, steps] of groupBy(checked, step => step.source)) {
-    const ends = steps.flatMap(({ deadLetters, reached }) => deadLetters[0] ?? reached.find(isGuessed) ?? [])
-    if (ends.length < Math.max(1, steps.length - 1) || isGuessed(sinkName('topic', source))) continue
+    const ends = steps.flatMap(({ deadLetters }) => deadLetters[0] ?? [])
+    if (ends.length < Math.max(1, steps.length - 1)) continue
     const text =
       `the records of ${source} reach ${ends[0]}, so the service seems to reject them. ` +
       'Set `feeds[].value` to a payload that it accepts'
-    return {
-      code: 'dead-lettered',
-      sink: ends[0]!,
-      text,
-      isCertain: steps.length === checked.length || run.realTime !== undefined,
-    }
+    return { code: 'dead-lettered', sink: ends[0]!, text }
   }
   return undefined
 }
 
 function emptyTopics(definition: ResolvedService, run: RunObservation): BaselineProblem | undefined {
-  const isDeclared = definition.roles === 'declared'
   const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
-  const expected = topics.filter(sink => !run.intermediate.has(sink) && (isDeclared || !suggestsDeadLetters(sink)))
+  const expected = topics.filter(sink => !run.intermediate.has(sink))
   if (expected.length === 0 || run.state.some(({ sink }) => topics.includes(sink))) return undefined
   const cause = run.errors.findLast(({ sink = '', code }) => topics.includes(sink) || NOT_SUPPORTED.includes(code))
   const error = cause ?? run.errors.findLast(({ isConflict }) => !isConflict)
@@ -135,7 +113,7 @@ function emptyTopics(definition: ResolvedService, run: RunObservation): Baseline
     (error === undefined ? '' : `The last error was: ${errorText(error)}. `) +
     `If a topic is only for dead letters, add to \`sinks\`: '${expected[0]}': { role: 'dead-letter' }. ` +
     "A topic for retries or alerts takes the role 'bookkeeping'"
-  return { code: 'empty-topics', sink: expected[0]!, text, isCertain: run.isStuck || cause !== undefined }
+  return { code: 'empty-topics', sink: expected[0]!, text }
 }
 
 /**
@@ -156,7 +134,7 @@ function rejected(definition: ResolvedService, run: RunObservation, sinks: Sinks
   const text =
     'the service logs an error for every record and never writes to its database, so it seems to reject them: ' +
     `${errors.at(-1)!.text.replace(/\.$/, '')}. Give it input that it accepts, and a \`seed\` for the rows it reads`
-  return { code: 'rejected', sink: sinks.endpointOf(reply.sink), text, isCertain: false }
+  return { code: 'rejected', sink: sinks.endpointOf(reply.sink), text }
 }
 
 /**
@@ -170,7 +148,7 @@ function unreadPartition({ unreadPartitions = [] }: RunObservation): BaselinePro
   const text =
     `the service writes to ${unreadPartitions.join(', ')}, but reads only other partitions of ${topic}. ` +
     `If that topic has one partition in production, add to \`writes\`: { name: '${topic}', partitions: 1 }`
-  return { code: 'unread-partition', sink: sinkName('topic', topic), text, isCertain: false }
+  return { code: 'unread-partition', sink: sinkName('topic', topic), text }
 }
 
 /**
@@ -195,7 +173,7 @@ function unchangedTable(run: RunObservation, sinks: Sinks): BaselineProblem | un
       `the service updates ${sink} for each input of ${group[0]!.source}, but never changes a row. ` +
       'Add a `seed` with rows that its update changes. If that is intended, add to `sinks`: ' +
       sinks.line(sink, { role: 'bookkeeping' })
-    return { code: 'unchanged-table', sink, text, isCertain: false }
+    return { code: 'unchanged-table', sink, text }
   }
   return undefined
 }

@@ -27,8 +27,7 @@ export const missedTopics = (required: readonly RequiredSink[] | undefined, step
  * records as the input, the topic may hold the retries or dead letters of all of them.
  */
 export function mayBeResult(topic: string, definition: ResolvedService, baseline: RunObservation, sinks: Sinks) {
-  const { writes, postgres, sqlite } = definition
-  if (!sinks.areDeclared && writes.some(({ name }) => sinkName('topic', name) === topic)) return true
+  const { postgres, sqlite } = definition
   const hasRecords = baseline.steps.some(({ request, checks }) => checks === 'all' && request === undefined)
   if (hasRecords || baseline.uncheckable?.includes(topic)) return false
   const others = [

@@ -25,7 +25,7 @@ import { ownMigrations } from './own-migrations.ts'
 import { type AfterMigrations, asStore, runMigrationProgram } from './migration-program.ts'
 import { startOptions } from '../definition/programs.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
+import { withoutSeeds } from '../feeds/seeded-rows.ts'
 import type { Seeds } from '../feeds/seeds.ts'
 import { applyScript, withMissingRoles } from './postgres-scripts.ts'
 import { PostgresSeeds, rowsIn } from './postgres-seeds.ts'
@@ -143,7 +143,7 @@ export class PostgresHost {
     if (seeding?.wasLate === true) seeding.insert(false)
     const rows = database === undefined ? [] : rowsIn(database)
     const seeded = seeding?.allRows()
-    const effects = seeded ? withoutSeeds(seeded, rows, seeding!.seeds.ids, INCREMENTS.of(outside)) : rows
+    const effects = seeded ? withoutSeeds(seeded, rows, seeding!.seeds.ids) : rows
     for (const effect of effects) SIDE_EFFECTS.of(outside).push(effect)
   }
 

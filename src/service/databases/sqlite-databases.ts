@@ -9,7 +9,7 @@ import { SqliteFailure, translating } from './sqlite/result-codes.ts'
 import type { Storage } from './sqlite/storage.ts'
 import { rowOf, type Value } from './sqlite/values.ts'
 import type { SqlRow, SqlValue } from '../../../workloads/clients/sql-database.ts'
-import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
+import { withoutSeeds } from '../feeds/seeded-rows.ts'
 import { type SideEffect, sideEffectOfRow, SIDE_EFFECTS } from '../side-effects.ts'
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import type { SqliteDatabase } from '../../../workloads/user/scripts/finished-trial.ts'
@@ -86,7 +86,6 @@ class SqliteDatabases {
               rowsIn(() => start!, opened.host, database),
               rows,
               seeded.ids,
-              INCREMENTS.of(outside),
             )
           : rows
       for (const effect of effects) SIDE_EFFECTS.of(outside).push(effect)

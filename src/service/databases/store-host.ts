@@ -11,7 +11,7 @@ import type { ClientContext } from '../../../workloads/contract.ts'
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import type { ServiceDefinition, StoreDefinition } from '../definition/definition.ts'
-import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
+import { withoutSeeds } from '../feeds/seeded-rows.ts'
 import { refusedSeed, type Seeds } from '../feeds/seeds.ts'
 import { startOptions } from '../definition/programs.ts'
 import type { ByteTap, ServiceRuntime } from '../runtime/runtime.ts'
@@ -250,7 +250,7 @@ export class StoreTrial {
     if (this.wasLate) this.insertSeeds(false)
     host.guarded(() => {
       const rows = host.server.effects()
-      const effects = this.seeded ? withoutSeeds(this.seeded, rows, this.seeds!.ids, INCREMENTS.of(outside)) : rows
+      const effects = this.seeded ? withoutSeeds(this.seeded, rows, this.seeds!.ids) : rows
       for (const effect of effects) SIDE_EFFECTS.of(outside).push(effect)
       // Otherwise a service whose own check reads only its keys would count as one that has done nothing.
       if (host.hasOnlyOwnCheck && rows.length === 0) SIDE_EFFECTS.of(outside).push(...(host.server.otherData?.() ?? []))

@@ -173,7 +173,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
 }
 
 function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): void {
-  const { check, strict = false, defaultCheck = true, requires = [], allowed = [] } = definition
+  const { check, strict = true, defaultCheck = true, requires = [], allowed = [] } = definition
   if (check !== undefined && typeof check !== 'function')
     refuse(`has a check that is ${shown(check)}`, '`check` is a function of the finished trial')
   const guarantees = GUARANTEES.map(({ id }) => id as string)
@@ -181,15 +181,14 @@ function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): voi
   if (wrong !== undefined) refuse(`has requires with ${shown(wrong)}`, `a list of: ${guarantees.join(', ')}`)
   if (!Array.isArray(allowed) || !allowed.every(one => typeof one === 'string'))
     refuse(`has allowed: ${shown(allowed)}`, "a list of anomalies, such as ['handled-twice']")
-  if (typeof strict !== 'boolean') refuse(`has strict: ${shown(strict)}`, 'true or false')
-  if (definition.strict === false && (definition.sinks ?? definition.conditions) !== undefined)
-    refuse('has `strict: false`, but `sinks` and `conditions` each switch strict checks on', 'remove `strict: false`')
+  if (strict !== true)
+    refuse(`has strict: ${shown(strict)}, but every definition is strict`, 'remove it; `sinks` says what may differ')
   if (typeof defaultCheck !== 'boolean') refuse(`has defaultCheck: ${shown(defaultCheck)}`, 'true or false')
   const limit = Object.keys(definition.limits ?? {}).find(
     name => name in USUAL_DAMAGE && !ALWAYS_MEASURED.includes(name),
   )
   if (limit !== undefined && !usesDefaultCheck(definition))
-    refuse(`has \`limits.${limit}\`, which only the default check measures`, 'set `defaultCheck: true`, or remove it')
+    refuse(`has \`limits.${limit}\`, which only the default check measures`, 'remove it, or `defaultCheck: false`')
   if (!defaultCheck && (check ?? definition.api ?? definition.generator) === undefined)
     refuse('has `defaultCheck: false` and no `check`', 'write a `check`, or nothing would be checked')
 }

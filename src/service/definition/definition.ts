@@ -220,6 +220,11 @@ export interface SinkDefinition {
    */
   readonly role?: SinkRole
   /**
+   * True: only some of the input reaches this sink, even without faults. Its final state is still compared.
+   * @default false
+   */
+  readonly optional?: boolean
+  /**
    * Columns or fields that are not compared, such as a count of attempts. A name includes the fields below it.
    * @default []
    */
@@ -297,15 +302,10 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
    * @default []
    */
   readonly writes?: readonly WrittenTopicDefinition[]
-  /**
-   * Fails a trial for a wrong final state, and for a violation under the conditions and input variants that every
-   * service must survive. No role of a sink is guessed. Otherwise these are only warnings and risks.
-   * @default true if the definition has both `sinks` and `conditions`
-   */
+  /** Every definition is strict, so `true` changes nothing, and `false` is refused. */
   readonly strict?: boolean
   /**
    * Settings for tables, collections, Redis keys, topics and HTTP endpoints. A sink that is not listed is a result.
-   * With this field, a wrong final state fails a trial even without `strict`.
    * @example { 'table outbox': { ignore: ['attempts'] }, 'topic orders-dlq': { role: 'dead-letter' } }
    */
   readonly sinks?: Readonly<Record<string, SinkDefinition>>
@@ -331,8 +331,7 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   readonly seed?: Seed
   /**
    * Switches input variants off: all of them, or some by their name or kind. `'updates:FIELD': true` states that
-   * production sends several records that update the row which this field selects. Beside a `check`, variants give only
-   * risks, unless this field or one of its entries is `true`.
+   * production sends several records that update the row which this field selects.
    * @example { 'shared:value.sku': false, 'large-amounts': false }
    */
   readonly variants?: boolean | Readonly<Record<string, boolean>>
@@ -362,13 +361,12 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
    */
   readonly standIns?: Readonly<Record<string, string>>
   /**
-   * Checks the finished trial, like the `check` of `defineWorkload`.
-   * @default each record has its side effects exactly once
+   * Checks the finished trial, like the `check` of `defineWorkload`. It runs beside the default check.
    */
   readonly check?: UserCheck
   /**
-   * True: the default check runs beside your `check`.
-   * @default false with a `check` and neither `strict` nor `sinks`, otherwise true
+   * False: your `check` replaces the default check, as input without ids needs.
+   * @default true
    */
   readonly defaultCheck?: boolean
   /**

@@ -12,43 +12,29 @@ import { checkFields } from './unknown-fields.ts'
 
 type Given = Pick<
   ServiceDefinition,
-  'name' | 'conditions' | 'backlog' | 'ordered' | 'brokenRecords' | 'lateTopics' | 'variants' | 'check' | 'requests'
-> &
-  Partial<Pick<ServiceDefinition, 'feeds'>>
+  'name' | 'conditions' | 'backlog' | 'ordered' | 'brokenRecords' | 'lateTopics' | 'variants'
+>
 
 const NAMES = CATALOGUE.map(({ name }) => name)
 
-/**
- * Without `conditions`, only the top-level fields can make a service fail, so that a definition written for an earlier
- * release keeps its verdict.
- * @throws TrialError('config')
- */
+/** @throws TrialError('config') */
 export function resolveConditions(given: Given): ResolvedConditions {
   const stated = statedBy(given)
-  const { backlog = 0, brokenRecords = false, lateTopics = [], ordered = stated?.ordered === true } = given
+  const { backlog = 0, brokenRecords = false, lateTopics = [], ordered = stated.ordered === true } = given
   const isOn = (field: boolean | readonly unknown[]) => Number(typeof field === 'boolean' ? field : field.length > 0)
   const ofInput = { brokenRecords: isOn(brokenRecords), backlog, lateTopics: isOn(lateTopics) }
   const statedUpdates = Object.entries(given.variants || {}).flatMap(([name, isStated]) => (isStated ? name : []))
   return {
     stated,
-    bounds: stated === undefined ? {} : boundsOf(stated),
-    off: NAMES.filter(name => stated?.[name] === false),
+    bounds: boundsOf(stated),
+    off: NAMES.filter(name => stated[name] === false),
     ofInput: onlyConditions(ofInput, (_, value) => value > 0),
     ordered,
-    unstatedForVariants: [...(stated ? [] : ['strict: true']), ...(asksForVariants(given) ? [] : ['variants: true'])],
     ...(statedUpdates.length > 0 && { statedUpdates }),
   }
 }
 
-/** Earlier releases ran no variants beside a `check`, so such a definition keeps its verdict unless it opts in. */
-const asksForVariants = ({ check, variants, feeds = [], requests = [] }: Given): boolean =>
-  check === undefined ||
-  variants === true ||
-  Object.values(variants || {}).includes(true) ||
-  [...feeds, ...requests].some(({ vary }) => vary === true)
-
-function statedBy({ name, conditions }: Given): StatedConditions | undefined {
-  if (conditions === undefined) return undefined
+function statedBy({ name, conditions = {} }: Given): StatedConditions {
   const refuse: Refuse = (what, hint) => {
     throw new TrialError('config', `service '${name}' ${what}`, hint)
   }

@@ -1,6 +1,6 @@
 /**
- * Turns a validated service definition into a `ResolvedService`. Only this file gives a meaning to an absent field and
- * to `strict`, so later code needs no defaults.
+ * Turns a validated service definition into a `ResolvedService`. Only this file gives a meaning to an absent field, so
+ * later code needs no defaults.
  */
 import { parseSink } from '../../base/sink-name.ts'
 import type { ServiceDefinition } from './definition.ts'
@@ -24,34 +24,20 @@ export const hasOnlyCalls = ({
   entities.length === 0 &&
   [...feeds, ...requests].every(({ checked }) => checked === false)
 
-/** Before `strict` existed, the mere presence of `sinks` asked for the strict check of the state. */
-export const checksState = (given: Partial<ServiceDefinition>): boolean =>
-  given.sinks !== undefined || (given.strict === true && !hasOnlyCalls(given))
-
 export const usesDefaultCheck = (given: Partial<ServiceDefinition>): boolean =>
-  !hasOnlyCalls(given) && (given.defaultCheck ?? (given.check === undefined || checksState(given)))
+  !hasOnlyCalls(given) && given.defaultCheck !== false
 
 /** Whether the input must contain its ids. Faults on real processes are aimed by these ids, whatever the check is. */
 export const followsIds = (given: ServiceDefinition): boolean => usesDefaultCheck(given) || given.command !== undefined
 
 export function resolveService(given: ServiceDefinition): ResolvedService {
   const { feeds, records, sinks = {}, allowed = [], requires = ['read-stays'] } = given
-  const { conditions = given.strict === true ? {} : undefined } = given
-  const resolvedConditions = resolveConditions({ ...given, ...(conditions && { conditions }) })
-  const [hasState, defaultCheck] = [checksState(given), usesDefaultCheck(given)]
+  const resolvedConditions = resolveConditions(given)
   return {
     ...given,
     ...declaredBySinks(given),
-    ...(conditions && { conditions }),
     resolvedConditions,
     ordered: resolvedConditions.ordered,
-    strict: conditions !== undefined && (hasState || hasOnlyCalls(given)),
-    severities: {
-      wrongState: hasState ? 'failure' : 'warning',
-      wrongTime: hasState && conditions !== undefined ? 'failure' : 'warning',
-      suspectBaseline: hasState ? 'unknown' : 'warning',
-    },
-    roles: hasState ? 'declared' : 'guessed',
     sinks: Object.fromEntries(
       Object.entries(sinks).map(([name, one]) => [name, { ...one, role: one.role ?? 'result' }]),
     ),
@@ -60,7 +46,7 @@ export function resolveService(given: ServiceDefinition): ResolvedService {
       requests: records ?? (feeds.length > 0 ? REQUESTS_BESIDE_RECORDS : RECORDS),
       calls: records ?? CALLS,
     },
-    defaultCheck,
+    defaultCheck: usesDefaultCheck(given),
     requires,
     // Whoever accepts lost records also accepts those that a new group skips.
     allowed: allowed.includes('never-handled') ? [...allowed, 'skipped-by-new-group'] : allowed,

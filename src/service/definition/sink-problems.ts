@@ -23,9 +23,10 @@ export function checkSinks({ sinks = {}, redis }: ServiceDefinition, refuse: Ref
     if (!isNamed) refuse(`has '${entry}' in \`sinks\`, which is not the name of a sink`, NAMES)
     if (kind === 'key' && redis === undefined) refuse(`has '${entry}' in \`sinks\`, but no Redis`, 'add `redis: true`')
     const where = ` for the sink '${entry}'`
-    checkFields(settings, ['role', 'ignore', 'delivery', 'allowed'], where, refuse)
-    const { role = 'result', ignore = [], delivery, allowed = [] } = settings
+    checkFields(settings, ['role', 'optional', 'ignore', 'delivery', 'allowed'], where, refuse)
+    const { role = 'result', optional = false, ignore = [], delivery, allowed = [] } = settings
     if (!ROLES.includes(role)) refuse(`has role: ${shown(role)}${where}`, `one of: ${ROLES.join(', ')}`)
+    if (typeof optional !== 'boolean') refuse(`has optional: ${shown(optional)}${where}`, 'true or false')
     if (!Array.isArray(ignore) || !ignore.every(column => typeof column === 'string' && column !== ''))
       refuse(`has ignore: ${shown(ignore)}${where}`, "a list of columns, such as ['attempts']")
     if (delivery !== undefined && !DELIVERIES.includes(delivery))

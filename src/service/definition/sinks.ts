@@ -1,13 +1,11 @@
 /**
  * Looks up the role and settings of each sink, which is a table, topic or HTTP endpoint that gets a service's side
- * effects. They come from `sinks` in the definition. Without that field, roles are guessed from names and the baseline.
+ * effects. They come from `sinks` in the definition.
  */
-import type { SinkRole } from '../../../checkers/sinks.ts'
 import { isRandom } from '../../base/secrets/secret-forms.ts'
 import { hostOf, parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
 import { isStreamsTopic } from '../../base/streams-topics.ts'
 import type { SinkDefinition } from './definition.ts'
-import { suggestsDeadLetters } from './released-roles.ts'
 import type { ResolvedService } from './resolved-service.ts'
 
 export interface Sink extends SinkName, Required<SinkDefinition> {
@@ -27,17 +25,14 @@ export interface KnownSinks {
   readonly topicsWithoutRole?: readonly string[]
 }
 
-type WithSinks = Pick<ResolvedService, 'sinks' | 'writes' | 'roles'>
+type WithSinks = Pick<ResolvedService, 'sinks' | 'writes'>
 
 export class Sinks {
-  /** False if the roles of sinks are guessed, because the definition declares none. */
-  readonly areDeclared: boolean
   private readonly definition: WithSinks
   private readonly known: KnownSinks | undefined
   private readonly sinks = new Map<string, Sink>()
 
   constructor(definition: WithSinks, known?: KnownSinks) {
-    this.areDeclared = definition.roles === 'declared'
     this.definition = definition
     this.known = known
   }
@@ -47,8 +42,9 @@ export class Sinks {
     if (found === undefined) {
       const entry = this.entryOf(sink)
       const given: SinkDefinition = entry === undefined ? {} : this.definition.sinks[entry]!
-      const { role = this.defaultRole(sink), ignore = [], delivery = 'exactly-once', allowed = [] } = given
-      this.sinks.set(sink, (found = { ...parseSink(sink), entry, role, ignore, delivery, allowed }))
+      const usualRole = this.known?.topicsWithoutRole?.includes(sink) ? 'dead-letter' : 'result'
+      const { role = usualRole, optional = false, ignore = [], delivery = 'exactly-once', allowed = [] } = given
+      this.sinks.set(sink, (found = { ...parseSink(sink), entry, role, optional, ignore, delivery, allowed }))
     }
     return found
   }
@@ -73,7 +69,7 @@ export class Sinks {
 
   /** Returns the sink's entry in `sinks` with these further settings, as source text that a hint can suggest. */
   line(sink: string, more: SinkDefinition): string {
-    const { entry: given = sink, ignore, delivery, allowed } = this.of(sink)
+    const { entry: given = sink, optional, ignore, delivery, allowed } = this.of(sink)
     // The entry of a host would also accept the same at its other endpoints.
     const entry = given === hostOf(sink) ? sink : given
     const lists = { ignore: [...ignore, ...(more.ignore ?? [])], allowed: [...allowed, ...(more.allowed ?? [])] }
@@ -81,6 +77,7 @@ export class Sinks {
       names.length === 0 ? [] : `${field}: [${[...new Set(names)].map(quoted).join(', ')}]`,
     )
     if ((more.delivery ?? delivery) === 'at-least-once') fields.unshift("delivery: 'at-least-once'")
+    if (more.optional ?? optional) fields.unshift('optional: true')
     if (more.role !== undefined) return `${quoted(entry)}: { role: '${more.role}' }`
     return `${quoted(entry)}: ${fields.length === 0 ? '{}' : `{ ${fields.join(', ')} }`}`
   }
@@ -89,13 +86,6 @@ export class Sinks {
     const entries = Object.keys(this.definition.sinks)
     const longestFirst = entries.filter(entry => matchesEntry(entry, sink)).sort((a, b) => b.length - a.length)
     return entries.includes(sink) ? sink : longestFirst[0]
-  }
-
-  private defaultRole(sink: string): SinkRole {
-    if (this.known?.topicsWithoutRole?.includes(sink)) return 'dead-letter'
-    if (this.areDeclared || this.known === undefined || this.known.used.includes(sink)) return 'result'
-    const isInWrites = this.definition.writes.some(({ name }) => sinkName('topic', name) === sink)
-    return isInWrites || suggestsDeadLetters(sink) ? 'dead-letter' : 'result'
   }
 }
 
@@ -139,8 +129,7 @@ export function resultTopicsOf(definition: WithSinks): readonly string[] {
 export const isOwnTopic = (name: string, groups: Iterable<string>): boolean =>
   name.startsWith('__') || name.endsWith('-__assignor-__leader') || isStreamsTopic(name, groups)
 
-/** Selects the dead-letter sinks by their role, or by their name if roles are guessed. */
 export function namedDeadLetters(definition: WithSinks, names: readonly string[]): readonly string[] {
   const sinks = new Sinks(definition)
-  return names.filter(name => (sinks.areDeclared ? sinks.of(name).role === 'dead-letter' : suggestsDeadLetters(name)))
+  return names.filter(name => sinks.of(name).role === 'dead-letter')
 }

@@ -36,7 +36,6 @@ export class Dependencies {
   /** The responses of faults that have hit a call, with the origin of that call. */
   readonly responses = new Map<InjectedResponse, string>()
   /** The calls whose response a fault has delayed or dropped, so that their process cannot know of their effect. */
-  readonly lostResponses: { readonly process: string; readonly sink: string }[] = []
   private readonly reads = new Map<string, { readonly env: Env; readonly time: Micros }>()
 
   /** Watches a connection to a broker, to note when this process last fetched records. */

@@ -128,16 +128,25 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
    */
   readonly checked?: boolean
   /**
-   * True: the service ignores some kinds of these records. A record then needs no side effect if no record with its
-   * value has one without faults, and the service logs no error for it. It needs `strict`.
-   * @default false
+   * The records that the service ignores on purpose: the positions of their samples, from 1, or a function that selects
+   * them. Such a record needs no side effect, unless it has one without faults.
+   * @default []
+   * @example ({ value }) => value.type === 'ping'
    */
-  readonly filtered?: boolean
+  readonly filtered?: readonly number[] | ((record: FedRecord) => boolean)
   /**
    * How many side effects each record has in a sink, if not one. Fewer are `never-handled`, more `handled-twice`.
    * @example { 'table entries': 2 }
    */
   readonly times?: Readonly<Record<string, number>>
+}
+
+/** An input record, as `filtered` gets it. */
+export interface FedRecord {
+  readonly key: string | null
+  /** The parsed JSON, or else the text. A record with a schema is decoded first. */
+  readonly value: any
+  readonly headers: Readonly<Record<string, string | null>>
 }
 
 export interface RegistryDefinition {

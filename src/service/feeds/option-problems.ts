@@ -54,7 +54,7 @@ export function checkFeedOptions(definition: WithFeeds, refuse: Refuse): void {
   const { waitMs = 1, ...amounts } = limits
   if (
     !isCount(waitMs, 1, MAX_WAIT_MS) ||
-    Object.values(amounts).some((one = 0) => !isCount(one, 0, Number.MAX_SAFE_INTEGER))
+    Object.values(amounts).some((one = 0) => one !== Infinity && !isCount(one, 0, Number.MAX_SAFE_INTEGER))
   )
     refuse(`has limits: ${shown(limits)}`, 'whole numbers, such as { waitMs: 10_000, crashes: 0 }')
 }

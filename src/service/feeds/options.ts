@@ -28,8 +28,8 @@ export interface ServiceLimits extends DamageLimits {
 
 export interface FeedOptions {
   /**
-   * What production can do to the service. Without this field or `strict`, a violation that needs a condition or an
-   * input variant is only a risk.
+   * What production can do to the service. A violation beyond these bounds is only a risk.
+   * @default { backlog: 100, kafkaOutage: '5s', clockSkew: '100ms', latency: '50ms' }
    * @example { latency: '500ms', backlog: 2000, repeatedEvents: true, brokenRecords: false }
    */
   readonly conditions?: ConditionOptions
@@ -58,7 +58,7 @@ export interface FeedOptions {
   readonly backlog?: number
   /**
    * Fails a trial in which, without any fault, a record waits longer or consumers crash more often, or in which faults
-   * cause more damage of a kind that is otherwise only a risk.
+   * cause more damage of a kind. Damage that is a wrong result has the limit 0 unless it is stated here.
    * @example { waitMs: 10_000, crashes: 0, deadLetters: 0 }
    */
   readonly limits?: ServiceLimits

@@ -29,7 +29,8 @@ import {
 } from '../../../workloads/user/input/record-parts.ts'
 import { refuseLostContent, toJson } from '../../../workloads/user/input/stored-data.ts'
 import { isArbitrary } from '../../base/shrinkable.ts'
-import { followsIds, usesDefaultCheck, checksState } from '../definition/resolve-service.ts'
+import { checkFiltered } from './filtered.ts'
+import { followsIds, usesDefaultCheck } from '../definition/resolve-service.ts'
 import { hasSingleRecords, type InputDefinition } from '../input/generate-entity.ts'
 import { isError, isPromise } from '../../base/kinds.ts'
 
@@ -68,11 +69,7 @@ export function checkSurroundings(definition: ServiceDefinition, folder: string,
   checkSeeds(definition, refuse)
   for (const { name, checked = true } of feeds)
     if (typeof checked !== 'boolean') refuse(`has checked: ${shown(checked)} for topic '${name}'`, 'true or false')
-  for (const { name, filtered = false } of feeds) {
-    if (typeof filtered !== 'boolean') refuse(`has filtered: ${shown(filtered)} for topic '${name}'`, 'true or false')
-    if (filtered && usesDefaultCheck(definition) && !checksState(definition))
-      refuse(`has \`filtered\` for topic '${name}', which needs the comparison of the state`, 'add `strict: true`')
-  }
+  for (const feed of feeds) checkFiltered(feed, refuse)
   for (const { name, times = {} } of feeds)
     if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
       refuse(`has times: ${shown(times)} for topic '${name}'`, "give counts by sink: { 'table entries': 2 }")

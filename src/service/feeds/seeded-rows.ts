@@ -3,35 +3,19 @@
  * of its record from the start, so only a change to it is a side effect. Each changed column counts as a separate sink,
  * and so does each word that the column takes: a row that stays at `processing` has then missed `done`.
  */
-import { OutsideKey } from '../../../workloads/outside.ts'
 import { idsIn, type SideEffect, withEncodedIds } from '../side-effects.ts'
 
-/** How far a number in a seeded row has moved, or a list has grown. */
-export interface Increment {
-  readonly id: number
-  /** Names what has moved: the column's sink, and the path within a column of JSON. */
-  readonly counter: string
-  readonly by: number
-  readonly trace: SideEffect
-}
-
-export const INCREMENTS = new OutsideKey<Increment[]>('service-increments', () => [])
-
 const WORD = /^(?:[A-Za-z][a-z_-]{0,29}|[A-Z_-]{1,30})$/
-/** A value that changes by more than this is treated as a timestamp, not as a counter. */
-const MAX_INCREMENT = 1e9
 
 /**
  * Returns the side effects among the final rows of one database: new rows, and changes to seeded rows.
  * @param seeded the rows right after the seeding
  * @param ids the ids that have seeded rows
- * @param increments receives the increments of the changed rows
  */
 export function withoutSeeds(
   seeded: readonly SideEffect[],
   final: readonly SideEffect[],
   ids: ReadonlySet<number>,
-  increments: Increment[],
 ): readonly SideEffect[] {
   const idsOf = ({ text }: SideEffect): number[] => [...idsIn(text)].filter(id => ids.has(id))
   const before = withEncodedIds(seeded, ids).filter(row => idsOf(row).length > 0)
@@ -63,46 +47,15 @@ export function withoutSeeds(
       const old = row.row![column] ?? null
       if (value === old) return []
       const word = WORD.test(String(value)) ? `=${value}` : ''
-      const trace = {
+      return {
         sink: sink.replace(/^(?:table|collection|key) \S+/, table => `${table}.${column}${word}`),
         text: `${row.text} ${now.text}`,
         name: `${now.name ?? now.text}: ${column} from ${old} to ${value}`,
         seeded: { sink: row.sink, column },
       }
-      const from = numbersIn(old)
-      for (const [path, to] of numbersIn(value)) {
-        const by = to - (from.get(path) ?? 0)
-        if (by !== 0 && Math.abs(by) < MAX_INCREMENT)
-          increments.push({ id: idsOf(row)[0]!, counter: trace.sink + path, by, trace })
-      }
-      return [trace]
     })
   })
   return [...rest, ...changes]
-}
-
-/** Returns the numbers in a column by their JSON paths. A list counts as its length. */
-function numbersIn(column: unknown): ReadonlyMap<string, number> {
-  const numbers = new Map<string, number>()
-  const add = (value: unknown, path: string): void => {
-    if (typeof value === 'number') numbers.set(path, value)
-    else if (Array.isArray(value)) numbers.set(path, value.length)
-    else if (typeof value === 'object' && value !== null)
-      for (const [name, inner] of Object.entries(value)) add(inner, `${path}/${name}`)
-  }
-  try {
-    add(JSON.parse(String(column)), '')
-  } catch {
-    // An array of PostgreSQL.
-    if (/^\{.*\}$/s.test(String(column)))
-      add(
-        String(column)
-          .replace(/"(?:\\.|[^"\\])*"/g, '')
-          .split(','),
-        '',
-      )
-  }
-  return numbers
 }
 
 /**

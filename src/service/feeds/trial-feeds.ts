@@ -53,9 +53,7 @@ export class TrialFeeds {
   readonly schemas: TopicSchemas
   private readonly store: SchemaStore
   private readonly responses: Responses
-  /**
-   * True for several programs with declared sinks. Definitions of earlier releases have none, and keep their verdicts.
-   */
+  /** True for a service with several programs. */
   private readonly isSystem: boolean
   private readonly isRegistry: (host: string, port: number) => boolean
   /** The first error of the definition that arose inside a service's code. It is kept, so that code cannot catch it. */
@@ -82,7 +80,7 @@ export class TrialFeeds {
       if (entity && step?.name !== undefined) this.stepKinds.set(FIRST_ID + operation.id, `${entity.name} ${step.name}`)
     }
     this.schemas = schemas
-    this.isSystem = definition.services !== undefined && definition.roles === 'declared'
+    this.isSystem = definition.services !== undefined
     this.store = schemas.initial.copy()
     this.responses = new Responses(definition.responses)
     this.isRegistry = registryAddresses(definition)

@@ -14,8 +14,8 @@ export const mayVary = (input: { readonly vary?: boolean }): boolean =>
   input.vary ?? loadedSamplesOf(input) !== undefined
 
 /** Variants need the state comparison of the default check, for records that share rows. */
-export const hasVariants = ({ severities, check, defaultCheck, feeds, requests = [] }: ResolvedService): boolean =>
-  severities.wrongState === 'failure' && (check === undefined || defaultCheck) && [...feeds, ...requests].some(mayVary)
+export const hasVariants = ({ defaultCheck, feeds, requests = [] }: ResolvedService): boolean =>
+  defaultCheck && [...feeds, ...requests].some(mayVary)
 
 export const isSwitchedOff = ({ variants = {} }: ServiceDefinition, name: string): boolean =>
   typeof variants === 'boolean' ? !variants : variants[name] === false || variants[name.split(':')[0]!] === false

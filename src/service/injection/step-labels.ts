@@ -25,7 +25,7 @@ export function labelOf(definition: SeededDefinition, step: InputOperation): Ste
   const [id, source] = [FIRST_ID + step.id, sourceOf(step)]
   const feed = definition.feeds.find(({ name }) => name === source)
   const [loaded, ofEntity] = [feed && loadedSamplesOf(feed), sampleStepOf(definition, step)]
-  const mayBeFiltered = feed?.filtered === true
+  const mayBeFiltered = Boolean(feed?.filtered)
   const sample =
     loaded !== undefined && (mayBeFiltered || loaded.steps.length > 0)
       ? (ofEntity?.sample ?? definition.originOf?.(source, id)?.sample ?? loaded.sampleOf(id).number)

@@ -46,8 +46,6 @@ function checkSamples(definition: ResolvedService, entity: EntityDefinition, pla
   const steps = sampleStepsOf(entity)
   if (steps.length < (entity.steps as readonly unknown[]).length || entity.key !== undefined)
     refuse(`has samples beside other steps or a \`key\`${place}`, 'add the other steps to the file of the samples')
-  if (definition.defaultCheck && definition.severities.wrongState !== 'failure')
-    refuse(`has samples as steps${place}, which need the comparison of the state`, 'add `strict: true`')
   for (const step of steps) {
     checkFields(step, ['topic', 'sample'], place, refuse)
     const { topic, sample } = step

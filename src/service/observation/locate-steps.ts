@@ -3,7 +3,6 @@
  * record or request (a step) carries a unique id, which is looked for in the sinks: tables, topics and HTTP endpoints.
  */
 import { parseSink } from '../../base/sink-name.ts'
-import { suggestsAttempts } from '../definition/released-roles.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { idsIn, isStored, type SideEffect } from '../side-effects.ts'
 import { withoutFruitlessCalls } from './call-effects.ts'
@@ -25,21 +24,17 @@ export interface LocatedStep extends ObservedStep {
 
 export const isTopic = (sink: string): boolean => parseSink(sink).kind === 'topic'
 
-/** Whether a row in this sink shows that the work on a request has begun. */
-export const isResultRow = (sink: string, sinks: Sinks): boolean =>
-  isStored(sink) && (sinks.areDeclared || !suggestsAttempts(sink))
-
 export function locateSteps(run: RunObservation, sinks: Sinks): readonly LocatedStep[] {
   const sent = new Set(run.steps.map(({ id }) => id))
   const sinkOf = ({ sink, seeded }: SideEffect) => sinks.of(seeded?.sink ?? sink)
   const hasId = ({ text }: SideEffect): boolean => [...idsIn(text)].some(id => sent.has(id))
-  const effects = [...run.effects, ...(run.forwarded ?? []), ...unreadDeadLetters(run, sinks)]
+  const effects = [...run.effects, ...(run.forwarded ?? [])]
   const letters = effects.filter(effect => sinkOf(effect).role === 'dead-letter' && !hasId(effect))
   const named = [...effects, ...withStepIds(letters, run)].flatMap(effect => {
     const { role, ignore } = sinkOf(effect)
     const isIgnored = role === 'bookkeeping' || ignore.includes(effect.seeded?.column ?? '')
     if (isIgnored || !hasId(effect)) return []
-    return sinks.areDeclared ? { ...effect, sink: sinks.endpointOf(effect.sink) } : effect
+    return { ...effect, sink: sinks.endpointOf(effect.sink) }
   })
   const topics = new Set([...run.intermediate].filter(topic => !sinks.isFinal(topic)))
   const [all, ends] = [byId(named), byId(withoutFruitlessCalls(named.filter(({ sink }) => !topics.has(sink))))]
@@ -51,7 +46,7 @@ export function locateSteps(run: RunObservation, sinks: Sinks): readonly Located
     const reached = [...(all.get(step.id)?.keys() ?? [])]
     const intermediate = new Map([...(all.get(step.id) ?? [])].filter(([sink]) => topics.has(sink)))
     const located = { ...step, results, intermediate, deadLetters, deadLetterEffects, reached }
-    return { ...located, isRequired: isRequired(step, reached, sinks) }
+    return { ...located, isRequired: isRequired(step, reached) }
   })
 }
 
@@ -65,26 +60,12 @@ export function withTopicsAsResults(steps: readonly LocatedStep[], isResult: (to
 }
 
 /** A request without a response may have all of its side effects, or none. */
-function isRequired(step: ObservedStep, reached: readonly string[], sinks: Sinks): boolean {
+function isRequired(step: ObservedStep, reached: readonly string[]): boolean {
   const { checks, missedBy, isWaiting, isAcknowledged, record, request } = step
   if (checks !== 'all' || missedBy === 'all' || isWaiting === true) return false
   if (request === undefined) return isAcknowledged && record !== undefined
-  const hasBegun = reached.some(sink => isTopic(sink) || isResultRow(sink, sinks))
+  const hasBegun = reached.some(sink => isTopic(sink) || isStored(sink))
   return isAcknowledged || (request.response === undefined && hasBegun)
-}
-
-/**
- * Recovers dead letters from the observed Produce requests. A run without faults writes none, so the definition often
- * omits their topic, and the final read of all topics (the drain) then skips it.
- */
-function unreadDeadLetters({ writes, undeclared }: RunObservation, sinks: Sinks): readonly SideEffect[] {
-  return writes.flatMap(({ sink, ids, stored, records = [] }) => {
-    if (stored?.isTransactional !== false || !undeclared.includes(sink) || sinks.of(sink).role !== 'dead-letter')
-      return []
-    // An id in a binary encoding does not appear in the text of its record, so it is added separately.
-    const encoded = [...ids].filter(id => !records.some(({ text }) => idsIn(text).has(id)))
-    return [...records, { sink, text: encoded.join(' ') }]
-  })
 }
 
 function byId(effects: readonly SideEffect[]): ReadonlyMap<number, ReadonlyMap<string, readonly SideEffect[]>> {

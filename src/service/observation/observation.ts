@@ -14,7 +14,6 @@ import type { SideEffect } from '../side-effects.ts'
 import type { ReadTopic } from '../traffic/loaded-topics.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import type { RowHistory } from './row-history.ts'
-import type { Increment } from '../feeds/seeded-rows.ts'
 import type { ExpiredSegment } from '../../../workloads/user/expired-records.ts'
 import type { Repeater } from '../../../checkers/evidence/of-services.ts'
 import type { ApiCall } from '../../../checkers/consistency/calls.ts'
@@ -39,12 +38,13 @@ export interface ObservedStep extends StepOrigin {
   readonly record?: LoggedInput | undefined
   /** The key of the record, as text. */
   readonly key?: string | null | undefined
+  readonly headers?: Readonly<Record<string, string | null>> | undefined
   readonly request?: SentRequest | undefined
   /** Kafka has acknowledged the record, or the request got a 2xx. */
   readonly isAcknowledged: boolean
   /** What is checked. With `repeats`, the step needs no side effect, but must not have one twice. */
   readonly checks: 'all' | 'repeats' | 'none'
-  /** The definition says that the service ignores some records of this feed. */
+  /** The `filtered` of its feed names the record. */
   readonly mayBeFiltered?: true
   /** The expected number of side effects in each sink where that number is not 1. */
   readonly times: Readonly<Record<string, number>>
@@ -99,8 +99,6 @@ export interface RunObservation {
    * The side effects in which ids are looked for. A row that the trial seeded is not among them, but its changes are.
    */
   readonly effects: readonly SideEffect[]
-  /** How far the numbers in seeded rows have moved. */
-  readonly increments: readonly Increment[]
   /** The final state: all rows, written records and accepted calls. */
   readonly state: readonly SideEffect[]
   /** The writes to all sinks, in the order in which they took effect. */
@@ -121,13 +119,10 @@ export interface RunObservation {
   readonly undeclared: readonly string[]
   /** The origins of the outside hosts that have received a call. */
   readonly outsideOrigins?: readonly string[]
-  /** The sinks of the calls by which the service has obtained its credentials, and the lifetimes of those. */
-  readonly logins?: readonly string[]
+  /** The lifetimes of the credentials that the service has obtained. */
   readonly tokenLifetimesMs?: readonly Millis[]
-  /** The logins that are certain, because a text of their response has come back in an `Authorization` header. */
+  /** The sinks of the calls whose response has come back in an `Authorization` header. Only advice depends on them. */
   readonly tokenIssuers?: readonly string[]
-  /** The calls whose response a fault has delayed or dropped. */
-  readonly lostResponses?: readonly Pick<SideEffect, 'sink' | 'process'>[]
   /** A fault has refused a call with a response that `failureResponses` does not list, as a probe does. */
   readonly hasUnlistedResponse?: boolean
   readonly backwardCommits?: readonly BackwardCommit[]
@@ -147,8 +142,6 @@ export interface RunObservation {
   readonly hasConditions?: boolean
   /** The run has the condition `overtakingSteps`. */
   readonly mayOvertake?: boolean
-  /** A condition of the run, such as a backlog, makes records arrive together. */
-  readonly hasAddedBatches?: boolean
   /** The services had not finished their work when their time was over. */
   readonly isStuck: boolean
   /** The run waited only briefly for late work. */

@@ -6,7 +6,6 @@ import type { RunToCheck } from '../../../workloads/contract.ts'
 import { CLOCK_RANGES, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isSameSink, sinkName } from '../../base/sink-name.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
-import { isNamedDeadLetterTopic } from '../definition/released-roles.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
 import { OPERATIONS } from '../operation-log.ts'
 import { ROW_WRITES } from '../row-writes.ts'
@@ -16,7 +15,6 @@ import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
 import { baselineNotes } from './notes.ts'
 import { FINAL_STATE, REAL_TIME_END, ROW_HISTORY, type RunObservation, STEP_INTERVALS } from './observation.ts'
 import { observeSteps, type ReadPositions } from './observe-steps.ts'
-import { INCREMENTS } from '../feeds/seeded-rows.ts'
 import { EXPIRED_SEGMENTS } from '../../../workloads/user/expired-records.ts'
 import { callsIn } from '../../../checkers/consistency/calls.ts'
 import { isListed } from '../definition/failure-responses.ts'
@@ -27,17 +25,15 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
   const { history, facts, outside, isDrained } = run
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const { neverRead = [], wasRebalancing = false, readTopics = new Set<string>(), reads = 0 } = traffic ?? {}
-  const { outsideOrigins, responses, lostResponses } = DEPENDENCIES.in(outside)
+  const { outsideOrigins, responses } = DEPENDENCIES.in(outside)
   const groups = [...OPERATIONS.in(outside).groups]
   const isStuck = !isDrained || neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
-  const { backlog, fullBatches, keyBursts } = facts.conditions
   const intervals = STEP_INTERVALS.in(outside)
   const intermediate = intermediateTopics(definition, readTopics)
   return {
     steps: traffic && isDrained ? observeSteps(definition, run, positionsOf(traffic, isStuck)) : [],
     ...(definition.api && { calls: callsIn(history) }),
     effects: SIDE_EFFECTS.in(outside),
-    increments: INCREMENTS.in(outside),
     ...FINAL_STATE.in(outside),
     ...operationsIn(definition, outside),
     intermediate: new Set(intermediate.map(topic => sinkName('topic', topic))),
@@ -45,10 +41,8 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
       isOwnTopic(topic, groups) ? [] : OPERATIONS.in(outside).unreadIn(topic),
     ),
     outsideOrigins: [...outsideOrigins],
-    logins: [...OBTAINED_CREDENTIALS.in(outside).sources],
     tokenIssuers: [...OBTAINED_CREDENTIALS.in(outside).issuers],
     tokenLifetimesMs: [...OBTAINED_CREDENTIALS.in(outside).lifetimesMs],
-    lostResponses,
     hasUnlistedResponse: [...responses].some(([response, origin]) => !isListed(definition, origin, response)),
     backwardCommits: OPERATIONS.in(outside).backwardCommits,
     groups,
@@ -61,7 +55,6 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
     fetchBytes: traffic?.settings.fetchBytes,
     hasConditions: Object.keys(facts.conditions).length > 0,
     mayOvertake: 'overtakingSteps' in facts.conditions,
-    hasAddedBatches: (backlog ?? fullBatches ?? keyBursts) !== undefined,
     isStuck,
     wasShort: traffic?.lateWork?.wasShort ?? true,
     endedAt: activity.crashes.concludedAt ?? 0,
@@ -111,17 +104,6 @@ function operationsIn({ sinks }: ResolvedService, outside: ReadonlyOutside): Pic
   }
 }
 
-/**
- * Lists the topics whose records are not final results, because a service reads them and `sinks` does not list them. If
- * the definition has no `sinks`, a dead-letter topic is final too, provided that its reader needs no side effect.
- */
-export function intermediateTopics(
-  { feeds, sinks, roles }: Pick<ResolvedService, 'feeds' | 'sinks' | 'roles'>,
-  readTopics: ReadonlySet<string>,
-): readonly string[] {
-  const isEnd = (topic: string): boolean =>
-    roles === 'guessed'
-      ? isNamedDeadLetterTopic(topic) && feeds.some(({ name, checked }) => name === topic && checked === false)
-      : sinkName('topic', topic) in sinks
-  return [...readTopics].filter(topic => !isEnd(topic))
-}
+/** Lists the topics whose records are not final results, because a service reads them and `sinks` does not list them. */
+export const intermediateTopics = ({ sinks }: ResolvedService, readTopics: ReadonlySet<string>): readonly string[] =>
+  [...readTopics].filter(topic => !(sinkName('topic', topic) in sinks))

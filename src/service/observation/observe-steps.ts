@@ -8,12 +8,13 @@ import { DRAINED_LOG, type FinishedTrial } from '../../../workloads/user/scripts
 import { partitionName } from '../../base/partition-name.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { BROKEN_IDS } from '../feeds/broken-records.ts'
+import { isFiltered } from '../feeds/filtered.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { OPERATIONS } from '../operation-log.ts'
 import { isAccepted, routeNames } from '../requests/http-messages.ts'
 import { REPEATED_REQUESTS, SENT_REQUESTS } from '../requests/sent-requests.ts'
 import { FIRST_ID, idsIn } from '../side-effects.ts'
-import type { LoggedInput, ObservedStep } from './observation.ts'
+import type { ObservedStep } from './observation.ts'
 import { EXPIRED_INPUT } from '../../../workloads/user/expired-records.ts'
 import { REPEATED_EVENTS } from '../../../workloads/clients/repeated-events.ts'
 import { FIRST_FINAL_ID } from '../api/service-api.ts'
@@ -60,7 +61,11 @@ export function observeSteps(
     repeatedBy: repeaterOf(step, outside),
     missedBy: byAll.has(step.id) ? 'all' : bySome.has(step.id) ? 'some' : undefined,
   }))
-  return all.map(step => (step.isUnnamed ? { ...step, missedBy: missedByOffset(step, positions) } : step))
+  return all.map(step => ({
+    ...step,
+    ...(step.isUnnamed && { missedBy: missedByOffset(step, positions) }),
+    ...(definition.feeds.some(feed => feed.name === step.source && isFiltered(feed, step)) && { mayBeFiltered: true }),
+  }))
 }
 
 function missedByOffset({ record }: ObservedStep, positions: ReadPositions): ObservedStep['missedBy'] {
@@ -97,10 +102,10 @@ function recordSteps(
   const mayReadAborted = facts.usesTransactions && facts.conditions.abortedRecords === undefined
   const logged = loggedInput(log, new Set(feeds.map(({ name }) => name)))
   return [...new Set([...logged.keys(), ...sent.keys()])].map((id): ObservedStep => {
-    const { record, key } = logged.get(id) ?? {}
+    const { record, key, headers } = logged.get(id) ?? {}
     const source = record?.topic ?? sent.get(id)!
     const feed: Partial<FedTopicDefinition> = feeds.find(({ name }) => name === source) ?? {}
-    const { checked = true, times = {}, filtered } = feed
+    const { checked = true, times = {} } = feed
     const step = {
       id,
       source,
@@ -109,7 +114,6 @@ function recordSteps(
       checks: checked ? 'all' : 'repeats',
       times,
       sample: loadedSamplesOf(feed)?.sampleOf(id).number,
-      ...(filtered && { mayBeFiltered: filtered }),
     } as const
     if (record === undefined)
       return { ...step, deliveries: [], checks: mayReadAborted && !step.isAcknowledged ? 'none' : step.checks }
@@ -122,6 +126,7 @@ function recordSteps(
       ...step,
       record,
       key,
+      headers,
       deliveries,
       committedAt: OPERATIONS.in(outside).committedAt(partition, record.offset),
       resetTo: !isDone && record.offset < (resets.get(partition) ?? 0) ? resets.get(partition) : undefined,
@@ -157,13 +162,13 @@ function requestSteps(
 }
 
 function loggedInput(log: Log, fed: ReadonlySet<string>) {
-  const records = new Map<number, { readonly record: LoggedInput; readonly key: ObservedStep['key'] }>()
+  const records = new Map<number, Pick<ObservedStep, 'record' | 'key' | 'headers'>>()
   for (const [name, content] of Object.entries(log)) {
     const dash = name.lastIndexOf('-')
     const [topic, partition] = [name.slice(0, dash), Number(name.slice(dash + 1))]
-    for (const { id, offset, key, value = null } of fed.has(topic) ? content : [])
+    for (const { id, offset, key, value = null, headers } of fed.has(topic) ? content : [])
       if (typeof id === 'number' && !records.has(FIRST_ID + id))
-        records.set(FIRST_ID + id, { record: { topic, partition, offset, value }, key })
+        records.set(FIRST_ID + id, { record: { topic, partition, offset, value }, key, headers })
   }
   return records
 }

@@ -4,7 +4,6 @@
  *
  * For example, a service ignores the equal records 3 and 7, and its heartbeat updates a table during record 7. That
  * write is not the work of record 7: record 3 has none, and the table is also written while no step is in progress.
- * Times alone do not prove this, so the verdict confirms it with a run without those records (control-runs.ts).
  */
 import { groupBy } from '../../base/group-by.ts'
 import type { Micros } from '../../base/time.ts'
@@ -18,6 +17,8 @@ export interface StepWrites {
   of(step: Pick<ObservedStep, 'id'>): readonly SinkWrite[]
   /** The writes after the start of the input that belong to no step. A timer may have made them for any step. */
   readonly deferred: readonly SinkWrite[]
+  /** The sinks with a write that has no id, and that came while no step was in progress. */
+  readonly timerSinks: ReadonlySet<string>
 }
 
 /** Equal for steps that differ only in their ids and entities. A sample may have its type in a header. */
@@ -67,7 +68,7 @@ export function unnamedWritesDuring(run: Pick<RunObservation, 'steps' | 'interva
   return during
 }
 
-export const isInProgress = ({ deliveries: [from = 0], committedAt = Infinity }: ObservedStep, time: Micros): boolean =>
+const isInProgress = ({ deliveries: [from = 0], committedAt = Infinity }: ObservedStep, time: Micros): boolean =>
   from <= time && time <= committedAt
 
 /** @param writes those of the run that matter to the caller, in the order of their times */
@@ -87,7 +88,7 @@ export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, wri
     if (equal.some(step => of(step).length === 0))
       for (const { id } of equal) during.set(id, during.get(id)?.filter(isOfHandler) ?? [])
   const owned = new Set([...during.values()].flat())
-  return { of, deferred: afterStart.filter(write => !owned.has(write)) }
+  return { of, deferred: afterStart.filter(write => !owned.has(write)), timerSinks: ofTimers }
 }
 
 /** Returns when a record or a call was sent. A row has no such time, nor has a record without a response. */

@@ -19,18 +19,23 @@ export function stepsWithoutEffect(run: RunObservation, sinks: Sinks): readonly 
   })
 }
 
-/** Those without an error. A service that logs one rejects the step, and one that ignores a whole feed may not work. */
-export function ignoredSteps(run: RunObservation, sinks: Sinks): ReadonlySet<number> {
+/** Returns a function that tells whether the service has logged or got an error during a step, and so rejected it. */
+export function hasErrorDuring({ intervals, errors, loggedErrors }: RunObservation) {
+  const refusals = errors.filter(({ isConflict }) => !isConflict)
+  const during = [byStep(intervals, loggedErrors), byStep(intervals, refusals)]
+  return ({ id }: ObservedStep): boolean => during.some(byId => Boolean(byId.get(id)?.length))
+}
+
+/** Those without an error. A service that ignores a whole feed may not work. */
+function ignoredSteps(run: RunObservation, sinks: Sinks): ReadonlySet<number> {
   const idle = run.isStuck ? [] : stepsWithoutEffect(run, sinks)
   const ids = new Set(idle.map(({ id }) => id))
   const working = new Set(
     run.steps.flatMap(({ id, source, checks }) => (checks !== 'all' || ids.has(id) ? [] : source)),
   )
-  const refusals = run.errors.filter(({ isConflict }) => !isConflict)
-  const errors = [byStep(run.intervals, run.loggedErrors), byStep(run.intervals, refusals)]
-  const isIgnored = ({ id, source, deliveries }: ObservedStep): boolean =>
-    deliveries.length > 0 && working.has(source) && errors.every(byId => !byId.get(id)?.length)
-  return new Set(idle.filter(isIgnored).map(({ id }) => id))
+  const hasError = hasErrorDuring(run)
+  const ignored = idle.filter(step => step.deliveries.length > 0 && working.has(step.source) && !hasError(step))
+  return new Set(ignored.map(({ id }) => id))
 }
 
 /** Tells for the content of each step of the run whether the service has ignored all steps with that content. */

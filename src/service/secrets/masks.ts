@@ -4,7 +4,7 @@
  * sink is still named like one. A mask is named after its setting, so a token also works for a colleague who has other
  * secrets.
  */
-import { FAILURE_WORD } from '../definition/released-roles.ts'
+import { FAILURE_WORD } from '../definition/failure-names.ts'
 import { formsOf, MIN_LENGTH, type SecretForm } from '../../base/secrets/secret-forms.ts'
 import { followsWord, isInWord, type Spelled, SpellingSearch, withSpelling } from '../../base/secrets/spellings.ts'
 import { idsIn, withoutIds } from '../side-effects.ts'

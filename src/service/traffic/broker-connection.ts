@@ -25,9 +25,8 @@ import { partitionName } from '../../base/partition-name.ts'
 import type { Reader } from './consumer-account.ts'
 import type { ServiceTraffic } from './service-traffic.ts'
 import { sinkName } from '../../base/sink-name.ts'
-import { possibleIdsOf, sideEffectOfSent } from '../side-effects.ts'
+import { possibleIdsOf } from '../side-effects.ts'
 import { dataIn } from './seen-records.ts'
-import { suggestsDeadLetters } from '../definition/released-roles.ts'
 
 const REBALANCES: ReadonlySet<number> = new Set([ApiKey.JoinGroup, ApiKey.SyncGroup])
 
@@ -233,9 +232,8 @@ export class BrokerConnection implements Subscriber {
     }
     const ids = traffic.records.stored(partition, offset, records)
     const stored = { partition, offset, isTransactional: isTransactionalOf(records, 0) }
-    const kept = suggestsDeadLetters(sink) && { records: dataIn(records).map(one => sideEffectOfSent(sink, one)) }
     const recordCount = recordCountOf(records, 0)
-    traffic.operations.writes.push({ sink, ids: new Set(ids), hasChanged: true, time, stored, recordCount, ...kept })
+    traffic.operations.writes.push({ sink, ids: new Set(ids), hasChanged: true, time, stored, recordCount })
     traffic.lateWork?.left(sink, ids)
   }
 

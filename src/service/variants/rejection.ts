@@ -54,7 +54,5 @@ export function whyRejected(
 /** Returns a problem in the variant's baseline that would leave all its trials without a verdict. */
 export function newProblem(definition: ResolvedService, varied: RunObservation): string | undefined {
   const { problem } = learnBaseline(definition, [varied], learnEndpoints([varied]))
-  return problem?.isCertain
-    ? `without faults, its baseline has the problem ${problem.code} in ${problem.sink}`
-    : undefined
+  return problem && `without faults, its baseline has the problem ${problem.code} in ${problem.sink}`
 }

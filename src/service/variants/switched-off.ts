@@ -12,7 +12,6 @@ import { Template } from './template.ts'
 
 export function switchedOff(
   { definition, schemas }: InputDefinition,
-  skipsRisks: boolean,
 ): ReturnType<NonNullable<ServiceFacts['switchedOff']>> {
   const { check, defaultCheck, feeds, variants, resolvedConditions } = definition
   const isReplaced = check !== undefined && !defaultCheck && !hasOnlyCalls(definition)
@@ -23,11 +22,7 @@ export function switchedOff(
     partOf(feed, 'value', FIRST_ID, textOfKey(schemas, feed.name, partOf(feed, 'key', FIRST_ID, 'k1')))
   const withRecords = feeds.filter(feed => hasSingleRecords(definition, feed) || loadedSamplesOf(feed) !== undefined)
   const dated = keepsDates ? withRecords.filter(feed => hasDates(valueOf(feed))) : []
-  const lines = resolvedConditions.unstatedForVariants.join(', ')
-  const isSkipped = skipsRisks && check !== undefined && templates.length > 0 && lines !== ''
-  const whySkipped = `beside a \`check\` they give only risks. Leave out --no-risks, or add \`${lines}\``
   return [
-    ...(isSkipped ? [{ name: 'input variants', reason: whySkipped }] : []),
     ...(isReplaced ? [REPLACED] : []),
     ...fixed.map(({ name }) => ({
       name: `input variants of ${name}`,
@@ -42,5 +37,5 @@ export function switchedOff(
 
 const REPLACED = {
   name: 'the default check and its input variants',
-  reason: '`check` replaces them. To run both, set `strict: true` and leave `defaultCheck` out',
+  reason: '`check` replaces them. To run both, remove `defaultCheck: false`',
 }

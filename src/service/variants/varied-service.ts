@@ -14,6 +14,7 @@ import type { ObservedStep, RunObservation } from '../observation/observation.ts
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import type { ServiceComparison } from '../verdict/comparison.ts'
 import { defaultVerdict } from '../verdict/default-verdict.ts'
+import { checkedRunOf } from '../verdict/ids/id-findings.ts'
 import { variationOf } from './choose-variants.ts'
 import { entityStepOf } from './mixed-ids.ts'
 import { newProblem, whyNotEncoded, whyRejected } from './rejection.ts'
@@ -103,7 +104,7 @@ export class VariedService {
     { serial }: ReferenceRuns,
   ): Promise<ServiceComparison> {
     const { definition } = this
-    const { findings } = defaultVerdict(definition, run, comparison)
+    const { findings } = defaultVerdict(checkedRunOf(definition, run, comparison))
     const hasStalled = run.isStuck || run.realTime?.stall !== undefined
     if (!hasStalled && findings.every(({ anomaly }) => definition.allowed.includes(anomaly))) return comparison
     const sent = run.steps.filter(({ record, request }) => (record ?? request) !== undefined)

@@ -1,5 +1,5 @@
 /**
- * Adds the check of a service's API to the verdict of a trial. The history of calls may violate the consistency model
+ * Checks the calls of a service's API. Their history may violate the consistency model
  * that the definition promises. If the calls could not have shown a violation, the trial is unknown, and the `why…`
  * functions give the reason.
  */
@@ -12,14 +12,13 @@ import {
   whyFinalReadsFail,
 } from '../../../checkers/consistency/check-calls.ts'
 import { mayHaveWritten, openItemReads, writtenValue } from '../../../checkers/consistency/created-items.ts'
-import type { ApiCounts, CheckContext } from '../../../checkers/contract.ts'
+import type { ApiCounts } from '../../../checkers/contract.ts'
 import { describeCall } from '../../../checkers/linearizability/model.ts'
 import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { shortened } from '../../base/shortened.ts'
 import { apiOf, type ServiceApi } from '../api/service-api.ts'
-import type { ResolvedService } from '../definition/resolved-service.ts'
 import { sentRequests } from '../requests/sent-requests.ts'
-import type { DefaultVerdict } from './default-verdict.ts'
+import type { Check } from './check.ts'
 import { shownBody } from '../shown-body.ts'
 import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 
@@ -36,23 +35,15 @@ const MAX_SHOWN_LENGTH = 300
  */
 const MIN_UNSHRUNK_CALLS = 8
 
-/**
- * Returns the verdict with the findings, unknown reason and counts of the API's calls.
- * @param trialCalls the calls of the trial; there are none if shrinking has removed them
- */
-export function withApiVerdict(
-  verdict: DefaultVerdict,
-  definition: ResolvedService,
-  trialCalls: readonly ApiCall[] | undefined,
-  { context, outside }: { readonly context: CheckContext; readonly outside: ReadonlyOutside },
-): DefaultVerdict {
+export const checkApi: Check = ({ definition, run, context, trial: { outside } }) => {
   const api = apiOf(definition)
   const fewestCalls = definition.records?.[0] ?? Infinity
-  if (api === undefined || trialCalls === undefined) return verdict
+  // Shrinking may have removed all calls.
+  if (api === undefined || run.calls === undefined) return {}
   const baseline = BASELINE_CALLS.in(outside) ?? []
-  const calls = api.checkedCalls(trialCalls, baseline)
+  const calls = api.checkedCalls(run.calls, baseline)
   const skipped = coded('calls-untested', whyOperationIsSkipped([...calls, ...baseline], outside))
-  if (calls.length === 0) return skipped === undefined ? verdict : { ...verdict, whyPartlyChecked: skipped }
+  if (calls.length === 0) return { whyPartlyChecked: skipped }
   const unreadable = coded('calls-untested', whyNoReadSeesWrites(api, [calls, baseline], outside))
   const { findings, ...checkerResult } = unreadable
     ? { findings: [], ...unreadable }
@@ -67,12 +58,7 @@ export function withApiVerdict(
     coded('calls-untested', whyReadsAreDiscarded(api, calls)) ??
     coded('requests-failed', whyModelIsUntested(api, [calls, baseline], outside)) ??
     whyFinalReadsAreMissing(api, calls, outside)
-  return {
-    ...verdict,
-    findings: [...verdict.findings, ...findings],
-    whyPartlyChecked: unknown ?? verdict.whyPartlyChecked,
-    counts: { ...verdict.counts, api: countsOf(api, calls), hasOthers: true },
-  }
+  return { findings, whyPartlyChecked: unknown, counts: { api: countsOf(api, calls), hasOthers: true } }
 }
 
 function countsOf(api: ServiceApi, calls: readonly ApiCall[]): ApiCounts {

@@ -14,9 +14,9 @@ import { checkIds } from './ids/check-ids.ts'
 import { compareState } from './state/compare-state.ts'
 import type { IdExemptions, ServiceComparison } from './comparison.ts'
 import { findIdExemptions, withLateDeadLettersWithoutId } from './exemptions/id-exemptions.ts'
-import { idFindings, reportedSteps } from './ids/id-findings.ts'
+import { checkedRunOf, idFindings, reportedSteps } from './ids/id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP } from './ids/record-findings.ts'
-import { repeatedUpdates } from './ids/repeated-updates.ts'
+import { findSerialViolations } from './ids/serial-violations.ts'
 import { findShortfalls } from './ids/topic-shortfalls.ts'
 import { topicsWithoutRole } from './exemptions/topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
@@ -77,7 +77,7 @@ async function compare(
   let exemptions =
     stateCheck === 'unconfirmed-ids' ? {} : await findIdExemptions(references, baseline, sinks, definition)
   // Only a step that follows another step of its entity can overtake it.
-  if (stateCheck !== 'unconfirmed-ids' && sinks.areDeclared && trial.steps.some(({ follows }) => follows)) {
+  if (stateCheck !== 'unconfirmed-ids' && trial.steps.some(({ follows }) => follows)) {
     const { ignored, overtaken } = await findOvertaking(
       checkIds(trial, { baseline, exceptions: exemptions }, sinks),
       references,
@@ -113,9 +113,6 @@ async function compareWith(
 ): Promise<ServiceComparison> {
   const { definition, trial, runs, baseline, sinks } = compared
   const { allowed } = definition
-  const checksState = definition.severities.wrongState === 'failure'
-  // If a wrong state is only a warning, a repeated update still fails a simulated trial, as in earlier releases.
-  const checksUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
   const { lateDeadLetters = {}, ignored = {} } = exemptions
   // Late dead letters and overtaking steps need no result, which changes the steps that reference runs must get.
   const hasOtherSteps = (exemptions.lateDeadLetters ?? exemptions.overtaken) !== undefined
@@ -133,10 +130,14 @@ async function compareWith(
     : []
   const idComparison: Mutable<ServiceComparison> = { baseline, exceptions: exemptions }
   if (avoidable.length > 0) idComparison.goodDeadLetters = avoidable
-  if (checksUpdates) idComparison.repeatedUpdates = repeatedUpdates(trial, await references.quick())
+  if (stateCheck !== 'unconfirmed-ids' && !allowed.includes('never-handled')) {
+    const violations = await findSerialViolations(checkIds(trial, idComparison, sinks), references, sinks)
+    if (violations.length > 0) idComparison.serialViolations = violations
+  }
   if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return idComparison
-  const checkedSteps = checkIds(trial, idComparison, sinks)
-  const findings = idFindings({ definition, run: trial, steps: checkedSteps, baseline, sinks })
+  const checkedRun = checkedRunOf(definition, trial, idComparison)
+  const { steps: checkedSteps } = checkedRun
+  const findings = idFindings(checkedRun)
   // The state of an unfinished run proves nothing. If a known bug explains a stall, the control run that shows this
   // makes the remaining checks.
   if ((trial.isStuck && !allowed.includes('no-progress')) || trial.realTime?.unknownReason !== undefined)

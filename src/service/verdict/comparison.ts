@@ -24,16 +24,14 @@ export interface IdExemptions {
   readonly withoutId?: readonly number[]
   /** Steps that have no side effect, and have none in a reference run either. The value says why. */
   readonly ignored?: ByStep<'filtered' | 'overtaking' | EntityExemption>
-  /** Steps of `withoutId` and `ignored` for which a run without them could not show whether they have an effect. */
+  /** Steps of `withoutId` for which no run could show whether they have an effect. They leave the trial unknown. */
   readonly unconfirmed?: readonly number[]
-  /** Steps of `ignored` that make no write, although equal steps do. They leave the trial unknown. */
-  readonly mayBeDropped?: readonly number[]
   /** Maps the id of each step with the exemption `overtaking` to the id of the earlier step that it has overtaken. */
   readonly overtaken?: ByStep<number>
   /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */
   readonly late?: ByStep<readonly string[]>
-  /** Steps that become dead letters if the trial waits longer. With `isMention`, the id is only part of a message. */
-  readonly lateDeadLetters?: ByStep<{ readonly sink: string; readonly isMention: boolean }>
+  /** Steps that become dead letters if the trial waits longer. */
+  readonly lateDeadLetters?: ByStep<{ readonly sink: string }>
   /** For each step and sink, how many distinct side effects it may have there. Unlike in `StateResult`, a limit. */
   readonly copies?: ByStep<Readonly<Record<string, number>>>
 }
@@ -54,8 +52,6 @@ export interface StateResult {
   readonly isPartial?: true
   /** The steps of the entities whose rows have needed an exemption. */
   readonly excused?: ByStep<EntityExemption>
-  /** The rows whose timestamp columns differ, if the definition has no `conditions`. They are only warnings. */
-  readonly times?: readonly StateEvidence[]
   /**
    * The ids of failed steps that the service must have begun to process. Their ids are in no sink, but only a
    * reference run with them explains the state.
@@ -63,8 +59,8 @@ export interface StateResult {
   readonly begun?: readonly number[]
   /** The repeats that the trial has, but that only its final state shows, because the rows have no id. */
   readonly copies?: readonly CopiesWithoutId[]
-  /** The sinks in which `amount` records or updates cannot be told from repeats of others. */
-  readonly indistinguishable?: readonly { readonly sink: string; readonly amount: number }[]
+  /** The failed requests that have some of their results, but not the one without an id in `sink`. */
+  readonly partialRequests?: readonly { readonly id: number; readonly sink: string }[]
   readonly shiftedTimes?: readonly ShiftedTime[]
   readonly mismatches?: readonly Mismatch[]
   /** `never-handled` in `allowed` has accepted a difference, for which no harmless explanation was then sought. */
@@ -97,6 +93,8 @@ export interface ShiftedTime {
   readonly sink: string
   readonly ids: readonly number[]
   readonly laterMs: number
+  /** Absent in recordings of earlier releases. */
+  readonly columns?: readonly string[]
 }
 
 /**
@@ -109,6 +107,7 @@ export type StateUnknown =
   | 'batch-unknown'
   | 'indeterminate-step'
   | 'work-pending'
+  | 'unaccounted-record'
   | 'after-finding'
 
 /** A step has fewer records in an intermediate topic than without faults. */
@@ -128,15 +127,23 @@ export interface LateRepeat {
   readonly isAllowed: boolean
 }
 
+/** Even without faults, a step does not change a sink once. */
+export interface SerialViolation {
+  readonly id: number
+  readonly sink: string
+  /** 0, or the number of its equal side effects. */
+  readonly effects: number
+  /** Set if the records of its sample never change anything: all such samples of its feed. */
+  readonly samples?: readonly number[]
+  /** The sink returns the service's access token. */
+  readonly isLogin?: boolean
+}
+
 export interface ServiceComparison {
   readonly baseline: ServiceBaseline
   /** The exemptions. The key keeps the name under which recordings store them. */
   readonly exceptions: IdExemptions
-  /**
-   * For each step and each column of a row that the definition's `seed` has inserted, how often the step's update was
-   * applied. It is only set for a definition without `sinks`.
-   */
-  readonly repeatedUpdates?: ByStep<Readonly<Record<string, number>>>
+  readonly serialViolations?: readonly SerialViolation[]
   /** The ids of good steps that were wrongly dead-lettered: without faults, the service processes them. */
   readonly goodDeadLetters?: readonly number[]
   /** The requests that took effect and got a 4xx in this trial, but get a 2xx without faults. */

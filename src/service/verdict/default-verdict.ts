@@ -2,46 +2,47 @@
  * Makes the default check of a service. It turns the observation of a trial and its comparison with reference runs into
  * findings, warnings, risks, and reasons for an unknown verdict. It is the same for simulated and real processes.
  */
-import type { Note, SinkCounts } from '../../../checkers/contract.ts'
+import type { SinkCounts } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import type { ResolvedService } from '../definition/resolved-service.ts'
-import { Sinks, withoutCredentials } from '../definition/sinks.ts'
+import { withoutCredentials } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { findAbsences, whyAbsenceIsUnexplained } from './accounting/absences.ts'
-import { checkIds } from './ids/check-ids.ts'
+import type { Check, CheckOutcome } from './check.ts'
 import type { ServiceComparison, StateResult } from './comparison.ts'
 import { type CheckedRun, idFindings, repeatFindings } from './ids/id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP, skippedRecord } from './ids/record-findings.ts'
 import { countSinks } from './accounting/sink-counts.ts'
-import { userCheckWarnings, sinkWarnings } from './accounting/sink-warnings.ts'
+import { sinkWarnings } from './accounting/sink-warnings.ts'
 import { stateFindings } from './state/state-findings.ts'
-import { shortfallWarnings, whyTopicLacksRecords } from './ids/topic-shortfalls.ts'
+import { whyTopicLacksRecords } from './ids/topic-shortfalls.ts'
 import { whyRoleIsNeeded } from './exemptions/topics-without-role.ts'
 import { whyBaselineIsBroken, whyIncomplete, whyNothingChecked } from './accounting/unknown-reasons.ts'
 import { accountForSteps, countSteps, whyUnexcused } from './accounting/account-for-steps.ts'
 import { findDamage } from './acceptance/allowed-damage.ts'
-import { whyGuessedSinkIsUnsafe } from './exemptions/guessed-dead-letters.ts'
-import type { AllowedDamage } from '../../../checkers/exemptions.ts'
+import { findNeverCommits } from './positions/never-commits.ts'
+import { findOffByOne } from './positions/off-by-one.ts'
 import { lateRepeatVerdict } from './ids/late-repeats.ts'
 import { coded, type UnknownVerdict } from '../../../checkers/verdict.ts'
 import { overtakingFindingsAndRisks } from './exemptions/overtaking-findings.ts'
 import type { Mutable } from '../../base/mutable.ts'
 
-/** Holds the result of the default check. service-verdict.ts adds the other checks, and decides the verdict. */
-export interface DefaultVerdict {
-  readonly findings: readonly UserFinding[]
+export interface DefaultVerdict extends CheckOutcome {
   /** Repeats that a sink accepts. They may still show that the service commits the wrong offsets. */
   readonly acceptedRepeats: readonly UserFinding[]
-  /** New consumer groups began after all records. The findings say so, and nothing else can be checked. */
-  readonly isAllSkipped: boolean
-  /** Set if nothing could be checked. The trial is then unknown, and no finding counts. */
-  readonly whyNothingChecked: UnknownVerdict | undefined
-  /** Set if a part could not be checked. The trial then cannot be valid, but findings count. */
-  readonly whyPartlyChecked: UnknownVerdict | undefined
   readonly counts: SinkCounts
-  readonly warnings: readonly Note[]
-  readonly risks: readonly AllowedDamage[]
+}
+
+export const checkResults: Check = checked => {
+  const { definition, traffic, baseline } = checked
+  const verdict = defaultVerdict(checked, traffic.deployment !== undefined)
+  // The first finding names the failure of the trial, so these two precede the duplicates that they explain.
+  const findings = [
+    ...findNeverCommits(verdict, traffic, definition, baseline),
+    ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.ownOffsets),
+    ...verdict.findings,
+  ]
+  return { ...verdict, findings }
 }
 
 /** Adds to a finding what the search for its cause must know about the baseline. */
@@ -53,46 +54,33 @@ function withBaselineEvidence({ errors, hasCommits }: ServiceComparison['baselin
     Object.keys(added).length === 0 ? finding : { ...finding, evidence: { ...serviceEvidence(finding), ...added } }
 }
 
-/**
- * @param options `waitsForLateWork` is false in plans of the first releases. `isFaultFree` says that the trial had
- * neither a fault nor a condition.
- */
-export function defaultVerdict(
-  definition: ResolvedService,
-  run: RunObservation,
-  comparison: ServiceComparison,
-  { waitsForLateWork = true, isFaultFree = false } = {},
-): DefaultVerdict {
+/** @param waitsForLateWork is false in plans of the first releases */
+export function defaultVerdict(checkedRun: CheckedRun, waitsForLateWork = true): DefaultVerdict {
+  const { definition, run, comparison, sinks, isFaultFree } = checkedRun
   const { baseline, state, shortfalls = [] } = comparison
-  const sinks = new Sinks(definition, baseline)
-  const checkedRun = { definition, run, steps: checkIds(run, comparison, sinks), baseline, sinks, isFaultFree }
   const isDefault = definition.defaultCheck
-  const checksState = definition.severities.wrongState === 'failure'
   const skipped = findingsIfAllSkipped(checkedRun)
   const overtaking = overtakingFindingsAndRisks(checkedRun, comparison.exceptions)
   const found = isDefault
-    ? [...overtaking.findings, ...idFindings(checkedRun), ...(state && checksState ? stateFindings(state, sinks) : [])]
+    ? [...overtaking.findings, ...idFindings(checkedRun), ...(state ? stateFindings(state, sinks) : [])]
     : []
   // The first finding names the failure of the trial, so records that a new group has skipped come last.
   found.sort((a, b) => Number(a.anomaly === SKIPPED_BY_NEW_GROUP) - Number(b.anomaly === SKIPPED_BY_NEW_GROUP))
   const others = skipped.length > 0 ? found.filter(({ anomaly }) => anomaly !== SKIPPED_BY_NEW_GROUP) : found
 
-  const absences = findAbsences(checkedRun, comparison)
+  const absences = findAbsences(checkedRun)
   const accounted = accountForSteps(checkedRun, absences)
-  const damage = findDamage(accounted, checkedRun, comparison)
+  const damage = findDamage(accounted, checkedRun)
   const lateRepeat = lateRepeatVerdict(comparison.lateRepeat, definition.allowed)
 
   const brokenBaseline = whyBaselineIsBroken(checkedRun)
   const nothingChecked = whyNothingChecked(checkedRun, state?.isPartial ? undefined : state, waitsForLateWork)
   let partlyChecked: UnknownVerdict | undefined =
     coded('sink-role-needed', whyRoleIsNeeded(checkedRun)) ??
-    whyIncomplete(checkedRun, comparison) ??
+    whyIncomplete(checkedRun) ??
     coded('late-repeat', lateRepeat.reason) ??
     coded('sink-role-needed', whyTopicLacksRecords(shortfalls, sinks))
-  if (isDefault) {
-    partlyChecked ??= coded('sink-role-needed', whyGuessedSinkIsUnsafe(checkedRun, comparison.exceptions))
-    partlyChecked ??= coded('unaccounted-record', whyAbsenceIsUnexplained(absences, isFaultFree))
-  }
+  if (isDefault) partlyChecked ??= coded('unaccounted-record', whyAbsenceIsUnexplained(absences, isFaultFree))
   partlyChecked ??= coded('unaccounted-record', whyUnexcused(accounted, found))
   if (partlyChecked !== undefined && state?.unknown?.code === 'reference-failed')
     partlyChecked = { ...partlyChecked, isReferenceStuck: true }
@@ -101,35 +89,31 @@ export function defaultVerdict(
     findings: [...skipped, ...others.map(withBaselineEvidence(baseline, run)), ...damage.findings],
     risks: [...damage.risks, ...overtaking.risks],
     acceptedRepeats: isDefault ? repeatFindings(checkedRun, { isAllowed: true }) : [],
-    isAllSkipped: skipped.length > 0,
+    explainsIdleness: skipped.length > 0,
     whyNothingChecked:
       nothingChecked === undefined ? undefined : (brokenBaseline ?? coded('no-side-effects', nothingChecked)),
     whyPartlyChecked: brokenBaseline ?? partlyChecked,
     counts: { ...countSinks(checkedRun, absences), ...countSteps(accounted), ...extentOfCheck(checkedRun, state) },
-    warnings: isDefault
-      ? [...sinkWarnings(checkedRun, comparison), ...lateRepeat.warnings, ...shortfallWarnings(shortfalls, sinks)]
-      : userCheckWarnings(checkedRun),
+    warnings: isDefault ? [...sinkWarnings(checkedRun), ...lateRepeat.warnings] : [],
   }
 }
 
-type ExtentOfCheck = Pick<SinkCounts, 'isStrict' | 'unchecked' | 'hasOthers' | 'state'>
+type ExtentOfCheck = Pick<SinkCounts, 'unchecked' | 'hasOthers' | 'state'>
 
 /** Tells the summary what the trial has checked apart from ids, and what it has left out. */
 function extentOfCheck({ definition, run }: CheckedRun, state: StateResult | undefined): ExtentOfCheck {
-  const { strict, defaultCheck, feeds, severities } = definition
+  const { defaultCheck, feeds } = definition
   const extent: Mutable<ExtentOfCheck> = {}
-  if (!strict) extent.isStrict = false
   const uncheckedFeeds = feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   if (defaultCheck && uncheckedFeeds.length > 0) extent.unchecked = uncheckedFeeds
-  const hasComparedValues = severities.wrongState === 'failure' && state?.hasComparedValues === true
-  if (defaultCheck ? hasComparedValues : run.effects.length > 0) extent.hasOthers = true
+  if (defaultCheck ? state?.hasComparedValues : run.effects.length > 0) extent.hasOthers = true
   if (state !== undefined && !state.isPartial)
     extent.state = state.coverage.map(coverage => ({ ...coverage, sink: withoutCredentials(coverage.sink) }))
   return extent
 }
 
 /** Returns a finding for each record if new consumer groups began after all records, and otherwise none. */
-function findingsIfAllSkipped({ run, steps }: CheckedRun): readonly UserFinding[] {
+export function findingsIfAllSkipped({ run, steps }: CheckedRun): readonly UserFinding[] {
   if (run.isStuck || (run.gotInput && steps.some(({ isRequired }) => isRequired))) return []
   return steps
     .filter(

@@ -1,11 +1,14 @@
 /**
- * Gives the verdict on a finished trial of a service. It combines the user's `check`, the default check, and the checks
- * of API calls, recovery, order and progress. A step is an input record or request, and a sink is a table, topic or
- * endpoint that the service writes. The baseline and the reference runs have no faults; the latter get the trial's own
- * input. Each folder answers one question, and its main file has an example.
+ * Gives the verdict on a finished trial of a service, by one rule. Without faults, each step (input record or request)
+ * changes each of its results once. With faults, the results end as they do without. Anything else fails, unless the
+ * definition names it, and the verdict is unknown if the trial cannot tell.
+ *
+ * A sink is a table, topic or endpoint that the service writes. The baseline and the reference runs have no faults; the
+ * latter get the trial's own input. Each folder answers one question, and its main file has an example.
  *
  * - ids/check-ids.ts: has each step left its id once in each sink?
- * - exemptions/id-exemptions.ts: is an id also missing or repeated without faults, or only late?
+ * - ids/serial-violations.ts: does each step change each of its results once, without faults?
+ * - exemptions/id-exemptions.ts: is a missing id overwritten, only late, or declared?
  * - state/compare-state.ts: does a run without faults reach the same final state?
  * - acceptance/sink-accepts.ts: does the definition accept a loss or a repeat?
  * - order/key-order.ts: have the steps of a key taken effect in their order?
@@ -13,73 +16,53 @@
  * - progress/recovery.ts: does the service go on working and committing after the faults?
  * - accounting/account-for-steps.ts: what has the trial checked, and is that enough for a verdict?
  */
-import type { CheckContext, CheckResult, Note, SinkCounts } from '../../../checkers/contract.ts'
-import {
-  checkFindings,
-  type CheckFindingsOptions,
-  type UserFinding,
-} from '../../../workloads/user/scripts/finished-trial.ts'
-import type { ResolvedService } from '../definition/resolved-service.ts'
-import { withDamage } from './acceptance/allowed-damage.ts'
-import { checkPositions } from './positions/check-positions.ts'
-import { findNeverCommits } from './positions/never-commits.ts'
-import { findOffByOne } from './positions/off-by-one.ts'
-import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
-import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
-import type { RunToCheck } from '../../../workloads/contract.ts'
-import { appliedConditions } from './accounting/applied-conditions.ts'
-import { checkKeyOrder, type KeyOrder, OUT_OF_ORDER } from './order/key-order.ts'
-import { recordSequences } from './order/ordered-steps.ts'
-import { checkSplitKeys } from './order/split-keys.ts'
-import type { ServiceBaseline } from '../baseline/baseline.ts'
-import { userVerdict } from '../../../workloads/user/scripts/user-check.ts'
-import { hasSingleRecords } from '../input/generate-entity.ts'
-import { REAL_TIME_END, type RunObservation } from '../observation/observation.ts'
-import { observeRun } from '../observation/observe-run.ts'
-import { withoutFaults } from '../observation/notes.ts'
-import { COMPARISON } from './comparison.ts'
-import { comparisonWithoutReferences } from './compare-run.ts'
-import { type DefaultVerdict, defaultVerdict } from './default-verdict.ts'
-import { routesThatMayFail, whyNoneAccepted, whyStepsRefused } from './accounting/refused-steps.ts'
-import { whyNotRun } from './accounting/unknown-reasons.ts'
-import { noProgress, provenStalls } from './progress/no-progress.ts'
-import { clientBugAttributor, breachFinder } from './attribution.ts'
-import { Sinks } from '../definition/sinks.ts'
-import { orderedFeedsOf } from '../feeds/options.ts'
-import { isUnknownForLargeRecords, REJECTED_LARGE } from './exemptions/large-records.ts'
-import { EARLY_STALLS } from './progress/early-stalls.ts'
-import { neverStarted } from './progress/never-started.ts'
-import { withApiVerdict } from './api-verdict.ts'
-import { withRecovery } from './progress/recovery.ts'
-import {
-  coded,
-  type UnknownReason,
-  type UnknownVerdict,
-  unknownResult,
-  untrusted,
-  withReason,
-} from '../../../checkers/verdict.ts'
 import { allowAnomalies } from '../../../checkers/compose.ts'
+import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
+import { coded, type UnknownVerdict, unknownResult, untrusted, withReason } from '../../../checkers/verdict.ts'
+import type { RunToCheck } from '../../../workloads/contract.ts'
+import { checkFindings } from '../../../workloads/user/scripts/finished-trial.ts'
+import { userVerdict } from '../../../workloads/user/scripts/user-check.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
+import { withoutFaults } from '../observation/notes.ts'
+import { REAL_TIME_END } from '../observation/observation.ts'
+import { observeRun } from '../observation/observe-run.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { appliedConditions } from './accounting/applied-conditions.ts'
+import { checkInput } from './accounting/refused-steps.ts'
+import { checkApi } from './api-verdict.ts'
+import { breachFinder, clientBugAttributor } from './attribution.ts'
+import { type Check, type CheckedTrial, type CheckOutcome, combine } from './check.ts'
+import { comparisonWithoutReferences } from './compare-run.ts'
+import { COMPARISON } from './comparison.ts'
+import { checkResults, findingsIfAllSkipped } from './default-verdict.ts'
+import { isUnknownForLargeRecords, REJECTED_LARGE } from './exemptions/large-records.ts'
+import { checkedRunOf } from './ids/id-findings.ts'
 import { LOST_DEAD_LETTERS } from './ids/lost-dead-letters.ts'
-import type { Mutable } from '../../base/mutable.ts'
+import { checkOrder } from './order/check-order.ts'
+import { checkPositions, consumerRunOf, findingExplainer } from './positions/check-positions.ts'
+import { checkProgress, isStall } from './progress/no-progress.ts'
+import { checkRecovery } from './progress/recovery.ts'
 
-/**
- * Checks the trial, and makes the verdict unknown in two cases. A request that the simulated cluster does not support
- * may be the cause of any finding, so only a service that passes despite it keeps its verdict. A service that rejects
- * the large records of `recordSize` has not been tested with them.
- */
-export function serviceVerdict(...args: Parameters<typeof checkService>): CheckResult {
-  const [definition, trial] = args
-  const [sinkWithoutRole] = COMPARISON.in(trial.outside)?.baseline.topicsWithoutRole ?? []
-  const result = { ...checkService(...args), ...appliedConditions(trial), ...(sinkWithoutRole && { sinkWithoutRole }) }
-  const { unsupported } = SERVICE_ACTIVITY.in(trial.outside)
-  const isRejected = isUnknownForLargeRecords(definition, result, trial)
-  const why =
-    coded('unsupported', unsupported) ?? (isRejected ? coded('large-record-rejected', REJECTED_LARGE) : undefined)
-  if (why === undefined) return result
-  if (isRejected || allowAnomalies(result, definition.allowed).verdict !== 'valid') return untrusted(result, why)
-  return { ...result, notes: [...(result.notes ?? []), { kind: 'version', amount: 1, text: `${unsupported}.` }] }
+const checkWaitsAndCrashes: Check = ({ definition, trial, context, baseline }) => {
+  const { findings, notes } = withoutFaults(trial, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
+  return { findings, warnings: notes }
 }
+
+const checkDeadLetters: Check = ({ trial }) => ({ findings: LOST_DEAD_LETTERS.in(trial.outside) })
+
+/** The first finding names the failure of the trial, and the first reason says why it is unknown. */
+const CHECKS: readonly Check[] = [
+  checkInput,
+  checkProgress,
+  checkOrder,
+  checkWaitsAndCrashes,
+  checkResults,
+  checkApi,
+  checkPositions,
+  checkRecovery,
+  checkDeadLetters,
+]
 
 interface Programs {
   /** The entry file of each program, by the program's name. */
@@ -88,169 +71,79 @@ interface Programs {
   readonly observe?: typeof observeRun
 }
 
-/** Runs all checks. If nothing could be checked, no finding counts. If only a part could, findings still do. */
-function checkService(
+export function serviceVerdict(
   definition: ResolvedService,
   trial: RunToCheck,
   context: CheckContext,
   { entries, observe = observeRun }: Programs,
 ): CheckResult {
   const { outside } = trial
-  const { name, requires, defaultCheck: isDefault } = definition
-  const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
-  const unfinished = REAL_TIME_END.in(outside)?.unknownReason
-  const unknown = (why: UnknownVerdict): CheckResult =>
-    unknownResult(name, { ...why, ...(coded('unsupported', activity.refusal) ?? unfinished) })
+  const traffic = TRAFFIC.in(outside)
+  const activity = SERVICE_ACTIVITY.in(outside)
+  // A refused call of a native add-on, or the end of a run's time, may be why the service has not worked.
+  const obstacle = coded('unsupported', activity.refusal) ?? REAL_TIME_END.in(outside)?.unknownReason
+  const unknown = (why: UnknownVerdict) => ({
+    ...unknownResult(definition.name, { ...why, ...obstacle, ...coded('unsupported', activity.unsupported) }),
+    ...appliedConditions(trial),
+  })
   if (!context.drained)
     return unknown(coded('final-read-incomplete', 'the final read did not reach the end, so the log is not known'))
   if (traffic === undefined) return unknown(coded('no-input', `no service ever got a record: ${activity.lastOutput}`))
 
   const run = observe(definition, { ...trial, isDrained: true })
-  const checks = checkRun(definition, trial, context, run, traffic)
-  const { verdict, extras } = checks
-  const { baseline } = checks.comparison
-  const isFaultFree = context.faultFreeUntil === Infinity
-
-  // A trial in which the service has not worked is unknown, unless that is the failure itself.
-  const mayAllFail = isFaultFree ? [] : routesThatMayFail(run, baseline, outside)
-  const refused = coded(
-    'requests-failed',
-    whyNoneAccepted(definition, outside, mayAllFail) ?? whyStepsRefused(outside, !isFaultFree),
-  )
-  const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoRequestAccepted(definition, refused, verdict))
-  const nothingChecked = notRun ?? verdict.whyNothingChecked
-  const isIdlenessAFailure = neverStarted(run, baseline, trial) || findingsExplainIdleness(verdict, activity)
-  if (nothingChecked !== undefined && !isIdlenessAFailure) return { ...unknown(nothingChecked), ...extras }
-
-  // Collect the findings, and attribute them to Kafka or to a client library where those explain them.
-  const stalls = run.isStuck ? [noProgress(traffic, activity)] : EARLY_STALLS.in(outside)
-  const whyTooEarly = stalls.length > 0 ? traffic.settings.whyTooEarly : undefined
-  const builtIn = [
-    ...provenStalls(run, checks.comparison),
-    ...(whyTooEarly === undefined ? stalls : []),
-    ...findingsOfChecks(definition, checks, traffic),
-    ...LOST_DEAD_LETTERS.in(outside),
-  ].map(checks.positions.explain)
-  // The user's check is skipped for an unfinished run, because a result that it misses may still have come.
-  const userFindings =
-    (verdict.isAllSkipped && !definition.generator) || unfinished ? [] : userVerdict(outside).findings
-  const findings = [...builtIn, ...userFindings]
-  const clients = { traffic, activity, entries, outside }
-  const options: CheckFindingsOptions = {
-    name,
-    findings,
-    requires,
-    allowed: definition.allowed,
-    written: traffic.writtenTopics,
-    attribute: clientBugAttributor(isDefault ? userFindings : findings, stalls, clients),
-    ...(isDefault && { breachesOf: breachFinder(traffic, userFindings) }),
-  }
-  const result = { ...markBuiltIn(checkFindings(options, context, outside), builtIn), ...extras }
-  const mayRecover = coded('not-recovered', whyTooEarly && `${stalls[0]!.title} They may still recover: ${whyTooEarly}`)
-  // If the definition allows the stall that explains the lack of work, the trial must not pass with nothing checked.
-  const isStallAllowed = definition.allowed.includes('no-progress') && !verdict.isAllSkipped
-  const partlyChecked = verdict.whyPartlyChecked ?? (isStallAllowed ? nothingChecked : undefined)
-  return withReason(result, unfinished ?? refused ?? mayRecover ?? partlyChecked)
-}
-
-/** Makes the checks that need only the observation of the run and its comparison with the reference runs. */
-function checkRun(
-  definition: ResolvedService,
-  trial: RunToCheck,
-  context: CheckContext,
-  run: RunObservation,
-  traffic: ServiceTraffic,
-) {
-  const { outside } = trial
   const comparison = COMPARISON.in(outside) ?? comparisonWithoutReferences(definition, run)
-  const [isFaultFree, waitsForLateWork] = [context.faultFreeUntil === Infinity, traffic.deployment !== undefined]
   // The user must not be advised to accept a loss that a condition may have caused.
-  const hasNoFaultOrCondition = isFaultFree && run.hasConditions !== true
-  const defaultResult = defaultVerdict(definition, run, comparison, {
-    waitsForLateWork,
-    isFaultFree: hasNoFaultOrCondition,
+  const isFaultFree = context.faultFreeUntil === Infinity && run.hasConditions !== true
+  const checked = { ...checkedRunOf(definition, run, comparison, isFaultFree), trial, context, traffic, activity }
+  const outcome = combine(CHECKS.map(check => check(checked)))
+
+  const { whyNothingChecked, explainsIdleness, counts, warnings, risks } = outcome
+  const isIdle = whyNothingChecked !== undefined && (!explainsIdleness || activity.refusal !== undefined)
+  const [sinkWithoutRole] = comparison.baseline.topicsWithoutRole ?? []
+  return trusted(checked, {
+    ...(isIdle ? unknown(whyNothingChecked) : attributed(checked, outcome, entries)),
+    ...appliedConditions(trial),
+    sideEffects: { records: 0, places: [], ...counts },
+    ...(warnings.length > 0 && { notes: warnings }),
+    ...(risks.length > 0 && { risks }),
+    ...(sinkWithoutRole && { sinkWithoutRole }),
   })
-  const withApi = withApiVerdict(defaultResult, definition, run.calls, { context, outside })
-  const { baseline } = comparison
-  const positions = checkPositions(definition, trial, run, baseline)
-  const verdict = withRecovery(withDamage(withApi, positions.damage, definition), definition, outside)
-  const order = checkOrder(definition, trial, run, baseline)
-  const faultFreeCheck = withoutFaults(trial, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
-  const extras = countsAndNotes(definition, verdict, order, [...faultFreeCheck.notes, ...verdict.warnings])
-  return { comparison, verdict, order, positions, faultFreeCheck, extras }
 }
 
-function findingsOfChecks(
-  definition: ResolvedService,
-  { comparison, verdict, order, faultFreeCheck }: ReturnType<typeof checkRun>,
-  traffic: ServiceTraffic,
-): readonly UserFinding[] {
-  return [
-    ...order.findings,
-    ...faultFreeCheck.findings,
-    // The first finding names the failure of the trial, so these two precede the duplicates that they explain.
-    ...findNeverCommits(verdict, traffic, definition, comparison.baseline),
-    ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.ownOffsets),
-    ...verdict.findings,
-  ]
-}
-
-/** Returns the counts, notes and risks that accompany the verdict. */
-function countsAndNotes(definition: ResolvedService, verdict: DefaultVerdict, order: KeyOrder, notes: readonly Note[]) {
-  const hasOrder = orderedFeedsOf(definition).length > 0 || (verdict.counts.requests ?? 0) > 0
-  const risks = [...verdict.risks, ...(definition.allowed.includes(OUT_OF_ORDER) ? [] : order.risks)]
-  const sideEffects: Mutable<SinkCounts> = { ...verdict.counts }
-  if (hasOrder) sideEffects.orderedPairs = order.pairs
-  if (Object.keys(order.pairsBySink).length > 0) sideEffects.orderedPairsBySink = order.pairsBySink
-  const result: Mutable<Pick<CheckResult, 'sideEffects' | 'notes' | 'risks'>> = { sideEffects }
-  if (notes.length > 0) result.notes = notes
-  if (risks.length > 0) result.risks = risks
-  return result
-}
-
-/** Returns why none of the requests or calls was accepted, for a service whose input has no records. */
-function whyNoRequestAccepted(
-  definition: ResolvedService,
-  refused: UnknownReason | undefined,
-  { whyPartlyChecked }: DefaultVerdict,
-) {
-  if (definition.feeds.some(feed => hasSingleRecords(definition, feed))) return undefined
-  return refused ?? (definition.api && whyPartlyChecked)
-}
-
-/** Checks that the steps of each key take effect in order, and that their outputs stay in one partition. */
-function checkOrder(
-  definition: ResolvedService,
-  trial: RunToCheck,
-  run: RunObservation,
-  baseline: ServiceBaseline,
-): KeyOrder {
-  const sinks = new Sinks(definition, baseline)
-  const isResult = (sink: string): boolean => sinks.of(sink).role === 'result' && !run.intermediate.has(sink)
-  // An unlisted topic that is only written after a fault may hold dead letters or alerts, which need no order.
-  const isKnownResult = (sink: string): boolean =>
-    isResult(sink) && (baseline.used.includes(sink) || sinks.of(sink).entry !== undefined)
-  const { findings, risks, ...counts } = checkKeyOrder(definition, trial, isResult)
-  const sequences = recordSequences({ ...definition, ordered: true }, trial.outside)
-  const split = checkSplitKeys(definition, run, sequences, isKnownResult)
-  return { findings: [...findings, ...split.findings], risks: [...risks, ...split.risks], ...counts }
-}
-
-/**
- * Skipped records and a failed recovery explain why nothing else could be checked, so they remain findings, unless a
- * refused call of a native add-on may have caused them.
- */
-const findingsExplainIdleness = (verdict: DefaultVerdict, { refusal }: ServiceActivity): boolean =>
-  (verdict.isAllSkipped || verdict.findings.some(({ anomaly }) => anomaly === 'no-progress')) && refusal === undefined
-
-/**
- * Marks the findings that do not come from the user's `check`. That may use the same anomaly names, so a finding is
- * recognized by its evidence object.
- */
-function markBuiltIn(result: CheckResult, builtIn: readonly Pick<UserFinding, 'evidence'>[]): CheckResult {
+/** Adds the findings of the user's `check`, and attributes all to Kafka or a client library where those explain them. */
+function attributed(checked: CheckedTrial, outcome: CheckOutcome, entries: Programs['entries']): CheckResult {
+  const { definition, trial, run, context, traffic, activity } = checked
+  const { name, requires, allowed, defaultCheck } = definition
+  const { outside } = trial
+  const consumers = { writes: run.writes, usuallyCommits: checked.baseline.hasCommits === true }
+  const builtIn = outcome.findings.map(findingExplainer(consumerRunOf(definition, trial, consumers)))
+  const isAllSkipped = findingsIfAllSkipped(checked).length > 0
+  // The user's check is skipped for an unfinished run, because a result that it misses may still have come.
+  const skipsCheck = (isAllSkipped && !definition.generator) || run.realTime?.unknownReason !== undefined
+  const ofUser = skipsCheck ? [] : userVerdict(outside).findings
+  const findings = [...builtIn, ...ofUser]
+  const clients = { traffic, activity, entries, outside }
+  const attribute = clientBugAttributor(defaultCheck ? ofUser : findings, builtIn.filter(isStall), clients)
+  const breaches = defaultCheck && { breachesOf: breachFinder(traffic, ofUser) }
+  const options = { name, findings, requires, allowed, written: traffic.writtenTopics, attribute, ...breaches }
+  const result = checkFindings(options, context, outside)
+  // The user's check may use the same names of anomalies, so a built-in finding is recognized by its evidence.
   const evidence = new Set(builtIn.map(finding => finding.evidence))
-  return {
-    ...result,
-    findings: result.findings.map(one => (evidence.has(one.evidence) ? { ...one, isBuiltIn: true } : one)),
-  }
+  const marked = result.findings.map(one => (evidence.has(one.evidence) ? { ...one, isBuiltIn: true as const } : one))
+  // If the definition allows the stall that explains the lack of work, the trial must not pass with nothing checked.
+  const idleness = allowed.includes('no-progress') && !isAllSkipped ? outcome.whyNothingChecked : undefined
+  return withReason({ ...result, findings: marked }, outcome.whyPartlyChecked ?? idleness)
+}
+
+/**
+ * A request that the simulated cluster does not support may be the cause of any finding, so only a service that passes
+ * despite it keeps its verdict. A service that rejects the large records of `recordSize` has not been tested with them.
+ */
+function trusted({ definition, trial, activity }: CheckedTrial, result: CheckResult): CheckResult {
+  const unsupported = coded('unsupported', activity.unsupported)
+  if (isUnknownForLargeRecords(definition, result, trial))
+    return untrusted(result, unsupported ?? coded('large-record-rejected', REJECTED_LARGE))
+  if (unsupported === undefined) return result
+  if (allowAnomalies(result, definition.allowed).verdict !== 'valid') return untrusted(result, unsupported)
+  return { ...result, notes: [...(result.notes ?? []), { kind: 'version', amount: 1, text: `${unsupported.reason}.` }] }
 }

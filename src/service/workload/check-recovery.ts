@@ -4,7 +4,7 @@
  * records). A separate run keeps these steps out of the trial's history, and away from the user's check.
  */
 import type { ControlRuns, FinishedRun } from '../../../workloads/contract.ts'
-import { ExceededLimit, RECOVERABLE_PLAN, type RecoverablePlan } from '../../../workloads/outside.ts'
+import { RECOVERABLE_PLAN, type RecoverablePlan } from '../../../workloads/outside.ts'
 import { type Millis, msToUs } from '../../base/time.ts'
 import { learnBaseline, type ServiceBaseline } from '../baseline/baseline.ts'
 import { learnEndpoints } from '../baseline/endpoints.ts'
@@ -57,14 +57,7 @@ const COMMIT_ROUNDS_MS = [0, 2_000]
 export async function checkServiceRecovery(...given: Parameters<typeof checkRefusals>): Promise<RecoveryVerdict> {
   const verdict = await checkRefusals(...given)
   if (verdict.findings.length > 0 || verdict.unknown !== undefined) return verdict
-  try {
-    return { ...verdict, damage: [...(verdict.damage ?? []), ...(await checkCommits(...given))] }
-  } catch (error) {
-    // Without a stated limit these runs could only show a risk, so they must not leave the trial unknown.
-    if (!(error instanceof ExceededLimit) || given[0].definition.limits?.uncommittedRecords !== undefined) throw error
-    const text = `it was not checked whether the service commits again after its faults: ${error.message}`
-    return { ...verdict, warnings: [...verdict.warnings, { kind: 'recovery', amount: 1, text }] }
-  }
+  return { ...verdict, damage: [...(verdict.damage ?? []), ...(await checkCommits(...given))] }
 }
 
 async function checkCommits(...given: Parameters<typeof checkRefusals>): Promise<readonly Damage[]> {
@@ -127,13 +120,7 @@ async function checkRefusals(
   const recurring = recurringRefusals(ofTrial, ofBaseline)
   const isSettled = verdict.findings.length > 0 || verdict.unknown !== undefined || recurring.length === 0
   if (isSettled) return verdict
-  const ofRecurring = await checkRecurring(trial, recurring).catch((error: unknown): RecoveryVerdict => {
-    if (!(error instanceof ExceededLimit)) throw error
-    // These runs could only show a risk, so they must not leave the trial unknown.
-    const text = `the service refused some steps again and again, and its recovery was not checked: ${error.message}`
-    return { findings: [], warnings: [{ kind: 'recovery', amount: recurring.length, text }] }
-  })
-  return { ...ofRecurring, recovered: verdict.recovered ?? [] }
+  return { ...(await checkRecurring(trial, recurring)), recovered: verdict.recovered ?? [] }
 }
 
 interface RefusingTrial {

@@ -2,7 +2,7 @@
  * The workload of a service with a `command`, which runs as real processes. Such a run consists of experiments, each of
  * which sends some records and injects one or two faults. This file wraps the usual workload of a service, so that the
  * experiment runner decides when records are sent and when the processes stop. If the definition omits its feeds (input
- * topics) or output topics, they are learned from the run.
+ * topics), they are learned from the run.
  */
 import type { ClientContext, PlanFacts, Workload } from '../../../workloads/contract.ts'
 import {
@@ -31,15 +31,11 @@ import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST, type ExperimentSta
 import type { InputDefinition } from '../input/generate-entity.ts'
 import type { VariedService } from '../variants/varied-service.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
-import { isOwnTopic } from '../definition/sinks.ts'
-import { OPERATIONS } from '../operation-log.ts'
-import { suggestsDeadLetters } from '../definition/released-roles.ts'
 import { REAL_TIME_END } from '../observation/observation.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import { REJECTS_LARGE } from '../verdict/exemptions/large-records.ts'
 import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts'
 import type { Setup } from './setup.ts'
-import { sinkName } from '../../base/sink-name.ts'
 import { reasonIn } from '../../../checkers/verdict.ts'
 
 /** What the experiment runner needs to know about the service to make its plans. */
@@ -58,7 +54,7 @@ export interface CommandService extends InputDefinition {
 export const commandOf = (workload: Workload): CommandService | undefined =>
   workload.command as CommandService | undefined
 
-/** The definition, completed with the topics that the service has used in this trial. */
+/** The definition, completed with the topics that the service has read in this trial. */
 export const LEARNED = optionalKey<ResolvedService>('service-learned-definition')
 /** The latest process of each host. */
 const PROCESSES = new OutsideKey('service-command-processes', () => new Map<string, Env>())
@@ -111,7 +107,7 @@ export function commandWorkload(
       const { outside } = context
       const { faultFree, uncommitted, unknownReason, stall, commitWait } = EXPERIMENT_STATE.in(outside)
       REAL_TIME_END.set(outside, { faultFree, uncommitted, unknownReason, stall, commitWait })
-      return workloadOf(LEARNED.set(outside, withWrites(learned(outside), outside))!).drain(context)
+      return workloadOf(learned(outside)).drain(context)
     },
     runUserCheck: (history, outside) => watchMissingValues(outside, () => usual.runUserCheck!(history, outside)),
     check(history, context, outside) {
@@ -177,24 +173,4 @@ function withFeeds(definition: ResolvedService, operations: readonly PlanOperati
   const feeds: { readonly name: string }[] = []
   for (const one of operations) if (one.f === 'send') feeds[one.size] = { name: one.topic }
   return { ...definition, feeds }
-}
-
-/**
- * Adds the topics that the service has written to `writes`. Dead-letter topics are added even if the definition lists
- * other topics, because their records would otherwise be reported as lost.
- */
-function withWrites(definition: ResolvedService, outside: ReadonlyOutside): ResolvedService {
-  const { writes, feeds, roles } = definition
-  // With declared roles nothing needs adding: the drain (the trial's final read) covers every possible result topic.
-  if (roles === 'declared') return definition
-  const { writtenTopics = [], readTopics = new Set<string>() } = TRAFFIC.in(outside) ?? {}
-  const isResult = (name: string): boolean =>
-    writes.length === 0 && !readTopics.has(name) && !feeds.some(feed => feed.name === name)
-  const further = [...writtenTopics].filter(
-    name =>
-      !writes.some(one => one.name === name) &&
-      !isOwnTopic(name, OPERATIONS.in(outside).groups) &&
-      (isResult(name) || suggestsDeadLetters(sinkName('topic', name))),
-  )
-  return { ...definition, writes: [...writes, ...further.sort().map(name => ({ name, isObserved: true }))] }
 }

@@ -29,13 +29,13 @@ export function* drainServices(
 ): Task<DrainResult> {
   const { outside, clients } = context
   const { payload } = surroundings
-  const { feeds, writes, roles } = definition
+  const { feeds, writes } = definition
   BROKEN_IDS.set(outside, new Set(brokenIn(context.operations).keys()))
   const traffic = TRAFFIC.in(outside)
   const fed = new Set(feeds.map(({ name }) => name))
   const outputs = traffic === undefined ? [] : outputTopics(traffic)
   const { readTopics = new Set<string>(), writtenTopics = [] } = traffic ?? {}
-  const unlisted = roles === 'guessed' ? [] : outputs.filter(({ name }) => !readTopics.has(name))
+  const unlisted = outputs.filter(({ name }) => !readTopics.has(name))
   const written = new Set([...writes, ...unlisted].map(({ name }) => name))
   const topics = [...context.topics, ...unlisted.filter(one => !context.topics.some(({ name }) => name === one.name))]
   const intermediate = definition.defaultCheck ? outputs.filter(({ name }) => readTopics.has(name)) : []

@@ -103,8 +103,6 @@ export function followCalls(
       if (isTelemetry(request)) return undefined
       points?.call('before', request)
       const fate = fateOf(context, request, note)
-      if (fate?.error === 'late' || fate?.error === 'reset-after')
-        DEPENDENCIES.of(outside).lostResponses.push({ process, sink: sideEffectOfCall(request).sink })
       if (fate?.response?.status === UNAUTHORIZED && facts.refusesOldCredentials) credentials.revoke(process, request)
       return fate
     },

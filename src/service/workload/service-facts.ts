@@ -34,7 +34,7 @@ export function factsOf(
     input: inputFacts(service),
     hasRequests: requests.length > 0,
     hasCheck: definition.check !== undefined,
-    switchedOff: skipsRisks => switchedOff(service, skipsRisks),
+    switchedOff: () => switchedOff(service),
     smallInput: smallInputOf(definition),
     keepsLogStarts:
       feeds.length > 0 && feeds.every(({ configs }) => configs?.['cleanup.policy']?.includes('delete') === false),

@@ -55,7 +55,6 @@ export function addSinkCounts(sum: SinkCounts | undefined, more: SinkCounts): Si
     ...(copies > 0 && { copies }),
     ...(filtered.length > 0 && { filtered: Object.fromEntries(filtered) }),
     ...((sum?.allowed ?? more.allowed) && { allowed: { ...sum?.allowed, ...more.allowed } }),
-    ...((sum?.isStrict ?? more.isStrict) === false && { isStrict: false }),
     ...((sum?.hasOthers ?? more.hasOthers) === true ? { hasOthers: true } : {}),
     ...((sum?.orderedPairs ?? more.orderedPairs) === undefined
       ? {}

@@ -19,16 +19,18 @@ const REMEDIES: Readonly<Record<UncomparedReason, string>> = {
   generated: 'derive it from the input',
   batched: 'write one result for each record',
   idle: 'add input that changes it',
-  'per-process': 'check that call with a `check`',
   intermediate: 'test its writer alone',
   'per-instance': 'set `instances: 1`',
   undeclared: 'add it to `writes` or `redis.results`',
 }
 
+/** Stored results of earlier releases may have a reason that no longer exists. */
+const labelOf = (reason: UncomparedReason): string => VALUE_EXEMPTIONS[reason]?.label ?? reason
+
 function whyUncompared({ method, reason }: Pick<SinkCoverage, 'method' | 'reason'>): string {
   const how = method && COMPARISON_METHODS[method]
   if (reason === undefined) return how ?? 'not compared'
-  return `${how ?? VALUE_EXEMPTIONS[reason].label}: ${REMEDIES[reason]}`
+  return [how ?? labelOf(reason), REMEDIES[reason]].filter(Boolean).join(': ')
 }
 
 function sortedGroups<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
@@ -82,7 +84,7 @@ export function coverageLines(entries: readonly SinkCoverage[]): string[] {
   const results = entries.filter(({ role }) => role === 'result')
   const ways = results.map(({ method, reason, compared }) => {
     const how = method === undefined ? 'values not compared' : COMPARISON_METHODS[method]
-    const why = reason === undefined ? '' : ` (${VALUE_EXEMPTIONS[reason].label})`
+    const why = reason === undefined ? '' : ` (${labelOf(reason)})`
     const what = method === undefined ? '' : `: ${shortList(compared) || 'the number of rows'}`
     return `${entries.length > 1 ? 'in some trials, ' : ''}${how}${why}${what}`
   })
@@ -93,7 +95,7 @@ export function coverageLines(entries: readonly SinkCoverage[]): string[] {
       .flatMap(({ uncompared }) => uncompared)
       .filter(({ column }) => compared.has(column) === isSometimesCompared)
     const parts = sortedGroups(omitted, ({ reason }) => reason).map(
-      same => `${shortList(same.map(({ column }) => column))} (${VALUE_EXEMPTIONS[same[0]!.reason].label})`,
+      same => `${shortList(same.map(({ column }) => column))} (${labelOf(same[0]!.reason)})`,
     )
     return parts.length === 0 ? [] : [`${heading}: ${parts.join('; ')}`]
   }

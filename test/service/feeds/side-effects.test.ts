@@ -12,7 +12,7 @@ import {
 } from '../../../src/service/side-effects.ts'
 import { missedSinks, requiredSinks } from '../../../src/service/baseline/required-sinks.ts'
 import { stepIn } from '../verdict/model-service.ts'
-import { suggestsDeadLetters } from '../../../src/service/definition/released-roles.ts'
+import { suggestsDeadLetters } from '../../../src/service/definition/failure-names.ts'
 
 const ID = 1_000_001
 const KNOWN = new Set(Array.from({ length: 20 }, (_, index) => ID + index))

@@ -24,6 +24,8 @@ import {
 import { compareRun, comparisonWithoutReferences } from '../../../src/service/verdict/compare-run.ts'
 import type { ServiceComparison } from '../../../src/service/verdict/comparison.ts'
 import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
+import { checkedRunOf } from '../../../src/service/verdict/ids/id-findings.ts'
+import { isFiltered } from '../../../src/service/feeds/filtered.ts'
 import { EPOCH_MS, usToMs } from '../../../src/base/time.ts'
 import type { StepOrigin } from '../../../src/service/feeds/seeds.ts'
 
@@ -218,7 +220,6 @@ function observe(model: Model, all: readonly Timed[], seed: number, hasWaitedLon
     errors,
     endedAt,
     clocks: [{ from: EPOCH_MS, until: EPOCH_MS + usToMs(endedAt) }],
-    increments: [],
     groups: ['app'],
     intermediate: new Set(
       intermediateTopics(resolveService({ name: 'model', feeds: [], ...model }), new Set(model.reads)).map(
@@ -269,10 +270,10 @@ function stepOf(
   intervals: readonly StepInterval[],
 ): ObservedStep {
   const source = sourceOf?.(n) ?? feeds[n % feeds.length]?.name ?? 'orders'
-  const { checked = true, times = {}, filtered } = feeds.find(({ name }) => name === source) ?? {}
+  const feed = feeds.find(({ name }) => name === source)
+  const { checked = true, times = {} } = feed ?? {}
   const value = typeof given === 'string' ? given : given(n)
-  return {
-    ...(filtered && { mayBeFiltered: true }),
+  const step: ObservedStep = {
     ...origin?.(n),
     id: idOf(n),
     source,
@@ -284,17 +285,16 @@ function stepOf(
       : { record: { topic: source, partition: n % 2, offset: n >> 1, value } }),
     deliveries: intervals.flatMap(({ id, from }) => (id === idOf(n) ? from : [])),
   }
+  return feed && isFiltered(feed, step) ? { ...step, mayBeFiltered: true } : step
 }
 
 /**
- * Runs the deliveries, one each second, and returns the trial with its reference runs. `paces` logs which of those are
- * made. The definition has `sinks` unless `hasSinks` is false.
+ * Runs the deliveries, one each second, and returns the trial with its reference runs. `paces` logs which of those are made.
  */
-export function runModel(model: Model, deliveries: readonly Delivery[], hasSinks = true) {
+export function runModel(model: Model, deliveries: readonly Delivery[]) {
   const definition = resolveService({
     name: 'model',
     feeds: [{ name: 'orders' }],
-    ...(hasSinks && { sinks: {} }),
     ...model,
   })
   const timed = deliveries.map((delivery, at): Timed => {
@@ -347,15 +347,15 @@ export function runModel(model: Model, deliveries: readonly Delivery[], hasSinks
 }
 
 /** Runs the deliveries, and applies the default check to them. */
-export async function verdictOf(model: Model, deliveries: readonly Delivery[], hasSinks = true) {
-  const { definition, trial, runs, paces } = runModel(model, deliveries, hasSinks)
+export async function verdictOf(model: Model, deliveries: readonly Delivery[]) {
+  const { definition, trial, runs, paces } = runModel(model, deliveries)
   // A recording stores the comparison.
   const comparison = JSON.parse(
     JSON.stringify(
       (await compareRun(definition, trial, runs, model.stateCheck)) ?? comparisonWithoutReferences(definition, trial),
     ),
   ) as ServiceComparison
-  const verdict = defaultVerdict(definition, trial, comparison, model)
+  const verdict = defaultVerdict(checkedRunOf(definition, trial, comparison, model.isFaultFree))
   const findings = verdict.findings.filter(({ anomaly }) => !definition.allowed?.includes(anomaly))
   const outcome = verdict.whyNothingChecked
     ? 'unknown'

@@ -151,9 +151,8 @@ export class ExperimentRunner {
       await this.environment.operate('add-partitions')
       await this.feedBaseline(batches[1]!, known)
     }
-    const sharedDatabaseWarning = hasPglite(this.definition) ? cluster.databaseNames.problem : undefined
-    if (sharedDatabaseWarning !== undefined && this.definition.severities.suspectBaseline === 'unknown')
-      this.waits.giveUp('unsupported', sharedDatabaseWarning)
+    const sharedDatabase = hasPglite(this.definition) ? cluster.databaseNames.problem : undefined
+    if (sharedDatabase !== undefined) this.waits.giveUp('unsupported', sharedDatabase)
     if (this.hasConditions) return known
     if (!this.canContinue || !this.producesResults) return undefined
     if (known !== undefined) return known
@@ -161,7 +160,7 @@ export class ExperimentRunner {
     // With rare commits, a second batch would only wait for the next one.
     if (commitMsOf(tracker, batch.targets) < RARE_COMMITS_MS) await this.feedBaseline((batch = batches[1]!), undefined)
     await this.detectPeriodicWork()
-    return this.deriveBaseline(batch.targets, startupMs, sharedDatabaseWarning)
+    return this.deriveBaseline(batch.targets, startupMs)
   }
 
   /** Leaves the service idle for long enough to see which messages without an id recur by themselves. */
@@ -179,7 +178,7 @@ export class ExperimentRunner {
     return this.cluster.attribution.observeIdle(() => this.cluster.sleep(ms))
   }
 
-  private deriveBaseline(targets: readonly number[], startupMs: Millis, sharedDatabaseWarning: string | undefined) {
+  private deriveBaseline(targets: readonly number[], startupMs: Millis) {
     const { cluster, expected } = this
     const { tracker, readingPrograms, writingPrograms } = cluster
     const rules = cluster.attribution.endBaseline()
@@ -201,7 +200,7 @@ export class ExperimentRunner {
     }
     if (!cluster.hasSeveralPrograms) return baseline
     const programs = { readingPrograms: [...readingPrograms], writingPrograms: [...writingPrograms] }
-    return { ...baseline, ...programs, sharedDatabaseWarning }
+    return { ...baseline, ...programs }
   }
 
   private async feedBaseline(batch: Batch, known: ProcessBaseline | undefined): Promise<void> {

@@ -3,7 +3,7 @@
  * that its real processes were seen to request.
  */
 import type { ResolvedService } from '../../../service/definition/resolved-service.ts'
-import { suggestsDeadLetters } from '../../../service/definition/released-roles.ts'
+import { FAILURE_WORD } from '../../../service/definition/failure-names.ts'
 import type { RequestedTopics } from '../../../service/traffic/requested-topics.ts'
 import { isOwnTopic } from '../../../service/definition/sinks.ts'
 
@@ -14,22 +14,16 @@ import { isOwnTopic } from '../../../service/definition/sinks.ts'
 export const inputTopics = ({ reads, lookedUp, writes, groups }: RequestedTopics): readonly string[] =>
   [...(reads.size > 0 ? reads : lookedUp)].filter(name => !writes.has(name) && !isOwnTopic(name, groups))
 
-/** Leaves out topics that are named like retry or dead-letter topics, unless the service reads no others. */
+/** For `trial init`, leaves out topics that are named like retry or dead-letter topics, unless the service reads no others. */
 export function guessedFeeds(topics: RequestedTopics): readonly string[] {
   const all = inputTopics(topics)
-  const regular = all.filter(name => !suggestsDeadLetters(`topic ${name}`) && !/retry/i.test(name))
+  const regular = all.filter(name => !FAILURE_WORD.test(name) && !/retry/i.test(name))
   return regular.length > 0 ? regular : all
 }
 
-/**
- * If the definition declares the roles of its sinks, all input topics but its sinks are fed. Otherwise the feeds are
- * guessed from the topic names, as in earlier releases.
- */
-export const learnedFeeds = (
-  topics: RequestedTopics,
-  { sinks, roles }: Pick<ResolvedService, 'sinks' | 'roles'>,
-): readonly string[] =>
-  roles === 'guessed' ? guessedFeeds(topics) : inputTopics(topics).filter(name => !(`topic ${name}` in sinks))
+/** All input topics are fed, except those that the definition lists as sinks. */
+export const learnedFeeds = (topics: RequestedTopics, { sinks }: Pick<ResolvedService, 'sinks'>): readonly string[] =>
+  inputTopics(topics).filter(name => !(`topic ${name}` in sinks))
 
 /** Looks feeds up by their names. A worker thread gets only the names, since functions cannot be sent to it. */
 export const feedsNamed = (names: readonly string[], { feeds }: ResolvedService): ResolvedService['feeds'] =>

@@ -80,5 +80,5 @@ export function programWarnings(programs: readonly Program[], baseline?: Process
   const untested = programs.flatMap(({ name }) =>
     tested.has(name) ? [] : `the input led to no read or write of the program ${name}, so its work was not tested`,
   )
-  return baseline.sharedDatabaseWarning === undefined ? untested : [...untested, baseline.sharedDatabaseWarning]
+  return untested
 }

@@ -49,8 +49,6 @@ export interface ProcessBaseline {
   readonly readingPrograms?: readonly string[]
   /** The programs that have written after fetching records. It is only set for a service with several programs. */
   readonly writingPrograms?: readonly string[]
-  /** A warning that names the programs that share one database although they ask for different databases. */
-  readonly sharedDatabaseWarning?: string | undefined
 }
 
 /** Whether each checked feed has led to a write that is no dead letter. With a user's `check`, one feed is enough. */

@@ -130,7 +130,7 @@ export class ProcessSubject implements Subject<Experiment> {
     const [reason] = [
       ...parallelRuns.results.flatMap(({ unknownReason }) => unknownReason ?? []),
       ...whyIncomplete(options, { name: this.name, scheduler, planned, pinned, points, isTimeOver }),
-      ...(service.definition.severities.suspectBaseline === 'warning' || options.isSurvey
+      ...(!service.definition.defaultCheck || options.isSurvey
         ? []
         : whyProgramUnchecked(baseline).map(text => coded('no-side-effects', text))),
     ]

@@ -196,7 +196,7 @@ function needsReferences(
   const messages = runner.checkedIds.map(id => cluster.tracker.messagesOf(id))
   if (runner.singleInstanceReason !== undefined || messages.every(recordMessages => recordMessages.length === 0))
     return false
-  const checksState = LEARNED.in(cluster.trial.outside)!.severities.wrongState === 'failure'
+  const checksState = LEARNED.in(cluster.trial.outside)!.defaultCheck
   // The traffic has shown no write, but a database function may have written something.
   if (baseline === undefined) return checksState && isSurvey !== true && runner.unknownReason === undefined
   if (isSurvey !== true) return true

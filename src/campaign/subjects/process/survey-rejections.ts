@@ -3,7 +3,7 @@
  * The guess is a part of the survey, the run in which `init` observes a service, and makes `init` propose other
  * records. No verdict depends on it.
  */
-import { isNamedDeadLetterTopic } from '../../../service/definition/released-roles.ts'
+import { isNamedDeadLetterTopic } from '../../../service/definition/failure-names.ts'
 import { idsIn, type SideEffect } from '../../../service/side-effects.ts'
 import { shortened } from '../../../base/shortened.ts'
 

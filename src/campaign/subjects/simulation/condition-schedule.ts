@@ -48,12 +48,8 @@ export const hasConditionSchedule = (
 export const hasUsualFaults = (generate: GenerateOptions): boolean =>
   allowsTypical(generate) && generate.families.length === ALL_FAMILIES.length
 
-/** Whether the service must survive any condition or input variant. */
-export const hasRequirements = ({ facts }: Workload): boolean =>
-  facts!.conditions.unstatedForVariants.length === 0 || hasConditions(facts!.conditions.bounds)
-
 export const onlyStated = (conditions: Conditions, { facts }: Workload): Conditions =>
-  onlyConditions(conditions, name => name in (facts!.conditions.stated ?? {}))
+  onlyConditions(conditions, name => name in facts!.conditions.stated)
 
 export class ConditionSchedule {
   private readonly context: TrialContext
@@ -70,7 +66,6 @@ export class ConditionSchedule {
 
   /** A choice with a scenario takes the place of random faults. */
   async choiceOf(entry: ScheduledTrial): Promise<TrialChoice> {
-    if (!hasRequirements(this.workload)) return {}
     if (!this.hasUsualFaults) return entry.kind === 'bound' ? entry.choice : {}
     const chosen = (await this.ofEntry(entry)) ?? (await this.randomTrial())
     return withConditions<TrialChoice>(chosen, chosen)
@@ -96,7 +91,6 @@ export class ConditionSchedule {
 
   /** @param besideSweep whether experiments run too, which have the cheap conditions */
   async bounds(besideSweep: boolean): Promise<ScheduledWork['bounds']> {
-    if (!hasRequirements(this.workload)) return []
     const cases = (await this.plan()).withinBounds
       .filter(({ conditions }) => !besideSweep || !CHEAP.some(name => name in conditions))
       // A user who has chosen the faults gets no outage or other condition that the definition does not name.
@@ -112,7 +106,6 @@ export class ConditionSchedule {
 
   /** The input variants that can fail the campaign. */
   async variants(): Promise<Pick<ScheduledWork, 'mixed' | 'variants'>> {
-    if (!hasRequirements(this.workload)) return { mixed: undefined, variants: [] }
     const { mixed, others } = await experimentInputs(this.workload, this.progress)
     const isRequired = (name: string): boolean => !givesOnlyRisks(this.workload.facts!.conditions, name)
     return { mixed: mixed !== undefined && isRequired(mixed) ? mixed : undefined, variants: others.filter(isRequired) }

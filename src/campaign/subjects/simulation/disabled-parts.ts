@@ -3,7 +3,7 @@ import type { Workload } from '../../../../workloads/contract.ts'
 import { hasConditions } from '../../../config/conditions.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../plan/generate-options.ts'
 import { sweptFaults } from '../../../plan/sweep/sweep-turns.ts'
-import { hasConditionSchedule, hasRequirements, hasUsualFaults, onlyStated } from './condition-schedule.ts'
+import { hasConditionSchedule, hasUsualFaults, onlyStated } from './condition-schedule.ts'
 import { errorPathFaults } from './error-paths.ts'
 import { mixesInput } from './experiment-inputs.ts'
 import type { ScheduleOptions } from './options.ts'
@@ -23,14 +23,13 @@ function enabledParts(options: ScheduleOptions, workload: Workload): Readonly<Re
   const isSwept = sweepsEvery !== undefined && hasSweep(options, workload)
   const isScheduled = hasConditionSchedule(options, workload)
   const isUsual = hasUsualFaults(generate)
-  const skipsVariants = options.skipsRisks && workload.facts!.conditions.unstatedForVariants.length > 0
   return {
     sweep: isSwept,
     'mixed input in experiments':
-      mixesInput(options, workload) && !skipsVariants && (isSwept || generate.scenario !== undefined),
+      mixesInput(options, workload) && (isSwept || generate.scenario !== undefined),
     'error paths': isScheduled && errorPathFaults(sweptFaults(generate), workload.facts!).length > 0,
     'trials at the bounds': isScheduled && hasConditions(isUsual ? bounds : onlyStated(bounds, workload)),
-    'random conditions and variants': isScheduled && isUsual && hasRequirements(workload),
+    'random conditions and variants': isScheduled && isUsual,
     'probes for risks': isScheduled && isUsual && isSwept && !options.skipsRisks,
   }
 }

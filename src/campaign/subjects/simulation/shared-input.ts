@@ -81,7 +81,7 @@ function sizeOf({ scenario, variant }: TrialChoice): number {
 function forExperiment(shared: TrialChoice, facts: ServiceFacts): TrialChoice {
   const { conditions = {}, variant = '' } = shared
   // Only experiments test a size of batches that the definition states, so they keep that size.
-  const isLowered = (conditions.fullBatches ?? 0) > SMALL_BATCH && facts.conditions.stated?.fullBatches === undefined
+  const isLowered = (conditions.fullBatches ?? 0) > SMALL_BATCH && facts.conditions.stated.fullBatches === undefined
   const choice = isLowered ? { ...shared, conditions: { ...conditions, fullBatches: SMALL_BATCH } } : shared
   // The entities of a variant need all records of the shared input for their steps.
   return partsOfVariant(variant).some(sharesEntities) ? choice : withSize(choice, SIZES.experiment, facts)

@@ -29,8 +29,7 @@ export function summaryOfOutcome(
   // A token cannot say which fault or condition the user has asked for, so an untested trial has only its seed.
   const hasToken = own.verdict === 'unknown' && own.isUntested !== true && !('token' in own)
   const summary = hasToken ? { ...own, origin, token: tokenOf(plan, result.digests, undefined) } : own
-  if (list === undefined || (list.stated.stated === undefined && entries.length + list.risks.length === 0))
-    return summary
+  if (list === undefined) return summary
   const stated = statedResults(list.stated.stated, name => whyNotTried(conditionNamed(name), 'entry', workload.facts))
   const { notTried } = outcome.run
   return {

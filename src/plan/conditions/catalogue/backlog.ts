@@ -37,7 +37,7 @@ export const backlog: Condition = {
   name: 'backlog',
   kind: 'bounded',
   runtimes: ['entry', 'command', 'client'],
-  scale: { unit: 'records', least: 2, most: 600, mostFor, limit: 10_000, suggested: 100, inRealTime },
+  scale: { unit: 'records', least: 2, most: 600, mostFor, limit: 10_000, defaultBound: 100, inRealTime },
   describe: amount => `${amount} wait`,
   whyNot: ({ input }) => (input.samples().some(areRecords) ? undefined : 'it gets no records without HTTP requests'),
   apply(plan, count, service) {
@@ -50,7 +50,7 @@ export const backlog: Condition = {
 
 /** Returns a backlog with which one batch exceeds the session timeout or fills a fetch, within `MAX_MESSAGES`. */
 function mostFor({ points, load }: ConditionBaseline, { latency = 0 }: Conditions = {}): number {
-  if (load === undefined) return backlog.scale!.suggested!
+  if (load === undefined) return backlog.scale!.defaultBound!
   const requests = points.filter(({ name, kind }) => name.startsWith('before') && (kind === 'read' || kind === 'write'))
   const perStep = (all: typeof points): number => all.reduce((sum, { count = 1 }) => sum + count, 0) / load.steps
   const calls = requests.filter(({ protocol }) => protocol !== 'kafka' && protocol !== 'sqlite')

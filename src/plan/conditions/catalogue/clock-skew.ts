@@ -32,7 +32,7 @@ export const clockSkew: Condition = {
   kind: 'bounded',
   runtimes: ['entry'],
   // Brokers refuse a timestamp that is more than an hour ahead.
-  scale: { unit: 'ms', least: 1, most: MINUTE, limit: HOUR, suggested: 100 },
+  scale: { unit: 'ms', least: 1, most: MINUTE, limit: HOUR, defaultBound: 100 },
   describe: amount => `clocks differ by ${amount} during a deploy`,
   hides: HIDDEN_BY_RESTART,
   apply: (plan, _, { restarts }) => (restarts ? withHandover(plan) : plan),

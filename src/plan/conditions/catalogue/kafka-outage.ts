@@ -19,7 +19,7 @@ export const kafkaOutage: Condition = {
   kind: 'bounded',
   runtimes: ['entry', 'command', 'client'],
   // Three minutes exceed the default `delivery.timeout.ms` of the Java producer, and the retries of kafkajs.
-  scale: { unit: 'ms', least: SECOND, most: 3 * MINUTE, limit: HOUR, suggested: 5 * SECOND, inRealTime },
+  scale: { unit: 'ms', least: SECOND, most: 3 * MINUTE, limit: HOUR, defaultBound: 5 * SECOND, inRealTime },
   describe: amount => `all brokers are down for ${amount}`,
   apply(given, ms) {
     const [plan, action] = [withoutCleanup(given), outageOf(ms)]

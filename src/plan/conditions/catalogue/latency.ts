@@ -12,7 +12,7 @@ export const latency: Condition = {
   name: 'latency',
   kind: 'bounded',
   runtimes: ['entry', 'command'],
-  scale: { unit: 'ms', least: 10, most: SECOND, limit: 10 * SECOND, suggested: 50, inRealTime: { command: 50 } },
+  scale: { unit: 'ms', least: 10, most: SECOND, limit: 10 * SECOND, defaultBound: 50, inRealTime: { command: 50 } },
   describe: amount => `calls take ${amount}`,
   apply: (plan, ms) => ({
     ...plan,

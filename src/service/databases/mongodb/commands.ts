@@ -67,6 +67,12 @@ export function hasChanged(response: Document): boolean {
   return Number(response['nModified']) > 0 || response['upserted'] !== undefined
 }
 
+/** Whether an update has found documents that had its values already. `$setOnInsert` alone writes nothing to them. */
+export function isEqualUpdate({ updates = [] }: Document, response: Document): boolean {
+  const setsValues = ({ u }: Document): boolean => Object.keys(u ?? {}).some(operator => operator !== '$setOnInsert')
+  return !hasChanged(response) && countOf(response) > 0 && Array.isArray(updates) && updates.some(setsValues)
+}
+
 const MAX_DOCUMENTS = 3
 
 export function resultOf(response: Document): string {

@@ -13,6 +13,7 @@ import {
   batchOf,
   collectionOf,
   hasChanged,
+  isEqualUpdate,
   isInTransaction,
   isWritingPipeline,
   kindOf,
@@ -204,6 +205,7 @@ export class MongodbProcess {
         ids: idsIn(text),
         isDelete: command['delete'] !== undefined || command['remove'] === true,
         hasChanged: hasChanged(response),
+        isEqual: isEqualUpdate(command, response),
         overwrites: command['update'] !== undefined,
       })
     }

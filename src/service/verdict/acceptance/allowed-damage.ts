@@ -1,9 +1,9 @@
 /**
- * Measures the damage of a trial: harm that is no violation by itself, such as dead letters, allowed losses and allowed
- * duplicates. More than the usual amount is reported as a risk, and more than the `limits` of the definition is a
- * failure. A step is an input record or request.
+ * Measures the damage of a trial: harm that the search for ids and the state comparison do not report. Damage that is a
+ * wrong result fails the trial. Dead letters and allowed losses or duplicates are the user's choice, and are only a
+ * risk. The `limits` of the definition change either. A step is an input record or request.
  */
-import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../../checkers/exemptions.ts'
+import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE, WRONG_RESULTS } from '../../../../checkers/exemptions.ts'
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { count, timeSpan } from '../../../base/words.ts'
@@ -16,7 +16,6 @@ import type { ObservedStep, RunObservation } from '../../observation/observation
 import { type AccountedStep, categoryOfRepeat } from '../accounting/account-for-steps.ts'
 import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
 import type { ServiceComparison, StateResult } from '../comparison.ts'
-import type { DefaultVerdict } from '../default-verdict.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { compareState } from '../state/compare-state.ts'
@@ -31,6 +30,8 @@ export interface Damage extends AllowedDamage {
   readonly step: Pick<ObservedStep, 'id' | 'record'> | undefined
   /** What the consumers' fetches and commits show about the cause. */
   readonly account?: AccountEvidence
+  /** The entry of `sinks` that accepts it more narrowly than a limit does. */
+  readonly accept?: string | undefined
 }
 
 /** Returns the ids of the steps that the trial has dead-lettered, although a run without faults accepts them. */
@@ -144,12 +145,13 @@ function lostStepDamage(steps: readonly AccountedStep[], { allowedLosses = [] }:
 const inMinutes = (ms: number): string => timeSpan(Math.round(Math.abs(ms) / 60_000) * 60_000)
 
 /** Counts the stored times, such as expiry dates, that have moved but are still within the tolerance. */
-function shiftedTimeDamage(steps: readonly AccountedStep[], { state }: ServiceComparison): readonly Damage[] {
-  const all = state?.shiftedTimes ?? []
-  return all.slice(0, 1).map(({ sink, ids, laterMs }) => ({
+function shiftedTimeDamage(steps: readonly AccountedStep[], { comparison, sinks }: CheckedRun): readonly Damage[] {
+  const all = comparison.state?.shiftedTimes ?? []
+  return all.slice(0, 1).map(({ sink, ids, laterMs, columns }) => ({
     limit: 'shiftedTimes',
     amount: all.length,
     step: steps.find(({ id }) => ids.includes(id)),
+    accept: columns && sinks.line(sink, { ignore: columns }),
     text:
       `${count(all.length, 'time')} had moved: one in ${withoutCredentials(sink)} is ` +
       `${inMinutes(laterMs)} ${laterMs > 0 ? 'later' : 'earlier'} than without faults`,
@@ -157,7 +159,8 @@ function shiftedTimeDamage(steps: readonly AccountedStep[], { state }: ServiceCo
 }
 
 /** Returns the accepted repeat with the most copies, because `limits.copies` applies to each step by itself. */
-function mostCopies(checkedRun: CheckedRun, { state }: ServiceComparison): readonly Damage[] {
+function mostCopies(checkedRun: CheckedRun): readonly Damage[] {
+  const { state } = checkedRun.comparison
   const all = checkedRun.steps.flatMap(step =>
     step.repeats
       .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(categoryOfRepeat(repeat, checkedRun)))
@@ -202,19 +205,36 @@ const isRepeatedBySeek = ({ record }: ObservedStep, { backwardCommits = [] }: Ru
       record.offset < from,
   )
 
-function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, comparison: ServiceComparison) {
-  const missingSinks = (step: AccountedStep) => missedSinks(checkedRun.baseline.required, step).map(withoutCredentials)
+/**
+ * Counts the dead letters without which no reference run has the trial's state. A repeat of another step would have the
+ * same effect, so none of them is named.
+ */
+function partialDeadLetters(dead: readonly AccountedStep[], { state }: ServiceComparison): readonly Damage[] {
+  const begun = dead.filter(({ id }) => state?.begun?.includes(id))
+  if (begun.length === 0) return []
+  const text =
+    `the final state has more changes than the handled input explains: a record in ` +
+    `${withoutCredentials(begun[0]!.deadLetters[0]!)} took effect before it was dead-lettered, or another took effect twice`
+  return [{ limit: 'partialDeadLetters', amount: begun.length, step: undefined, text }]
+}
+
+function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun) {
+  const { comparison, baseline } = checkedRun
+  const missingSinks = (step: AccountedStep): readonly string[] => {
+    const withoutId = comparison.state?.partialRequests?.flatMap(({ id, sink }) => (id === step.id ? sink : [])) ?? []
+    return [...missedSinks(baseline.required, step), ...withoutId].map(withoutCredentials)
+  }
   const stepsIn = (...categories: AccountedStep['category'][]) =>
     steps.filter(({ category }) => categories.includes(category))
   const isPartialRequest = (step: AccountedStep): boolean =>
     gotClientError(step)
       ? comparison.wrongRejections?.includes(step.id) === true
       : ['refused', 'no-response'].includes(step.category) &&
-        hasTakenEffect(step, checkedRun.baseline, comparison.state) &&
+        hasTakenEffect(step, baseline, comparison.state) &&
         missingSinks(step).length > 0
   const dead = steps.filter(({ id, deadLetters }) => deadLetters.length > 0 && comparison.goodDeadLetters?.includes(id))
   // The summary counts a step as dead-lettered only if it lacks a required result, so its number may be smaller.
-  const excused = stepsIn('dead-letter', 'guessed-dead-letter')
+  const excused = stepsIn('dead-letter')
   const others = dead.filter(step => !excused.includes(step)).length
   const othersNote = others === 0 ? '' : ` (${others} of them also took effect, or needed no result)`
   const mismatches = new Map(comparison.state?.mismatches?.map(({ id, columns }) => [id, columns]))
@@ -225,12 +245,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, 
       ({ deadLetters }) =>
         `ended in ${withoutCredentials(deadLetters[0]!)} only because of faults or conditions${othersNote}`,
     ),
-    ...damageOf(
-      'partialDeadLetters',
-      dead.filter(({ id }) => comparison.state?.begun?.includes(id)),
-      ({ deadLetters }) =>
-        `changed the state without leaving an id, and then ended in ${withoutCredentials(deadLetters[0]!)}`,
-    ),
+    ...partialDeadLetters(dead, comparison),
     ...lostStepDamage(steps, comparison),
     ...damageOf(
       'skippedRecords',
@@ -250,47 +265,49 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, 
         return `had different values in ${columns.join(' and ')}, which are equal without faults`
       },
     ),
-    ...shiftedTimeDamage(steps, comparison),
-    ...mostCopies(checkedRun, comparison),
+    ...shiftedTimeDamage(steps, checkedRun),
+    ...mostCopies(checkedRun),
   ]
 }
 
 /** Measures all damage of a trial, and returns it as findings and risks. */
-export function findDamage(steps: readonly AccountedStep[], checkedRun: CheckedRun, comparison: ServiceComparison) {
+export function findDamage(steps: readonly AccountedStep[], checkedRun: CheckedRun) {
   const { limits, defaultCheck } = checkedRun.definition
-  const ofDefaultCheck = defaultCheck ? damageOfSteps(steps, checkedRun, comparison) : []
+  const ofDefaultCheck = defaultCheck ? damageOfSteps(steps, checkedRun) : []
   return checkDamage(
     [...ofDefaultCheck, ...largestRewind(checkedRun.run), ...stoppedCommitsInRealTime(checkedRun.run)],
     limits,
   )
 }
 
-/** Adds the risks and findings of further damage to a verdict. */
-export function withDamage<Verdict extends Pick<DefaultVerdict, 'findings' | 'risks'>>(
-  verdict: Verdict,
-  damage: readonly Damage[],
-  { limits }: Pick<ResolvedService, 'limits'>,
-): Verdict {
-  const { findings, risks } = checkDamage(damage, limits)
-  return { ...verdict, findings: [...verdict.findings, ...findings], risks: [...verdict.risks, ...risks] }
-}
+/** A consumer may begin at the end of a log, but it may not skip what was written after it had joined its group. */
+const isWrongResult = ({ limit, cause }: Damage): boolean => WRONG_RESULTS.includes(limit) || cause === 'begins-at-end'
 
 /** Damage above its limit becomes a finding. Without a limit, damage above the usual amount becomes a risk. */
 export function checkDamage(all: readonly Damage[], limits: DamageLimits = {}) {
-  const risks = all.filter(({ limit, amount }) => limits[limit] === undefined && amount > USUAL_DAMAGE[limit])
+  const limitOf = (damage: Damage) => limits[damage.limit] ?? (isWrongResult(damage) ? 0 : undefined)
+  const risks = all
+    .filter(damage => limitOf(damage) === undefined && damage.amount > USUAL_DAMAGE[damage.limit])
+    .map(({ step: _step, account: _account, ...risk }): AllowedDamage => risk)
   const findings = all
-    .filter(({ limit, amount }) => amount > (limits[limit] ?? Infinity))
-    .map(({ limit, amount, text, step, account }): UserFinding => {
+    .filter(damage => damage.amount > (limitOf(damage) ?? Infinity))
+    .map(({ limit, amount, text, step, account, accept }): UserFinding => {
       const { record } = step ?? {}
       const position = record && { topic: record.topic, partition: record.partition, offset: record.offset }
       const example = step && { id: step.id, ...position }
+      const declaration = accept
+        ? '`ignore` declares that, and hides every wrong value of the column.'
+        : `\`limits: { ${limit}: Infinity }\` declares that, and hides all such damage.`
       return {
         anomaly: 'limit-exceeded',
         title: `${text[0]!.toUpperCase()}${text.slice(1)}.`,
-        because: `\`limits.${limit}\` allows ${limits[limit]} in a trial.`,
-        evidence: { limit, amount, ...example, ...(account && { account }) },
+        because:
+          limits[limit] === undefined
+            ? `That does not happen without faults. If it is intended, ${declaration}`
+            : `\`limits.${limit}\` allows ${limits[limit]} in a trial.`,
+        evidence: { limit, amount, ...example, ...(account && { account }), ...(accept && { accept }) },
         records: position ? [position] : [],
       }
     })
-  return { findings, risks: risks.map(({ step: _step, account: _account, ...risk }): AllowedDamage => risk) }
+  return { findings, risks }
 }

@@ -8,7 +8,6 @@ import type { AbsenceReason } from '../../../../checkers/sinks.ts'
 import { count } from '../../../base/words.ts'
 import { withoutCredentials } from '../../definition/sinks.ts'
 import { type CheckedStep, sinkEntryName } from '../ids/check-ids.ts'
-import type { ServiceComparison } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 
 export interface Absence {
@@ -18,7 +17,7 @@ export interface Absence {
 }
 
 /** Lists, with a reason, each step that is missing from a sink which all such steps reach in the baseline. */
-export function findAbsences(checkedRun: CheckedRun, comparison: ServiceComparison): readonly Absence[] {
+export function findAbsences(checkedRun: CheckedRun): readonly Absence[] {
   const { steps, baseline, sinks } = checkedRun
   return steps.flatMap(step => {
     if (!step.isRequired) return []
@@ -27,7 +26,7 @@ export function findAbsences(checkedRun: CheckedRun, comparison: ServiceComparis
       sink => !reached.has(sinks.endpointOf(sink)),
     )
     const absent = [...new Set([...step.missed, ...usuallyReached])]
-    return absent.map(sink => ({ id: step.id, sink, reason: whyAbsent(step, sink, checkedRun, comparison) }))
+    return absent.map(sink => ({ id: step.id, sink, reason: whyAbsent(step, sink, checkedRun) }))
   })
 }
 
@@ -35,12 +34,11 @@ function whyAbsent(
   step: CheckedStep,
   sink: string,
   checkedRun: CheckedRun,
-  comparison: ServiceComparison,
 ): AbsenceReason {
   const { id, outcome, missed, deadLetters } = step
-  const { definition, baseline, sinks } = checkedRun
+  const { definition, comparison, baseline, sinks } = checkedRun
   if (comparison.exceptions.uncertain?.[id]?.includes(sink)) return 'unexplained'
-  if (!missed.includes(sink) && isNotExpected(step, sink, checkedRun, comparison)) return 'not-expected'
+  if (!missed.includes(sink) && isNotExpected(step, sink, checkedRun)) return 'not-expected'
   if (!step.isAcknowledged) return 'unacknowledged'
   if (deadLetters.length > 0)
     return deadLetters.every(topic => baseline.topicsWithoutRole?.includes(topic)) ? 'unexplained' : 'dead-lettered'
@@ -56,9 +54,9 @@ function whyAbsent(
 function isNotExpected(
   { id, missedBy }: CheckedStep,
   sink: string,
-  { run, sinks }: CheckedRun,
-  { exceptions: exemptions, state }: ServiceComparison,
+  { run, comparison, sinks }: CheckedRun,
 ): boolean {
+  const { exceptions: exemptions, state } = comparison
   if (missedBy !== undefined || run.uncheckable?.includes(sink) || exemptions.notExpected?.[id]?.includes(sink))
     return true
   if (exemptions.ignored?.[id] !== undefined) return true

@@ -41,7 +41,6 @@ const FOR_MISSING_RESULT = {
   'own-check': (_, { definition }) => !definition.defaultCheck,
   // The sink has an `entry` if the definition lists it in `sinks`.
   'dead-letter': ({ deadLetters }, { sinks }) => deadLetters.some(sink => sinks.of(sink).entry !== undefined),
-  'guessed-dead-letter': ({ deadLetters }, { sinks }) => deadLetters.length > 0 && !sinks.areDeclared,
   // The outcome `accepted` means that the sinks allow the loss.
   'allowed-loss': ({ outcome, resetTo }, { definition: { allowed } }) =>
     outcome === 'accepted' ||

@@ -1,4 +1,4 @@
-/** Finds HTTP routes on which the service has accepted no request. The trial has not tested them, so it is unknown. */
+/** Checks that the service has got its input, and has accepted a request of each route. Otherwise it is not tested. */
 import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { isAccepted, routeNames } from '../../requests/http-messages.ts'
 import { sentRequests, STEP_OUTCOMES, type StepOutcome } from '../../requests/sent-requests.ts'
@@ -8,10 +8,30 @@ import { shortened } from '../../../base/shortened.ts'
 import type { ServiceBaseline } from '../../baseline/baseline.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { RECOVERY_VERDICT } from '../progress/recovery.ts'
+import { coded } from '../../../../checkers/verdict.ts'
+import { hasSingleRecords } from '../../input/generate-entity.ts'
+import { checkApi } from '../api-verdict.ts'
+import type { Check } from '../check.ts'
+import { whyNotRun } from './unknown-reasons.ts'
 
 const MAX_SHOWN_LENGTH = 300
 /** If a route has fewer requests than this, faults alone can explain that all of them have failed. */
 const MIN_REQUESTS = 5
+
+export const checkInput: Check = checked => {
+  const { definition, trial, context, run, baseline } = checked
+  const { outside } = trial
+  const hadFaults = context.faultFreeUntil !== Infinity
+  const mayAllFail = hadFaults ? routesThatMayFail(run, baseline, outside) : []
+  const why = whyNoneAccepted(definition, outside, mayAllFail) ?? whyStepsRefused(outside, hadFaults)
+  const refused = coded('requests-failed', why)
+  const lacksRequests = !run.gotInput && !definition.feeds.some(feed => hasSingleRecords(definition, feed))
+  const noneAccepted = lacksRequests ? (refused ?? checkApi(checked).whyPartlyChecked) : undefined
+  return {
+    whyNothingChecked: whyNotRun(run, baseline, checked, noneAccepted),
+    whyPartlyChecked: run.realTime?.unknownReason ?? refused,
+  }
+}
 
 const statusOf = ({ outcome }: StepOutcome): number | undefined =>
   typeof outcome === 'string' ? undefined : outcome.status

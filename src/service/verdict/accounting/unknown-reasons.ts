@@ -5,7 +5,7 @@ import { storesOf } from '../../definition/stores.ts'
 import { sinkName } from '../../../base/sink-name.ts'
 import type { ServiceActivity } from '../../service-activity.ts'
 import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
-import type { ServiceComparison, StateResult } from '../comparison.ts'
+import type { StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import { undeclaredNote } from '../ids/record-findings.ts'
 import type { RunObservation } from '../../observation/observation.ts'
@@ -66,8 +66,7 @@ export function whyNothingChecked(checkedRun: CheckedRun, state: StateResult | u
   // service whose writes hold no ids, so the baseline then says whether there are values to check.
   const hasValues =
     state === undefined ? baseline.hasUnnamedWrites : state.hasComparedValues || state.differences.length > 0
-  const checksState = definition.severities.wrongState === 'failure'
-  if (checksState && hasValues) return undefined
+  if (hasValues) return undefined
   const required = steps.filter(({ isRequired }) => isRequired)
   if (required.length === 0 && !run.isStuck)
     return 'the services did not have to process any record of a feed that is checked'
@@ -76,17 +75,14 @@ export function whyNothingChecked(checkedRun: CheckedRun, state: StateResult | u
     Object.keys(baseline.usedBy).length > 0 && waitsForLateWork && !steps.some(({ outcome }) => outcome === 'late')
   if (!hasLostAll && !steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0)) {
     const [topic] = steps.flatMap(({ intermediate }) => [...intermediate.keys()])
-    if (topic !== undefined && (checksState || !baseline.hasUnnamedWrites))
+    if (topic !== undefined)
       return (
         `the records reach ${topic}, but the service that reads it writes no result with their ids. If that topic is ` +
         `the result, add to \`sinks\`: ${sinks.line(topic, {})}. ${undeclaredNote(run)}${lastOutputText}`
       )
-    let hint = ''
-    if (checksState) hint = 'No value that the input changes could be compared either. '
-    else if (baseline.hasUnnamedWrites) hint = 'Add `strict: true` to compare the final state. '
     return (
       'no row, output record or successful HTTP call contains the id of a record. ' +
-      `${hint}${undeclaredNote(run)}${lastOutputText}`
+      `No value that the input changes could be compared either. ${undeclaredNote(run)}${lastOutputText}`
     )
   }
   // A real process may reject these records, or write where the trial does not see it.
@@ -105,7 +101,7 @@ export function whyBaselineIsBroken({
   run,
   baseline: { problem },
 }: CheckedRun): UnknownVerdict | undefined {
-  if (problem?.isCertain !== true) return undefined
+  if (problem === undefined) return undefined
   if (problem.code !== 'empty-topics') return { ...coded(problem.code, problem.text), isHopeless: true }
   // Generated input may reach a topic that the input of the baseline did not.
   const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
@@ -113,10 +109,8 @@ export function whyBaselineIsBroken({
 }
 
 /** Returns why a part of the check could not be made. The trial then cannot be valid, but findings still count. */
-export function whyIncomplete(
-  { definition, run, steps }: CheckedRun,
-  { state, exceptions: exemptions }: ServiceComparison,
-) {
+export function whyIncomplete({ definition, run, steps, comparison }: CheckedRun) {
+  const { state, exceptions: exemptions } = comparison
   const pending = definition.defaultCheck ? steps.filter(({ outcome }) => outcome === 'pending') : []
   if (pending.length > 0)
     return coded(
@@ -124,13 +118,12 @@ export function whyIncomplete(
       `${count(pending.length, 'record')}, such as ${pending[0]!.id}, had neither all side effects nor a committed ` +
         `offset when the service was stopped. At the end, ${run.lastOutput}`,
     )
-  const dropped = steps.find(({ id }) => exemptions.mayBeDropped?.includes(id))
-  if (dropped !== undefined)
+  const unconfirmed = steps.find(({ id }) => exemptions.unconfirmed?.includes(id))
+  if (unconfirmed !== undefined)
     return coded(
       'unaccounted-record',
-      `step ${dropped.id} of ${dropped.source} makes no write even without faults, although equal steps do. If these ` +
-        "writes are no results, give their sink the role 'bookkeeping'",
+      `no run shows whether the input of ${unconfirmed.source} has an effect, because a timer may have made the ` +
+        "writes. Put the id of the input into its result, or give the timer's sink the role 'bookkeeping'",
     )
-  const unknown = definition.severities.wrongState === 'failure' ? state?.unknown : undefined
-  return unknown && coded(unknown.code, unknown.text)
+  return state?.unknown && coded(state.unknown.code, state.unknown.text)
 }

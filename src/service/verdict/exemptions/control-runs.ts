@@ -25,13 +25,12 @@ export interface StepsEffect {
   readonly state: 'same' | 'different' | 'unknown'
   /** How many more changes there are with the steps. This shows values that are overwritten or not compared. */
   readonly extraWrites: number
-  /**
-   * Counts like `extraWrites`, but only until the last step ends. So it has the handlers' writes, and few of timers.
-   */
-  readonly extraWritesDuringInput: number
   /** A value that is not compared differs, such as a rate. That may be an effect of the steps, or randomness. */
   readonly hasOtherValues?: boolean
 }
+
+export const hasNoEffect = ({ state, extraWrites, hasOtherValues }: StepsEffect): boolean =>
+  state === 'same' && extraWrites <= 0 && !hasOtherValues
 
 /** Lists the numbers and ignored values in the rows that belong to no step, apart from times and generated keys. */
 function uncheckedValuesIn(run: RunObservation, sink: string, comparer: SinkComparer): string {
@@ -56,7 +55,7 @@ export class ControlRuns {
    * @param fullRun the baseline, or a `patient` reference run
    * @param watchedSinks the sinks to compare; if it is undefined, all results are compared
    */
-  constructor(fullRun: RunObservation, runs: ReferenceRuns, sinks: Sinks, watchedSinks: readonly string[] | undefined) {
+  constructor(fullRun: RunObservation, runs: ReferenceRuns, sinks: Sinks, watchedSinks?: readonly string[]) {
     this.fullRun = fullRun
     this.runs = runs
     this.sinks = sinks
@@ -64,7 +63,7 @@ export class ControlRuns {
   }
 
   /** Makes the control run without these steps. A `short` one sends the other steps without pauses, and then ends. */
-  async without(steps: Steps, length: 'same' | 'short' = 'same'): Promise<RunObservation> {
+  private async without(steps: Steps, length: 'same' | 'short' = 'same'): Promise<RunObservation> {
     const { fullRun, runs } = this
     if (steps.length === 0) return fullRun
     const others = repeatedOrder(fullRun, 0, 0).filter(({ id }) => !steps.some(step => step.id === id))
@@ -78,16 +77,14 @@ export class ControlRuns {
   async effectOf(steps: Steps, absent: Steps = []): Promise<StepsEffect> {
     const leftOut = [...absent, ...steps]
     const [run, control] = [await this.without(absent), await this.without(leftOut)]
-    if (isFailedRun(run) || isFailedRun(control)) return { state: 'unknown', extraWrites: 0, extraWritesDuringInput: 0 }
+    if (isFailedRun(run) || isFailedRun(control)) return { state: 'unknown', extraWrites: 0 }
     const found = await this.compare(run, control, leftOut)
-    const { intervals, endedAt } = this.fullRun
-    const endOfInput = (): Micros => intervals.at(-1)?.until ?? 0
+    const { endedAt } = this.fullRun
     // If both runs have sent the same, a late record is from a relay, and not one more heartbeat.
     const endOfControl = (sink: string) => (found.state === 'same' && !isStored(sink) ? Infinity : endedAt + JITTER_US)
     return {
       ...found,
       extraWrites: this.countChanges(run, () => endedAt) - this.countChanges(control, endOfControl),
-      extraWritesDuringInput: this.countChanges(run, endOfInput) - this.countChanges(control, endOfInput),
     }
   }
 

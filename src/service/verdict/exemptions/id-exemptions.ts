@@ -4,7 +4,8 @@
  * run of the trial, show whether such a reason applies.
  *
  * For example, every order of the baseline is in the topic `shipments`, but three orders of a trial are not.
- * 1. Order 7 is a download, and is missing there in a run without faults too. The topic is `notExpected` for it.
+ * 1. Order 7 is a download, and is missing there in a run without faults too. The topic is `notExpected` for it, and
+ *    serial-violations.ts reports that, unless the topic is `optional`.
  * 2. Order 8 arrives when the trial is repeated with a longer wait. It is `late`.
  * 3. Order 9 arrives only without faults. It gets no exemption, so the id check reports it.
  */
@@ -13,15 +14,13 @@ import { groupBy } from '../../../base/group-by.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { isRequiredTopic, type ServiceBaseline } from '../../baseline/baseline.ts'
 import { missedTopics } from '../../baseline/intermediate-topics.ts'
-import { missedSinks, requiredSinks } from '../../baseline/required-sinks.ts'
+import { missedSinks } from '../../baseline/required-sinks.ts'
 import { comparedRows, learnModel } from '../../baseline/sink-model.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { locateSteps } from '../../observation/locate-steps.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
 import { stateOf } from '../../observation/rows.ts'
-import { contentOfStep } from '../../observation/step-writes.ts'
-import { filteredContents } from '../../observation/steps-without-effect.ts'
 import { isStored } from '../../side-effects.ts'
 import { findCachedTopics, withCachedTopics } from './cached-topics.ts'
 import { type CheckedStep, checkIds, lacksResult } from '../ids/check-ids.ts'
@@ -30,10 +29,9 @@ import { signatureOf } from '../state/row-differences.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { stepsWithoutId } from './steps-without-id.ts'
 import { ordersFor } from '../../baseline/commit-order.ts'
-import { isOnlyMentioned } from './guessed-dead-letters.ts'
 import { withoutOversizedSteps } from './large-records.ts'
 import { confirmExemptions } from './confirm-exemptions.ts'
-import { findIgnoredSteps } from './ignored-steps.ts'
+import { findIgnoredSteps, mayBeIgnored } from './ignored-steps.ts'
 
 /** Tries the harmless reasons one after the other. Each looks only at the steps that still lack a result. */
 export async function findIdExemptions(
@@ -45,30 +43,19 @@ export async function findIdExemptions(
   const { trial } = references
   invariant(trial.gotInput, 'only a service that got input can be excused for a step')
   const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
-  const lacking = steps.filter(lacksResult)
-  let exemptions: IdExemptions = {}
-  if (sinks.areDeclared) {
-    references.cachedTopics = await findCachedTopics(steps, references, sinks, definition.allowed)
-    const cached = references.cachedTopics.map(({ topic }) => topic)
-    const unexplained =
-      cached.length === 0
-        ? steps
-        : checkIds(trial, { baseline, exceptions: withCachedTopics({}, steps, cached, baseline) }, sinks)
-    const serial = await exemptionsFromSerialRuns(unexplained.filter(lacksResult), references, baseline, sinks)
-    exemptions = withCachedTopics(
-      { ...serial, copies: await allowedCopiesOf(unexplained, references, sinks) },
-      steps,
-      cached,
-      baseline,
-    )
-  } else if (lacking.some(({ results }) => results.size > 0))
-    exemptions = await exemptionsFromConcurrentRuns(lacking, references, baseline, sinks)
+  references.cachedTopics = await findCachedTopics(steps, references, sinks, definition.allowed)
+  const cached = references.cachedTopics.map(({ topic }) => topic)
+  const unexplained =
+    cached.length === 0
+      ? steps
+      : checkIds(trial, { baseline, exceptions: withCachedTopics({}, steps, cached, baseline) }, sinks)
+  const serial = await exemptionsFromSerialRuns(unexplained.filter(lacksResult), references, baseline, sinks)
+  const copies = await allowedCopiesOf(unexplained, references, sinks)
+  let exemptions = withCachedTopics({ ...serial, copies }, steps, cached, baseline)
   exemptions = withoutOversizedSteps(await withBatchedTopics(exemptions, references, baseline, sinks), trial)
-  if (!sinks.areDeclared && trial.realTime)
-    exemptions = await withBatchedResults(exemptions, references, baseline, sinks)
   const checkedSteps = checkIds(trial, { baseline, exceptions: exemptions }, sinks)
-  exemptions = { ...exemptions, ...(await findIgnoredSteps(checkedSteps, references, sinks)) }
-  exemptions = await confirmExemptions(exemptions, references, baseline, sinks, definition)
+  exemptions = { ...exemptions, ...(await findIgnoredSteps(checkedSteps, references, baseline, sinks)) }
+  exemptions = await confirmExemptions(exemptions, references, baseline, sinks)
   return withLateWork(exemptions, references, baseline, sinks)
 }
 
@@ -99,7 +86,7 @@ async function withLateWork(
   const deadLetters = stillLacking.flatMap(({ id }) => {
     const step = afterWaiting.get(id)
     if (step?.outcome !== 'dead-lettered') return []
-    return [[id, { sink: step.deadLetters[0]!, isMention: isOnlyMentioned(step, sinks) }] as const]
+    return [[id, { sink: step.deadLetters[0]! }] as const]
   })
   const withLate = { ...exemptions, late: Object.fromEntries(late) }
   return deadLetters.length === 0 ? withLate : { ...withLate, lateDeadLetters: Object.fromEntries(deadLetters) }
@@ -118,7 +105,7 @@ export async function withLateDeadLettersWithoutId(
   const { withoutId = [], lateDeadLetters } = exemptions
   const longer = references.trial.steps.some(({ isUnnamed }) => isUnnamed) ? await references.longer() : undefined
   const dead = (longer ? locateSteps(longer, sinks) : []).flatMap(({ id, isUnnamed, deadLetters: [sink] }) =>
-    isUnnamed && sink !== undefined && withoutId.includes(id) ? [[id, { sink, isMention: false }] as const] : [],
+    isUnnamed && sink !== undefined && withoutId.includes(id) ? [[id, { sink }] as const] : [],
   )
   if (dead.length === 0) return undefined
   const all = { ...lateDeadLetters, ...Object.fromEntries(dead) }
@@ -194,65 +181,8 @@ function keysIn(run: RunObservation, sinks: Sinks): (id: number, topic: string) 
 }
 
 /**
- * Adds exemptions for batched results of real processes. There, a sink is not required if a step has missed it before
- * any fault. Such an absence is explained if steps also miss the sink in a run in which they all come at once, and a
- * later write follows, as with one checkpoint for each batch.
- */
-async function withBatchedResults(
-  exemptions: IdExemptions,
-  references: TrialReferences,
-  { reachedByAll, required }: ServiceBaseline,
-  sinks: Sinks,
-): Promise<IdExemptions> {
-  const { trial } = references
-  const isOptional = (sink: string): boolean =>
-    !trial.intermediate.has(sink) && !required.some(one => one.sink === sink)
-  const absencesIn = (run: RunObservation) =>
-    locateSteps(run, sinks)
-      .filter(({ results }) => results.size > 0)
-      .flatMap(step =>
-        (reachedByAll?.[step.source] ?? []).flatMap(sink =>
-          isOptional(sink) && !step.reached.includes(sink) ? { step, sink } : [],
-        ),
-      )
-  const absences = absencesIn(trial).filter(({ step, sink }) => writesAfter(step, sink, trial).length > 0)
-  const atOnce = absences.length === 0 ? undefined : await references.atOnce()
-  if (atOnce === undefined) return exemptions
-  const batched = new Set(absencesIn(atOnce).map(({ sink }) => sink))
-  const notExpected = { ...exemptions.notExpected }
-  for (const { step, sink } of absences)
-    if (batched.has(sink)) notExpected[step.id] = [...(notExpected[step.id] ?? []), sink]
-  return { ...exemptions, notExpected }
-}
-
-/**
- * Finds the exemptions for a definition without `sinks`. It cannot declare a sink that gets one id for each batch, so
- * runs with concurrent input decide which sinks are required.
- */
-async function exemptionsFromConcurrentRuns(
-  lacking: readonly CheckedStep[],
-  references: TrialReferences,
-  baseline: ServiceBaseline,
-  sinks: Sinks,
-): Promise<IdExemptions> {
-  const { runs, trial } = references
-  // If a condition has added batches, the trial without faults would have them too, and lose the same records.
-  const faultFree = trial.hasAddedBatches ? undefined : runs.withoutFaults?.()
-  const notExpected = missedSinksIn(await (faultFree ?? references.quick()), baseline, sinks)
-  const concurrent = await runs.concurrentBaseline?.()
-  const steps = concurrent === undefined ? [] : locateSteps(concurrent, sinks).filter(({ isRequired }) => isRequired)
-  const required = requiredSinks(steps)
-  for (const step of lacking.filter(({ source }) => required.some(({ group }) => group === source))) {
-    const missed = new Set(missedSinks(required, step).map(sink => sinks.endpointOf(sink)))
-    const optional = step.missed.filter(sink => !missed.has(sinks.endpointOf(sink)) && !isRequiredTopic(sink, baseline))
-    notExpected[step.id] = [...(notExpected[step.id] ?? []), ...optional]
-  }
-  return { notExpected }
-}
-
-/**
- * Finds the exemptions for a definition with `sinks`. It first tries the reference run that trials with the same input
- * share, because a run in this trial's own order serves no other trial.
+ * First tries the reference run that trials with the same input share, because a run
+ * in this trial's own order serves no other trial.
  */
 async function exemptionsFromSerialRuns(
   lacking: readonly CheckedStep[],
@@ -264,11 +194,8 @@ async function exemptionsFromSerialRuns(
   if (references.shared === undefined && references.runs.plannedIds !== undefined) {
     const exemptions = await exemptionsFromRun('shared', lacking, references, baseline, sinks)
     const stillLacking = checkIds(references.trial, { baseline, exceptions: exemptions }, sinks).filter(lacksResult)
-    if (stillLacking.length === 0) return exemptions
-    // A step that the baseline ignores gets its exemption later, whatever the order is.
-    const filtered = filteredContents(await references.runs.baseline(), sinks)
-    if (stillLacking.every(step => step.mayBeFiltered && !step.hasResult && filtered.get(contentOfStep(step))))
-      return exemptions
+    // A step that the service may ignore gets its exemption later.
+    if (stillLacking.every(step => !step.hasResult && mayBeIgnored(step, baseline, sinks))) return exemptions
   }
   return exemptionsFromRun('own', lacking, references, baseline, sinks)
 }

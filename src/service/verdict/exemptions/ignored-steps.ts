@@ -1,89 +1,67 @@
 /**
- * Finds the steps (input records and requests) that have no side effect in a trial, and need none, because the service
- * also ignores them without faults.
+ * Finds the steps (input records and requests) that have no side effect in a trial, and need none. They must have none
+ * without faults either. The definition must name them, unless the trial has made them up for an input variant.
  */
+import type { ServiceBaseline } from '../../baseline/baseline.ts'
 import { commitOrder } from '../../baseline/commit-order.ts'
 import type { Sinks } from '../../definition/sinks.ts'
+import { locateSteps } from '../../observation/locate-steps.ts'
 import type { RunObservation } from '../../observation/observation.ts'
-import { contentOfStep, writesWithoutId } from '../../observation/step-writes.ts'
-import { stepsWithoutEffect, filteredContents, ignoredSteps } from '../../observation/steps-without-effect.ts'
-import { type CheckedStep, lacksResult } from '../ids/check-ids.ts'
+import { hasErrorDuring, stepsWithoutEffect } from '../../observation/steps-without-effect.ts'
 import type { IdExemptions } from '../comparison.ts'
-import { isFailedRun, type TrialReferences } from '../trial-references.ts'
-import { withoutUnrelatedWrites } from './steps-without-id.ts'
+import { type CheckedStep, lacksResult } from '../ids/check-ids.ts'
+import type { TrialReferences } from '../trial-references.ts'
+
+type Steps = readonly CheckedStep[]
+
+const among = (steps: Steps, others: readonly { readonly id: number }[]): Steps =>
+  steps.filter(step => others.some(({ id }) => id === step.id))
+
+/** Whether the definition says that the step may have no result. */
+export function mayBeIgnored({ mayBeFiltered, source }: CheckedStep, { usedBy }: ServiceBaseline, sinks: Sinks) {
+  return mayBeFiltered === true || usedBy[source]?.every(sink => sinks.of(sink).optional) === true
+}
 
 /** @param steps the checked steps, with all other exemptions already applied */
 export async function findIgnoredSteps(
-  steps: readonly CheckedStep[],
+  steps: Steps,
   references: TrialReferences,
+  baseline: ServiceBaseline,
   sinks: Sinks,
 ): Promise<Pick<IdExemptions, 'ignored'>> {
   const { trial, selection } = references
   const delivered = steps.filter(lacksResult).filter(({ hasResult, deliveries }) => !hasResult && deliveries.length > 0)
-  const mayBeFiltered = delivered.filter(step => step.isVaried ?? step.mayBeFiltered)
+  // A service that ignores a whole feed may not work.
+  const isWorking = ({ source }: CheckedStep): boolean =>
+    source in baseline.usedBy || steps.some(step => step.source === source && step.hasResult)
+  const withoutResultIn = (run: RunObservation) =>
+    locateSteps(run, sinks).filter(step => step.deliveries.length > 0 && step.reached.length === 0)
+
+  const declared = delivered.filter(step => isWorking(step) && mayBeIgnored(step, baseline, sinks))
+  const filtered = declared.length === 0 ? [] : [...among(declared, withoutResultIn(await references.cheapest()))]
   // A service that keeps no ids has all its steps excused, but the summary must still name those that it ignores.
   const withoutId = steps.filter(step => step.mayBeFiltered && step.hasResult && step.results.size === 0)
-  const filtered = await filteredSteps([...mayBeFiltered, ...withoutId], references, sinks)
-  const candidates = mayBeFiltered.filter(step => !filtered.includes(step))
-  filtered.push(...(await filteredDespiteTimers(candidates, references, sinks)))
+  if (withoutId.length > 0) filtered.push(...among(withoutId, stepsWithoutEffect(await references.cheapest(), sinks)))
+  // Earlier steps may decide which are ignored, as when the stock runs out. A quick run may end before a late write.
+  let others: Steps = delivered.filter(step => (step.isVaried || declared.includes(step)) && !filtered.includes(step))
+  for (const pace of ['quick', 'patient'] as const) {
+    if (others.length === 0) break
+    const run = await references.serial(pace, commitOrder(selection.possible, trial.writes))
+    const hasError = hasErrorDuring(run)
+    others = among(others, withoutResultIn(run)).filter(
+      step => !run.isStuck && isWorking(step) && (declared.includes(step) || !hasError(step)),
+    )
+  }
+
   // If the step that creates an entity has failed, the later steps find nothing to change.
   const incompleteEntities = new Set(
     trial.steps.flatMap(({ id, entity }) => (selection.optional.has(id) ? entity : [])),
   )
   const orphans = delivered.filter(({ entity, isUnnamed }) => isUnnamed && incompleteEntities.has(entity))
-  const withoutEffect = orphans.length === 0 ? [] : stepsWithoutEffect(await references.quick(), sinks)
+  const incomplete = orphans.length === 0 ? [] : among(orphans, stepsWithoutEffect(await references.quick(), sinks))
   const entries = [
-    ...withoutEffect.flatMap(({ id }) => (orphans.some(one => one.id === id) ? [[id, 'incomplete-entity']] : [])),
-    ...filtered.map(({ id }) => [id, 'filtered']),
+    ...incomplete.map(({ id }) => [id, 'incomplete-entity']),
+    ...[...filtered, ...others].map(({ id }) => [id, 'filtered']),
   ]
   return entries.length === 0 ? {} : { ignored: Object.fromEntries(entries) }
-}
-
-/**
- * Returns the steps that are filtered out, although a write without an id happens during them. A timer may have made
- * that write, which a run without these steps shows.
- */
-async function filteredDespiteTimers(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
-  const suspects = await filteredSteps(steps, references, sinks, run => {
-    const withoutId = new Set(writesWithoutId(run, run.writes))
-    return { ...run, writes: run.writes.filter(write => !withoutId.has(write)) }
-  })
-  if (suspects.length === 0) return []
-  // Equal steps are left out too, because the service may handle some of them and wrongly drop the others.
-  const contents = new Set(suspects.map(contentOfStep))
-  const others = references.selection.effective.filter(step => !contents.has(contentOfStep(step)))
-  const control = await references.serial('patient', commitOrder(others, references.trial.writes))
-  if (isFailedRun(control)) return []
-  const withoutUnrelated = await withoutUnrelatedWrites(await references.quick(), control, references, sinks)
-  return filteredSteps(suspects, references, sinks, withoutUnrelated)
-}
-
-/**
- * Returns the steps that the service also ignores without faults. A filter must ignore every step with the same
- * content. Only a step of an input variant (input that the trial has made up) may also be ignored because of earlier
- * steps, such as an order after the stock has run out.
- * @param withoutUnrelated removes from a run the writes that no step has made
- */
-async function filteredSteps(
-  steps: readonly CheckedStep[],
-  references: TrialReferences,
-  sinks: Sinks,
-  withoutUnrelated = (run: RunObservation) => run,
-) {
-  if (steps.length === 0) return []
-  const inBaseline = filteredContents(withoutUnrelated(await references.runs.baseline()), sinks)
-  const filteredInBaseline = steps.filter(step => inBaseline.get(contentOfStep(step)) === true)
-  let candidates = steps.filter(
-    step =>
-      !filteredInBaseline.includes(step) && !step.hasResult && (step.isVaried || !inBaseline.has(contentOfStep(step))),
-  )
-  const order = commitOrder(references.selection.possible, references.trial.writes)
-  // A quick run may have ended a step before its write.
-  for (const pace of ['quick', 'patient'] as const) {
-    if (candidates.length === 0) break
-    const run = withoutUnrelated(await references.serial(pace, order))
-    const [ignored, contents] = [ignoredSteps(run, sinks), filteredContents(run, sinks)]
-    candidates = candidates.filter(step => ignored.has(step.id) && (step.isVaried || contents.get(contentOfStep(step))))
-  }
-  return [...filteredInBaseline, ...candidates]
 }

@@ -54,7 +54,7 @@ export async function stepsWithoutId(
  * @param quick a reference run with all steps
  * @param control a reference run without those steps
  */
-export async function withoutUnrelatedWrites(
+async function withoutUnrelatedWrites(
   quick: RunObservation,
   control: RunObservation,
   references: TrialReferences,

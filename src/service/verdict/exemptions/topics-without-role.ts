@@ -7,12 +7,11 @@ import { sinkName } from '../../../base/sink-name.ts'
 import { count } from '../../../base/words.ts'
 import { isRequiredTopic } from '../../baseline/baseline.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { Sinks } from '../../definition/sinks.ts'
 import { isTopic } from '../../observation/locate-steps.ts'
 import type { RunObservation } from '../../observation/observation.ts'
-import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
+import type { CheckedStep } from '../ids/check-ids.ts'
 import type { ServiceComparison } from '../comparison.ts'
-import { type CheckedRun, idFindings } from '../ids/id-findings.ts'
+import { type CheckedRun, checkedRunOf, idFindings } from '../ids/id-findings.ts'
 import { entityStepsIn } from '../../observation/entity-effects.ts'
 
 /**
@@ -22,12 +21,11 @@ import { entityStepsIn } from '../../observation/entity-effects.ts'
 export function topicsWithoutRole(definition: ResolvedService, run: RunObservation, comparison: ServiceComparison) {
   const { baseline, state } = comparison
   const { feeds, writes, allowed } = definition
-  const sinks = new Sinks(definition, baseline)
-  if (!sinks.areDeclared) return []
+  const checkedRun = checkedRunOf(definition, run, comparison)
+  const { steps, sinks } = checkedRun
   const declaredTopics = new Set([...feeds, ...writes].map(({ name }) => sinkName('topic', name)))
   const isNew = (sink: string): boolean =>
     isTopic(sink) && sinks.of(sink).entry === undefined && !baseline.used.includes(sink)
-  const steps = checkIds(run, comparison, sinks)
   const stepsWithoutIdIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
   const differs = (state?.differences[0] ?? state?.unknown) !== undefined
   // A step that carries no id can only be lost in the state, so any difference there may need the topic's role.
@@ -36,7 +34,7 @@ export function topicsWithoutRole(definition: ResolvedService, run: RunObservati
   )
   for (const topic of run.intermediate) ofStepsWithoutId.delete(topic)
   if (!steps.some(({ reached }) => reached.some(isNew))) return [...ofStepsWithoutId]
-  const losses = idFindings({ definition, run, steps, baseline, sinks }).filter(
+  const losses = idFindings(checkedRun).filter(
     ({ anomaly }) => anomaly === 'never-handled' && !allowed.includes(anomaly),
   )
   const isLost = ({ id }: CheckedStep): boolean => losses.some(loss => serviceEvidence(loss).id === id)

@@ -9,14 +9,12 @@
  * 4. Order 10 has the call and two rows. It is `handled`, and `repeats` names `bills`.
  */
 import { invariant } from '../../../base/assert.ts'
-import { parseSink } from '../../../base/sink-name.ts'
 import type { ServiceBaseline } from '../../baseline/baseline.ts'
 import { missedTopics } from '../../baseline/intermediate-topics.ts'
 import { missedSinks } from '../../baseline/required-sinks.ts'
-import { suggestsDeadLetters } from '../../definition/released-roles.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { withoutHarmlessRepeats } from '../../observation/call-effects.ts'
-import { isTopic, type LocatedStep, locateSteps } from '../../observation/locate-steps.ts'
+import { type LocatedStep, locateSteps } from '../../observation/locate-steps.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import type { SideEffect } from '../../side-effects.ts'
 import type { ServiceComparison } from '../comparison.ts'
@@ -54,8 +52,6 @@ export interface CheckedStep extends LocatedStep {
 /** Whether the step lacks a result that nothing has explained so far. */
 export const lacksResult = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
 
-const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'
-
 export function checkIds(run: RunObservation, comparison: ServiceComparison, sinks: Sinks): readonly CheckedStep[] {
   return locateSteps(run, sinks).map(located => {
     const hasResult = located.results.size > 0 || comparison.exceptions.withoutId?.includes(located.id) === true
@@ -80,31 +76,21 @@ export const sinkEntryName = (sink: string, { required }: ServiceBaseline): stri
 function outcomeOf(
   step: LocatedStep & Pick<CheckedStep, 'hasResult'>,
   run: RunObservation,
-  { baseline, exceptions: exemptions }: ServiceComparison,
+  { baseline, exceptions: exemptions, serialViolations = [] }: ServiceComparison,
   sinks: Sinks,
 ): Pick<CheckedStep, 'outcome' | 'missed'> & Partial<Pick<CheckedStep, 'deadLetters'>> {
   const { id, results, deadLetters, hasResult } = step
   // A consumer may begin at the end of a topic, and is then not required to produce results for earlier records.
   if (!step.isRequired || (hasResult && step.missedBy !== undefined)) return { outcome: 'handled', missed: [] }
   if (exemptions.ignored?.[id] !== undefined) return { outcome: 'handled', missed: [] }
+  const neverChanged = serialViolations.flatMap(one => (one.id === id && one.effects === 0 ? one.sink : []))
+  if (neverChanged.length > 0) return { outcome: 'lost', missed: neverChanged }
   const isExpected = (sink: string): boolean => !exemptions.notExpected?.[id]?.includes(sink)
   const lackingResults = hasResult && results.size === 0 ? [] : missedSinks(baseline.required, step).filter(isExpected)
   const topics = missedTopics(baseline.requiredTopics, step).filter(topic => !run.uncheckable?.includes(topic))
   const lacking = [...lackingResults, ...topics.filter(isExpected)]
   if (lacking.length === 0 && hasResult) return { outcome: 'handled', missed: [] }
   if (deadLetters.length > 0) return { outcome: 'dead-lettered', missed: lacking }
-  // A saga may report a failure to its next program instead of a success.
-  const failureTopics =
-    hasResult && lackingResults.length === 0 ? [...step.intermediate.keys()].filter(suggestsDeadLetters) : []
-  const substitute = sinks.areDeclared
-    ? undefined
-    : (substituteFor(lacking, step, baseline) ?? failureTopics.find(topic => !baseline.used.includes(topic)))
-  if (substitute !== undefined) {
-    const isSameEndpoint = lacking.some(sink => sinks.endpointOf(sink) === sinks.endpointOf(substitute))
-    return isSameEndpoint
-      ? { outcome: 'handled', missed: [] }
-      : { outcome: 'dead-lettered', missed: lacking, deadLetters: [sinks.endpointOf(substitute)] }
-  }
   const lateDeadLetter = exemptions.lateDeadLetters?.[id]
   if (lateDeadLetter !== undefined)
     return { outcome: 'dead-lettered', missed: lacking, deadLetters: [lateDeadLetter.sink] }
@@ -117,30 +103,12 @@ function outcomeOf(
     : { outcome: 'lost', missed }
 }
 
-/**
- * Returns a sink that the step has reached instead of the missed ones. Without `sinks`, nothing says which sinks are
- * for failures. A correct service may share a dead-letter sink between its feeds, or call another host when the first
- * one fails.
- */
-function substituteFor(missed: readonly string[], { source, results }: LocatedStep, { usedBy }: ServiceBaseline) {
-  return [...results.keys()]
-    .filter(sink => !usedBy[source]?.includes(sink))
-    .find(sink => (isCall(sink) ? missed.every(isCall) : isTopic(sink) || suggestsDeadLetters(sink)))
-}
-
 /** Returns the sinks in which the step has more side effects than it should. */
 function repeatsOf(step: LocatedStep, run: RunObservation, comparison: ServiceComparison, sinks: Sinks) {
-  const { id, checks, results, deadLetterEffects, times } = step
-  // A topic of `writes` that the baseline did not reach is only guessed to be for failures. It may be a rare result.
-  const guessed = sinks.areDeclared ? [] : [...deadLetterEffects].filter(([sink]) => !suggestsDeadLetters(sink))
-  return (checks === 'none' ? [] : [...results, ...guessed]).flatMap(([sink, inSink]): RepeatedEffect | [] => {
+  const { id, checks, results, times } = step
+  return (checks === 'none' ? [] : [...results]).flatMap(([sink, inSink]): RepeatedEffect | [] => {
     const [first] = inSink as readonly [SideEffect]
-    // An update that was applied twice leaves a single row, so each further application is added as a side effect.
-    const updates = Array.from({ length: (comparison.repeatedUpdates?.[id]?.[sink] ?? 1) - 1 }, (_, index) => ({
-      ...first,
-      name: `${first.name} (update ${index + 2})`,
-    }))
-    const effects = [...withoutHarmlessRepeats(inSink, results.values()), ...updates]
+    const effects = withoutHarmlessRepeats(inSink, results.values())
     const expected = times[sink] ?? comparison.exceptions.copies?.[id]?.[sink] ?? 1
     if (effects.length <= expected) return []
     const acceptance = acceptanceOfRepeat({ effects, expected }, sinks.of(first.seeded?.sink ?? sink), run)

@@ -6,10 +6,10 @@ import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { isRequiredTopic, type ServiceBaseline } from '../../baseline/baseline.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import type { Sinks, Sink } from '../../definition/sinks.ts'
+import { Sinks, type Sink } from '../../definition/sinks.ts'
 import { isTopic } from '../../observation/locate-steps.ts'
 import type { RunObservation } from '../../observation/observation.ts'
-import { type CheckedStep, sinkEntryName, type RepeatedEffect } from './check-ids.ts'
+import { type CheckedStep, checkIds, type RepeatedEffect } from './check-ids.ts'
 import {
   othersHandledText,
   handledUncommitted,
@@ -18,6 +18,8 @@ import {
   repeatedRecord,
 } from './record-findings.ts'
 import { lostRequest, repeatedRequest } from './request-findings.ts'
+import type { ServiceComparison } from '../comparison.ts'
+import { missedWithoutFaults, repeatedWithoutFaults } from './serial-findings.ts'
 import { asExpired } from './expired-results.ts'
 import { whyNotCopies, differingFields, differingTimes, fieldsOfDifferingCopies } from '../acceptance/record-copies.ts'
 import { groupBy } from '../../../base/group-by.ts'
@@ -30,10 +32,22 @@ export interface CheckedRun {
   readonly definition: ResolvedService
   readonly run: RunObservation
   readonly steps: readonly CheckedStep[]
+  readonly comparison: ServiceComparison
   readonly baseline: ServiceBaseline
   readonly sinks: Sinks
   /** The run had no fault and no condition, so the service may drop records on purpose, and the finding says so. */
-  readonly isFaultFree?: boolean
+  readonly isFaultFree: boolean
+}
+
+export function checkedRunOf(
+  definition: ResolvedService,
+  run: RunObservation,
+  comparison: ServiceComparison,
+  isFaultFree = false,
+): CheckedRun {
+  const { baseline } = comparison
+  const sinks = new Sinks(definition, baseline)
+  return { definition, run, steps: checkIds(run, comparison, sinks), comparison, baseline, sinks, isFaultFree }
 }
 
 /** Matches the topic configs that make Kafka remove records. */
@@ -48,7 +62,11 @@ export function idFindings(checkedRun: CheckedRun): readonly UserFinding[] {
     const finding = step.request === undefined ? lostRecord(step, checkedRun, handled) : lostRequest(step, checkedRun)
     if (finding === undefined) return []
     if (finding.anomaly === SKIPPED_BY_NEW_GROUP) return finding
-    return asExpired(finding, step, checkedRun.run) ?? withSuggestion(finding, suggestionForLoss(step, checkedRun))
+    return (
+      missedWithoutFaults(finding, step, checkedRun) ??
+      asExpired(finding, step, checkedRun.run) ??
+      withSuggestion(finding, suggestionForLoss(step, checkedRun))
+    )
   })
   // A record that retention or compaction has removed would look as if it had never been committed.
   const keepsAllRecords = !definition.feeds.some(({ configs = {} }) =>
@@ -58,7 +76,8 @@ export function idFindings(checkedRun: CheckedRun): readonly UserFinding[] {
     ({ record, request, isAcknowledged, checks, results }) =>
       keepsAllRecords && (record ?? request) === undefined && !isAcknowledged && checks !== 'none' && results.size > 0,
   )
-  return [...losses, ...repeatFindings(checkedRun, { isAllowed: false }), ...uncommitted.map(handledUncommitted)]
+  const repeats = [...repeatFindings(checkedRun, { isAllowed: false }), ...repeatedWithoutFaults(checkedRun)]
+  return [...losses, ...repeats, ...uncommitted.map(handledUncommitted)]
 }
 
 /**
@@ -155,13 +174,8 @@ function suggestionForLoss(
     ...[...intermediate.keys()].filter(topic => hasEndedIn(topic, id, run)),
   ].find(sink => !usedByBaseline.has(sink))
   if (possibleDeadLetterSink !== undefined) return sinks.line(possibleDeadLetterSink, { role: 'dead-letter' })
-  // An entry for records that a filter drops would also accept every record that a fault loses.
-  if (isFaultFree !== true || !hasResult) return ''
-  const lacking = new Set(missed.map(sink => sinks.endpointOf(sinkEntryName(sink, baseline))))
+  if (!isFaultFree || !hasResult) return ''
   // Any other entry would make an intermediate topic a result, in which repeats fail.
-  return [...lacking]
-    .map(sink =>
-      sinks.line(sink, isRequiredTopic(sink, baseline) ? { role: 'bookkeeping' } : { allowed: ['never-handled'] }),
-    )
-    .join(', ')
+  const topics = missed.filter(sink => isRequiredTopic(sink, baseline))
+  return topics.map(sink => sinks.line(sink, { role: 'bookkeeping' })).join(', ')
 }

@@ -5,6 +5,7 @@ import { parseSink } from '../../../base/sink-name.ts'
 import { isTopic } from '../../observation/locate-steps.ts'
 import type { LoggedInput, ObservedStep, RunObservation } from '../../observation/observation.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
+import type { CheckedRun } from './id-findings.ts'
 import { invariant } from '../../../base/assert.ts'
 
 const MAX_LISTED = 4
@@ -39,7 +40,7 @@ export function othersHandledText(steps: readonly CheckedStep[]): string {
  */
 export function lostRecord(
   step: CheckedStep,
-  { run, isFaultFree }: { readonly run: RunObservation; readonly isFaultFree?: boolean },
+  { run, baseline, isFaultFree }: CheckedRun,
   handled: string,
 ): ServiceFinding<'never-handled' | 'skipped-by-new-group'> {
   const { id, source, record, hasResult, intermediate } = step
@@ -56,7 +57,7 @@ export function lostRecord(
       `Kafka acknowledged it, in ${describeRecord(record!)}.`,
       handled,
       undeclaredNote(run).trim(),
-      isFaultFree && ON_PURPOSE,
+      isFaultFree && !(source in baseline.usedBy) && ON_PURPOSE,
     ]
       .filter(Boolean)
       .join(' '),

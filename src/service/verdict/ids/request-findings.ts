@@ -6,10 +6,11 @@
 import type { ServiceFinding } from '../../service-finding.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import type { SentRequest } from '../../../../workloads/user/scripts/sent-request.ts'
-import { isResultRow, isTopic } from '../../observation/locate-steps.ts'
+import { isTopic } from '../../observation/locate-steps.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 import type { CheckedRun } from './id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP, timesText, undeclaredTopics } from './record-findings.ts'
+import { isStored } from '../../side-effects.ts'
 import { shortened } from '../../../base/shortened.ts'
 
 const MAX_SHOWN_LENGTH = 300
@@ -26,7 +27,7 @@ export function lostRequest(step: CheckedStep, checkedRun: CheckedRun): UserFind
   if (step.isAcknowledged) return notHandled(step, accepted, checkedRun)
   // The request's record may be input for another service. Then `missed` only has the results of that service.
   const isHalfWritten = hasOutputRecord(step)
-    ? missed.some(sink => isResultRow(sink, checkedRun.sinks))
+    ? missed.some(isStored)
     : missed.some(isTopic) || (accepted.length > 0 && accepted.every(hasOutputRecord))
   return isHalfWritten && results.size + intermediate.size > 0 ? halfWritten(step) : undefined
 }

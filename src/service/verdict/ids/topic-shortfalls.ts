@@ -1,11 +1,9 @@
 /**
  * Finds the steps (input records or requests) that have fewer records in an intermediate topic (one that the service
  * also reads) than without faults. The id check misses these if a filter precedes the topic, or if the topic gets
- * several records for a step. They are no failure, because what a service writes for its own consumers may depend on
+ * several records for a step. They leave the trial unknown, because what a service writes for its own consumers may depend on
  * order, batches and its memory. If `sinks` lists the topic, the state comparison checks it instead.
  */
-import type { Note } from '../../../../checkers/contract.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { locateSteps } from '../../observation/locate-steps.ts'
 import type { RunObservation } from '../../observation/observation.ts'
@@ -49,19 +47,13 @@ function recordCounterOf(run: RunObservation, sinks: Sinks): (id: number, topic:
   return (id, topic) => (byId.get(id)?.intermediate.get(topic) ?? byId.get(id)?.results.get(topic))?.length ?? 0
 }
 
-const describeShortfall = ({ id, topic, wasRefused }: TopicShortfall, sinks: Sinks): string =>
-  `${topic} has fewer records with the id ${id} than without faults` +
-  `${wasRefused ? ', and the service gave up a send that Kafka had refused' : ''}. To check that topic, add ` +
-  `${sinks.line(topic, { allowed: ['handled-twice'] })} to \`sinks\``
-
-/** A missing record makes the trial unknown only if Kafka refused its last send, since that suggests a loss. */
-export function whyTopicLacksRecords(shortfalls: readonly TopicShortfall[], sinks: Sinks): string | undefined {
-  const refused = shortfalls.find(({ wasRefused }) => wasRefused)
-  return refused && describeShortfall(refused, sinks)
-}
-
-export function shortfallWarnings(shortfalls: readonly TopicShortfall[], sinks: Sinks): readonly Note[] {
-  return [...groupBy(shortfalls, ({ topic }) => topic)]
-    .filter(([, ofTopic]) => !ofTopic.some(({ wasRefused }) => wasRefused))
-    .map(([sink, [first]]) => ({ kind: 'sink', sink, amount: 0, text: `${describeShortfall(first!, sinks)}.` }))
+export function whyTopicLacksRecords([first]: readonly TopicShortfall[], sinks: Sinks): string | undefined {
+  if (first === undefined) return undefined
+  const { id, topic, wasRefused } = first
+  return (
+    `${topic} has fewer records with the id ${id} than without faults` +
+    `${wasRefused ? ', and the service gave up a send that Kafka had refused' : ''}. To check that topic, add ` +
+    `${sinks.line(topic, { allowed: ['handled-twice'] })} to \`sinks\`. If it may lack records, give it the role ` +
+    "'bookkeeping'"
+  )
 }

@@ -1,7 +1,7 @@
 /**
  * Checks the positions of a service's consumers. Each record that a consumer has skipped or got again needs a reason,
- * such as a crash or a failed commit. Without one it is a risk, even if the results are right or duplicates are
- * allowed.
+ * such as a crash or a failed commit. Without one, a skip fails, and a redelivery is a risk even if the results are
+ * right or duplicates are allowed.
  *
  * For example, a process handles the offsets 0 to 4 of orders-0, and its successor gets them again.
  * 1. The process was killed before its next commit, or that commit failed. That is a reason.
@@ -16,12 +16,11 @@ import { groupBy } from '../../../base/group-by.ts'
 import { partitionName } from '../../../base/partition-name.ts'
 import { msToUs } from '../../../base/time.ts'
 import { count } from '../../../base/words.ts'
-import type { ServiceBaseline } from '../../baseline/baseline.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import type { RunObservation } from '../../observation/observation.ts'
 import { OPERATIONS } from '../../operation-log.ts'
 import { TRAFFIC } from '../../traffic/service-traffic.ts'
-import type { Damage } from '../acceptance/allowed-damage.ts'
+import { checkDamage, type Damage } from '../acceptance/allowed-damage.ts'
+import type { Check } from '../check.ts'
 import { SKIPPED_BY_NEW_GROUP } from '../ids/record-findings.ts'
 import { type ConsumerRun, deliveredAt, idOf, topicOf, type UnexplainedRecords } from './consumer-run.ts'
 import { skippedRecords, whyStartedAtEnd } from './skipped-records.ts'
@@ -30,17 +29,12 @@ import { repeatedRecords, whyRewound } from './reread-records.ts'
 
 type Definition = Pick<ResolvedService, 'feeds' | 'allowed' | 'defaultCheck'>
 
-/** Returns the skips and redeliveries that have no reason, and a function that adds their causes to findings. */
-export function checkPositions(
-  definition: Definition,
-  trial: RunToCheck,
-  { writes, isStuck }: Pick<RunObservation, 'writes' | 'isStuck'>,
-  { hasCommits }: Pick<ServiceBaseline, 'hasCommits'>,
-) {
-  const run = consumerRunOf(definition, trial, { writes, usuallyCommits: hasCommits === true })
+export const checkPositions: Check = ({ definition, trial, run, baseline }) => {
   // A stuck service has a reason for whatever it has left undone.
-  const damage = isStuck ? [] : [...unexplainedSkips(definition, run), ...unexplainedRereads(definition, run)]
-  return { damage, explain: findingExplainer(run) }
+  if (run.isStuck) return {}
+  const consumers = consumerRunOf(definition, trial, { writes: run.writes, usuallyCommits: baseline.hasCommits === true })
+  const damage = [...unexplainedSkips(definition, consumers), ...unexplainedRereads(definition, consumers)]
+  return checkDamage(damage, definition.limits)
 }
 
 /** Collects from a finished trial what the checks of this folder need. */

@@ -4,7 +4,6 @@
  * program keeps reading the topic, the trial is repeated with that wait.
  */
 import type { ControlRuns, RunToCheck } from '../../../../workloads/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { SERVICE_ACTIVITY } from '../../service-activity.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
@@ -13,9 +12,6 @@ import { TRAFFIC } from '../../traffic/service-traffic.ts'
 import { noProgress } from './no-progress.ts'
 
 type Stalls = readonly ServiceFinding<'no-progress'>[]
-
-/** Passes the findings to the verdict, which cannot await the runs that they need. */
-export const EARLY_STALLS = new OutsideKey<Stalls>('service-early-stalls', () => [])
 
 export async function earlyStalls(
   { outside }: RunToCheck,

@@ -1,4 +1,4 @@
-/** Builds the `no-progress` findings, for services that were stuck when the time of a trial was over. */
+/** Checks whether a service was stuck when the time of its trial was over, and builds the `no-progress` findings. */
 import type { ServiceFinding } from '../../service-finding.ts'
 import { timeSpan } from '../../../base/words.ts'
 import type { Stall, StallEvidence } from '../../../../checkers/stall.ts'
@@ -6,6 +6,39 @@ import { type ServiceActivity } from '../../service-activity.ts'
 import { type ServiceTraffic } from '../../traffic/service-traffic.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import type { ServiceComparison } from '../comparison.ts'
+import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
+import { coded } from '../../../../checkers/verdict.ts'
+import { OutsideKey } from '../../../../workloads/outside.ts'
+import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import type { Check, CheckedTrial } from '../check.ts'
+
+/** Passes the findings of early-stalls.ts to the verdict, which cannot await the runs that they need. */
+export const EARLY_STALLS = new OutsideKey<readonly ServiceFinding<'no-progress'>[]>('service-early-stalls', () => [])
+
+export const checkProgress: Check = checked => {
+  const { trial, run, comparison, traffic, activity } = checked
+  const stalls = run.isStuck ? [noProgress(traffic, activity)] : EARLY_STALLS.in(trial.outside)
+  const whyTooEarly = stalls.length > 0 ? traffic.settings.whyTooEarly : undefined
+  const mayRecover = whyTooEarly && `${stalls[0]!.title} They may still recover: ${whyTooEarly}`
+  return {
+    findings: [...provenStalls(run, comparison), ...(whyTooEarly === undefined ? stalls : [])],
+    whyPartlyChecked: coded('not-recovered', mayRecover),
+    explainsIdleness: neverStarted(checked),
+  }
+}
+
+/** Whether the service consumes in the baseline, but never does under a condition that makes its start harder. */
+function neverStarted({ run, baseline, trial }: CheckedTrial): boolean {
+  const { startWithoutKafka, startWithoutDatabase, lateTopics } = trial.facts.conditions
+  const hadHardStart = (startWithoutKafka ?? startWithoutDatabase ?? lateTopics) !== undefined
+  // Real processes get conditions only after they have worked without them.
+  const isStuck = (baseline.gotInput && run.isStuck) || run.realTime?.stall?.evidence !== undefined
+  return hadHardStart && !run.gotInput && isStuck
+}
+
+/** Whether a built-in finding comes from `noProgress`. */
+export const isStall = (finding: UserFinding): boolean =>
+  finding.anomaly === 'no-progress' && serviceEvidence(finding).stall === undefined
 
 /** Reports a simulated service that has left records unread, keeps exiting, or never finishes a rebalance. */
 export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): ServiceFinding<'no-progress'> {

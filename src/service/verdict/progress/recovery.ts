@@ -10,7 +10,7 @@
  */
 import { invariant } from '../../../base/assert.ts'
 import type { Note } from '../../../../checkers/contract.ts'
-import { OutsideKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { OutsideKey } from '../../../../workloads/outside.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionName } from '../../../base/partition-name.ts'
 import type { Micros, Millis } from '../../../base/time.ts'
@@ -23,10 +23,10 @@ import type { RunObservation } from '../../observation/observation.ts'
 import { NO_LISTENER } from '../../requests/exchange.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
 import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
-import { type Damage, withDamage } from '../acceptance/allowed-damage.ts'
+import { checkDamage, type Damage } from '../acceptance/allowed-damage.ts'
 import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
 import type { IdExemptions } from '../comparison.ts'
-import type { DefaultVerdict } from '../default-verdict.ts'
+import { type Check, combine } from '../check.ts'
 import { apiOf } from '../../api/service-api.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
@@ -65,18 +65,10 @@ export const NO_RECOVERY_PROBLEM: RecoveryVerdict = { findings: [], warnings: []
 /** Passes the result of the recovery check to the verdict. Only simulated trials set it. */
 export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () => NO_RECOVERY_PROBLEM)
 
-/** Adds the findings, warnings, risks and unknown reason of the recovery check to a verdict. */
-export function withRecovery(
-  verdict: DefaultVerdict,
-  definition: ResolvedService,
-  outside: ReadonlyOutside,
-): DefaultVerdict {
-  const { findings, warnings, unknown, damage = [] } = RECOVERY_VERDICT.in(outside)
-  return {
-    ...withDamage({ ...verdict, findings: [...verdict.findings, ...findings] }, damage, definition),
-    warnings: [...verdict.warnings, ...warnings],
-    whyPartlyChecked: verdict.whyPartlyChecked ?? unknown,
-  }
+export const checkRecovery: Check = ({ definition, trial }) => {
+  const { findings, warnings, unknown, damage = [] } = RECOVERY_VERDICT.in(trial.outside)
+  const own = { findings, warnings, whyPartlyChecked: unknown, explainsIdleness: findings.length > 0 }
+  return combine([own, checkDamage(damage, definition.limits)])
 }
 
 /**
@@ -203,8 +195,8 @@ export function recurringRefusals(
 }
 
 /**
- * Checks a service that refuses only some steps. It may have a reason that no run shows, so this is a risk and no
- * failure.
+ * Checks a service that refuses only some steps. It may have a reason that no run shows, which
+ * `limits.lastingRefusals` can state.
  * @param runs its `refusals` come from `recurringRefusals`
  */
 export function recurringVerdict({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {

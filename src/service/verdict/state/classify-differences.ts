@@ -1,7 +1,6 @@
 /**
  * Sorts the differences between a trial's final state and its reference runs, after all harmless explanations have been
- * tried. Each becomes a finding, a warning about a timestamp, an exemption for an entity, or a reason for an unknown
- * verdict.
+ * tried. Each becomes a finding, an exemption for an entity, or a reason for an unknown verdict.
  */
 import type { StateEvidence } from '../../../../checkers/sinks.ts'
 import type { SinkBehaviour } from '../acceptance/allowed-differences.ts'
@@ -32,16 +31,14 @@ interface Context {
   readonly cachedTopics: readonly CachedTopic[]
   /** The search for ids (check-ids.ts) has found a loss or a repeat, from which any difference may follow. */
   readonly hasFindings: boolean
-  /** A differing timestamp is only a warning. */
-  readonly warnsOfTimestamps: boolean
 }
 
 export function classifyDifferences(
   differingSinks: readonly DifferingSink[],
   referenceRuns: Omit<ComparedRuns, 'differences'>,
-  { comparer, cachedTopics, hasFindings, warnsOfTimestamps }: Context,
+  { comparer, cachedTopics, hasFindings }: Context,
 ) {
-  const [differences, timestampDifferences]: [StateEvidence[], StateEvidence[]] = [[], []]
+  const differences: StateEvidence[] = []
   const excusedSteps = new Map<number, EntityExemption>()
   // A cache, like a batch, makes the output depend on timing. Both therefore share the code `batch-unknown`.
   const [cacheReason] = cachedTopics.flatMap(topic => topic.unknown ?? [])
@@ -65,12 +62,9 @@ export function classifyDifferences(
       const batchCode = mayBeBatched?.(difference) ? 'batch-unknown' : undefined
       const failedStepCode = hasDoubtfulExplanation ? 'indeterminate-step' : undefined
       const code = hasFindings ? 'after-finding' : (whyUnknown(difference) ?? failedStepCode ?? batchCode)
-      const isOnlyWarning = warnsOfTimestamps && difference.laterMs !== undefined
-      if (isOnlyWarning) {
-        if (code === undefined) timestampDifferences.push(evidence)
-      } else if (code === undefined) differences.push({ ...evidence, ...shortTopicsEvidence(comparer, runs) })
+      if (code === undefined) differences.push({ ...evidence, ...shortTopicsEvidence(comparer, runs) })
       else unknown ??= { code, text: unknownText(code, evidence, runs.sinks) }
     }
   }
-  return { differences, timestampDifferences, excusedSteps, unknown }
+  return { differences, excusedSteps, unknown }
 }

@@ -27,7 +27,6 @@ import type { CheckedStep } from '../ids/check-ids.ts'
 import { combineGuesses } from './combine-guesses.ts'
 import { missingWriters, plausibilityOf } from './known-writers.ts'
 import { type ComparedState, stateResult, type Suspects } from './state-result.ts'
-import { isPerProcessCall } from './process-calls.ts'
 
 interface ComparisonOptions {
   /** If false, differences are reported without the search for a harmless explanation. */
@@ -57,7 +56,6 @@ class StateComparison implements ComparedState {
   readonly references: TrialReferences
   readonly sinks: Sinks
   readonly allowed: readonly string[]
-  readonly warnsOfTimestamps: boolean
   private readonly acceptsLoss: boolean
   readonly hasFindings: boolean
   hasAllowedLoss = false
@@ -76,7 +74,7 @@ class StateComparison implements ComparedState {
   constructor(
     references: TrialReferences,
     sinks: Sinks,
-    { allowed, severities }: ResolvedService,
+    { allowed }: ResolvedService,
     runs: { readonly baseline: RunObservation; readonly first: RunObservation },
     { acceptsLoss = true, reported = new Set() }: ComparisonOptions,
   ) {
@@ -86,8 +84,6 @@ class StateComparison implements ComparedState {
     this.allowed = allowed
     this.acceptsLoss = acceptsLoss
     this.hasFindings = reported.size > 0
-    // Earlier releases did not compare timestamps, so these only cause a warning for a definition of such a release.
-    this.warnsOfTimestamps = severities.wrongTime !== severities.wrongState
     this.comparer = new SinkComparer(sinks, trial, runs.baseline, allowed)
     this.baseline = runs.baseline
     this.excusedIds = new Set([
@@ -112,7 +108,6 @@ class StateComparison implements ComparedState {
     // A run with an equal state is proof, whereas leaving out a column or a sink weakens the check. So the stages that
     // seek such a run come early, and among them the short runs come before the long ones.
     const stages = [
-      this.excludeProcessCalls,
       // The first run may be shared with other trials, and have another order, so the later stages cannot build on it.
       this.useOwnOrder,
       // Stored offsets would differ in every further run, and hide one that is otherwise equal.
@@ -140,14 +135,6 @@ class StateComparison implements ComparedState {
       suspects = this.suspects()
     }
     return stateResult(this, suspects)
-  }
-
-  /** Excludes the calls that each process makes once, such as a login, since a trial has more processes. */
-  private async excludeProcessCalls(suspects: Suspects): Promise<void> {
-    const { comparer, baseline, expected, actual } = this
-    for (const sink of suspects.keys())
-      if (isPerProcessCall(run => comparer.rowsOf(run, sink), { baseline, expected, actual }))
-        comparer.exclude(sink, 'per-process')
   }
 
   private async useOwnOrder(): Promise<void> {

@@ -25,8 +25,8 @@ export const withCopies = (row: StateRow): Rows => [
 ]
 
 /** Returns the compared records without the id of an input that equal another one. */
-export function equalRecords(rows: Rows, content: (row: StateRow) => string = signatureOf): Rows {
-  const groups = groupBy(rows.filter(({ ids }) => ids.length === 0).flatMap(withCopies), content)
+export function equalRecords(rows: Rows): Rows {
+  const groups = groupBy(rows.filter(({ ids }) => ids.length === 0).flatMap(withCopies), signatureOf)
   return [...groups.values()].filter(({ length }) => length > 1).flat()
 }
 

@@ -15,9 +15,8 @@ import {
   whyUncompared,
 } from '../../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { entityStepsIn } from '../../observation/entity-effects.ts'
 import type { RunObservation } from '../../observation/observation.ts'
-import { contentOf, type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
+import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
 import { isStored } from '../../side-effects.ts'
 import {
   equalRecords,
@@ -175,18 +174,16 @@ export class SinkComparer {
     )
   }
 
-  /** Counts the writes whose loss a repeat may have hidden, as far as `differences` cannot decide that. */
-  countIndistinguishable(sink: string, reference: RunObservation, trial: RunObservation): number {
+  /**
+   * Whether the trial has repeated writes without an id where others are absent, and `differences` cannot decide that.
+   * A correct service may do so, as when it computes a total anew.
+   */
+  mayHaveHiddenLoss(sink: string, reference: RunObservation, trial: RunObservation): boolean {
     const rows = this.comparedRowsOf(reference, sink)
-    if (rows.every(({ ids }) => ids.length > 0)) return 0
-    if (this.isUpdated(sink)) return stepsReplacedByRepeats(sink, reference, trial).length
+    if (rows.every(({ ids }) => ids.length > 0)) return false
+    if (this.isUpdated(sink)) return stepsReplacedByRepeats(sink, reference, trial).length > 0
     const skipped = this.incidentalColumns(sink, rows)
-    const { length } = groupsLackingDistinctRows(equalRecords(rows), this.comparedRowsOf(trial, sink), skipped)
-    if (length > 0 || this.sinks.of(sink).delivery !== 'at-least-once') return length
-    // An input variant sends one sample several times for an entity. That says nothing about the service's records.
-    const variedIn = entityStepsIn(reference.steps.filter(({ isVaried }) => isVaried))
-    const given = rows.filter(({ source }) => variedIn(source).length === 0)
-    return equalRecords(given, ({ source }) => contentOf(source, skipped)).length
+    return groupsLackingDistinctRows(equalRecords(rows), this.comparedRowsOf(trial, sink), skipped).length > 0
   }
 
   /** Says which columns of the sink were compared, and why the others were not. */

@@ -5,7 +5,7 @@
 import type { SinkCoverage } from '../../../../checkers/sinks.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 import { isSumColumn } from '../../baseline/summed-fields.ts'
-import type { Sinks } from '../../definition/sinks.ts'
+import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
@@ -15,7 +15,8 @@ import type { MayBeBatched } from './batches.ts'
 import { classifyDifferences } from './classify-differences.ts'
 import { copiesWithoutId } from './copies-without-id.ts'
 import { plausibilityOf } from './known-writers.ts'
-import type { RowDifference } from './row-differences.ts'
+import { findPartialRequests } from './partial-requests.ts'
+import { changedValues, type RowDifference } from './row-differences.ts'
 import { findMismatches } from './shared-values.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 
@@ -29,8 +30,6 @@ export interface ComparedState {
   readonly comparer: SinkComparer
   /** The anomalies that the whole service allows. */
   readonly allowed: readonly string[]
-  /** A differing timestamp is only a warning. */
-  readonly warnsOfTimestamps: boolean
   /** The id check has findings, from which any difference may follow. */
   readonly hasFindings: boolean
   /** `differencesFrom` has left out a difference because the definition allows losses. */
@@ -63,7 +62,7 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
     const unknown = { code: 'reference-failed', text } as const
     return { differences: [], coverage: [], hasComparedValues: false, unused: [], unknown }
   }
-  const { differences, timestampDifferences, excusedSteps, unknown } = classify(state, suspects)
+  const { differences, excusedSteps, unknown: ofDifferences } = classify(state, suspects)
   // Tables of reference data are compared too, but listing them would suggest that the input has tested them.
   const written = comparer
     .sinksIn([reference, trial])
@@ -77,29 +76,27 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
   const unusedSinks = [...suspects.keys()].filter(isUnused)
   const effectiveFailedSteps = failedStepsWithEffect(state)
   const references = [reference, ...state.inOtherOrders, ...state.withOtherSteps]
+  const { partialRequests, unknown: ofRequests } = findPartialRequests(state)
+  const unknown = ofDifferences ?? ofRequests ?? whyLossMayBeHidden(state, written)
   const copies = unknown === undefined ? copiesWithoutId(comparer, sinks, references, trial) : []
   const shiftedTimes = written.flatMap(sink => shiftedTimesIn(state, sink))
   const mismatches = findMismatches(comparer, sinks, [baseline, reference], trial)
-  const indistinguishable = written
-    .map(sink => ({ sink, amount: comparer.countIndistinguishable(sink, reference, trial) }))
-    .filter(({ amount }) => amount > 0)
 
   // Recordings store the result, so what is empty is left out.
   const details: Mutable<Partial<StateResult>> = {}
-  if (indistinguishable.length > 0) details.indistinguishable = indistinguishable
+  if (partialRequests.length > 0) details.partialRequests = partialRequests
   if (state.hasFindings) details.isPartial = true
   if (excusedSteps.size > 0) details.excused = Object.fromEntries(excusedSteps)
   if (copies.length > 0) details.copies = copies
   if (effectiveFailedSteps.length > 0) details.begun = effectiveFailedSteps
   if (shiftedTimes.length > 0) details.shiftedTimes = shiftedTimes
   if (mismatches.length > 0) details.mismatches = mismatches
-  if (timestampDifferences.length > 0) details.times = timestampDifferences
   if (state.hasAllowedLoss) details.hasAllowedLoss = true
   return { differences, ...details, coverage, hasComparedValues, unused: unusedSinks, unknown }
 }
 
 function classify(state: ComparedState, suspects: Suspects) {
-  const { comparer, sinks, hasFindings, warnsOfTimestamps, actual: trial, expected: reference } = state
+  const { comparer, sinks, hasFindings, actual: trial, expected: reference } = state
   const { selection, cachedTopics } = state.references
   const [inOtherOrders, withOtherSteps] = [[...state.inOtherOrders], [...state.withOtherSteps]]
   const runs = { trial, reference, sinks, selection, inOtherOrders, withOtherSteps }
@@ -110,7 +107,21 @@ function classify(state: ComparedState, suspects: Suspects) {
     const [behaviour, mayBeBatched] = [state.behaviourOf(sink), state.mayBeBatched.get(sink)]
     return { sink, rowDifferences, behaviour, mayBeBatched, hasDoubtfulExplanation }
   })
-  return classifyDifferences(differing, runs, { comparer, cachedTopics, hasFindings, warnsOfTimestamps })
+  return classifyDifferences(differing, runs, { comparer, cachedTopics, hasFindings })
+}
+
+function whyLossMayBeHidden(state: ComparedState, written: readonly string[]): StateResult['unknown'] {
+  const { comparer, sinks, allowed, expected, actual } = state
+  const sink = written.find(
+    one =>
+      ![...allowed, ...sinks.of(one).allowed].includes('never-handled') &&
+      comparer.mayHaveHiddenLoss(one, expected, actual),
+  )
+  if (sink === undefined) return undefined
+  const text =
+    `some writes to ${withoutCredentials(sink)} were repeated, and they cannot be told from others that may be lost. ` +
+    'Put the id of the input into each result'
+  return { code: 'unaccounted-record', text }
 }
 
 /** Returns the times that have moved within the tolerance, unless the definition or a failed step excuses that. */
@@ -119,7 +130,10 @@ function shiftedTimesIn(state: ComparedState, sink: string): readonly ShiftedTim
   const shifted = settings.role === 'result' ? state.comparer.shiftedTimes(sink, state.expected, state.actual) : []
   return shifted
     .filter(difference => !isAllowed(difference, state.behaviourOf(sink), settings, state.actual, state.allowed))
-    .map(({ actual, laterMs }) => ({ sink, ids: actual!.ids, laterMs: laterMs! }))
+    .map(difference => {
+      const columns = changedValues(difference).map(({ column }) => column)
+      return { sink, ids: difference.actual!.ids, laterMs: difference.laterMs!, columns }
+    })
     .filter(({ ids }) => !ids.some(id => state.excusedIds.has(id)))
 }
 

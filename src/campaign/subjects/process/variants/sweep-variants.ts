@@ -80,7 +80,7 @@ export class SweepVariants {
   async tryIfDue(plan: SweepPlan, scheduler: Scheduler<Experiment>, check: Check): Promise<void> {
     if (this.hasStarted || !this.isDue(plan, scheduler)) return
     this.hasStarted = true
-    if (!this.givesOnlyRisks) await this.tryVariants(scheduler, check)
+    await this.tryVariants(scheduler, check)
     await this.tryUpdates(scheduler, check)
   }
 
@@ -88,7 +88,6 @@ export class SweepVariants {
   async searchForRisks(plan: SweepPlan, scheduler: Scheduler<Experiment>): Promise<void> {
     if (!this.applies(plan, scheduler) || !this.wantsRisks) return
     try {
-      if (this.givesOnlyRisks) await this.tryVariants(scheduler)
       await this.tryUpdates(scheduler)
     } catch (error) {
       if (error !== INTERRUPTED) throw error
@@ -99,31 +98,25 @@ export class SweepVariants {
   remainingMs(plan: SweepPlan, scheduler: Scheduler<Experiment>, costs: RunCosts): Millis {
     if (!this.applies(plan, scheduler)) return 0
     const { baseRunner, hasStarted, wantsRisks } = this
-    const names = (this.givesOnlyRisks ? wantsRisks : !hasStarted) ? this.chosenVariants() : []
+    const names = hasStarted ? [] : this.chosenVariants()
     const inputs = Math.min(MAX_VARIANTS, new Set(names.map(name => canBeMixed(name) || name)).size)
     const updates = (hasStarted ? 0 : this.statedUpdates.length) + (wantsRisks ? this.inferredUpdates.length : 0)
     const { length } = variantExperiments(baseRunner.baseline!.points, baseRunner.baseline!.points, this.options.faults)
     return (inputs + updates) * (costs.runMs(LARGER_BATCHES * (1 + length)) + costs.referenceMs(2 * LARGER_BATCHES))
   }
 
-  /** @param check is given if a violation fails the campaign. Otherwise it is only a risk. */
-  private async tryVariants(scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
+  private async tryVariants(scheduler: Scheduler<Experiment>, check: Check): Promise<void> {
     const names = this.chosenVariants()
     const tried: string[] = []
     const mayContinue = (): boolean =>
       tried.length < MAX_VARIANTS &&
       [...this.rejections.values()].filter(Boolean).length < MAX_REJECTED &&
       this.hasTime(scheduler)
-    try {
-      for await (const name of this.acceptedVariants(names, mayContinue)) {
-        tried.push(name)
-        await this.runVariant(name, scheduler, check).catch((error: unknown) =>
-          this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
-        )
-      }
-    } catch (error) {
-      // The sweep only looks for risks after it has passed, so an interruption here does not change its verdict.
-      if (error !== INTERRUPTED || !this.givesOnlyRisks) throw error
+    for await (const name of this.acceptedVariants(names, mayContinue)) {
+      tried.push(name)
+      await this.runVariant(name, scheduler, check).catch((error: unknown) =>
+        this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
+      )
     }
     const isUntried = (name: string): boolean =>
       !this.list.entries.some(({ choice }) => choice.variant === name) && this.rejections.get(name) === undefined
@@ -195,13 +188,8 @@ export class SweepVariants {
     for (const [name, why] of Object.entries(rejections)) this.list.addVariant(name, 'dropped', why)
   }
 
-  /** Whether the definition lacks a statement that a violation under a variant would need to be a failure. */
-  private get givesOnlyRisks(): boolean {
-    return this.list.stated.unstatedForVariants.length > 0
-  }
-
   private get wantsRisks(): boolean {
-    return !this.options.skipsRisks && !(this.givesOnlyRisks && this.options.sharesTime)
+    return !this.options.skipsRisks
   }
 
   private applies({ singles, experiments }: SweepPlan, { unknownReason, shard }: Scheduler<Experiment>): boolean {

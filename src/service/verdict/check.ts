@@ -1,0 +1,43 @@
+/** Declares a check of a service's trial, and combines the outcomes of several, as Jepsen's `compose` does. */
+import type { CheckContext, Note, SinkCounts } from '../../../checkers/contract.ts'
+import type { AllowedDamage } from '../../../checkers/exemptions.ts'
+import type { UnknownVerdict } from '../../../checkers/verdict.ts'
+import type { RunToCheck } from '../../../workloads/contract.ts'
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { ServiceActivity } from '../service-activity.ts'
+import type { ServiceTraffic } from '../traffic/service-traffic.ts'
+import type { CheckedRun } from './ids/id-findings.ts'
+
+/** What every check gets. */
+export interface CheckedTrial extends CheckedRun {
+  readonly trial: RunToCheck
+  readonly context: CheckContext
+  readonly traffic: ServiceTraffic
+  readonly activity: ServiceActivity
+}
+
+export interface CheckOutcome {
+  readonly findings: readonly UserFinding[]
+  /** Set if a part could not be checked. The trial then cannot be valid, but findings count. */
+  readonly whyPartlyChecked: UnknownVerdict | undefined
+  /** Set if the service has not worked. The trial is then unknown, and no finding counts. */
+  readonly whyNothingChecked: UnknownVerdict | undefined
+  /** The findings say why the service has not worked, so they count all the same. */
+  readonly explainsIdleness: boolean
+  readonly risks: readonly AllowedDamage[]
+  readonly warnings: readonly Note[]
+  readonly counts: Partial<SinkCounts>
+}
+
+export type Check = (checked: CheckedTrial) => Partial<CheckOutcome>
+
+/** Keeps all findings in their order, and the first reason of each kind. */
+export const combine = (outcomes: readonly Partial<CheckOutcome>[]): CheckOutcome => ({
+  findings: outcomes.flatMap(({ findings = [] }) => findings),
+  whyPartlyChecked: outcomes.find(outcome => outcome.whyPartlyChecked)?.whyPartlyChecked,
+  whyNothingChecked: outcomes.find(outcome => outcome.whyNothingChecked)?.whyNothingChecked,
+  explainsIdleness: outcomes.some(outcome => outcome.explainsIdleness),
+  risks: outcomes.flatMap(({ risks = [] }) => risks),
+  warnings: outcomes.flatMap(({ warnings = [] }) => warnings),
+  counts: Object.assign({}, ...outcomes.map(outcome => outcome.counts)),
+})

@@ -1,0 +1,54 @@
+/**
+ * Builds the findings about steps (input records and requests) that miss or repeat a result even without faults. Each
+ * has the line that would declare this behaviour, and says what that line would hide.
+ */
+import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
+import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { withoutCredentials } from '../../definition/sinks.ts'
+import type { CheckedStep } from './check-ids.ts'
+import type { CheckedRun } from './id-findings.ts'
+import { repeatedRecord } from './record-findings.ts'
+import { repeatedRequest } from './request-findings.ts'
+
+const subjectOf = ({ id, source, request }: CheckedStep): string =>
+  request === undefined ? `Record ${id} of topic ${source}` : `Request ${id} (${source})`
+
+/** Returns the reworded finding, or undefined if the step has its results without faults. */
+export function missedWithoutFaults(loss: UserFinding, step: CheckedStep, { comparison, sinks }: CheckedRun) {
+  const all = comparison.serialViolations?.filter(({ effects }) => effects === 0) ?? []
+  const own = all.filter(({ id }) => id === step.id)
+  if (own.length === 0) return undefined
+  const missed = own.map(({ sink }) => withoutCredentials(sink)).join(' or ')
+  const title = `${subjectOf(step)} does not change ${missed}, even without faults.`
+  const others = `Other ${step.request === undefined ? 'records' : 'requests'} of ${step.source} do.`
+  const evidence = { ...serviceEvidence(loss), isWithoutFaults: true }
+  const { samples } = own[0]!
+  if (samples !== undefined) {
+    const acceptInFeed = `filtered: [${samples.join(', ')}]`
+    const because =
+      `${others} If the service should ignore sample ${samples.join(' and ')}, give the feed \`${acceptInFeed}\`, ` +
+      'which hides that these records have no result.'
+    return { ...loss, title, because, evidence: { ...evidence, accept: '', acceptInFeed } }
+  }
+  const lines = own.map(({ sink, isLogin }) => sinks.line(sink, isLogin ? { role: 'bookkeeping' } : { optional: true }))
+  const hidden = own.every(({ isLogin }) => isLogin)
+    ? "If it is a login, the role 'bookkeeping' declares that, and hides every missing or repeated call."
+    : '`optional` declares that, and hides any input that the service drops there without faults.'
+  return { ...loss, title, because: `${others} ${hidden}`, evidence: { ...evidence, accept: lines.join(', ') } }
+}
+
+export function repeatedWithoutFaults({ comparison, steps, sinks }: CheckedRun): readonly UserFinding[] {
+  return (comparison.serialViolations ?? []).flatMap(({ id, sink, effects }) => {
+    const step = steps.find(one => one.id === id)
+    if (effects === 0 || step === undefined) return []
+    const repeat = { sink, effects: [], expected: 1, isAllowed: false }
+    const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
+    const acceptInFeed = `times: { '${sink}': ${effects} }`
+    return {
+      ...finding,
+      title: `${subjectOf(step)} has ${effects} equal side effects in ${withoutCredentials(sink)}, even without faults.`,
+      because: `If each input should have ${effects}, give it \`${acceptInFeed}\`, which hides that they are equal.`,
+      evidence: { ...finding.evidence, isWithoutFaults: true, accept: '', acceptInFeed },
+    }
+  })
+}
