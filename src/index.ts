@@ -19,6 +19,7 @@ export type {
 } from './service/definition/definition.ts'
 export type { FailureResponse } from './base/failure-response.ts'
 export type {
+  FedRecord,
   HttpCall,
   HttpResponse,
   RecordData,
