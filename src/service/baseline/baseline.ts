@@ -85,11 +85,7 @@ export function learnBaseline(
       ...problem,
       text: `in the baseline run, ${problem.text}. At the end, ${baseline.lastOutput}`,
     },
-    notes: [
-      ...baseline.notes,
-      ...raceNotes(baseline),
-      ...hostNotes(definition, runs),
-    ],
+    notes: [...baseline.notes, ...raceNotes(baseline), ...hostNotes(definition, runs)],
   }
 }
 

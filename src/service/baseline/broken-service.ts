@@ -47,10 +47,7 @@ export function findProblem(definition: ResolvedService, baseline: RunObservatio
  * Finds a write that fails for every step of a feed or route, or for every step that tries it, and of which no retry
  * succeeds.
  */
-function failingWrite(
-  { steps, intervals, writes, errors }: RunObservation,
-  sinks: Sinks,
-): BaselineProblem | undefined {
+function failingWrite({ steps, intervals, writes, errors }: RunObservation, sinks: Sinks): BaselineProblem | undefined {
   const checked = steps.filter(({ checks }) => checks !== 'none')
   const refused = errors.filter(({ sink, isConflict }) => sink !== undefined && !isConflict)
   for (const [sink, own] of groupBy(refused, error => sinks.endpointOf(error.sink!))) {

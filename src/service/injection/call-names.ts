@@ -16,7 +16,5 @@ export const endpointsOf = (calls: readonly string[]): readonly string[] =>
 /** Writes `*` for the data in the path of a call. Any other name is returned as it is. */
 export const withEndpoint = (name: string, endpoints: readonly string[]): string =>
   name.replace(/\b[A-Z]+ \/\S*/, call =>
-    new Sinks({ sinks: {}, writes: [] }, { used: [], endpoints })
-      .endpointOf(asSink(call))
-      .replace(ORIGIN, ''),
+    new Sinks({ sinks: {}, writes: [] }, { used: [], endpoints }).endpointOf(asSink(call)).replace(ORIGIN, ''),
   )

@@ -10,9 +10,10 @@ import { hasVariants } from '../feeds/variant-options.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { Template } from './template.ts'
 
-export function switchedOff(
-  { definition, schemas }: InputDefinition,
-): ReturnType<NonNullable<ServiceFacts['switchedOff']>> {
+export function switchedOff({
+  definition,
+  schemas,
+}: InputDefinition): ReturnType<NonNullable<ServiceFacts['switchedOff']>> {
   const { check, defaultCheck, feeds, variants, resolvedConditions } = definition
   const isReplaced = check !== undefined && !defaultCheck && !hasOnlyCalls(definition)
   const templates = hasVariants(definition) && variants !== false ? Template.allOf(definition) : []

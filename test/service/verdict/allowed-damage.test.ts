@@ -28,7 +28,7 @@ it('a request that is rejected on purpose may leave a part of the usual results'
 
 it('a request with a 4xx that is accepted without faults must not take effect', async () => {
   const outcomes = await Promise.all([DROP, DOWN, SIX].map(deliveries => worstReportOf([requests(409), deliveries])))
-  expect(outcomes).toEqual(['nothing', 'partialRequests', 'partialRequests'])
+  expect(outcomes).toEqual(['nothing', 'exceeds partialRequests', 'exceeds partialRequests'])
 })
 
 it('the repeat of a request that took effect may get a 4xx', async () => {
@@ -36,16 +36,16 @@ it('the repeat of a request that took effect may get a 4xx', async () => {
   expect(await worstReportOf([model, SIX])).toBe('nothing')
 })
 
-it.each([503, 409])('a request with %i that has changed a total without its id is a risk', async status => {
+it.each([503, 409])('a request with %i that has changed a total without its id fails', async status => {
   const handle: Handler = (one, world) => (world.add('accounts', 'ada', -8), one.fault ?? bills(one, world))
   const model = { ...requests(status), handle }
   expect([await worstReportOf([model, DROP]), await worstReportOf([model, DOWN])]).toEqual([
     'nothing',
-    'partialRequests',
+    'exceeds partialRequests',
   ])
 })
 
-it('a dead letter that has changed a total without its id is a risk of its own', async () => {
+it('a dead letter that has changed a total without its id fails', async () => {
   const handle: Handler = (one, world) => {
     if (one.fault !== 'early') world.add('accounts', 'ada', -8)
     rejects20(one, world)
@@ -53,8 +53,30 @@ it('a dead letter that has changed a total without its id is a risk of its own',
   const model = { ...DEAD, handle, limits: { deadLetters: 1 } }
   expect([await worstReportOf([model, faultAtRecord2('early')]), await worstReportOf([model, DOWN])]).toEqual([
     'nothing',
-    'partialDeadLetters',
+    'exceeds partialDeadLetters',
   ])
+  expect(await worstReportOf([{ ...model, limits: { deadLetters: 1, partialDeadLetters: Infinity } }, DOWN])).toBe(
+    'nothing',
+  )
+})
+
+it('a surplus that equals a dead letter is not blamed on it, because a repeat looks the same', async () => {
+  const handle: Handler = (one, world) => (one.fault ? world.send('dlq', one.id) : world.add('totals', 'views', 1))
+  const { findings } = await verdictOf({ ...DEAD, handle }, [...DOWN, 4])
+  expect(findings).toMatchObject([{ title: expect.stringContaining('or another took effect twice'), records: [] }])
+  expect(findings[0]!.title).not.toContain(String(idOf(2)))
+})
+
+it.each<[string, Handler]>([
+  ['its row, but not its total', (one, world) => (bills(one, world), one.fault ?? world.add('totals', 'all', 1))],
+  [
+    'one of its two totals',
+    (one, world) => (world.add('stock', 'all', -1), one.fault ?? world.add('totals', 'all', 1)),
+  ],
+])('a failed request may not have %s', async (_, handle) => {
+  const model = { ...requests(503), handle }
+  const reports = await Promise.all([DROP, SIX, DOWN].map(deliveries => worstReportOf([model, deliveries])))
+  expect(reports).toEqual(['nothing', 'nothing', 'exceeds partialRequests'])
 })
 
 it('a timer that repeats its late work after the end of the trial gives a warning or an unknown verdict', async () => {
@@ -81,18 +103,18 @@ describe('a record that the service gives up only after the end of the trial', (
   })
   const keeps = givingUp(id => ({ id }))
 
-  it.each([true, false])('counts as a dead letter, with `sinks`: %s', async hasSinks => {
-    const model = { ...keeps, ...(hasSinks && { sinks: DEAD.sinks }) }
-    expect(await verdictOf(model, DOWN, hasSinks)).toMatchObject({
+  it('counts as a dead letter', async () => {
+    const model = { ...keeps, sinks: DEAD.sinks }
+    expect(await verdictOf(model, DOWN)).toMatchObject({
       outcome: 'valid',
       risks: [{ limit: 'deadLetters', amount: 1 }],
-      counts: { steps: { checked: 5, [hasSinks ? 'dead-letter' : 'guessed-dead-letter']: 1 } },
+      counts: { steps: { checked: 5, 'dead-letter': 1 } },
     })
-    expect(await worstReportOf([{ ...model, limits: { deadLetters: 0 } }, DOWN, hasSinks])).toBe('limit-exceeded')
+    expect(await worstReportOf([{ ...model, limits: { deadLetters: 0 } }, DOWN])).toBe('exceeds deadLetters')
   })
 
   it('is not excused by an alert', async () => {
-    expect(await worstReportOf([givingUp(id => `gave up on order ${id}`), DOWN, false])).toBe('unknown')
+    expect(await worstReportOf([givingUp(id => `gave up on order ${id}`), DOWN])).toBe('never-handled')
   })
 })
 

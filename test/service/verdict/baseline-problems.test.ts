@@ -71,11 +71,6 @@ describe('the baseline', () => {
     expect((await verdictOf({ handle, feeds }, [0, 1])).baseline.problem).toBeUndefined()
   })
 
-  it('passes without `sinks` if updates find no row, as in earlier releases', async () => {
-    const handle: Handler = (one, world) => (bills(one, world), world.updateNothing('cards', one.id))
-    expect(await outcomeOf({ handle }, [0, 1], false)).toBe('valid')
-  })
-
   it.each<[string, Handler, boolean, string | undefined]>([
     ['an error for each record', (_, world) => world.logError('no skill'), true, 'rejected'],
     ['no error', () => {}, true, undefined],
@@ -104,13 +99,8 @@ describe('the baseline', () => {
     expect([outcome, baseline.problem?.code]).toEqual([code === undefined ? 'valid' : 'unknown', code])
   })
 
-  it('without `sinks` only warns of an empty output topic, unless it also has an error or dead letters', async () => {
-    const model = { handle: bills, writes: [{ name: 'events' }] }
-    expect(await verdictOf(model, [0], false)).toMatchObject({ outcome: 'valid', warnings: [{ sink: 'topic events' }] })
-    expect(await outcomeOf({ ...model, start: world => world.refuse(undefined, undefined) }, [0], false)).toBe(
-      'unknown',
-    )
-    expect(await outcomeOf({ handle: ({ id }, world) => world.send('orders.DLT', id) }, [0], false)).toBe('unknown')
+  it('is unknown if no record reaches its output topic', async () => {
+    expect(await outcomeOf({ handle: bills, writes: [{ name: 'events' }] }, [0])).toBe('unknown')
   })
 
   it('notes that its input cannot show a race, unless two records write one row', async () => {

@@ -28,17 +28,6 @@ export const requests = (status?: number): Model => ({
   handle: billsOrElse(),
   hasRequests: true,
 })
-export const REGISTRY = 'https://registry.test/instances'
-/** Each process registers once, with its first record from number `from` on, and again after the fault `down`. */
-export const registering = (from = 0, body = 'billing', url = REGISTRY): Model => ({
-  value: '{"customer":"ada"}',
-  handle(one, world) {
-    const isDue = one.fault === 'down' || (one.n >= from && !world.memory.includes(world.process))
-    if (isDue) world.call(url, { name: body })
-    if (isDue) world.memory.push(world.process)
-    bills(one, world)
-  },
-})
 /** Bills each record at most once. */
 export const claims: Handler = ({ id }, world) => world.claim('bills', id)
 

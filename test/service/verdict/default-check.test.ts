@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Mistake, MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
+import { resolveService } from '../../../src/service/definition/resolve-service.ts'
 import { Sinks } from '../../../src/service/definition/sinks.ts'
 import type { ObservedStep } from '../../../src/service/observation/observation.ts'
 import { intermediateTopics } from '../../../src/service/observation/observe-run.ts'
@@ -24,42 +25,41 @@ const charges =
     else instead(record, world)
   }
 
-describe.each([true, false])('the id check (`sinks` declared: %s)', hasSinks => {
-  const outcome = (model: Model, deliveries: readonly Delivery[]) => outcomeOf(model, deliveries, hasSinks)
-
+describe('the id check', () => {
   it.each([true, false])('reports a lost and a repeated step (steps are requests: %s)', async hasRequests => {
     const outcomes = [[0, 1], DROP, [0, 1, 1], [[0, 'drop'] as const]].map(one =>
-      outcome({ handle: bills, hasRequests }, one),
+      outcomeOf({ handle: bills, hasRequests }, one),
     )
     expect(await Promise.all(outcomes)).toEqual(['valid', 'never-handled', 'handled-twice', 'never-handled'])
   })
 
   it('reports both a lost request and a lost record of one service', async () => {
     const model: Model = { handle: bills, hasRequests: n => n % 2 === 1 }
-    expect((await verdictOf(model, [0, 1, [2, 'drop'], [3, 'drop']], hasSinks)).findings).toMatchObject([
+    expect((await verdictOf(model, [0, 1, [2, 'drop'], [3, 'drop']])).findings).toMatchObject([
       { anomaly: 'never-handled', evidence: { id: idOf(2), topic: 'orders' } },
       { anomaly: 'never-handled', evidence: { id: idOf(3), request: 'POST /' } },
     ])
   })
 
   it('reports a record that is dropped or repeated without any fault', async () => {
-    expect(await outcome({ handle: (one, world) => one.n !== 2 && bills(one, world) }, [1, 2])).toBe('never-handled')
+    expect(await outcomeOf({ handle: (one, world) => one.n !== 2 && bills(one, world) }, [1, 2])).toBe('never-handled')
     const twice: Handler = ({ id }, world) => [1, 2].forEach(() => world.send('bills', { id, at: world.random() }))
-    expect(await outcome({ handle: twice }, [1, 2])).toBe('handled-twice')
+    expect(await outcomeOf({ handle: twice }, [1, 2])).toBe('handled-twice')
   })
 
   it.each([true, false])(
-    'suggests no entry of `sinks` for a dropped record (trial without faults: %s)',
+    'suggests `checked: false` only for a feed without any result (trial without faults: %s)',
     async isFaultFree => {
-      const handle: Handler = (one, world) => one.fault === undefined && bills(one, world)
-      const { findings } = await verdictOf({ handle, isFaultFree }, FAULT, hasSinks)
+      const handle: Handler = (one, world) => one.n % 2 === 0 && bills(one, world)
+      const feeds = [{ name: 'orders' }, { name: 'rates' }]
+      const { findings } = await verdictOf({ handle, feeds, isFaultFree }, [0, 1])
       expect(findings).toMatchObject([{ evidence: { accept: '' } }])
       expect(findings[0]!.because!.includes(ON_PURPOSE)).toBe(isFaultFree)
     },
   )
 
   it('reports and counts a lost call, although the record is marked as seen', async () => {
-    expect(await verdictOf({ handle: charges(() => {}) }, FAULT, hasSinks)).toMatchObject({
+    expect(await verdictOf({ handle: charges(() => {}) }, FAULT)).toMatchObject({
       evidence: {
         id: idOf(2),
         missed: ['POST http://pay.test/charges'],
@@ -76,7 +76,7 @@ describe.each([true, false])('the id check (`sinks` declared: %s)', hasSinks => 
     [{ record: undefined, isAcknowledged: false }, 'valid'],
     [{ resetTo: 5 }, 'skipped-by-new-group'],
   ])('gives a record with %j and no side effect the outcome %s', async (step, expected) => {
-    expect(await outcome({ handle: bills, step: n => n === 2 && step }, DROP)).toBe(expected)
+    expect(await outcomeOf({ handle: bills, step: n => n === 2 && step }, DROP)).toBe(expected)
   })
 
   it('does not report a record as lost while it waits for a stuck service', async () => {
@@ -85,7 +85,7 @@ describe.each([true, false])('the id check (`sinks` declared: %s)', hasSinks => 
       trial: { isStuck: true },
       step: n => ({ isWaiting: n >= from }),
     })
-    expect([await outcome(model(2), DROP), await outcome(model(3), DROP)]).toEqual(['valid', 'never-handled'])
+    expect([await outcomeOf(model(2), DROP), await outcomeOf(model(3), DROP)]).toEqual(['valid', 'never-handled'])
   })
 
   it('is unknown for a missing record that a real process has not committed', async () => {
@@ -93,13 +93,13 @@ describe.each([true, false])('the id check (`sinks` declared: %s)', hasSinks => 
       handle: bills,
       trial: { realTime: { faultFree: new Set(), uncommitted: new Set([idOf(n)]), unknownReason: undefined } },
     })
-    expect([await outcome(model(2), DROP), await outcome(model(3), DROP)]).toEqual(['unknown', 'never-handled'])
+    expect([await outcomeOf(model(2), DROP), await outcomeOf(model(3), DROP)]).toEqual(['unknown', 'never-handled'])
   })
 
   it('reports the result of a record that Kafka never committed, unless the record may have expired', async () => {
     const model: Model = { handle: bills, step: n => n === 1 && { record: undefined, isAcknowledged: false } }
     const feeds = [{ name: 'orders', configs: { 'retention.ms': '1' } }]
-    expect([await outcome(model, [0, 1]), await outcome({ ...model, feeds }, [0, 1])]).toEqual([
+    expect([await outcomeOf(model, [0, 1]), await outcomeOf({ ...model, feeds }, [0, 1])]).toEqual([
       'handled-uncommitted',
       'valid',
     ])
@@ -111,14 +111,14 @@ describe.each([true, false])('the id check (`sinks` declared: %s)', hasSinks => 
       fault !== 'record' && world.send('events', id)
     )
     const model: Model = { handle, hasRequests: true, step: n => n === 2 && requestOf(n, undefined) }
-    const outcomes = ['row', 'record', 'drop'].map(fault => outcome(model, [0, [2, fault]]))
+    const outcomes = ['row', 'record', 'drop'].map(fault => outcomeOf(model, [0, [2, fault]]))
     expect(await Promise.all(outcomes)).toEqual(['never-handled', 'never-handled', 'valid'])
   })
 
   it('suggests no fix for an accepted request with a row and no record, since it cannot know the cause', async () => {
     const handle: Handler = ({ id, fault }, world) => (world.claim('orders', id), fault ?? world.send('events', id))
-    const model: Model = { handle, hasRequests: true, ...(hasSinks && { sinks: { 'topic events': {} } }) }
-    const [finding] = (await verdictOf(model, [0, [2, 'down']], hasSinks)).findings
+    const model: Model = { handle, hasRequests: true, sinks: { 'topic events': {} } }
+    const [finding] = (await verdictOf(model, [0, [2, 'down']])).findings
     expect(finding).toMatchObject({
       anomaly: 'never-handled',
       evidence: { id: idOf(2), reached: ['table orders'], missed: ['topic events'] },
@@ -129,13 +129,10 @@ describe.each([true, false])('the id check (`sinks` declared: %s)', hasSinks => 
     expect(text).not.toMatch(/outbox|dual write|await/i)
   })
 
-  it('accepts a filter that the baseline has not triggered, and a result that comes late', async () => {
-    const filters: Handler = (one, world) =>
-      charges(() => {})({ ...one, fault: one.n > 20 ? 'filter' : undefined }, world)
-    expect(await outcome({ handle: filters }, [0, 21])).toBe('valid')
+  it('accepts a result that comes late', async () => {
     const end: Model['end'] = (world, isLate) =>
       isLate && world.memory.forEach(id => world.call('http://pay.test/charges', id))
-    const late = await verdictOf({ handle: charges(({ id }, world) => world.memory.push(id)), end }, FAULT, hasSinks)
+    const late = await verdictOf({ handle: charges(({ id }, world) => world.memory.push(id)), end }, FAULT)
     expect([late.outcome, late.counts.places[0]!.absent]).toEqual(['valid', { late: 1 }])
   })
 
@@ -144,7 +141,7 @@ describe.each([true, false])('the id check (`sinks` declared: %s)', hasSinks => 
       handle: ({ id }, world) =>
         world.call('http://pay.test/', id, { 'idempotency-key': `k${isStable ? id : world.random()}` }),
     })
-    expect([await outcome(model(true), [0, 1, 1]), await outcome(model(false), [0, 1, 1])]).toEqual([
+    expect([await outcomeOf(model(true), [0, 1, 1]), await outcomeOf(model(false), [0, 1, 1])]).toEqual([
       'valid',
       'handled-twice',
     ])
@@ -153,7 +150,7 @@ describe.each([true, false])('the id check (`sinks` declared: %s)', hasSinks => 
   it('requires as many side effects in a sink as `times` says', async () => {
     const feeds = [{ name: 'orders', times: { 'table bills': 2 } }]
     const model: Model = { feeds, handle: (one, world) => (bills(one, world), one.fault ?? bills(one, world)) }
-    const outcomes = [[0, 1], FAULT, [...FAULT, 2]].map(deliveries => outcome(model, deliveries))
+    const outcomes = [[0, 1], FAULT, [...FAULT, 2]].map(deliveries => outcomeOf(model, deliveries))
     expect(await Promise.all(outcomes)).toEqual(['valid', 'never-handled', 'handled-twice'])
   })
 })
@@ -242,36 +239,22 @@ describe('the default check with `sinks`', () => {
   })
 })
 
-it.each<[string, Handler, string]>([
-  ['topic later', ({ id }, world) => world.send('later', id), 'valid'],
-  ['table error_log', ({ id }, world) => world.claim('error_log', id), 'valid'],
-  ['table claims', ({ id }, world) => world.claim('claims', id), 'never-handled'],
-  ['POST http://chat.test/alerts', ({ id }, world) => world.call('http://chat.test/alerts', id), 'valid'],
-])(
-  'a record that ends in %s passes if that is a dead-letter sink; without `sinks` the role is guessed',
-  async (sink, instead, released) => {
-    const handle = charges(instead)
-    const accept = `'${sink}': { role: 'dead-letter' }`
-    expect(await verdictOf({ handle }, FAULT)).toMatchObject(
-      sink.startsWith('topic')
-        ? { outcome: 'unknown', whyPartlyChecked: { reason: expect.stringContaining(accept) } }
-        : { outcome: 'never-handled', evidence: { accept } },
-    )
-    expect(await outcomeOf({ handle, sinks: { [sink]: { role: 'bookkeeping' } } }, FAULT)).toBe('never-handled')
-    const declared = await verdictOf({ handle, sinks: { [sink]: { role: 'dead-letter' } } }, [...FAULT, [2, 'down']])
-    expect(declared.outcome).toBe('valid')
-    expect(declared.counts.places).toContainEqual(expect.objectContaining({ absent: { 'dead-lettered': 1 } }))
-    const warnings = released === 'valid' ? [{ kind: 'dead-letter', sink, amount: 1 }] : []
-    expect(await verdictOf({ handle }, FAULT, false)).toMatchObject({ outcome: released, warnings })
-  },
-)
-
-it('without `sinks`, neither a sink of the baseline nor an error report counts as a dead letter', async () => {
-  const metrics: Handler = (one, world) => (charges(() => {})(one, world), world.send('spark-metrics', one.id))
-  expect(await outcomeOf({ handle: metrics, writes: [{ name: 'spark-metrics' }] }, FAULT, false)).toBe('never-handled')
-  const reports: Handler = ({ id, fault }, world) =>
-    fault ? world.call('http://errors.test/', id) : world.send('bills', id)
-  expect(await outcomeOf({ handle: reports }, FAULT, false)).toBe('never-handled')
+it.each<[string, Handler]>([
+  ['topic later', ({ id }, world) => world.send('later', id)],
+  ['table error_log', ({ id }, world) => world.claim('error_log', id)],
+  ['POST http://chat.test/alerts', ({ id }, world) => world.call('http://chat.test/alerts', id)],
+])('a record that ends in %s passes only if the definition makes that a dead-letter sink', async (sink, instead) => {
+  const handle = charges(instead)
+  const accept = `'${sink}': { role: 'dead-letter' }`
+  expect(await verdictOf({ handle }, FAULT)).toMatchObject(
+    sink.startsWith('topic')
+      ? { outcome: 'unknown', whyPartlyChecked: { reason: expect.stringContaining(accept) } }
+      : { outcome: 'never-handled', evidence: { accept } },
+  )
+  expect(await outcomeOf({ handle, sinks: { [sink]: { role: 'bookkeeping' } } }, FAULT)).toBe('never-handled')
+  const declared = await verdictOf({ handle, sinks: { [sink]: { role: 'dead-letter' } } }, [...FAULT, [2, 'down']])
+  expect(declared.outcome).toBe('valid')
+  expect(declared.counts.places).toContainEqual(expect.objectContaining({ absent: { 'dead-lettered': 1 } }))
 })
 
 it.each([
@@ -285,7 +268,7 @@ it.each([
   ['POST http://pay.test/*', 'POST http://pay.test/7/a', false],
   ['POST http://pay.test/a', 'POST http://pay.test/b', false],
 ])('whether the entry %s of `sinks` matches the sink %s is %s', (entry, sink, isMatch) => {
-  expect(new Sinks({ sinks: { [entry]: { role: 'result' } }, writes: [], roles: 'declared' }).of(sink).entry).toBe(
+  expect(new Sinks({ sinks: { [entry]: { role: 'result' } }, writes: [] }).of(sink).entry).toBe(
     isMatch ? entry : undefined,
   )
 })
@@ -298,6 +281,7 @@ it.each<unknown>(
     { 'table a': true },
     { 'table a': { role: 'dlq' } },
     { 'table a': { ignore: 'at' } },
+    { 'table a': { optional: 'yes' } },
     { 'table a': { allowed: ['twice'] } },
     { 'key a:*': {} },
   ].map(one => [one]),
@@ -309,14 +293,9 @@ it.each<unknown>(
   )
 })
 
-it('a topic that the service reads is intermediate, unless `sinks` lists it or it holds dead letters', () => {
-  const feeds = [{ name: 'a.DLT', checked: false }, { name: 'b.DLT' }, { name: 'paid', checked: false }]
-  const read = new Set(['a.DLT', 'b.DLT', 'paid'])
-  expect(intermediateTopics({ feeds, sinks: {}, roles: 'guessed' }, read)).toEqual(['b.DLT', 'paid'])
-  expect(intermediateTopics({ feeds, sinks: { 'topic paid': { role: 'result' } }, roles: 'declared' }, read)).toEqual([
-    'a.DLT',
-    'b.DLT',
-  ])
+it('a topic that the service reads is intermediate, unless `sinks` lists it', () => {
+  const definition = resolveService({ name: 'a', feeds: [], sinks: { 'topic paid': {} } })
+  expect(intermediateTopics(definition, new Set(['orders.DLT', 'paid']))).toEqual(['orders.DLT'])
 })
 
 it('idsIn finds no id inside a longer number', () => {

@@ -95,18 +95,17 @@ it('at-least-once delivery reports a loss among records that differ only in a ge
   expect((await verdictOf(atLeastOnce(handle), REPEATED)).warnings).toEqual([])
 })
 
-const UNCHECKED_LOSS = { outcome: 'valid', warnings: [{ kind: 'sink', sink: 'topic out' }] }
-
 it.each([1, 2])(
-  'at-least-once delivery warns that %i later copies may hide a loss among equal records',
+  'at-least-once delivery says that %i later copies may hide a loss among equal records',
   async copies => {
     const handle: Handler = ({ id, fault }, world) => {
       world.claim('inbox', id)
       if (fault !== 'no send') world.send('out', { cents: 1 })
     }
-    expect(await verdictOf(atLeastOnce(handle), [...SIX, [6, 'no send'], ...upTo(copies)])).toMatchObject(
-      UNCHECKED_LOSS,
-    )
+    expect(await verdictOf(atLeastOnce(handle), [...SIX, [6, 'no send'], ...upTo(copies)])).toMatchObject({
+      outcome: 'valid',
+      counts: { state: expect.arrayContaining([expect.objectContaining({ canHideLoss: true })]) },
+    })
     expect(await outcomeOf(atLeastOnce(handle), [...SIX, ...upTo(copies), [6, 'no send']])).toBe('never-handled')
   },
 )
@@ -114,14 +113,17 @@ it.each([1, 2])(
 it.each([
   ['the id of a batch', 'batch', Infinity],
   ['a small random number', 'same number', 10_000],
-])('two events that share %s get a warning, and are not reported as a loss and a copy', async (_, shared, range) => {
-  const handle: Handler = ({ id, fault }, world) => {
-    world.claim('inbox', id)
-    if (fault !== shared || world.memory.length === 0) world.memory[0] = world.random() % range
-    world.send('out', { tag: world.memory[0] })
-  }
-  expect(await verdictOf(atLeastOnce(handle), [...SIX, [6, shared]])).toMatchObject(UNCHECKED_LOSS)
-})
+])(
+  'two events that share %s leave the trial unknown, and are not reported as a loss and a copy',
+  async (_, shared, range) => {
+    const handle: Handler = ({ id, fault }, world) => {
+      world.claim('inbox', id)
+      if (fault !== shared || world.memory.length === 0) world.memory[0] = world.random() % range
+      world.send('out', { tag: world.memory[0] })
+    }
+    expect(await outcomeOf(atLeastOnce(handle), [...SIX, [6, shared]])).toBe('unknown')
+  },
+)
 
 it('at-least-once delivery accepts copies in a topic where two events have the same time', async () => {
   const handle: Handler = ({ id, n, fault }, world) => {

@@ -8,7 +8,6 @@ import { type Delivery, type Handler, idOf, type Model, worstReportOf, upTo, ver
 
 const withoutIds = (entityOf: (n: number) => number, handle: Handler): Model => ({
   handle,
-  strict: true,
   sinks: { 'topic dlq': { role: 'dead-letter' } },
   value: n => `${idOf(n)} in ${JSON.stringify({ account: entityOf(n), cents: 100 + n })}`,
   origin: n => ({ isVaried: true, entity: entityOf(n), isUnnamed: true }),

@@ -3,6 +3,7 @@
  */
 // @module-tag long
 import { expect, it } from 'vitest'
+import type { SinkDefinition } from '../../../src/service/definition/definition.ts'
 import { checkedParts } from '../../../src/trial/users/sink-counts.ts'
 import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
@@ -11,7 +12,6 @@ const REPEAT_THEN_LOSS: readonly Delivery[] = [...upTo(6), 2, [6, 'loss']]
 /** Returns a service that generates an event id once for each record, and calls `write` for each delivery. */
 function writing(write: (world: World, event: number, id: number) => void): Model {
   return {
-    strict: true,
     handle({ id, n, fault }, world) {
       if (world.claim('inbox', id)) world.memory[n] = world.random()
       if (fault !== 'loss') write(world, world.memory[n]!, id)
@@ -46,7 +46,13 @@ it.each<[string, Model]>([
     'other steps send their ids',
     writing((world, _, id) => (isOdd(id) ? world.send('out', { id }) : sendsNewId(world))),
   ],
-  ['each step sends twice', writing(world => upTo(2).forEach(() => sendsNewId(world)))],
+  [
+    'each step sends twice',
+    {
+      ...writing(world => upTo(2).forEach(() => sendsNewId(world))),
+      feeds: [{ name: 'a', times: { 'topic out': 2 } }],
+    },
+  ],
   [
     'a second feed sends nothing',
     { ...writing((world, _, id) => void (isOdd(id) || sendsNewId(world))), feeds: [{ name: 'a' }, { name: 'b' }] },
@@ -56,23 +62,23 @@ it.each<[string, Model]>([
   expect(await outcomeOf(model, [1, 0, 3, 2, 5, 4])).toBe('valid')
 })
 
-it('a loss before a repeat is reported if an outbox has its event id, but a shared fallback passes', async () => {
+it('a loss before a repeat is reported if an outbox has its event id, but a shared fallback is unknown', async () => {
   const handle: Model['handle'] = ({ id, fault }, world) => {
     const event = fault === 'outage' ? world.get('outbox', idOf(0))!['event']! : world.random()
     if (!world.get('outbox', id)) world.put('outbox', { key: id, event })
     if (fault !== 'loss') world.send('out', { event: world.get('outbox', id)!['event'] })
   }
-  const model: Model = { strict: true, sinks: { 'topic out': { delivery: 'at-least-once' } }, handle }
+  const model: Model = { sinks: { 'topic out': { delivery: 'at-least-once' } }, handle }
   expect(await outcomeOf(model, [...upTo(6), [6, 'loss'], 2])).toBe('never-handled')
-  expect(await outcomeOf(model, [...upTo(6), [6, 'outage']])).toBe('valid')
+  expect(await outcomeOf(model, [...upTo(6), [6, 'outage']])).toBe('unknown')
 })
 
-it('two records pass if both send a fallback instead of their stored values', async () => {
+it('a trial is unknown if two records send a fallback instead of their stored values', async () => {
   const handle: Model['handle'] = ({ id, fault }, world) => {
     world.put('outbox', { key: id, event: world.random() })
     world.send('out', { event: fault === 'outage' ? 'unknown' : world.get('outbox', id)!['event'] })
   }
-  expect(await outcomeOf({ handle }, [...upTo(6), [6, 'outage'], [7, 'outage']])).toBe('valid')
+  expect(await outcomeOf({ handle }, [...upTo(6), [6, 'outage'], [7, 'outage']])).toBe('unknown')
 })
 
 it('an endpoint without ids is listed as able to hide a loss, even if its host gets ids elsewhere', async () => {
@@ -80,7 +86,7 @@ it('an endpoint without ids is listed as able to hide a loss, even if its host g
     world.call('http://api.test/charges', { id })
     world.call('http://api.test/mails', { template: 'thanks' })
   }
-  const { counts } = await verdictOf({ strict: true, handle }, upTo(6))
+  const { counts } = await verdictOf({ handle }, upTo(6))
   expect(counts.state?.flatMap(({ sink, canHideLoss }) => (canHideLoss ? sink : []))).toEqual([
     'POST http://api.test/mails',
   ])
@@ -102,14 +108,14 @@ it('a sink is listed as not checked if a repeat follows a loss, because a late s
   expect(faulty.compared.run).toEqual(correct.compared.run)
   expect(correct.outcome).toBe('valid')
   expect(checkedParts(faulty.counts).notChecked.join()).toMatch(/repeat.*topic out/)
-  expect((await verdictOf(storedIds, deliveries)).warnings).toMatchObject([{ sink: 'topic out' }])
+  expect(await outcomeOf(storedIds, deliveries)).toBe('unknown')
 })
 
 it.each<[string, Model['handle'], Partial<Model>]>([
   [
     'only the first step of an entity sends',
     ({ n }, world) => void (world.claim('seen', n >> 1) && world.send('out', { cents: 5 })),
-    {},
+    { sinks: { 'topic out': { optional: true } } },
   ],
   [
     'it has stored the id of the step from an earlier copy',
@@ -122,7 +128,7 @@ it.each<[string, Model['handle'], Partial<Model>]>([
     { step: n => n === 5 && { deliveries: [9e6], repeatedBy: 'upstream' } },
   ],
 ])('a step needs no send after its delivery if %s', async (_, handle, more) => {
-  expect(await outcomeOf({ strict: true, handle, ...more }, [0, 1, 2, 3, 5, 4])).toBe('valid')
+  expect(await outcomeOf({ handle, ...more }, [0, 1, 2, 3, 5, 4])).toBe('valid')
 })
 
 it('a loss among equal rows is reported although the sink allows repeats', async () => {
@@ -135,10 +141,9 @@ it('a loss among equal rows is reported although the sink allows repeats', async
 it.each([
   ['the transactions of a total', writing((world, _, id) => inTransaction(world, id).add('out', 'all', 5))],
   ['the generated ids of rows', writing((world, event) => world.put('out', { event }))],
-])('a trial gets a warning if %s suggest that a repeat hides a loss', async (_, model) => {
-  const warnings = [{ sink: 'table out', amount: 1 }]
-  expect(await verdictOf(model, REPEAT_THEN_LOSS)).toMatchObject({ outcome: 'valid', warnings })
-  expect((await verdictOf(model, upTo(7))).warnings).toEqual([])
+])('a trial is unknown if %s suggest that a repeat hides a loss', async (_, model) => {
+  expect(await outcomeOf(model, REPEAT_THEN_LOSS)).toBe('unknown')
+  expect(await outcomeOf(model, upTo(7))).toBe('valid')
 })
 
 it.each<[string, readonly Delivery[]]>([
@@ -146,43 +151,39 @@ it.each<[string, readonly Delivery[]]>([
   ['the id of a batch', [6, 2, [7, 'batch']]],
   ['a fallback', [[6, 'outage'], 2, [7, 'outage']]],
   ['a fallback that looks like an id', [6, 2, [7, 'shared']]],
-])('two events pass if they share %s', async (_, deliveries) => {
+])('two events that share %s leave the trial unknown, unless that field is ignored', async (_, deliveries) => {
   const sharesInBatch = deliveries.flat().includes('batch')
   const handle: Model['handle'] = ({ id, fault }, world) => {
     if (!world.claim('inbox', id)) return
     if (fault !== (sharesInBatch ? 'batch' : 'shared') || world.memory.length === 0) world.memory[0] = world.random()
     world.send('out', { tag: fault === 'outage' ? 'unavailable' : `tag-${world.memory[0]}` })
   }
-  for (const sink of [{}, { delivery: 'at-least-once' }] as const)
-    expect(await outcomeOf({ sinks: { 'topic out': sink }, handle }, [...upTo(6), ...deliveries])).toBe('valid')
+  const outcomeWith = (sink: SinkDefinition) =>
+    outcomeOf({ sinks: { 'topic out': sink }, handle }, [...upTo(6), ...deliveries])
+  expect([await outcomeWith({}), await outcomeWith({ delivery: 'at-least-once' })]).toEqual(['unknown', 'unknown'])
+  expect(await outcomeWith({ ignore: ['value.tag'] })).toBe('valid')
 })
 
 it.each([
   ['the sink', { allowed: ['handled-twice'] }, {}],
   ['the service', {}, { allowed: ['handled-twice'] }],
-] as const)('a shared fallback and a copy pass together if %s allows all repeats', async (_, ofSink, ofService) => {
+] as const)('a shared fallback beside a copy is no loss if %s allows all repeats', async (_, ofSink, ofService) => {
   const handle: Model['handle'] = ({ id, n, fault }, world) => {
     if (world.claim('inbox', id)) world.memory[n] = fault === 'outage' ? world.memory[0]! : world.random()
     if (fault !== 'loss') world.send('out', { event: world.memory[n] })
   }
   const model: Model = { handle, sinks: { 'topic out': { delivery: 'at-least-once', ...ofSink } }, ...ofService }
-  expect(await outcomeOf(model, [...upTo(6), 2, [6, 'outage']])).toBe('valid')
+  expect(await outcomeOf(model, [...upTo(6), 2, [6, 'outage']])).toBe('unknown')
   expect(await outcomeOf(model, [0, ...REPEAT_THEN_LOSS])).toBe('never-handled')
 })
 
-it.each([
-  ['the definition', {}, 1],
-  ['an input variant', { isVaried: true }, 0],
-] as const)(
-  'equal records get a warning only if the user has defined their entity, which is from %s',
-  async (_, origin, warnings) => {
-    const entity = 8_100_000
-    const model: Model = {
-      ...writing(world => world.send('out', { entity })),
-      sinks: { 'topic out': { delivery: 'at-least-once' } },
-      origin: () => ({ entity, ...origin }),
-    }
-    expect((await verdictOf(model, upTo(3))).warnings).toHaveLength(warnings)
-    expect(await outcomeOf(model, [0, 1, [2, 'loss']])).toBe('never-handled')
-  },
-)
+it('a loss among the equal records of an entity is reported', async () => {
+  const entity = 8_100_000
+  const model: Model = {
+    ...writing(world => world.send('out', { entity })),
+    sinks: { 'topic out': { delivery: 'at-least-once' } },
+    origin: () => ({ entity }),
+  }
+  expect(await outcomeOf(model, upTo(3))).toBe('valid')
+  expect(await outcomeOf(model, [0, 1, [2, 'loss']])).toBe('never-handled')
+})

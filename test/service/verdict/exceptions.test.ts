@@ -27,7 +27,6 @@ import {
   DOWN,
   DROP,
   faultAtRecord2,
-  registering,
   requests,
   SIX,
   TWICE,
@@ -36,15 +35,6 @@ import {
 type Trial = Parameters<typeof verdictOf>
 type Pair = readonly [within: Trial, beyond: Trial, report: string]
 
-const logging = (entry: (id: number) => unknown): Trial => [
-  {
-    handle: billsOrElse(({ id }, world) => world.send('error-log', entry(id))),
-    value: 'an order',
-    limits: { deadLetters: 1 },
-  },
-  DOWN,
-  false,
-]
 const sameModel = (model: Model, within: readonly Delivery[], beyond: readonly Delivery[], report: string): Pair => [
   [model, within],
   [model, beyond],
@@ -100,8 +90,8 @@ const STEPS: Record<StepExemption, Pair> = {
     'handled-twice',
   ],
   'not-stored': sameModel(billing({ record: undefined, isAcknowledged: false }), DROP, SIX, 'handled-uncommitted'),
-  refused: sameModel(requests(503), DROP, DOWN, 'partialRequests'),
-  'no-response': sameModel(requests(), DROP, DOWN, 'partialRequests'),
+  refused: sameModel(requests(503), DROP, DOWN, 'exceeds partialRequests'),
+  'no-response': sameModel(requests(), DROP, DOWN, 'exceeds partialRequests'),
   'before-first-fetch': [
     [billing({ missedBy: 'all', deliveries: [], resetTo: 2 }), DROP],
     [billing({ missedBy: 'all', deliveries: [] }), DROP],
@@ -113,8 +103,11 @@ const STEPS: Record<StepExemption, Pair> = {
     'never-handled',
   ],
   'dead-letter': sameModel(DEAD, [...upTo(5), 20], DOWN, 'deadLetters'),
-  'guessed-dead-letter': [logging(id => ({ id })), logging(id => `order ${id} was skipped`), 'unknown'],
-  'own-check': sameModel({ handle: bills, check: () => {}, defaultCheck: false }, TWICE, DROP, 'warning'),
+  'own-check': [
+    [{ handle: bills, check: () => {}, defaultCheck: false }, DROP],
+    [{ handle: bills, check: () => {} }, DROP],
+    'never-handled',
+  ],
   'allowed-loss': [
     [
       { handle: billsOrElse(), sinks: { 'table bills': { allowed: ['never-handled'] } }, limits: { lostRecords: 1 } },
@@ -134,7 +127,10 @@ const STEPS: Record<StepExemption, Pair> = {
   ),
   'without-id': sameModel({ handle: (_, world) => world.add('totals', 'all', 5) }, SIX, DROP, 'wrong-state'),
   'not-expected': sameModel(
-    { handle: (one, world) => billsOrElse()(one.n === 20 ? { ...one, fault: 'filter' } : one, world) },
+    {
+      handle: (one, world) => billsOrElse()(one.n === 20 ? { ...one, fault: 'filter' } : one, world),
+      sinks: { 'table bills': { optional: true } },
+    },
     [...upTo(5), 20],
     [...DOWN, 20],
     'never-handled',
@@ -210,7 +206,6 @@ const VALUES: Record<UncomparedReason, Pair> = {
     DROP,
     'never-handled',
   ),
-  'per-process': sameModel(registering(), faultAtRecord2('restart'), faultAtRecord2('down'), 'handled-twice'),
   intermediate: sameModel(forwarding(claims), TWICE, DOWN, 'never-handled'),
   'per-instance': sameModel({ handle: bills, trial: { state: inOwnFiles } }, SIX, TWICE, 'handled-twice'),
   undeclared: sameModel({ handle: bills, trial: { undeclared: ['key lock:*'] } }, SIX, DROP, 'never-handled'),
@@ -256,13 +251,11 @@ const GENERAL: Record<Exclude<keyof typeof GENERAL_EXEMPTIONS, 'cached-topic'>, 
   'clock-time': sameModel(
     {
       ...jobs(({ fault = 0 }, { now }) => ({ at: EPOCH_MS + Math.floor(now / 1000) + Number(fault) * HOUR_MS })),
-      strict: true,
     },
     faultAtRecord2('0.2'),
     faultAtRecord2('4'),
-    'shiftedTimes',
+    'exceeds shiftedTimes',
   ),
-  'not-strict': [[taxed, DOWN, false], [taxed, DROP, false], 'never-handled'],
   'unfed-topic': [
     [{ ...forwarding(bills), ...subscribed }, SIX],
     [{ handle: bills, ...subscribed }, SIX],
@@ -272,27 +265,7 @@ const GENERAL: Record<Exclude<keyof typeof GENERAL_EXEMPTIONS, 'cached-topic'>, 
 
 it.each(Object.entries(GENERAL))(
   'the exception %s passes a correct service, and does not excuse one beyond its limit',
-  async (code, [within, beyond, expected]) => {
-    expect([await worstReportOf(within), await worstReportOf(beyond)]).toEqual([
-      code === 'not-strict' ? 'warning' : 'nothing',
-      expected,
-    ])
+  async (_, [within, beyond, expected]) => {
+    expect([await worstReportOf(within), await worstReportOf(beyond)]).toEqual(['nothing', expected])
   },
 )
-
-it.each<[string, (id: number) => unknown, string]>([
-  ['a key with the id', id => ({ order: `order-${id}`, text: 'was skipped' }), 'valid'],
-  ['the value', id => `skipped ${id}: an order`, 'valid'],
-  ['the partition and offset', id => ({ text: `skipped ${id}`, topic: 'orders', partition: 0, offset: 1 }), 'valid'],
-  [
-    'the offset of another record',
-    id => ({ text: `skipped ${id}`, topic: 'orders', partition: 0, offset: 2 }),
-    'unknown',
-  ],
-  ['a sentence without blanks', id => `订单${id}处理失败`, 'unknown'],
-  ['a sentence in a list', id => ({ lines: [`could not bill, ${id}`] }), 'unknown'],
-  ['a list of ids', id => ({ ids: [7, id] }), 'valid'],
-  ['a sentence in a field', id => ({ level: 'error', text: `skipped ${id}` }), 'unknown'],
-])('a guessed dead-letter sink excuses a record only if it identifies it: %s', async (_, entry, outcome) => {
-  expect((await verdictOf(...logging(entry))).outcome).toBe(outcome)
-})

@@ -6,6 +6,15 @@ import type { ModelTrial } from './whole-verdict.ts'
 const PARTS = ['insert', 'upsert', 'sum', 'call', 'batch', 'outbox'] as const
 type Part = (typeof PARTS)[number]
 
+const SINKS: Readonly<Record<Part, readonly string[]>> = {
+  insert: ['table payments'],
+  upsert: ['table accounts'],
+  sum: ['table totals'],
+  call: ['host bank.test'],
+  batch: ['topic batches'],
+  outbox: ['table outbox', 'topic events'],
+}
+
 const sometimes = <T>(value: fc.Arbitrary<T>) => fc.oneof(fc.constant(undefined), fc.constant(undefined), value)
 /** Generates a number with which `pick` selects an item from a list of any length. */
 const choice = fc.noBias(fc.nat(59))
@@ -13,8 +22,6 @@ const choice = fc.noBias(fc.nat(59))
 /** Each case describes a service, its input, and the damage that its faulty version does. */
 export const CASES = fc.record({
   parts: fc.shuffledSubarray([...PARTS], { minLength: 1, maxLength: 3 }),
-  /** The definition has `sinks`, but not `strict`. */
-  isLenient: sometimes(fc.constant(true)),
   /** All but `given` are input variants. The last two have entities, whose steps have ids of their own or none. */
   input: fc.constantFrom('given', 'varied', 'named', 'unnamed'),
   /** There are two partitions, so the steps of three entities race. */
@@ -119,7 +126,9 @@ export const hasWrongTotal = (given: Case): boolean =>
 
 function modelOf(given: Case): Model {
   const { input, duplicate, alert } = given
+  const skipped = given.filter === 'part' ? given.parts[1] : undefined
   const sinks: Model['sinks'] = {
+    ...Object.fromEntries((skipped ? SINKS[skipped] : []).map(sink => [sink, { optional: true }])),
     'topic dlq': { role: 'dead-letter' },
     ...(alert === 'bookkeeping' && { 'topic alerts': { role: 'bookkeeping' } }),
     ...(duplicate?.allowedBy === 'sink' && { 'topic notices': { allowed: ['handled-twice'] } }),
@@ -130,7 +139,6 @@ function modelOf(given: Case): Model {
       { name: 'orders', vary: true, value: id => JSON.stringify({ event: id, account: `a-${id}`, amount: 100 }) },
     ],
     sinks,
-    ...(!given.isLenient && { strict: true }),
     ...(allowsRepeats(given) && { allowed: ['handled-twice'] }),
     handle: handlerOf(given),
     end(world, hasWaitedLong) {

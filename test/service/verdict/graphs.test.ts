@@ -22,7 +22,6 @@ const graphs = fc.record({
     { minLength: 1, maxLength: 5 },
   ),
   hasRequests: fc.boolean(),
-  hasSinks: fc.boolean(),
   isRealTime: fc.boolean(),
   loss: fc.record({ step: fc.constantFrom(...STEPS), node: fc.nat(5), stopsThere: fc.boolean() }),
 })
@@ -40,7 +39,7 @@ function reachable(graph: Graph, from: number, blocked?: number): ReadonlySet<nu
 }
 
 function modelOf(graph: Graph): Model {
-  const { hasRequests, hasSinks, isRealTime, loss } = graph
+  const { hasRequests, isRealTime, loss } = graph
   const nodes = graph.nodes.map((node, at) => ({ ...node, at, name: `n${at}` }))
   const topics = nodes.filter(({ kind }) => kind === 'topic')
   const listed = nodes.flatMap(({ kind, name, isListed }) => (isListed ? [[`${kind} ${name}`, {}]] : []))
@@ -49,7 +48,7 @@ function modelOf(graph: Graph): Model {
     hasRequests,
     writes: topics.map(({ name }) => ({ name })),
     reads: topics.flatMap(({ name, at, isLogged }) => (isLogged || successors(graph, at).length > 0 ? name : [])),
-    ...(hasSinks && { sinks: Object.fromEntries(listed) }),
+    sinks: Object.fromEntries(listed),
     ...(isRealTime && { trial: { realTime } }),
     handle({ id, fault }, world) {
       const lost = fault === 'lose' ? loss.node % nodes.length : undefined
@@ -67,11 +66,11 @@ async function checkGraphs(numRuns: number): Promise<void> {
   const property = fc.asyncProperty(graphs, async graph => {
     const [model, lost] = [modelOf(graph), graph.loss.node % graph.nodes.length]
     const withLoss = STEPS.map(n => (n === graph.loss.step ? ([n, 'lose'] as const) : n))
-    expect(await outcomeOf(model, withLoss, graph.hasSinks)).not.toBe('valid')
+    expect(await outcomeOf(model, withLoss)).not.toBe('valid')
     // Records that only reach intermediate topics may all be waiting for a retry.
     const isIntermediate = model.reads!.length === graph.nodes.length && !graph.nodes.some(({ isListed }) => isListed)
-    const hasNoResult = isIntermediate && graph.hasSinks && !graph.hasRequests
-    expect(await outcomeOf(model, STEPS, graph.hasSinks)).toBe(hasNoResult ? 'unknown' : 'valid')
+    const hasNoResult = isIntermediate && !graph.hasRequests
+    expect(await outcomeOf(model, STEPS)).toBe(hasNoResult ? 'unknown' : 'valid')
     if (reachable(graph, lost).has(lost)) lossesOnCycles++
   })
   await fc.assert(property, { seed: 1, numRuns })

@@ -147,10 +147,9 @@ describe('a write that fails without faults', () => {
     expect(await outcomeOf({ handle }, SIX)).toBe(outcome)
   })
 
-  it('in an unknown table is only a warning without `sinks`', async () => {
+  it('in an unknown table makes the trial unknown', async () => {
     const handle: Handler = ({ id }, world) => (world.refuse('table ', id), world.claim('orders', id))
     expect(await outcomeOf({ handle }, SIX)).toBe('unknown')
-    expect(await verdictOf({ handle }, SIX, false)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink' }] })
   })
 })
 
@@ -163,10 +162,10 @@ it('the suggested entry of `sinks` names only the endpoint with the repeat, not 
   expect(evidence).toMatchObject({ accept: "'POST http://pay.test/receipts': { allowed: ['handled-twice'] }" })
 })
 
-it('a repeat in a topic that the baseline does not reach is reported, even without `sinks`', async () => {
+it('a repeat in a topic that the baseline does not reach is reported', async () => {
   const handle: Handler = ({ id, n }, world) => (world.claim('seen', id), n === 20 && world.send('fraud-alerts', id))
-  const model = { handle, writes: [{ name: 'fraud-alerts' }] }
-  expect(await outcomeOf(model, [0, 20, 20], false)).toBe('handled-twice')
+  const model = { handle, sinks: { 'topic fraud-alerts': { optional: true } } }
+  expect(await outcomeOf(model, [0, 20, 20])).toBe('handled-twice')
 })
 
 it('rows that also hold the id of the previous record pass, but a repeat among them does not', async () => {

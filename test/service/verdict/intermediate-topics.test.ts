@@ -16,11 +16,11 @@ const votes = (instead?: Handler): Model => ({
   },
 })
 
-describe.each([true, false])('a topic that the service writes and reads (`sinks` declared: %s)', hasSinks => {
-  const outcome = (model: Model, deliveries = FAULT) => outcomeOf(model, deliveries, hasSinks)
+describe('a topic that the service writes and reads', () => {
+  const outcome = (model: Model, deliveries = FAULT) => outcomeOf(model, deliveries)
 
   it('must get every record, unless its role is bookkeeping', async () => {
-    expect(await verdictOf(votes(), FAULT, hasSinks)).toMatchObject({
+    expect(await verdictOf(votes(), FAULT)).toMatchObject({
       evidence: { id: idOf(2), missed: ['topic votes'], accept: '' },
       counts: { places: [{}, { place: 'topic votes', isRequired: true, absent: { lost: 1 } }, { isRequired: false }] },
     })
@@ -78,7 +78,7 @@ describe.each([true, false])('a topic that the service writes and reads (`sinks`
 
   it('may lack a record that went to the failure topic of a saga, if that is a dead-letter topic', async () => {
     const saga = votes(({ id }, world) => world.send('votes-failed', id))
-    expect(await outcome(saga)).toBe(hasSinks ? 'unknown' : 'valid')
+    expect(await outcome(saga)).toBe('unknown')
     expect(await outcome({ ...saga, sinks: { 'topic votes-failed': { role: 'dead-letter' } } })).toBe('valid')
   })
 })
@@ -146,20 +146,7 @@ describe('a topic that only gets records after a fault', () => {
   })
 })
 
-it('a trial is unknown if a real process loses a result before any fault, and no check reports that', async () => {
+it('a real process fails if it loses a result before any fault', async () => {
   const realTime = { faultFree: new Set([0, 2].map(idOf)), uncommitted: new Set<number>(), unknownReason: undefined }
-  expect(await verdictOf({ ...votes(), reads: [], trial: { realTime } }, FAULT, false)).toMatchObject({
-    outcome: 'unknown',
-    counts: { places: [{}, { absent: { unexplained: 1 } }, {}] },
-  })
-})
-
-it('a real process without `sinks` may write one checkpoint for each batch', async () => {
-  const realTime = { faultFree: new Set([0, 1].map(idOf)), uncommitted: new Set<number>(), unknownReason: undefined }
-  const handle: Handler = ({ id, n, fault }, world) => {
-    world.claim('votes', id)
-    if (fault !== 'batch' || n % 2 === 1) world.send('checkpoints', id)
-  }
-  expect(await outcomeOf({ handle, trial: { realTime } }, [[0, 'batch'], 1, 2, 3], false)).toBe('valid')
-  expect(await outcomeOf({ handle, trial: { realTime } }, [[0, 'batch'], 1, [2, 'batch']], false)).toBe('unknown')
+  expect(await outcomeOf({ ...votes(), reads: [], trial: { realTime } }, FAULT)).toBe('never-handled')
 })

@@ -9,7 +9,6 @@ export const memberOf = (n: number): number => 8_050_000 + (n >> 1)
 
 export const memberService = (handle: Handler, isUnnamed = true): Model => ({
   handle,
-  strict: true,
   origin: n => ({ entity: memberOf(n), ...(isUnnamed && { isUnnamed }), ...(n % 2 === 1 && { follows: idOf(n - 1) }) }),
 })
 

@@ -6,7 +6,6 @@ const DEAD_LETTERS = { 'topic failed': { role: 'dead-letter' } } as const
 
 /** Notes each record in the transaction of its writes, and sends it to the dead letters if it fails. */
 const service = (write: Handler, sinks: Model['sinks'] = {}): Model => ({
-  strict: true,
   sinks: { ...DEAD_LETTERS, ...sinks },
   handle(record, world) {
     world.transaction = record.id
@@ -56,13 +55,14 @@ const amountAndFee: Handler = ({ fault }, world) => {
   if (fault === undefined) world.add('accounts', 'ada', 3)
 }
 
+const OPTIONAL = { 'table accounts': { optional: true } }
 const UNDONE = 'fails and undoes'
 
 it.each<[string, Model, Record<number, string>, string]>([
-  ['finds the row that a dead letter has created', service(findOrCreate), { 5: 'fails early' }, 'valid'],
-  ['finds the row of a dead letter that was undone', service(findOrCreate), { 5: UNDONE }, 'valid'],
+  ['finds the row that a dead letter has created', service(findOrCreate, OPTIONAL), { 5: 'fails early' }, 'valid'],
+  ['finds the row of a dead letter that was undone', service(findOrCreate, OPTIONAL), { 5: UNDONE }, 'valid'],
   ['is in a batch', service(batchWithLastId), { 3: UNDONE, 6: 'held', 8: 'ends the batch' }, 'valid'],
-  ['is replaced by a later one', service(latestOfKey), { 5: UNDONE, 6: 'left out' }, 'valid'],
+  ['is replaced by a later one', service(latestOfKey), { 5: UNDONE, 6: 'left out' }, 'unknown'],
   ['is left out as the last of its key', service(latestOfKey), { 5: UNDONE, 10: 'left out' }, 'wrong-state'],
   ['may be lost', service(assignsSeat, LOSSY), { 5: 'fails', 11: 'left out' }, 'valid'],
   ['is dead-lettered between its two updates of a total', service(amountAndFee), { 5: 'fails' }, 'unknown'],

@@ -4,6 +4,7 @@
  * runtimes, including the baseline and the reference runs, but takes microseconds instead of seconds.
  */
 import type { StateCheck } from '../../../workloads/contract.ts'
+import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { draw32 } from '../../../src/base/random.ts'
 import { repeatedOrder } from '../../../src/service/baseline/commit-order.ts'
 import type { ReferenceRuns, ReferenceStep } from '../../../src/service/baseline/reference-runs.ts'
@@ -368,10 +369,12 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[]) {
 export const outcomeOf = async (...trial: Parameters<typeof verdictOf>) => (await verdictOf(...trial)).outcome
 
 /**
- * Returns the most severe thing that the user is told: a failure or `unknown`, a risk's limit, a warning, or nothing.
+ * Returns the most severe thing that the user is told: an exceeded limit, another failure or `unknown`, the limit of a
+ * risk, a warning, or nothing.
  */
 export async function worstReportOf(trial: Parameters<typeof verdictOf>): Promise<string> {
-  const { outcome, risks, warnings, counts } = await verdictOf(...trial)
+  const { outcome, risks, warnings, counts, findings } = await verdictOf(...trial)
+  if (outcome === 'limit-exceeded') return `exceeds ${serviceEvidence(findings[0]!).limit}`
   if (outcome !== 'valid') return outcome
   return risks[0]?.limit ?? (warnings.length > 0 ? 'warning' : counts.unfed ? 'not checked' : 'nothing')
 }

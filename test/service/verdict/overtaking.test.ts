@@ -55,16 +55,20 @@ it.each<[string, Model, readonly Delivery[], string]>([
 it('a step that overtakes two steps, and is overwritten by the second, is a risk', async () => {
   const follows: Record<number, number> = { 2: idOf(0), 3: idOf(2) }
   const model: Model = {
-    strict: true,
     handle: ({ n }, world) => n % 4 > 1 && world.put('members', { key: memberOf(n >> 1), status: n % 4 }),
-    origin: n => ({ entity: memberOf(n >> 1), isUnnamed: true, ...(n in follows && { follows: follows[n]! }) }),
+    origin: n => ({
+      entity: memberOf(n >> 1),
+      sample: n % 4,
+      isUnnamed: true,
+      ...(n in follows && { follows: follows[n]! }),
+    }),
   }
   expect(await worstReportOf([model, [3, 0, 2]])).toBe('overtakingSteps')
 })
 
 const isWanted = (n: number): boolean => n % 4 < 2
 const FILTERS: Model = {
-  feeds: [{ name: 'orders', filtered: true }],
+  feeds: [{ name: 'orders', filtered: [3, 4] }],
   handle: ({ n, id }, world) => isWanted(n) && world.put('bills', { id }),
   value: n => JSON.stringify({ id: idOf(n), type: n % 4 }),
   origin: n => ({ sample: 1 + (n % 4) }),
@@ -83,10 +87,11 @@ it.each<[string, Handler]>([
 it.each<[string, Partial<Model>, readonly Delivery[]]>([
   ['a wanted record is lost', {}, [0, [1, 'drop'], 2, 3]],
   ['the feed does not say so', { feeds: [{ name: 'orders' }] }, upTo(4)],
+  ['the feed names only another sample', { feeds: [{ name: 'orders', filtered: [3] }] }, upTo(4)],
   [
-    'an error is logged',
-    { handle: (one, world) => (isWanted(one.n) ? FILTERS.handle(one, world) : world.logError('no')) },
-    upTo(4),
+    'a named record has a result without faults',
+    { handle: ({ id }, world) => world.put('bills', { id }) },
+    [0, [2, 'drop']],
   ],
   [
     'only some records of a sample are ignored',

@@ -4,7 +4,6 @@ import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World
 
 /** Charges each record, and then enters its amount in a ledger, where no id shows which record has written the row. */
 const LEDGER: Model = {
-  strict: true,
   sinks: { 'topic failed': { role: 'dead-letter' } },
   handle({ id, n, fault }, world) {
     world.put('charges', { key: id })
@@ -148,11 +147,10 @@ it.each<[string, Write, Record<number, string>]>([
 })
 
 // A correct service that computes the total from the charges makes the same writes, and ends with the same total.
-it('a repeated update that makes up for the missing one of a dead letter is counted for a warning', async () => {
+it('a repeated update that makes up for the missing one of a dead letter leaves the trial unknown', async () => {
   const repeating = writing((world, id, fault) => {
     addition(world, id, fault)
     if (fault === 'repeat') addition(world, id, fault)
   })
-  const { state } = await verdictOf(repeating, withFaults({ 3: BEFORE, 10: 'repeat' }))
-  expect(state?.indistinguishable).toEqual([{ sink: 'table accounts', amount: 1 }])
+  expect(await outcomeOf(repeating, withFaults({ 3: BEFORE, 10: 'repeat' }))).toBe('unknown')
 })

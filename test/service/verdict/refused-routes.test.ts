@@ -37,6 +37,7 @@ it.each<[string, number, string | undefined, Partial<Model>, string]>([
 it('a total passes if it includes just those failed requests that have committed', async () => {
   const model: Model = {
     hasRequests: true,
+    limits: { partialRequests: Infinity },
     step: n => n > 1 && requestOf(n, 503),
     handle({ id, n, fault }, world) {
       world.call('http://pay.test/charges', { id })

@@ -17,8 +17,8 @@ describe('a value that differs from run to run', () => {
 
   it('must be equal in two sinks that share it without faults', async () => {
     expect(await worstReportOf([vouchers(stored => stored), DOWN])).toBe('nothing')
-    expect((await verdictOf(generatesAgain, DOWN)).risks).toMatchObject([{ limit: 'mismatchedValues', amount: 1 }])
-    expect(await worstReportOf([{ ...generatesAgain, limits: { mismatchedValues: 0 } }, DOWN])).toBe('limit-exceeded')
+    expect(await worstReportOf([generatesAgain, DOWN])).toBe('exceeds mismatchedValues')
+    expect(await worstReportOf([{ ...generatesAgain, limits: { mismatchedValues: 1 } }, DOWN])).toBe('nothing')
   })
 
   it('may differ between two sinks if it also does without faults, or if it is ignored', async () => {
@@ -38,7 +38,7 @@ describe('a value that differs from run to run', () => {
   })
 
   it.each([
-    ['is that of another order', 1, 'mismatchedValues'],
+    ['is that of another order', 1, 'exceeds mismatchedValues'],
     ['comes from a counter of its own', 99, 'nothing'],
   ])('is a mismatch as a generated key only if another step has it: the key %s', async (_, other, expected) => {
     const handle: Handler = ({ id, fault }, world) => {

@@ -39,11 +39,6 @@ describe('a wrong value', () => {
     })
   })
 
-  it('is only a warning without `sinks`', async () => {
-    const verdict = await verdictOf({ handle: deposits }, [...SIX, 4], false)
-    expect(verdict).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'state', sink: 'table balances' }] })
-  })
-
   it.each<[SinkDefinition, string[], string, string]>([
     [{}, ['handled-twice', 'never-handled'], 'wrong-state', 'wrong-state'],
     [{ allowed: ['handled-twice'] }, [], 'valid', 'wrong-state'],
@@ -152,8 +147,7 @@ describe('a row without an id', () => {
     expect(await outcomeOf({ handle }, withFault(2, 'batch'))).toBe('never-handled')
   })
 
-  it('gives no verdict without `sinks`, or if the values that change cannot be compared', async () => {
-    expect(await outcomeOf({ handle: hashed }, SIX, false)).toBe('unknown')
+  it('gives no verdict if the values that change cannot be compared', async () => {
     expect(await outcomeOf({ handle: (_, world) => world.add('totals', 'all', world.random()) }, SIX)).toBe('unknown')
     expect(await outcomeOf({ handle: hashed, sinks: { 'table visits': { role: 'bookkeeping' } } }, SIX)).toBe('unknown')
   })

@@ -21,7 +21,7 @@ const STORES: Readonly<Record<string, Store>> = {
   'an output record': (world, { n, offset }) => world.send('out', { partition: n % 2, offset }),
 }
 
-const SINKS: Partial<Model> = { strict: true, sinks: { 'topic failed': { role: 'dead-letter' } } }
+const SINKS: Partial<Model> = { sinks: { 'topic failed': { role: 'dead-letter' } } }
 
 const storing = (store: Store): Model => ({
   ...SINKS,

@@ -191,8 +191,9 @@ function modelOf(service: Service, { period }: Run): Model {
   const running = new WeakMap<World, Plans>()
   const isUnnamed = (n: number): boolean => service.eventId === 'absent' && eventOf(service, n).entity !== undefined
   return {
-    feeds: [{ name: 'plan-events', filtered: service.ignores === 'one-type' }, { name: 'partner-events' }],
-    strict: true,
+    feeds: [{ name: 'plan-events', filtered: ({ value }) => value.type === 'viewed' }, { name: 'partner-events' }],
+    // A request that is cut off keeps what it has written outside its transaction.
+    limits: { partialRequests: Infinity },
     sinks: {
       'topic dlq': { role: 'dead-letter' },
       ...(mayRepeatOutput(service) && { 'topic plan-changes': { delivery: 'at-least-once' } }),
@@ -207,6 +208,7 @@ function modelOf(service: Service, { period }: Run): Model {
       if (entity === undefined) return false
       return {
         entity,
+        sample: n % PERIOD,
         ...(isUnnamed(n) && { isUnnamed: true }),
         ...(earlier !== undefined && { follows: idOf(earlier) }),
       }

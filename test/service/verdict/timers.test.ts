@@ -3,7 +3,6 @@
 import { describe, expect, it } from 'vitest'
 import { stepWrites } from '../../../src/service/observation/step-writes.ts'
 import { compareRun } from '../../../src/service/verdict/compare-run.ts'
-import { checkedParts } from '../../../src/trial/users/sink-counts.ts'
 import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
 const TWELVE = upTo(12)
@@ -15,10 +14,11 @@ const ignoresViews: Handler = ({ id, n }, world) => void (isView(n) || world.put
 
 const filtered = (handle: Handler): Model => ({
   handle,
-  strict: true,
-  feeds: [{ name: 'orders', filtered: true }],
+  feeds: [{ name: 'orders', filtered: ({ value }) => value.type === 'viewed' }],
   value: n => JSON.stringify({ id: idOf(n), type: isView(n) ? 'viewed' : 'created' }),
 })
+
+const unfiltered = (handle: Handler): Model => ({ ...filtered(handle), feeds: [{ name: 'orders' }] })
 
 const betweenSteps = (handle: Handler): Model => ({
   ...filtered(handle),
@@ -33,17 +33,12 @@ const withinSteps = (handle: Handler): Model =>
   })
 
 describe.each([
-  ['between steps', betweenSteps, false],
-  ['only within steps', withinSteps, true],
-])('in a service with a timer that writes %s', (_, modelOf, needsControl) => {
+  ['between steps', betweenSteps],
+  ['only within steps', withinSteps],
+])('in a service with a timer that writes %s', (_, modelOf) => {
   it('an ignored type of record is valid', async () => {
     const { outcome, exceptions } = await verdictOf(modelOf(ignoresViews), TWELVE)
     expect([outcome, exceptions.ignored?.[idOf(2)]]).toEqual(['valid', 'filtered'])
-  })
-
-  it(`a control run without the ignored records is ${needsControl ? 'needed' : 'not needed'}`, async () => {
-    const { paces } = await verdictOf({ ...modelOf(ignoresViews), onIdle() {} }, TWELVE)
-    expect(paces.includes('patient')).toBe(needsControl)
   })
 
   it('an ignored type of record is lost unless the feed has `filtered`', async () => {
@@ -53,7 +48,7 @@ describe.each([
   it('a record that is dropped while equal ones are counted is lost, even in a shared total', async () => {
     const handle: Handler = (record, world) => {
       ignoresViews(record, world)
-      if (record.n !== 8) world.add('totals', 'all', 1)
+      if (record.n !== 7) world.add('totals', 'all', 1)
     }
     expect(await outcomeOf(modelOf(handle), TWELVE)).toBe('never-handled')
   })
@@ -74,7 +69,7 @@ it('a write at the start of the service is not taken for a timer, so a dropped r
     ignoresViews(record, world)
     if (isView(record.n) && record.n !== 8) world.add('totals', 'views', 1)
   }
-  const model: Model = { ...filtered(handle), start: world => world.add('totals', 'views', 0) }
+  const model: Model = { ...unfiltered(handle), start: world => world.add('totals', 'views', 0) }
   expect(await outcomeOf(model, TWELVE)).toBe('never-handled')
 })
 
@@ -106,9 +101,9 @@ it.each([
   expect(steps.map(step => written.of(step).length)).toEqual(counts)
 })
 
-describe("a filtered type of record that is counted in a timer's table", () => {
+describe("a type of record that is counted in a timer's table", () => {
   const counts = (isCounted: (n: number, world: World) => boolean): Model => ({
-    ...filtered((record, world) => {
+    ...unfiltered((record, world) => {
       ignoresViews(record, world)
       if (isView(record.n) && isCounted(record.n, world)) world.add('totals', 'views', 1)
     }),
@@ -129,23 +124,6 @@ describe("a filtered type of record that is counted in a timer's table", () => {
     expect(await outcomeOf({ ...counts(n => n !== 8), end }, TWELVE)).toBe('never-handled')
   })
 
-  it('is unknown if only the first is counted, and the table cannot be compared', async () => {
-    expect(await outcomeOf({ ...counts(n => n === 2), end }, TWELVE)).toBe('unknown')
-  })
-
-  it('is unknown if one is dropped, and the others write after their commits', async () => {
-    const handle: Handler = (record, world) =>
-      isView(record.n) ? void (record.n === 8 || world.memory.push(1)) : ignoresViews(record, world)
-    const timer = (world: World) => world.memory.splice(0).forEach(() => world.add('totals', 'views', 1))
-    expect(await outcomeOf({ ...filtered(handle), timer, end }, TWELVE)).toBe('unknown')
-  })
-
-  it('gets a warning if none makes a write, and the table cannot be compared', async () => {
-    const timer: Model['timer'] = (world, count) => void (count === 5 && world.put('totals', { key: 'beat' }))
-    const verdict = await verdictOf({ ...counts(() => false), timer, end }, TWELVE)
-    expect(verdict).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 4 }] })
-  })
-
   it('is not lost if the timer writes the count', async () => {
     const flush = (world: World) => world.put('totals', { key: 'seen', total: world.memory.length })
     const model = filtered((record, world) => {
@@ -156,11 +134,10 @@ describe("a filtered type of record that is counted in a timer's table", () => {
   })
 })
 
-describe('a second feed with `checked: true`, in a service whose relay sends no ids,', () => {
+describe('a second feed, in a service whose relay sends no ids,', () => {
   const relay = (world: World): void => world.memory.splice(0).forEach(n => world.send('out', { n }))
   const withRefunds = (refund: Handler, period = 5): Model => ({
-    strict: true,
-    feeds: [{ name: 'orders' }, { name: 'refunds', checked: true }],
+    feeds: [{ name: 'orders' }, { name: 'refunds' }],
     handle(record, world) {
       if (record.n % 2 === 1) return refund(record, world)
       world.put('plans', { key: record.id })
@@ -204,11 +181,12 @@ describe('a second feed with `checked: true`, in a service whose relay sends no 
   })
 
   it('is valid if the other feed would create its rows too', async () => {
+    const sinks = { 'table customers': { optional: true } }
     const handle: Handler = ({ id, n }, world) => {
       world.claim('customers', ((n + 1) >> 1) % 6)
       if (n % 2 === 0) world.put('plans', { key: id })
     }
-    expect(await verdictOf({ ...withRefunds(handle), handle }, TWELVE)).toMatchObject({
+    expect(await verdictOf({ ...withRefunds(handle), handle, sinks }, TWELVE)).toMatchObject({
       outcome: 'valid',
       warnings: [],
     })
@@ -219,20 +197,15 @@ describe('a second feed with `checked: true`, in a service whose relay sends no 
     ['a cache in memory', ({ n }, world) => void Object.assign(world, { rate: n })],
   ])('that fills only %s', (_, refund) => {
     const model: Model = { ...withRefunds(refund), sinks: { 'table inbox': { role: 'bookkeeping' } } }
-    const unstated = { ...model, feeds: [{ name: 'orders' }, { name: 'refunds' }] }
 
     it('is lost', async () => expect(await outcomeOf(model, TWELVE)).toBe('never-handled'))
 
-    it('passes without `checked: true`, and is listed as not checked', async () => {
-      const { outcome, warnings, counts } = await verdictOf(unstated, TWELVE)
-      expect([outcome, counts.steps]).toEqual(['valid', { checked: 6, filtered: 6 }])
-      expect(warnings).toMatchObject([{ sink: 'topic refunds', text: expect.stringContaining('`checked: true`') }])
-      expect(checkedParts(counts).notChecked.join()).toContain('refunds')
-    })
-
-    it('must be delivered even without `checked: true`', async () => {
-      const { findings } = await verdictOf({ ...unstated, step: n => n === 3 && { deliveries: [] } }, TWELVE)
-      expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: idOf(3) } }])
+    it('passes with `checked: false`', async () => {
+      const feeds = [{ name: 'orders' }, { name: 'refunds', checked: false }]
+      expect(await verdictOf({ ...model, feeds }, TWELVE)).toMatchObject({
+        outcome: 'valid',
+        counts: { unchecked: ['refunds'] },
+      })
     })
   })
 
@@ -243,67 +216,20 @@ describe('a second feed with `checked: true`, in a service whose relay sends no 
       'the ignored input is a route',
       { feeds: [{ name: 'orders' }], hasRequests: n => n % 2 === 1, source: n => (n % 2 === 1 ? 'POST /' : 'orders') },
     ],
-  ])('is lost, and not taken for a cache, even without `checked: true`, if %s', async (_, changes) => {
+  ])('is lost if %s', async (_, changes) => {
     expect(await outcomeOf({ ...withRefunds(() => {}), ...changes }, TWELVE)).toBe('never-handled')
   })
 
-  it('gets a warning if a timer writes only its rate', async () => {
+  it('is unknown if a timer writes only its rate', async () => {
     const end = (world: World) =>
       world.put('stats', { plans: world.rows.length, rate: world.memory.length / world.now })
     const model = { ...withRefunds(({ n }, world) => void world.memory.push(n), 100), end }
-    expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
-  })
-
-  it('gets a warning if it changes only a value that is not compared', async () => {
-    const model = { ...withRefunds(({ n }, world) => void (n > 5 && heartbeat(world))), start: heartbeat }
-    expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
+    expect(await outcomeOf(model, TWELVE)).toBe('unknown')
   })
 })
 
 it("the only feed is lost if it is ignored, and a timer's value depends on the length of the run", async () => {
-  expect(await outcomeOf({ strict: true, handle() {}, end: uptime }, TWELVE)).toBe('never-handled')
-})
-
-describe("a filtered type of record that changes only an uncompared column of a timer's table", () => {
-  const touches = (isWritten: (n: number, world: World) => boolean): Model =>
-    betweenSteps((record, world) => {
-      ignoresViews(record, world)
-      if (isView(record.n) && isWritten(record.n, world)) heartbeat(world)
-    })
-
-  it('is lost if one is dropped', async () => {
-    const model = touches(n => n !== 8)
-    expect((await verdictOf(model, TWELVE)).findings).toMatchObject([
-      { anomaly: 'never-handled', evidence: { id: idOf(8) } },
-    ])
-  })
-
-  it('does not count as ignored', async () => {
-    const { outcome, warnings, counts } = await verdictOf({ ...touches(() => true), end: heartbeat }, TWELVE)
-    expect([outcome, warnings, counts.steps]).toEqual(['valid', [], { checked: 8, 'without-id': 4 }])
-  })
-
-  it('is unknown if the service writes after every second one', async () => {
-    const model = touches((n, world) => world.memory.push(n) % 2 === 0)
-    expect(await verdictOf(model, TWELVE)).toMatchObject({
-      findings: [],
-      whyPartlyChecked: { reasonCode: 'unaccounted-record' },
-    })
-  })
-})
-
-it('a filtered record whose uncompared effect only a timer writes is named as not checked', async () => {
-  const timer = (world: World) => world.put('workers', { key: 'plans', token: world.memory[0]! })
-  const renews = (world: World) => void (world.memory[0] = world.random())
-  const model: Model = {
-    ...filtered((record, world) => (isView(record.n) ? renews(world) : ignoresViews(record, world))),
-    start: renews,
-    timer: (world, count) => void (count % 5 === 0 && timer(world)),
-    end: timer,
-  }
-  const { outcome, counts } = await verdictOf(model, [...upTo(11), [11, 'drop']])
-  expect([outcome, checkedParts(counts).notChecked.join()]).toEqual(['valid', expect.stringContaining('orders')])
-  expect(await outcomeOf({ ...model, step: n => n === 11 && { deliveries: [] } }, TWELVE)).toBe('never-handled')
+  expect(await outcomeOf({ handle() {}, end: uptime }, TWELVE)).toBe('never-handled')
 })
 
 it('an ignored type of record needs no reference run in the order of the trial', async () => {

@@ -36,7 +36,7 @@ it.each<[string, (ms: number) => string | number]>([
   ['milliseconds', ms => ms],
   ['seconds', ms => Math.floor(ms / 1000)],
 ])('a redelivery that extends an expiry time fails, in the format %s', async (_, format) => {
-  const model = { handle: renewing(format), conditions: {} }
+  const model = { handle: renewing(format) }
   expect(await outcomeOf(model, SIX)).toBe('valid')
   expect(await verdictOf(model, [...SIX, 4])).toMatchObject({
     outcome: 'wrong-state',
@@ -44,33 +44,31 @@ it.each<[string, (ms: number) => string | number]>([
   })
 })
 
-it('an extended expiry time is only a warning without `conditions`, and the sink can accept it', async () => {
+it('an extended expiry time passes if the sink accepts it', async () => {
   const handle = renewing(iso)
-  expect(await verdictOf({ handle }, [...SIX, 4])).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'state' }] })
   for (const sink of [{ ignore: ['until'] }, { allowed: ['handled-twice' as const] }])
-    expect(await outcomeOf({ handle, conditions: {}, sinks: { 'table plans': sink } }, [...SIX, 4])).toBe('valid')
+    expect(await outcomeOf({ handle, sinks: { 'table plans': sink } }, [...SIX, 4])).toBe('valid')
 })
 
-it('a time that has moved within the tolerance is a risk, unless the sink accepts it', async () => {
+it('a time that has moved by hours fails, unless the definition accepts it', async () => {
   const handle: Handler = ({ id, fault }, world) =>
     world.put('parking', { key: id, until: iso(nowIn(world) + (fault ? 8 : 4) * HOUR) })
-  const model = { handle, conditions: {} }
-  const risks = [{ limit: 'shiftedTimes', amount: 1 }]
-  expect(await verdictOf(model, WITH_FAULT)).toMatchObject({ outcome: 'valid', risks })
-  expect(await outcomeOf({ ...model, limits: { shiftedTimes: 0 } }, WITH_FAULT)).toBe('limit-exceeded')
+  const model = { handle }
+  const evidence = { limit: 'shiftedTimes', amount: 1, accept: "'table parking': { ignore: ['until'] }" }
+  expect(await verdictOf(model, WITH_FAULT)).toMatchObject({ outcome: 'limit-exceeded', evidence })
+  expect(await outcomeOf({ ...model, limits: { shiftedTimes: 1 } }, WITH_FAULT)).toBe('valid')
   for (const sink of [{ ignore: ['until'] }, { allowed: ['handled-twice' as const] }])
-    expect((await verdictOf({ ...model, sinks: { 'table parking': sink } }, WITH_FAULT)).risks).toEqual([])
+    expect(await outcomeOf({ ...model, sinks: { 'table parking': sink } }, WITH_FAULT)).toBe('valid')
 })
 
-it('times pass that differ by a backoff, by ignored attempts, or by a random expiry', async () => {
+it('times pass that differ by ignored attempts or by a random expiry', async () => {
   const handle: Handler = ({ id, fault }, world) => {
     const [now, attempts] = [nowIn(world), fault ? 8 : 1]
-    world.put('leases', { key: id, until: iso(now + attempts * HOUR) })
     world.put('reminders', { key: id, attempts, next: iso(now + attempts * DAY) })
     world.put('cache', { key: id, expires: iso(now + (world.random() % (30 * DAY))) })
   }
   const sinks = { 'table reminders': { ignore: ['attempts'] } }
-  expect(await outcomeOf({ handle, conditions: {}, sinks }, WITH_FAULT)).toBe('valid')
+  expect(await outcomeOf({ handle, sinks }, WITH_FAULT)).toBe('valid')
 })
 
 it.each([

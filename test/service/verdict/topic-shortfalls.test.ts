@@ -21,19 +21,22 @@ describe.each<[string, Handler]>([
 ])('a record that is missing in an intermediate topic %s', (_, send) => {
   const model = modelOf((record, world) => (world.claim('orders', record.id), send(record, world)))
 
-  it.each([true, false])('is unknown if the service gave up a refused send, with `sinks`: %s', async hasSinks => {
-    expect(await verdictOf(model, withFault('refused'), hasSinks)).toMatchObject({
+  it('is unknown if the service gave up a refused send', async () => {
+    expect(await verdictOf(model, withFault('refused'))).toMatchObject({
       outcome: 'unknown',
       shortfalls: [{ id: idOf(2), topic: TOPIC, wasRefused: true }],
     })
   })
 
-  it('is a warning if no send was refused', async () => {
-    expect(await verdictOf(model, withFault('killed'))).toMatchObject({ outcome: 'valid', warnings: [{ sink: TOPIC }] })
+  it('is unknown even if no send was refused', async () => {
+    expect(await verdictOf(model, withFault('killed'))).toMatchObject({
+      outcome: 'unknown',
+      shortfalls: [{ wasRefused: false }],
+    })
   })
 
   it('fails once `sinks` lists the topic, and passes if the topic is bookkeeping', async () => {
-    const listed: Model = { ...model, sinks: { [TOPIC]: { allowed: ['handled-twice'] } } }
+    const listed: Model = { ...model, sinks: { [TOPIC]: { optional: true, allowed: ['handled-twice'] } } }
     expect(await outcomeOf(listed, withFault('refused'))).toBe('never-handled')
     expect(await outcomeOf(listed, [...withFault('refused'), 2])).toBe('valid')
     const unchecked: Model = { ...model, sinks: { [TOPIC]: { role: 'bookkeeping' } } }

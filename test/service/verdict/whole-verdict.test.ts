@@ -42,10 +42,7 @@ async function checkRun(given: Case, isFaulty: boolean) {
   if (isRejected(given)) expect(result).toMatchObject({ verdict: 'unknown', reasonCode: 'variant-rejected' })
   else if (verdict === 'unknown') expect(permittedReasons(given, isFaulty)).toContain(result.reasonCode)
   else expect(verdict).toBe(isFaulty || hasWrongTotal(given) ? 'invalid' : 'valid')
-  const onlyWarns = given.isLenient && given.input !== 'given'
-  expect(countsAs).toBe(
-    { valid: 'passed', invalid: onlyWarns ? 'risk' : 'failure', unknown: onlyWarns ? 'gap' : 'unknown' }[verdict],
-  )
+  expect(countsAs).toBe({ valid: 'passed', invalid: 'failure', unknown: 'unknown' }[verdict])
   return result
 }
 
@@ -62,7 +59,6 @@ it('correct runs are valid and damaged ones invalid, in 10 000 generated cases',
 /** The records are 0, 1, 3, 5 and 7, and the faulty service loses record 1. */
 const PLAIN: Case = {
   parts: ['call'],
-  isLenient: undefined,
   input: 'varied',
   entities: 2,
   first: 0,

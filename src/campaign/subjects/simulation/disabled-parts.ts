@@ -25,8 +25,7 @@ function enabledParts(options: ScheduleOptions, workload: Workload): Readonly<Re
   const isUsual = hasUsualFaults(generate)
   return {
     sweep: isSwept,
-    'mixed input in experiments':
-      mixesInput(options, workload) && (isSwept || generate.scenario !== undefined),
+    'mixed input in experiments': mixesInput(options, workload) && (isSwept || generate.scenario !== undefined),
     'error paths': isScheduled && errorPathFaults(sweptFaults(generate), workload.facts!).length > 0,
     'trials at the bounds': isScheduled && hasConditions(isUsual ? bounds : onlyStated(bounds, workload)),
     'random conditions and variants': isScheduled && isUsual,

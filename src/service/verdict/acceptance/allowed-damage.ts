@@ -209,8 +209,12 @@ const isRepeatedBySeek = ({ record }: ObservedStep, { backwardCommits = [] }: Ru
  * Counts the dead letters without which no reference run has the trial's state. A repeat of another step would have the
  * same effect, so none of them is named.
  */
-function partialDeadLetters(dead: readonly AccountedStep[], { state }: ServiceComparison): readonly Damage[] {
-  const begun = dead.filter(({ id }) => state?.begun?.includes(id))
+function partialDeadLetters(dead: readonly AccountedStep[], { comparison, sinks }: CheckedRun): readonly Damage[] {
+  // A topic without a role may hold alerts about records that are handled all the same.
+  const isDeclared = (sink: string): boolean => sinks.of(sink).entry !== undefined
+  const begun = dead.filter(
+    ({ id, deadLetters }) => comparison.state?.begun?.includes(id) && deadLetters.some(isDeclared),
+  )
   if (begun.length === 0) return []
   const text =
     `the final state has more changes than the handled input explains: a record in ` +
@@ -245,7 +249,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun) 
       ({ deadLetters }) =>
         `ended in ${withoutCredentials(deadLetters[0]!)} only because of faults or conditions${othersNote}`,
     ),
-    ...partialDeadLetters(dead, comparison),
+    ...partialDeadLetters(dead, checkedRun),
     ...lostStepDamage(steps, comparison),
     ...damageOf(
       'skippedRecords',

@@ -30,11 +30,7 @@ export function findAbsences(checkedRun: CheckedRun): readonly Absence[] {
   })
 }
 
-function whyAbsent(
-  step: CheckedStep,
-  sink: string,
-  checkedRun: CheckedRun,
-): AbsenceReason {
+function whyAbsent(step: CheckedStep, sink: string, checkedRun: CheckedRun): AbsenceReason {
   const { id, outcome, missed, deadLetters } = step
   const { definition, comparison, baseline, sinks } = checkedRun
   if (comparison.exceptions.uncertain?.[id]?.includes(sink)) return 'unexplained'
@@ -51,11 +47,7 @@ function whyAbsent(
  * Whether the step may be missing from the sink even if the service is correct. For example, `missedBy` is set if some
  * or all programs began to read after the record, as a new consumer group may.
  */
-function isNotExpected(
-  { id, missedBy }: CheckedStep,
-  sink: string,
-  { run, comparison, sinks }: CheckedRun,
-): boolean {
+function isNotExpected({ id, missedBy }: CheckedStep, sink: string, { run, comparison, sinks }: CheckedRun): boolean {
   const { exceptions: exemptions, state } = comparison
   if (missedBy !== undefined || run.uncheckable?.includes(sink) || exemptions.notExpected?.[id]?.includes(sink))
     return true

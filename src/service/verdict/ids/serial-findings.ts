@@ -14,7 +14,11 @@ const subjectOf = ({ id, source, request }: CheckedStep): string =>
   request === undefined ? `Record ${id} of topic ${source}` : `Request ${id} (${source})`
 
 /** Returns the reworded finding, or undefined if the step has its results without faults. */
-export function missedWithoutFaults(loss: UserFinding, step: CheckedStep, { comparison, sinks }: CheckedRun): UserFinding | undefined {
+export function missedWithoutFaults(
+  loss: UserFinding,
+  step: CheckedStep,
+  { comparison, sinks }: CheckedRun,
+): UserFinding | undefined {
   const all = comparison.serialViolations?.filter(({ effects }) => effects === 0) ?? []
   const own = all.filter(({ id }) => id === step.id)
   if (own.length === 0) return undefined

@@ -32,7 +32,10 @@ type Definition = Pick<ResolvedService, 'feeds' | 'allowed' | 'defaultCheck'>
 export const checkPositions: Check = ({ definition, trial, run, baseline }) => {
   // A stuck service has a reason for whatever it has left undone.
   if (run.isStuck) return {}
-  const consumers = consumerRunOf(definition, trial, { writes: run.writes, usuallyCommits: baseline.hasCommits === true })
+  const consumers = consumerRunOf(definition, trial, {
+    writes: run.writes,
+    usuallyCommits: baseline.hasCommits === true,
+  })
   const damage = [...unexplainedSkips(definition, consumers), ...unexplainedRereads(definition, consumers)]
   return checkDamage(damage, definition.limits)
 }

@@ -21,7 +21,8 @@ export function findPartialRequests(state: ComparedState) {
     const isSentIn = (run: RunObservation, id: number): boolean => run.steps.some(step => step.id === id)
     const reversed = explaining.map(run => failed.filter(step => isSentIn(run, step.id) !== effective.includes(step)))
     // A dead letter may have a part of its results.
-    if (reversed.length === 0 || reversed.flat().some(({ request, deadLetters }) => !request || deadLetters[0])) continue
+    if (reversed.length === 0 || reversed.flat().some(({ request, deadLetters }) => !request || deadLetters[0]))
+      continue
     const lacking = sinks.find(other => explains(expected, other) && explaining.every(run => !explains(run, other)))
     const example = reversed[0]![0]!
     if (reversed.every(steps => steps.every(({ results }) => results.size > 0)))

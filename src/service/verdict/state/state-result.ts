@@ -120,7 +120,7 @@ function whyLossMayBeHidden(state: ComparedState, written: readonly string[]): S
   if (sink === undefined) return undefined
   const text =
     `some writes to ${withoutCredentials(sink)} were repeated, and they cannot be told from others that may be lost. ` +
-    'Put the id of the input into each result'
+    'Put the id of the input into each result, or `ignore` a generated value that several results may share'
   return { code: 'unaccounted-record', text }
 }
 

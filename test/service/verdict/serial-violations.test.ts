@@ -1,0 +1,131 @@
+/** Tests that, without faults, each step must change each of its results once, and the lines that declare otherwise. */
+import { describe, expect, it } from 'vitest'
+import { bills, DOWN, DROP, SIX } from './billing-services.ts'
+import { type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
+
+const TWELVE = upTo(12)
+const isLarge = (n: number): boolean => n % 3 === 2
+/** Bills each record, and does more for the large ones unless they meet a fault. */
+const forLarge =
+  (more: Handler): Handler =>
+  (record, world) => (bills(record, world), isLarge(record.n) && !record.fault && more(record, world))
+
+describe.each<[string, Handler]>([
+  ['table audits', ({ id }, world) => world.put('audits', { id })],
+  ['table totals', (_, world) => world.add('totals', 'all', 1)],
+  ['topic alerts', (_, world) => world.send('alerts', 'large')],
+  ['POST http://mail.test/large', ({ id }, world) => world.call('http://mail.test/large', { id })],
+])('if only some records reach %s', (sink, more) => {
+  const model: Model = { handle: forLarge(more) }
+  const optional: Model = { ...model, sinks: { [sink]: { optional: true } } }
+
+  it('the others are lost, and the finding has the line that declares it', async () => {
+    const { findings } = await verdictOf(model, SIX)
+    expect(findings).toHaveLength(4)
+    expect(findings[0]).toMatchObject({
+      anomaly: 'never-handled',
+      title: `Record ${idOf(0)} of topic orders does not change ${sink}, even without faults.`,
+      because: expect.stringContaining('hides'),
+      evidence: { accept: `'${sink}': { optional: true }` },
+    })
+  })
+
+  it('the service passes with that line, but not if a fault loses a write', async () => {
+    expect(await outcomeOf(optional, SIX)).toBe('valid')
+    expect(await outcomeOf(optional, DOWN)).toMatch(/never-handled|wrong-state/)
+  })
+
+  it('the steps of an input variant need not reach it', async () => {
+    expect(await outcomeOf({ ...model, origin: () => ({ isVaried: true }) }, SIX)).toBe('valid')
+  })
+})
+
+it('a record is lost if a conflict turns its insert into nothing', async () => {
+  const handle: Handler = ({ id, n }, world) =>
+    world.get('posts', n >> 1) ? world.updateNothing('posts', id) : world.put('posts', { key: n >> 1, id })
+  expect((await verdictOf({ handle }, SIX)).findings).toMatchObject([1, 3, 5].map(n => ({ evidence: { id: idOf(n) } })))
+})
+
+it('a record is lost even if no record of the baseline misses its sink', async () => {
+  const handle: Handler = (record, world) => (world.claim('inbox', record.id), record.n < 20 && bills(record, world))
+  expect(await outcomeOf({ handle }, [0, 21])).toBe('never-handled')
+})
+
+it('a record that a total leaves out is lost, although no write has an id', async () => {
+  const handle: Handler = ({ n }, world) => isLarge(n) || world.add('totals', 'all', 1)
+  expect((await verdictOf({ handle }, SIX)).findings).toMatchObject([2, 5].map(n => ({ evidence: { id: idOf(n) } })))
+})
+
+const flush = (world: World): void => world.memory.splice(0).forEach(() => world.add('totals', 'all', 1))
+const buffers: Handler = (record, world) => (bills(record, world), world.memory.push(record.n))
+
+it.each<[string, Model]>([
+  ['overwrites one row', { handle: ({ id }, world) => world.put('latest', { key: 1, id }) }],
+  [
+    'writes an equal value again',
+    { handle: (one, world) => (bills(one, world), world.put('seen', { key: 1, on: 1 })) },
+  ],
+  [
+    'updates one total twice',
+    { handle: (one, world) => (bills(one, world), world.add('totals', 'all', 1), world.add('totals', 'all', 2)) },
+  ],
+  ['chooses one of two sinks', { handle: ({ id, n }, world) => world.send(isLarge(n) ? 'rejected' : 'approved', id) }],
+  [
+    'has other sinks for another feed',
+    {
+      feeds: [{ name: 'a' }, { name: 'b' }],
+      handle: (one, world) => (bills(one, world), one.n % 2 && world.send('b', 1)),
+    },
+  ],
+  ['lets a timer write after its commits', { handle: buffers, timer: (world, n) => n % 4 || flush(world), end: flush }],
+  [
+    'writes for every third record, and commits only then',
+    { handle: (one, world) => (buffers(one, world), world.memory.length === 3 && flush(world)) },
+  ],
+])('a service needs no declaration if it %s', async (_, model) => {
+  expect(await outcomeOf(model, TWELVE)).toBe('valid')
+})
+
+describe('a service that ignores some records', () => {
+  const model: Model = {
+    handle: (record, world) => isLarge(record.n) || bills(record, world),
+    value: n => JSON.stringify({ id: idOf(n), isLarge: isLarge(n) }),
+  }
+
+  it('is told to name their samples, and then passes', async () => {
+    const sampled: Model = { ...model, origin: n => ({ sample: 1 + (n % 6) }) }
+    expect((await verdictOf(sampled, upTo(3))).evidence).toMatchObject({ acceptInFeed: 'filtered: [3, 6]' })
+    expect(await outcomeOf({ ...sampled, feeds: [{ name: 'orders', filtered: [3, 6] }] }, SIX)).toBe('valid')
+  })
+
+  it.each<[string, Partial<Model>]>([
+    ['the printed line', { sinks: { 'table bills': { optional: true } } }],
+    ['a function that selects them', { feeds: [{ name: 'orders', filtered: ({ value }) => value.isLarge }] }],
+  ])('passes without samples with %s, but may not lose another record', async (_, declared) => {
+    expect((await verdictOf(model, SIX)).evidence).toMatchObject({ accept: "'table bills': { optional: true }" })
+    expect(await outcomeOf({ ...model, ...declared }, DROP)).toBe('valid')
+    expect(await outcomeOf({ ...model, ...declared }, [0, [1, 'drop']])).toBe('never-handled')
+  })
+})
+
+it('a login with the first record needs the role bookkeeping', async () => {
+  const login = 'POST https://auth.test/token'
+  const handle: Handler = (record, world) => {
+    if (!world.memory.includes(world.process))
+      world.call('https://auth.test/token', world.memory.push(world.process) && {})
+    bills(record, world)
+  }
+  const model: Model = { handle, baseline: { tokenIssuers: [login] } }
+  expect((await verdictOf(model, SIX)).evidence).toMatchObject({ accept: `'${login}': { role: 'bookkeeping' }` })
+  expect(await outcomeOf({ ...model, sinks: { [login]: { role: 'bookkeeping' } } }, [0, [1, 'restart']])).toBe('valid')
+})
+
+it.each<[string, (world: World) => void]>([
+  ['POST http://mail.test/thanks', world => world.call('http://mail.test/thanks', { at: world.random() })],
+  ['table ledger', world => world.put('ledger', { cents: 5 })],
+])('two equal side effects without an id in %s fail, unless `times` declares them', async (sink, write) => {
+  const handle: Handler = (record, world) => (bills(record, world), write(world), write(world))
+  const evidence = { acceptInFeed: `times: { '${sink}': 2 }` }
+  expect(await verdictOf({ handle }, SIX)).toMatchObject({ outcome: 'handled-twice', evidence })
+  expect(await outcomeOf({ handle, feeds: [{ name: 'orders', times: { [sink]: 2 } }] }, SIX)).toBe('valid')
+})
