@@ -142,7 +142,7 @@ describe('an allowed loss', () => {
   ])('of %s is a risk, and fails beyond `limits.lostRecords`', async (_, model) => {
     expect(await worstReportOf([model, SIX])).toBe('nothing')
     expect(await verdictOf(model, DOWN)).toMatchObject({ risks: [{ limit: 'lostRecords', amount: 1 }] })
-    expect(await worstReportOf([{ ...model, limits: { lostRecords: 0 } }, DOWN])).toBe('limit-exceeded')
+    expect(await worstReportOf([{ ...model, limits: { lostRecords: 0 } }, DOWN])).toBe('exceeds lostRecords')
   })
 
   it('is counted once if both the ids and the state show it', async () => {

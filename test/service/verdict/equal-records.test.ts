@@ -115,7 +115,7 @@ it.each<[string, Model['handle'], Partial<Model>]>([
   [
     'only the first step of an entity sends',
     ({ n }, world) => void (world.claim('seen', n >> 1) && world.send('out', { cents: 5 })),
-    { sinks: { 'topic out': { optional: true } } },
+    { sinks: { 'topic out': { optional: true }, 'table seen': { optional: true } } },
   ],
   [
     'it has stored the id of the step from an earlier copy',

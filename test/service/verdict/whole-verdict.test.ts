@@ -28,6 +28,7 @@ function permittedReasons(given: Case, isFaulty: boolean): readonly string[] {
   const { alert, knownBug, input, deadLetter, entities } = given
   const isEntityDamaged = isFaulty && (input === 'named' || input === 'unnamed')
   const reasons = {
+    'variant-rejected': isRejected(given),
     'sink-role-needed': alert === 'undeclared',
     'after-finding': knownBug === 'all sinks' || (knownBug !== undefined && (isFaulty || alert === 'undeclared')),
     'indeterminate-step': isEntityDamaged && deadLetter !== undefined,
@@ -39,8 +40,10 @@ function permittedReasons(given: Case, isFaulty: boolean): readonly string[] {
 async function checkRun(given: Case, isFaulty: boolean) {
   const result = await wholeVerdict(trialOf(given, isFaulty), join(project, 'main.js'))
   const { verdict, countsAs } = result
-  if (isRejected(given)) expect(result).toMatchObject({ verdict: 'unknown', reasonCode: 'variant-rejected' })
-  else if (verdict === 'unknown') expect(permittedReasons(given, isFaulty)).toContain(result.reasonCode)
+  // A service may refuse a step whose entity has lost an earlier one.
+  const mayLackEntity = given.input === 'unnamed' && given.deadLetter !== undefined
+  if (isRejected(given) && !mayLackEntity) expect(verdict).toBe('unknown')
+  if (verdict === 'unknown') expect(permittedReasons(given, isFaulty)).toContain(result.reasonCode)
   else expect(verdict).toBe(isFaulty || hasWrongTotal(given) ? 'invalid' : 'valid')
   expect(countsAs).toBe({ valid: 'passed', invalid: 'failure', unknown: 'unknown' }[verdict])
   return result
@@ -106,6 +109,12 @@ it.each<[string, Partial<Case>, correct: string, faulty: string]>([
     },
     'valid',
     'invalid',
+  ],
+  [
+    'an overwritten dead letter beside an alert',
+    { parts: ['upsert'], input: 'unnamed', partitions: [0, 1, 1], deadLetter: 7, target: 59, alert: 'undeclared' },
+    'unknown',
+    'unknown',
   ],
   [
     'a repeat that is smaller than the dead letter of its entity',

@@ -23,6 +23,8 @@ import type { CheckedStep } from './check-ids.ts'
 
 interface StepWithSinks extends LocatedStep {
   readonly changed: ReadonlySet<string>
+  /** Also has the sinks that a timer or a relay may have written during the step. */
+  readonly mayHaveChanged: ReadonlySet<string>
 }
 
 /** Steps are alike if they have one feed or route. The definition tells the steps of an entity apart. */
@@ -61,24 +63,22 @@ function stepsWithSinks(run: RunObservation, sinks: Sinks, relayed: ReadonlySet<
     .map(step => {
       const effects = ofEntities.has(step.id) ? [] : [...step.results.values()].flat()
       const byId = [...effects.map(effect => effect.seeded ?? effect), ...(named.get(step.id) ?? [])]
-      const byTime = (during.get(step.id) ?? []).filter(({ sink }) => !relayed.has(sink))
-      return { ...step, changed: new Set([...byId, ...byTime].map(({ sink }) => sink)) }
+      const byTime = during.get(step.id) ?? []
+      const changed = new Set([...byId, ...byTime.filter(({ sink }) => !relayed.has(sink))].map(({ sink }) => sink))
+      return { ...step, changed, mayHaveChanged: new Set([...changed, ...byTime.map(({ sink }) => sink)]) }
     })
 }
 
 /** Returns each sink that a step has not changed, although a step of its kind among `all` has. */
 function missedSinksOf(steps: readonly StepWithSinks[], all: readonly StepWithSinks[]) {
-  const paths = new Map(
-    [...groupBy(all, kindOf)].map(([kind, alike]) => {
-      const distinct = new Map(alike.map(({ changed }) => [[...changed].join(), changed]))
-      return [kind, [...distinct.values()]]
-    }),
-  )
+  const distinct = new Map(all.map(step => [`${kindOf(step)} ${[...step.changed]} ${[...step.mayHaveChanged]}`, step]))
+  const byKind = groupBy([...distinct.values()], kindOf)
   return steps.flatMap(step => {
-    const ofKind = paths.get(kindOf(step))!
-    const goTogether = (sink: string, other: string) => ofKind.some(path => path.has(sink) && path.has(other))
-    return [...new Set(ofKind.flatMap(path => [...path]))]
-      .filter(sink => !step.changed.has(sink) && [...step.changed].every(other => goTogether(sink, other)))
+    const alike = byKind.get(kindOf(step))!
+    const goTogether = (sink: string, other: string): boolean =>
+      alike.some(({ changed, mayHaveChanged }) => changed.has(sink) && mayHaveChanged.has(other))
+    return [...new Set(alike.flatMap(({ changed }) => [...changed]))]
+      .filter(sink => !step.changed.has(sink) && [...step.mayHaveChanged].every(other => goTogether(sink, other)))
       .map(sink => ({ step, sink }))
   })
 }

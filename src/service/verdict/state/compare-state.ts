@@ -156,6 +156,15 @@ class StateComparison implements ComparedState {
       const run = await combineGuesses(this.references, this.expected, runWith, countDifferences)
       if (run !== undefined) this.withOtherSteps.add(run)
     }
+    // A dead letter that has taken effect fails the trial, so a run with it proves nothing if one without it is equal.
+    for (const run of Array.from(this.withOtherSteps)) {
+      const sent = selection.possible.filter(({ id }) => run.steps.some(step => step.id === id))
+      const added = sent.filter(step => !selection.effective.includes(step))
+      const dead = added.filter(({ deadLetters }) => deadLetters.some(sink => this.sinks.of(sink).entry !== undefined))
+      const explains = [...suspects.keys()].some(sink => this.differencesFrom(run, sink).length === 0)
+      if (explains && dead.length > 0 && dead.length < added.length)
+        this.withOtherSteps.add(await runWith(sent.filter(step => !dead.includes(step))))
+    }
   }
 
   /** A step may rightly leave out a write that a later one replaces, as with the latest value of a key in a batch. */

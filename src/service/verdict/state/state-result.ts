@@ -142,7 +142,7 @@ function failedStepsWithEffect(state: ComparedState): readonly number[] {
   const { expected, inOtherOrders, withOtherSteps } = state
   if (withOtherSteps.size === 0) return []
   const effective = new Set(state.references.selection.effective.map(({ id }) => id))
-  const runs = [expected, ...inOtherOrders, ...withOtherSteps]
+  const runs = [expected, ...inOtherOrders, ...[...withOtherSteps].sort((a, b) => a.steps.length - b.steps.length)]
   return state.comparer.sinksIn([expected, state.actual]).flatMap(sink => {
     const explaining = runs.find(run => state.differencesFrom(run, sink).length === 0)
     const steps = explaining !== undefined && withOtherSteps.has(explaining) ? explaining.steps : []
