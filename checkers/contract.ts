@@ -191,8 +191,8 @@ export interface CheckResult {
 export interface Note {
   /**
    * `setting`: a value that a client gave could not be used. `race`: the input cannot show a race. The last seven are
-   * warnings. `state`: the state differs, and the definition has no `sinks`. `dead-letter`: `amount` records were
-   * excused by a sink whose role was guessed. `sink`: a sink was not checked as the definition suggests.
+   * warnings. Only stored results of releases up to 0.7.0 have `state` (the state differs) and `dead-letter` (`amount`
+   * records were excused by a guessed role). `sink`: a sink was not checked as the definition suggests.
    * `version`: a client has sent a request in a version that the cluster does not serve.
    * `recovery`: the service has refused its last steps, and the trial could not send new ones.
    * `unsimulated`: a workload has used something real, such as a socket. `error`: an `info` without any fault.

@@ -2,7 +2,7 @@
 import { unlessSymptom } from '../../checkers/catalogue/mistakes.ts'
 import { clocksText } from '../../reports/clock-sentence.ts'
 import { count } from '../base/words.ts'
-import { isUpdates, statedUpdatesLine } from '../config/variants.ts'
+import { statedUpdatesLine } from '../config/variants.ts'
 import { describeConditions } from '../plan/conditions/describe-conditions.ts'
 import { conditionLines } from '../plan/conditions/unstated.ts'
 import type { Risk } from '../plan/conditions/condition-results.ts'

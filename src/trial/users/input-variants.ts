@@ -53,7 +53,7 @@ export async function whyDropped(workload: Workload, name: string, options: Prog
 }
 
 /** Lists the runs that a `check` or an arbitrary switches off, in both runtimes. */
-export function listSwitchedOff(list: RunList, { facts }: Workload, skipsRisks = false): void {
+export function listSwitchedOff(list: RunList, { facts }: Workload): void {
   for (const part of facts!.switchedOff?.() ?? [])
     list.add({ kind: 'definition', choice: {}, result: 'not-run', ...part })
 }

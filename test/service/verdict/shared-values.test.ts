@@ -1,6 +1,6 @@
 /** Tests that two sinks must go on sharing a value that differs from run to run. */
 import { describe, expect, it } from 'vitest'
-import { type Delivery, type Handler, type Model, worstReportOf, upTo, verdictOf } from './model-service.ts'
+import { type Delivery, type Handler, type Model, worstReportOf, upTo } from './model-service.ts'
 
 const SIX = upTo(6)
 const DOWN = SIX.map((n): Delivery => (n === 2 ? [n, 'down'] : n))

@@ -59,7 +59,7 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
     sweep: work.sweep.map(experimentText),
     ...(work.covered.length > 0 && { pruned: work.covered.length }),
   }
-  if (list !== undefined && turn === 0) listSwitchedOff(list, workload, options.skipsRisks)
+  if (list !== undefined && turn === 0) listSwitchedOff(list, workload)
   const usual = options.endsWithSchedule ? turnsByDefault(job.index, workloads) : undefined
   // The operations of a `generator` differ in each trial, so such a service needs as many trials as a property suite.
   const least = workload.hasGenerator === true ? (usual ?? 0) : 0

@@ -41,7 +41,7 @@ const statusOf = ({ outcome }: StepOutcome): number | undefined =>
  * so if all entities stop there, their later steps never ran.
  * @param hadFaults if false, no fault can explain a missing response or a 5xx
  */
-export function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): string | undefined {
+function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): string | undefined {
   const outcomes = STEP_OUTCOMES.in(outside)
   const isAnyAccepted = outcomes.some(step => isAccepted(statusOf(step)))
   for (const route of new Set(outcomes.map(step => step.route))) {
@@ -61,7 +61,7 @@ export function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): s
  * trial must have other input to check, and the route must have accepted a request after the faults. Real processes get
  * no such request, so none of their routes qualifies.
  */
-export function routesThatMayFail({ steps }: RunObservation, { usedBy }: ServiceBaseline, outside: ReadonlyOutside) {
+function routesThatMayFail({ steps }: RunObservation, { usedBy }: ServiceBaseline, outside: ReadonlyOutside) {
   const { recovered = [] } = RECOVERY_VERDICT.in(outside)
   const hasOtherInput = steps.some(({ isAcknowledged, checks }) => isAcknowledged && checks === 'all')
   return hasOtherInput ? recovered.filter(route => route in usedBy) : []
@@ -71,7 +71,7 @@ export function routesThatMayFail({ steps }: RunObservation, { usedBy }: Service
  * Returns why the trial has not tested a route of `requests`, or undefined if it has tested all of them.
  * @param mayAllFail the routes whose requests may all get a 5xx or no response
  */
-export function whyNoneAccepted(
+function whyNoneAccepted(
   { name, requests = [] }: ResolvedService,
   outside: ReadonlyOutside,
   mayAllFail: readonly string[],

@@ -41,7 +41,7 @@ export function missedWithoutFaults(
   return { ...loss, title, because: `${others} ${hidden}`, evidence: { ...evidence, accept: lines.join(', ') } }
 }
 
-export function repeatedWithoutFaults({ comparison, steps, sinks }: CheckedRun): readonly UserFinding[] {
+export function repeatedWithoutFaults({ comparison, steps }: CheckedRun): readonly UserFinding[] {
   return (comparison.serialViolations ?? []).flatMap(({ id, sink, effects }) => {
     const step = steps.find(one => one.id === id)
     if (effects === 0 || step === undefined) return []

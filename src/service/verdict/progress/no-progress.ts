@@ -101,7 +101,7 @@ export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
  * Returns the finding for a stall of real processes, if there is evidence that they are stuck. For a refused step, the
  * evidence is that a reference run accepts it.
  */
-export function provenStalls({ realTime }: RunObservation, { acceptsRefusedStep }: ServiceComparison) {
+function provenStalls({ realTime }: RunObservation, { acceptsRefusedStep }: ServiceComparison) {
   const stall = realTime?.stall
   if (stall === undefined) return []
   if (stall.refusal === undefined || acceptsRefusedStep === undefined)

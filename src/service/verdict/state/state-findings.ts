@@ -37,7 +37,7 @@ export function differenceText({ place: sink, difference, row, values }: StateEv
 }
 
 /** Returns one entry of `sinks` that accepts all differences of the sink, or '' if any of them may be harmful. */
-export function suggestedSinksEntry(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
+function suggestedSinksEntry(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
   if (unused.includes(sink)) return sinks.line(sink, { role: 'bookkeeping' })
   const ofSink = differences.filter(({ place }) => place === sink)
   // No entry may hide a loss, a wrong value from the input, or copies that contradict each other.

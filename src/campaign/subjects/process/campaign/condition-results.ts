@@ -16,7 +16,7 @@ export function conditionResultsOf(subject: ProcessSubject): Omit<ConditionResul
   if (subject.conditions === undefined) return undefined
   const { list } = subject.variants
   const { options, plan } = subject.conditions
-  listSwitchedOff(list, subject.workload, options.skipsRisks)
+  listSwitchedOff(list, subject.workload)
   listDecidingRuns(subject)
   const { notTried: inapplicable, unprobed = {} } = plan
   const views = viewsOf(list.entries)
