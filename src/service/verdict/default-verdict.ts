@@ -10,7 +10,7 @@ import type { RunObservation } from '../observation/observation.ts'
 import { findAbsences, whyAbsenceIsUnexplained } from './accounting/absences.ts'
 import type { Check, CheckOutcome } from './check.ts'
 import type { ServiceComparison, StateResult } from './comparison.ts'
-import { type CheckedRun, idFindings, repeatFindings } from './ids/id-findings.ts'
+import { type CheckedRun, idFindings, repeatFindings, reportedSteps } from './ids/id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP, skippedRecord } from './ids/record-findings.ts'
 import { countSinks } from './accounting/sink-counts.ts'
 import { sinkWarnings } from './accounting/sink-warnings.ts'
@@ -70,7 +70,7 @@ export function defaultVerdict(checkedRun: CheckedRun, waitsForLateWork = true):
 
   const absences = findAbsences(checkedRun)
   const accounted = accountForSteps(checkedRun, absences)
-  const damage = findDamage(accounted, checkedRun)
+  const damage = findDamage(accounted, checkedRun, reportedSteps(found))
   const lateRepeat = lateRepeatVerdict(comparison.lateRepeat, definition.allowed)
 
   const brokenBaseline = whyBaselineIsBroken(checkedRun)

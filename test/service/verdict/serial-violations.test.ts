@@ -129,3 +129,14 @@ it.each<[string, (world: World) => void]>([
   expect(await verdictOf({ handle }, SIX)).toMatchObject({ outcome: 'handled-twice', evidence })
   expect(await outcomeOf({ handle, feeds: [{ name: 'orders', times: { [sink]: 2 } }] }, SIX)).toBe('valid')
 })
+
+it.each<[string, (n: number) => boolean, string]>([
+  ['one of the equal steps', n => n === 2, 'handled-twice'],
+  ['each step', () => true, 'valid'],
+])('a record that %s sends again under another key has its verdict', async (_, sendsAgain, outcome) => {
+  const handle: Handler = ({ id, n }, world) => {
+    world.send('bills', { id }, 'seller')
+    if (sendsAgain(n)) world.send('bills', { id }, 'buyer')
+  }
+  expect(await outcomeOf({ handle, value: n => JSON.stringify({ id: idOf(n) }) }, SIX)).toBe(outcome)
+})

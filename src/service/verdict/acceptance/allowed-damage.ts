@@ -222,7 +222,8 @@ function partialDeadLetters(dead: readonly AccountedStep[], { comparison, sinks 
   return [{ limit: 'partialDeadLetters', amount: begun.length, step: undefined, text }]
 }
 
-function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun) {
+/** @param reported the steps with a finding, which no limit would accept */
+function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, reported: ReadonlySet<number>) {
   const { comparison, baseline } = checkedRun
   const missingSinks = (step: AccountedStep): readonly string[] => {
     const withoutId = comparison.state?.partialRequests?.flatMap(({ id, sink }) => (id === step.id ? sink : [])) ?? []
@@ -234,6 +235,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun) 
     gotClientError(step)
       ? comparison.wrongRejections?.includes(step.id) === true
       : ['refused', 'no-response'].includes(step.category) &&
+        !reported.has(step.id) &&
         hasTakenEffect(step, baseline, comparison.state) &&
         missingSinks(step).length > 0
   const dead = steps.filter(({ id, deadLetters }) => deadLetters.length > 0 && comparison.goodDeadLetters?.includes(id))
@@ -275,9 +277,9 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun) 
 }
 
 /** Measures all damage of a trial, and returns it as findings and risks. */
-export function findDamage(steps: readonly AccountedStep[], checkedRun: CheckedRun) {
+export function findDamage(steps: readonly AccountedStep[], checkedRun: CheckedRun, reported: ReadonlySet<number>) {
   const { limits, defaultCheck } = checkedRun.definition
-  const ofDefaultCheck = defaultCheck ? damageOfSteps(steps, checkedRun) : []
+  const ofDefaultCheck = defaultCheck ? damageOfSteps(steps, checkedRun, reported) : []
   return checkDamage(
     [...ofDefaultCheck, ...largestRewind(checkedRun.run), ...stoppedCommitsInRealTime(checkedRun.run)],
     limits,

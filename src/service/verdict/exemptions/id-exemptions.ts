@@ -10,22 +10,19 @@
  * 3. Order 9 arrives only without faults. It gets no exemption, so the id check reports it.
  */
 import { invariant } from '../../../base/assert.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { isRequiredTopic, type ServiceBaseline } from '../../baseline/baseline.ts'
 import { missedTopics } from '../../baseline/intermediate-topics.ts'
 import { missedSinks } from '../../baseline/required-sinks.ts'
-import { comparedRows, learnModel } from '../../baseline/sink-model.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { locateSteps } from '../../observation/locate-steps.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
-import { stateOf } from '../../observation/rows.ts'
 import { isStored } from '../../side-effects.ts'
 import { findCachedTopics, withCachedTopics } from './cached-topics.ts'
 import { type CheckedStep, checkIds, lacksResult } from '../ids/check-ids.ts'
 import type { IdExemptions } from '../comparison.ts'
-import { signatureOf } from '../state/row-differences.ts'
+import { allowedCopiesOf } from './distinct-effects.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { stepsWithoutId } from './steps-without-id.ts'
 import { ordersFor } from '../../baseline/commit-order.ts'
@@ -259,33 +256,4 @@ function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
     return (written.get(id) ?? []).filter(sink => !kept.some(one => isSameSink(one, sink)))
   })
   return [...new Set(removed)]
-}
-
-/**
- * Returns how many distinct side effects each step may have in a sink. A debit and a credit are two side effects of one
- * record. Rows that differ only in times or random keys count as one.
- */
-async function allowedCopiesOf(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
-  const copies: Record<number, Record<string, number>> = {}
-  const repeated = new Set(
-    steps.flatMap(({ repeats }) => repeats.flatMap(({ sink, isAllowed }) => (isAllowed ? [] : sink))),
-  )
-  for (const sink of repeated) {
-    const rowsIn = (run: RunObservation) => stateOf(run, sinks).get(sink) ?? []
-    const rows = rowsIn(await references.cheapest())
-    const idsInRows = rows.flatMap(({ ids }) => ids)
-    if (new Set(idsInRows).size === idsInRows.length) continue
-    const pair = [rowsIn(await references.runs.baseline()), rowsIn(await references.runs.repeatedBaseline())] as const
-    const model = learnModel(sinks.of(sink), [pair], rows, { isBatched: false })
-    const distinctIn = (all: typeof rows) => {
-      const signed = comparedRows(model, all).flatMap(row => row.ids.map(id => ({ id, signature: signatureOf(row) })))
-      const byId = groupBy(signed, ({ id }) => id)
-      return [...byId].map(([id, ofStep]) => ({ id, count: new Set(ofStep.map(({ signature }) => signature)).size }))
-    }
-    // Which step has how many may depend on the order. The state comparison decides that.
-    const most = Math.max(1, ...distinctIn(rows).map(({ count }) => count))
-    for (const { id, count } of distinctIn([...rowsIn(references.trial)]))
-      (copies[id] ??= {})[sink] = Math.min(count, most)
-  }
-  return copies
 }
