@@ -58,6 +58,7 @@ export interface RanStatement {
   ids(): ReadonlySet<number>
   readonly error: DatabaseError | 'injected' | undefined
   readonly hasChanged: boolean
+  readonly isEqual?: boolean
   /** The number of leading writes that are inside a WITH clause, whose rows the database does not count. */
   readonly uncountedWrites?: number
 }
@@ -121,7 +122,7 @@ export class RowWrites {
 
   /** Records an SQL statement. Its writes stay pending until `end` is called. */
   ran(connection: object, ran: RanStatement, time: Micros): void {
-    const { statement, ids, error, hasChanged, uncountedWrites = 0 } = ran
+    const { statement, ids, error, hasChanged, isEqual = false, uncountedWrites = 0 } = ran
     this.lastStatementAt = time
     if (error === 'injected') return
     const { verb, savepoint } = statement
@@ -140,7 +141,8 @@ export class RowWrites {
       const operations = statement.writes.flatMap(({ operation }, at) => (tables[at] === table ? operation : []))
       const isDelete = operations.every(operation => operation === 'delete')
       const isUncounted = tables.slice(0, uncountedWrites).includes(table)
-      writes.push({ table, ids: ids(), hasChanged, isUncounted, overwrites: operations.includes('update'), isDelete })
+      const overwrites = operations.includes('update')
+      writes.push({ table, ids: ids(), hasChanged, isEqual, isUncounted, overwrites, isDelete })
     }
   }
 

@@ -188,7 +188,7 @@ function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): voi
     name => name in USUAL_DAMAGE && !ALWAYS_MEASURED.includes(name),
   )
   if (limit !== undefined && !usesDefaultCheck(definition))
-    refuse(`has \`limits.${limit}\`, which only the default check measures`, 'remove it, or `defaultCheck: false`')
+    refuse(`has \`limits.${limit}\`, which only the default check measures`, 'remove it, or switch that check on')
   if (!defaultCheck && (check ?? definition.api ?? definition.generator) === undefined)
     refuse('has `defaultCheck: false` and no `check`', 'write a `check`, or nothing would be checked')
 }

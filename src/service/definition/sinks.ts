@@ -71,7 +71,7 @@ export class Sinks {
   line(sink: string, more: SinkDefinition): string {
     const { entry: given = sink, optional, ignore, delivery, allowed } = this.of(sink)
     // The entry of a host would also accept the same at its other endpoints.
-    const entry = given === hostOf(sink) ? sink : given
+    const entry = withoutCredentials(given === hostOf(sink) ? sink : given)
     const lists = { ignore: [...ignore, ...(more.ignore ?? [])], allowed: [...allowed, ...(more.allowed ?? [])] }
     const fields = Object.entries(lists).flatMap(([field, names]) =>
       names.length === 0 ? [] : `${field}: [${[...new Set(names)].map(quoted).join(', ')}]`,

@@ -44,6 +44,7 @@ export const OPERATION_FIELDS = ['generator', 'finalOperations', 'operations', '
 
 /** Client libraries keep Kafka's timeouts, so an open transaction alone may hold up a reader for over a minute. */
 const RECOVERY_MS = 300_000
+const LIMITS_OF_OPERATIONS = ['crashes', 'skippedRecords', 'rereadRecords']
 
 /** @returns undefined for a service without a generator */
 export function clientsOf(definition: ServiceDefinition, [main]: readonly Program[]): GeneratedClients | undefined {
@@ -74,8 +75,9 @@ export function checkOperationOptions(definition: ServiceDefinition, refuse: Ref
     )
   if (hasOnlyOperations(definition) && definition.records !== undefined)
     refuse('has `records`, but no feeds', 'the number of generated operations is set with `operations`')
-  if (hasOnlyOperations(definition) && Object.keys(definition.limits ?? {}).some(name => name !== 'crashes'))
-    refuse('has `limits` that are not measured for generated operations', 'keep only `crashes`, or add `feeds`')
+  const limit = Object.keys(definition.limits ?? {}).find(name => !LIMITS_OF_OPERATIONS.includes(name))
+  if (hasOnlyOperations(definition) && limit !== undefined)
+    refuse(`has \`limits.${limit}\`, which is not measured for generated operations`, 'remove it, or add `feeds`')
   checkOperations(definition, refuse)
   const [unused] = checkCheckers(checkers, [...feeds, ...writes], refuse)
   if (unused !== undefined) refuse(`has an option without an effect: ${unused}`, 'remove it')

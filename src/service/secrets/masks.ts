@@ -137,7 +137,7 @@ const spelledMask = ({ label, text }: Secret, spelling: string): string =>
   maskOf(`${label}~${spelling}`, withSpelling(text, spelling))
 
 function maskOf(name: string, text: string): string {
-  // Failure words in the label are broken up, because without `sinks` they could make an endpoint a dead-letter sink.
+  // Failure words in the label are broken up, as in the masks that stored tokens and recordings have.
   const label = name.replace(/[^\w.~-]/g, '_').replace(FAILURE_WORDS, word => `${word[0]}-${word.slice(1)}`)
   const failure = FAILURE_WORD.exec(text.split(/[ /]/).at(-1)!) ?? []
   return `${text.startsWith('/') ? '/' : ''}[${[label, ...failure, ...idsIn(text)].join(':')}]`

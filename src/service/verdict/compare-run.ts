@@ -25,7 +25,7 @@ import { findLateRepeat } from './ids/late-repeats.ts'
 import { findOvertaking } from './exemptions/overtaking-steps.ts'
 import type { Mutable } from '../../base/mutable.ts'
 
-/** Returns undefined if the user's `check` replaces the default check, so that the verdict needs no comparison. */
+/** Returns undefined if the definition switches the default check off, so that the verdict needs no comparison. */
 export async function compareRun(
   definition: ResolvedService,
   trial: RunObservation,
@@ -130,8 +130,8 @@ async function compareWith(
     : []
   const idComparison: Mutable<ServiceComparison> = { baseline, exceptions: exemptions }
   if (avoidable.length > 0) idComparison.goodDeadLetters = avoidable
-  if (stateCheck !== 'unconfirmed-ids' && !allowed.includes('never-handled')) {
-    const violations = await findSerialViolations(checkIds(trial, idComparison, sinks), references, sinks)
+  if (stateCheck !== 'unconfirmed-ids') {
+    const violations = await findSerialViolations(checkIds(trial, idComparison, sinks), references, sinks, allowed)
     if (violations.length > 0) idComparison.serialViolations = violations
   }
   if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return idComparison

@@ -168,3 +168,10 @@ export interface ServiceComparison {
  * under this key in the trial's `outside`, which holds the state that does not belong to a simulated machine.
  */
 export const COMPARISON = optionalKey<ServiceComparison>('service-comparison')
+
+/** Recordings up to 0.7.0 have a further kind of step that leaves the trial unknown. */
+export function readComparison(stored: ServiceComparison): ServiceComparison {
+  const { mayBeDropped, ...exceptions }: IdExemptions & { mayBeDropped?: readonly number[] } = stored.exceptions
+  if (mayBeDropped === undefined) return stored
+  return { ...stored, exceptions: { ...exceptions, unconfirmed: [...(exceptions.unconfirmed ?? []), ...mayBeDropped] } }
+}

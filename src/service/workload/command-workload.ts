@@ -32,7 +32,7 @@ import type { InputDefinition } from '../input/generate-entity.ts'
 import type { VariedService } from '../variants/varied-service.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { REAL_TIME_END } from '../observation/observation.ts'
-import { COMPARISON } from '../verdict/comparison.ts'
+import { COMPARISON, readComparison } from '../verdict/comparison.ts'
 import { REJECTS_LARGE } from '../verdict/exemptions/large-records.ts'
 import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts'
 import type { Setup } from './setup.ts'
@@ -140,7 +140,7 @@ function apply(event: ExperimentEvent, outside: Outside): void {
   else if ('operator' in event) state.askOperator(event.operator)
   else if ('rejectsLarge' in event) REJECTS_LARGE.set(outside, true)
   else if ('finalReads' in event) state.askForFinalReads(event.readsItems === true)
-  else if ('comparison' in event) COMPARISON.set(outside, event.comparison)
+  else if ('comparison' in event) COMPARISON.set(outside, readComparison(event.comparison))
   else if ('cut' in event) {
     state.firstCutAt = Math.min(state.firstCutAt, TRAFFIC.in(outside)?.now() ?? 0)
     observeCut(event, processes.get(event.cut), outside)

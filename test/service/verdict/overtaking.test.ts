@@ -55,6 +55,7 @@ it.each<[string, Model, readonly Delivery[], string]>([
 it('a step that overtakes two steps, and is overwritten by the second, is a risk', async () => {
   const follows: Record<number, number> = { 2: idOf(0), 3: idOf(2) }
   const model: Model = {
+    feeds: [{ name: 'orders', filtered: () => true }],
     handle: ({ n }, world) => n % 4 > 1 && world.put('members', { key: memberOf(n >> 1), status: n % 4 }),
     origin: n => ({
       entity: memberOf(n >> 1),

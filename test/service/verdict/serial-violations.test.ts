@@ -140,3 +140,81 @@ it.each<[string, (n: number) => boolean, string]>([
   }
   expect(await outcomeOf({ handle, value: n => JSON.stringify({ id: idOf(n) }) }, SIX)).toBe(outcome)
 })
+
+describe('beside a timer', () => {
+  const value = (n: number): string => JSON.stringify({ id: idOf(n), type: isLarge(n) ? 'viewed' : 'created' })
+  const heartbeat = (world: World): void => world.put('workers', { key: 'one', seen: world.random() })
+  const beatsInTotals: Model['timer'] = (world, count) => void (count % 5 === 0 && world.add('totals', 'beats', 1))
+  const mail = (world: World): void => world.call('http://mail.test/send', { text: 'thanks' })
+  const outcome = (model: Model) => outcomeOf({ value, ...model }, TWELVE)
+
+  it('a heartbeat during a dropped record does not stand for its result', async () => {
+    const handle: Handler = (record, world) => (world.claim('inbox', record.id), record.n !== 7 && bills(record, world))
+    expect(await outcome({ handle, timer: (world, count) => void (count === 7 && heartbeat(world)) })).toBe(
+      'never-handled',
+    )
+  })
+
+  it("a total in the timer's table excludes another sink", async () => {
+    const handle: Handler = (record, world) =>
+      isLarge(record.n) ? world.add('totals', 'views', 1) : bills(record, world)
+    expect(await outcome({ handle, timer: beatsInTotals })).toBe('valid')
+  })
+
+  it("a record that is left out of a total in the timer's table is lost", async () => {
+    const handle: Handler = (record, world) => (
+      bills(record, world),
+      isLarge(record.n) || world.add('totals', 'all', 1)
+    )
+    expect(await outcome({ handle, timer: beatsInTotals })).toBe('never-handled')
+  })
+
+  it('two equal calls for each record are a repeat, although the timer calls that endpoint too', async () => {
+    const handle: Handler = (record, world) => (bills(record, world), mail(world), mail(world))
+    const timer: Model['timer'] = (world, count) =>
+      void (count === 5 && world.call('http://mail.test/send', { text: 'up' }))
+    expect(await outcome({ handle, timer })).toBe('handled-twice')
+  })
+})
+
+describe('two equal calls are a repeat', () => {
+  const mails =
+    (isRepeated: (n: number) => boolean): Handler =>
+    (record, world) => {
+      bills(record, world)
+      for (const _ of upTo(isRepeated(record.n) ? 2 : 1)) world.call('http://mail.test/send', { text: 'thanks' })
+    }
+
+  it('if only input that the baseline lacks has them', async () => {
+    expect(await outcomeOf({ handle: mails(n => n === 13) }, upTo(16))).toBe('handled-twice')
+  })
+
+  it('if losses are allowed', async () => {
+    expect(await outcomeOf({ handle: mails(() => true), allowed: ['never-handled'] }, SIX)).toBe('handled-twice')
+  })
+})
+
+describe('a record that is dropped while equal ones have results', () => {
+  const value = (n: number): string => JSON.stringify({ id: idOf(n) })
+
+  it.each<[string, Handler]>([
+    ['table audits', ({ id }, world) => world.put('audits', { id })],
+    ['table totals', (_, world) => world.add('totals', 'all', 1)],
+  ])('in %s is lost although `filtered` names it, and passes with the printed line', async (sink, write) => {
+    const model: Model = { value, handle: (record, world) => void (record.n === 8 || write(record, world)) }
+    const { outcome, evidence } = await verdictOf(
+      { ...model, feeds: [{ name: 'orders', filtered: () => true }] },
+      TWELVE,
+    )
+    expect([outcome, evidence.accept]).toEqual(['never-handled', `'${sink}': { optional: true }`])
+    expect(await outcomeOf({ ...model, sinks: { [sink]: { optional: true } } }, TWELVE)).toBe('valid')
+  })
+})
+
+it('an ignored step of each entity is lost, and the finding names its sample', async () => {
+  const model: Model = {
+    handle: ({ n }, world) => void (n % 2 === 1 || world.add('totals', `${n >> 1}`, 1)),
+    origin: n => ({ entity: n >> 1, sample: 1 + (n % 2), ...(n % 2 === 1 && { follows: idOf(n - 1) }) }),
+  }
+  expect(await verdictOf(model, TWELVE)).toMatchObject({ evidence: { acceptInFeed: 'filtered: [2]' } })
+})

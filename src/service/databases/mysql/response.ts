@@ -26,6 +26,8 @@ export class Response {
   /** The server's status flags. They are undefined after an error, and in the response to a prepare. */
   status: number | undefined = undefined
   changed = 0
+  /** An UPDATE has found a row. Without the flag FOUND_ROWS, `count` leaves out rows that had their values already. */
+  hasMatched = false
   /** The columns of the latest result set. */
   columns: Column[] = []
   private rowPayloads: Buffer[] = []
@@ -127,6 +129,7 @@ export class Response {
       const reader = new Reader(payload, 1)
       this.changed += reader.count()
       reader.count()
+      this.hasMatched ||= /Rows matched: [1-9]/.test(payload.toString('latin1', reader.at))
       this.endResult(payload, reader.at)
     } else {
       this.expects = 'columns'

@@ -31,6 +31,8 @@ const [READ, WRITE]: readonly (readonly DependencyOperation[])[] = [
 const CHANGES: Command = ['info', 'persistence']
 /** A write that sets an expiry this short is reported as a lease, which a paused process can outlast. */
 const MAX_LEASE_MS = 30_000
+/** Redis counts no change if the member is there already, unlike for a `SET` of the same value. */
+const ADDS_MEMBER = /^(?:sadd|zadd|pfadd)$/i
 const MARK = 'kafka-trial: end of messages'
 
 const changesIn = (info: Reply): string | undefined => /changes_since_last_save:(\d+)/.exec(textOf(info))?.[1]
@@ -248,6 +250,10 @@ export class RedisSession implements StoreSession {
       const done = writes.filter(call => !refused.includes(call)).map(call => redis.keyspace.writeOf(call))
       redis.machine.rowWrites.commit(done, redis.machine.env.now())
       client.changed(done.flatMap(({ ids, isUndeclared }) => (isUndeclared ? [] : [...ids])))
+    } else if (mayWrite) {
+      const equal = calls.filter(call => ADDS_MEMBER.test(call[0]!) && !refused.includes(call))
+      const done = equal.map(call => ({ ...redis.keyspace.writeOf(call), hasChanged: false, isEqual: true }))
+      redis.machine.rowWrites.commit(done, redis.machine.env.now())
     }
     if (reply === undefined) return
     client.ran(() => ({ sql: commands.map(commandText).join('; '), result: replyText(reply) }))

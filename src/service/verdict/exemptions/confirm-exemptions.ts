@@ -11,7 +11,7 @@ import { stepWrites } from '../../observation/step-writes.ts'
 import { resultChanges } from '../../observation/steps-without-effect.ts'
 import type { IdExemptions } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
-import { ControlRuns, hasNoEffect, type StepsEffect } from './control-runs.ts'
+import { ControlRuns, hasNoEffect, provesEffect } from './control-runs.ts'
 
 type Steps = readonly ObservedStep[]
 
@@ -33,10 +33,6 @@ export async function confirmExemptions(
   }
   return { ...exemptions, withoutId, ...(unconfirmed.length > 0 && { unconfirmed }) }
 }
-
-/** A timer may fire once more in one of two runs, so extra writes only count if most of the steps can have made one. */
-const provesEffect = ({ state, extraWrites }: StepsEffect, steps: Steps): boolean =>
-  state === 'different' || extraWrites > Math.max(1, steps.length / 2)
 
 async function effectOfFeed(steps: Steps, references: TrialReferences, sinks: Sinks) {
   const { source } = steps[0]!

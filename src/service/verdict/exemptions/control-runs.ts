@@ -32,6 +32,10 @@ export interface StepsEffect {
 export const hasNoEffect = ({ state, extraWrites, hasOtherValues }: StepsEffect): boolean =>
   state === 'same' && extraWrites <= 0 && !hasOtherValues
 
+/** A timer may fire once more in one of two runs, so extra writes only count if most of the steps can have made one. */
+export const provesEffect = ({ state, extraWrites }: StepsEffect, steps: Steps): boolean =>
+  state === 'different' || extraWrites > Math.max(1, steps.length / 2)
+
 /** Lists the numbers and ignored values in the rows that belong to no step, apart from times and generated keys. */
 function uncheckedValuesIn(run: RunObservation, sink: string, comparer: SinkComparer): string {
   const model = comparer.modelOf(sink)

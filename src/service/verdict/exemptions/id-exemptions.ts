@@ -119,7 +119,9 @@ function missedSinksIn(
   sinks: Sinks,
 ): Record<number, readonly string[]> {
   const missed = locateSteps(run, sinks).map(step => {
-    const results = step.results.size > 0 ? missedSinks(baseline.required, step) : []
+    const lacking = step.results.size > 0 ? missedSinks(baseline.required, step) : []
+    // Fewer side effects than `times` states are no filter.
+    const results = lacking.filter(sink => step.isVaried || !step.results.has(sink))
     const topics = step.isRequired && !run.isStuck ? missedTopics(baseline.requiredTopics, step) : []
     return [step.id, [...results, ...topics]] as const
   })

@@ -82,9 +82,9 @@ function outcomeOf(
   const { id, results, deadLetters, hasResult } = step
   // A consumer may begin at the end of a topic, and is then not required to produce results for earlier records.
   if (!step.isRequired || (hasResult && step.missedBy !== undefined)) return { outcome: 'handled', missed: [] }
-  if (exemptions.ignored?.[id] !== undefined) return { outcome: 'handled', missed: [] }
   const neverChanged = serialViolations.flatMap(one => (one.id === id && one.effects === 0 ? one.sink : []))
   if (neverChanged.length > 0) return { outcome: 'lost', missed: neverChanged }
+  if (exemptions.ignored?.[id] !== undefined) return { outcome: 'handled', missed: [] }
   const isExpected = (sink: string): boolean => !exemptions.notExpected?.[id]?.includes(sink)
   const lackingResults = hasResult && results.size === 0 ? [] : missedSinks(baseline.required, step).filter(isExpected)
   const topics = missedTopics(baseline.requiredTopics, step).filter(topic => !run.uncheckable?.includes(topic))

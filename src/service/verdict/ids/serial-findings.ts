@@ -47,7 +47,7 @@ export function repeatedWithoutFaults({ comparison, steps }: CheckedRun): readon
     if (effects === 0 || step === undefined) return []
     const repeat = { sink, effects: [], expected: 1, isAllowed: false }
     const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
-    const acceptInFeed = `times: { '${sink}': ${effects} }`
+    const acceptInFeed = `times: { '${withoutCredentials(sink)}': ${effects} }`
     return {
       ...finding,
       title: `${subjectOf(step)} has ${effects} equal side effects in ${withoutCredentials(sink)}, even without faults.`,

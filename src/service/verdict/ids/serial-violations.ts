@@ -9,146 +9,94 @@
  * 3. Order 9 makes two equal calls. That is a repeat, which the id check also finds if the calls have its id.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { parseSink } from '../../../base/sink-name.ts'
-import type { Sinks } from '../../definition/sinks.ts'
-import { type LocatedStep, locateSteps } from '../../observation/locate-steps.ts'
-import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
-import { contentOfStep, sendersOf, stepWrites, unnamedWritesDuring } from '../../observation/step-writes.ts'
+import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { contentOfStep, sendersOf } from '../../observation/step-writes.ts'
+import { isStored } from '../../side-effects.ts'
 import type { SerialViolation } from '../comparison.ts'
-import { ControlRuns, hasNoEffect } from '../exemptions/control-runs.ts'
 import { signatureOf } from '../state/row-differences.ts'
 import { SinkComparer } from '../state/sink-comparer.ts'
 import { isFailedRun, type TrialReferences } from '../trial-references.ts'
+import {
+  hasRelayedAlternative,
+  kindOf,
+  type MissedSink,
+  missedSinksOf,
+  needsResults,
+  relayedSinks,
+  stepsWithSinks,
+  type StepWithSinks,
+} from './changed-sinks.ts'
 import type { CheckedStep } from './check-ids.ts'
 
-interface StepWithSinks extends LocatedStep {
-  readonly changed: ReadonlySet<string>
-  /** Also has the sinks that a timer or a relay may have written during the step. */
-  readonly mayHaveChanged: ReadonlySet<string>
-}
-
-/** Steps are alike if they have one feed or route. The definition tells the steps of an entity apart. */
-const kindOf = ({ source, kind, entity, sample }: ObservedStep): string =>
-  `${source} ${kind} ${entity === undefined ? '' : sample}`
-
-/** The trial's own changes to the input, and steps that the service has refused, need no particular result. */
-const needsResults = (step: LocatedStep): boolean =>
-  step.isRequired && step.isAcknowledged && step.deadLetters.length === 0 && !step.isVaried && !step.isLarge
-
-/** Returns the changes of results. Any step of an entity may write the id of another, so these ids are left out. */
-function changesIn(run: RunObservation, sinks: Sinks) {
-  const ofEntities = new Set(run.steps.flatMap(({ id, follows }) => (follows === undefined ? [] : [id, follows])))
-  const isResult = (sink: string): boolean =>
-    sinks.of(sink).role === 'result' &&
-    !run.intermediate.has(sink) &&
-    !run.undeclared.includes(sink) &&
-    parseSink(sink).name !== ''
-  const changes = run.writes
-    .filter(write => (write.hasChanged || write.isEqual) && !write.isUndeclared && isResult(write.sink))
-    .map(write => ({
-      ...write,
-      sink: sinks.endpointOf(write.sink),
-      ids: new Set([...write.ids].filter(id => !ofEntities.has(id))),
-    }))
-  return { changes, ofEntities }
-}
-
-/** @param relayed the sinks in which the time of a write does not show its step */
-function stepsWithSinks(run: RunObservation, sinks: Sinks, relayed: ReadonlySet<string>): readonly StepWithSinks[] {
-  const { changes, ofEntities } = changesIn(run, sinks)
-  const named = writesById(changes)
-  const during = unnamedWritesDuring(run, changes)
-  return locateSteps(run, sinks)
-    .filter(needsResults)
-    .map(step => {
-      const effects = ofEntities.has(step.id) ? [] : [...step.results.values()].flat()
-      const byId = [...effects.map(effect => effect.seeded ?? effect), ...(named.get(step.id) ?? [])]
-      const byTime = during.get(step.id) ?? []
-      const changed = new Set([...byId, ...byTime.filter(({ sink }) => !relayed.has(sink))].map(({ sink }) => sink))
-      return { ...step, changed, mayHaveChanged: new Set([...changed, ...byTime.map(({ sink }) => sink)]) }
-    })
-}
-
-/** Returns each sink that a step has not changed, although a step of its kind among `all` has. */
-function missedSinksOf(steps: readonly StepWithSinks[], all: readonly StepWithSinks[]) {
-  const distinct = new Map(all.map(step => [`${kindOf(step)} ${[...step.changed]} ${[...step.mayHaveChanged]}`, step]))
-  const byKind = groupBy([...distinct.values()], kindOf)
-  return steps.flatMap(step => {
-    const alike = byKind.get(kindOf(step))!
-    const goTogether = (sink: string, other: string): boolean =>
-      alike.some(({ changed, mayHaveChanged }) => changed.has(sink) && mayHaveChanged.has(other))
-    return [...new Set(alike.flatMap(({ changed }) => [...changed]))]
-      .filter(sink => !step.changed.has(sink) && [...step.mayHaveChanged].every(other => goTogether(sink, other)))
-      .map(sink => ({ step, sink }))
-  })
-}
-
 /**
- * Returns the sinks that a timer or a relay writes without ids. A write after the commit shows that. If the service
- * commits later than the next step, only a run without the steps that seem to write nothing can show it.
+ * @param steps the checked steps of the trial, with their exemptions
+ * @param allowed the anomalies that the whole service allows
  */
-async function relayedSinks({ runs }: TrialReferences, baseline: RunObservation, sinks: Sinks) {
-  const { changes } = changesIn(baseline, sinks)
-  const relayed = new Set(stepWrites(baseline, changes).timerSinks)
-  const steps = stepsWithSinks(baseline, sinks, relayed)
-  for (const [sink, missing] of groupBy(missedSinksOf(steps, steps), one => one.sink)) {
-    const unnamed = changes.filter(write => write.sink === sink && write.ids.size === 0)
-    const mayBeWrittenLater = ({ deliveries: [from = 0], committedAt = Infinity }: ObservedStep): boolean =>
-      unnamed.some(({ time }) => from <= time && time <= committedAt)
-    const suspects = missing.map(({ step }) => step)
-    if (relayed.has(sink) || !suspects.some(mayBeWrittenLater)) continue
-    if (!hasNoEffect(await new ControlRuns(baseline, runs, sinks, [sink]).effectOf(suspects))) relayed.add(sink)
-  }
-  return relayed
-}
-
-/** @param steps the checked steps of the trial, with their exemptions */
 export async function findSerialViolations(
   steps: readonly CheckedStep[],
   references: TrialReferences,
   sinks: Sinks,
+  allowed: readonly string[],
 ): Promise<readonly SerialViolation[]> {
-  const { trial, selection } = references
-  const baseline = await references.runs.baseline()
+  const { trial, selection, runs, shared } = references
+  const baseline = await runs.baseline()
   if (trial.isStuck || isFailedRun(baseline)) return []
-  const relayed = await relayedSinks(references, baseline, sinks)
-  const checked = steps.filter(step => needsResults(step) && !selection.optional.has(step.id) && !step.exemption)
+  const relayed = await relayedSinks(baseline, runs, sinks)
+  const checked = steps.filter(
+    step => needsResults(step) && !selection.optional.has(step.id) && (step.exemption ?? 'filtered') === 'filtered',
+  )
   return [
-    ...(references.shared ? [] : await findMissed(checked, references, sinks, relayed)),
+    ...(shared || allowed.includes('never-handled') ? [] : await findMissed(checked, references, sinks, relayed)),
     ...(await findRepeated(checked, references, sinks, relayed)),
   ]
 }
+
+/** A fault may have reordered the input or left out a step, and a quick run may end a step before its write. */
+function patientRun(references: TrialReferences): Promise<RunObservation> {
+  const steps = references.selection.possible.map(({ id, record }) => ({ id, partition: record?.partition, at: 0 }))
+  return references.serial(
+    'patient',
+    steps.sort((a, b) => a.id - b.id),
+  )
+}
+
+/** `filtered` names what the service ignores, so it excuses no record if it also names an equal one with a result. */
+const isFiltered = ({ step, sink }: MissedSink, all: readonly StepWithSinks[]): boolean =>
+  step.mayBeFiltered === true &&
+  !all.some(one => one.mayBeFiltered && one.changed.has(sink) && contentOfStep(one) === contentOfStep(step))
 
 async function findMissed(
   checked: readonly CheckedStep[],
   references: TrialReferences,
   sinks: Sinks,
-  relayed: ReadonlySet<string>,
+  relayedInBaseline: ReadonlySet<string>,
 ): Promise<readonly SerialViolation[]> {
-  const baseline = await references.runs.baseline()
-  const ofBaseline = stepsWithSinks(baseline, sinks, relayed)
+  const { runs, cachedTopics } = references
+  const baseline = await runs.baseline()
+  const byId = new Map(checked.map(step => [step.id, step]))
   const isRequired = (sink: string): boolean =>
     !sinks.of(sink).optional &&
     !sinks.of(sink).allowed.includes('never-handled') &&
-    !references.cachedTopics.some(({ topic }) => topic === sink)
-  const missedIn = (run: RunObservation) => {
+    !cachedTopics.some(({ topic }) => topic === sink)
+  /** @param timed a run that waits for each step, so that control runs can be compared with it */
+  const missedIn = async (run: RunObservation, timed: RunObservation, relayed: ReadonlySet<string>) => {
     const own = isFailedRun(run) ? [] : stepsWithSinks(run, sinks, relayed)
-    const all = [...ofBaseline, ...own]
-    const missed = missedSinksOf(own, all).filter(
-      ({ step, sink }) =>
-        isRequired(sink) &&
-        !step.mayBeFiltered &&
-        checked.some(({ id, results }) => id === step.id && !results.has(sink)),
+    const all = [...stepsWithSinks(baseline, sinks, relayed), ...own]
+    const found = missedSinksOf(own, all).filter(
+      one => isRequired(one.sink) && byId.get(one.step.id)?.results.has(one.sink) === false && !isFiltered(one, all),
     )
+    const missed: MissedSink[] = []
+    for (const alike of groupBy(found, ({ step, sink }) => `${kindOf(step)} ${sink}`).values())
+      if (!(await hasRelayedAlternative(alike[0]!, timed, relayed, { runs, sinks }))) missed.push(...alike)
     return { missed, all }
   }
-  const suspects = missedIn(await references.cheapest()).missed
+  const suspects = (await missedIn(await references.cheapest(), baseline, relayedInBaseline)).missed
   if (suspects.length === 0) return []
-  // A fault may have reordered the input or left out a step, and a quick run may end a step before its write.
-  const inOrderOfIds = references.selection.possible
-    .map(({ id, record }) => ({ id, partition: record?.partition, at: 0 }))
-    .sort((a, b) => a.id - b.id)
-  const { missed, all } = missedIn(await references.serial('patient', inOrderOfIds))
+  const patient = await patientRun(references)
+  if (isFailedRun(patient)) return []
+  const relayed = new Set([...relayedInBaseline, ...(await relayedSinks(patient, runs, sinks))])
+  const { missed, all } = await missedIn(patient, patient, relayed)
   return missed
     .filter(({ step, sink }) => suspects.some(one => one.step.id === step.id && one.sink === sink))
     .map(({ step, sink }) => {
@@ -166,42 +114,73 @@ function ignoredSamples(source: string, steps: readonly StepWithSinks[]): readon
     .sort((a, b) => a - b)
 }
 
-/** Only the baseline knows which step has inserted a row without an id, so it stands for the trial's input. */
+/** Counts, by sink and step, the equal side effects without an id in a run without faults. Lone ones are left out. */
+async function repeatsIn(run: RunObservation, { runs }: TrialReferences, sinks: Sinks, idle?: RunObservation) {
+  const baseline = await runs.baseline()
+  const comparer = new SinkComparer(sinks, run, baseline)
+  const count = (sink: string, contentOf: typeof signatureOf) => {
+    const isUpdated = (run.rowHistory?.changes.get(sink)?.updates.size ?? 0) > 0
+    const ofTimers = new Set(idle && comparer.comparedRowsOf(idle, sink).map(signatureOf))
+    const rows = comparer.comparedRowsOf(run, sink).filter(row => row.ids.length === 0)
+    const ofSteps = ofTimers.size === 0 ? rows : rows.filter(row => !ofTimers.has(signatureOf(row)))
+    return [...groupBy(ofSteps, contentOf).values()].flatMap(equal => {
+      // The equal rows of a table without a key share one list of writers.
+      const distinct = new Map(equal.map(({ source }) => [source.row ? JSON.stringify(source.row) : source, source]))
+      const writers = [...distinct.values()].flatMap(source => {
+        const ids = source.row ? (run.rowHistory?.writersOf(source) ?? []) : sendersOf(source, run)
+        return isUpdated && ids.length > 1 ? [] : ids
+      })
+      return [...groupBy(writers, id => id)].flatMap(([id, { length }]) => (length > 1 ? [[id, length] as const] : []))
+    })
+  }
+  const suspects = comparer.sinksIn([run]).filter(sink => {
+    const { delivery, allowed } = sinks.of(sink)
+    const isTraced = run.rowHistory !== undefined || !isStored(sink)
+    return isTraced && delivery !== 'at-least-once' && !allowed.includes('handled-twice') && count(sink, () => '')[0]
+  })
+  if (suspects.length > 0) comparer.learn(baseline, await runs.repeatedBaseline())
+  const repeats = suspects.map(sink => [sink, new Map(count(sink, signatureOf))] as const)
+  return new Map(repeats.filter(([, { size }]) => size > 0))
+}
+
+/** Only the baseline knows which step has inserted a row without an id, so its steps stand for those of the trial. */
 async function findRepeated(
   checked: readonly CheckedStep[],
-  { runs }: TrialReferences,
+  references: TrialReferences,
   sinks: Sinks,
   relayed: ReadonlySet<string>,
 ): Promise<readonly SerialViolation[]> {
-  const baseline = await runs.baseline()
-  const comparer = new SinkComparer(sinks, baseline, baseline)
-  const repeatsIn = (sink: string, contentOf: typeof signatureOf) => {
-    const rows = comparer.comparedRowsOf(baseline, sink).filter(({ ids }) => ids.length === 0)
-    return [...groupBy(rows, contentOf).values()].flatMap(equal => {
-      // The equal rows of a table without a key share one list of writers.
-      const distinct = new Map(equal.map(({ source }) => [source.row ? JSON.stringify(source.row) : source, source]))
-      const writers = [...distinct.values()].flatMap(source =>
-        source.row ? (baseline.rowHistory?.writersOf(source) ?? []) : sendersOf(source, baseline),
-      )
-      return [...groupBy(writers, id => id)].flatMap(([id, { length }]) => (length > 1 ? { id, effects: length } : []))
-    })
+  const violations = new Map<string, SerialViolation>()
+  const search = async (run: RunObservation, ofTimers: ReadonlySet<string>): Promise<void> => {
+    const byKind = groupBy(run.steps, kindOf)
+    const violationsIn = (sink: string, repeats: ReadonlyMap<number, number> | undefined) =>
+      checked.flatMap(step => {
+        const alike = byKind.get(kindOf(step)) ?? []
+        const same = alike.filter(one => one.id === step.id && contentOfStep(one) === contentOfStep(step))
+        // A relay may send the results of several steps during one, but not during each.
+        const counts = (same.length > 0 && !ofTimers.has(sink) ? same : alike).map(({ id }) => repeats?.get(id) ?? 1)
+        const effects = counts.length === 0 ? 1 : Math.min(...counts)
+        return effects > (timesOf(step, sink) ?? 1) ? { id: step.id, sink, effects } : []
+      })
+    for (const [sink, repeats] of await repeatsIn(run, references, sinks)) {
+      let found = violationsIn(sink, repeats)
+      if (found.length > 0 && ofTimers.has(sink)) {
+        const idle = await references.idle(run)
+        found = violationsIn(sink, idle && (await repeatsIn(run, references, sinks, idle)).get(sink))
+      }
+      for (const violation of found) violations.set(`${violation.id} ${sink}`, violation)
+    }
   }
-  const suspects = comparer.sinksIn([baseline]).filter(sink => {
-    const { delivery, allowed } = sinks.of(sink)
-    const isUpdated = (baseline.rowHistory?.changes.get(sink)?.updates.size ?? 0) > 0
-    const mayRepeat = delivery === 'at-least-once' || allowed.includes('handled-twice')
-    return !mayRepeat && !isUpdated && !relayed.has(sink) && repeatsIn(sink, () => '').length > 0
-  })
-  if (suspects.length > 0) comparer.learn(baseline, await runs.repeatedBaseline())
-  const byKind = groupBy(baseline.steps, kindOf)
-  return suspects.flatMap(sink => {
-    const repeats = new Map(repeatsIn(sink, signatureOf).map(({ id, effects }) => [id, effects]))
-    return checked.flatMap(step => {
-      const alike = byKind.get(kindOf(step)) ?? []
-      const same = alike.filter(one => one.id === step.id && contentOfStep(one) === contentOfStep(step))
-      const counts = (same.length > 0 ? same : alike).map(({ id }) => repeats.get(id) ?? 1)
-      const effects = counts.length === 0 ? 1 : Math.min(...counts)
-      return effects > (step.times[sink] ?? 1) ? { id: step.id, sink, effects } : []
-    })
-  })
+  await search(await references.runs.baseline(), relayed)
+  if (references.shared || violations.size > 0) return [...violations.values()]
+  const quick = await references.cheapest()
+  const isSuspect = ([sink, repeats]: readonly [string, ReadonlyMap<number, number>]): boolean =>
+    !relayed.has(sink) && checked.some(step => (repeats.get(step.id) ?? 1) > (timesOf(step, sink) ?? 1))
+  if (isFailedRun(quick) || ![...(await repeatsIn(quick, references, sinks))].some(isSuspect)) return []
+  const patient = await patientRun(references)
+  if (!isFailedRun(patient))
+    await search(patient, new Set([...relayed, ...(await relayedSinks(patient, references.runs, sinks))]))
+  return [...violations.values()]
 }
+
+const timesOf = ({ times }: CheckedStep, sink: string) => times[sink] ?? times[withoutCredentials(sink)]

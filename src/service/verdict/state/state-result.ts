@@ -120,7 +120,8 @@ function whyLossMayBeHidden(state: ComparedState, written: readonly string[]): S
   if (sink === undefined) return undefined
   const text =
     `some writes to ${withoutCredentials(sink)} were repeated, and they cannot be told from others that may be lost. ` +
-    'Put the id of the input into each result, or `ignore` a generated value that several results may share'
+    'Put the id of the input into each result, or `ignore` a generated value that several results may share. If each ' +
+    `write computes the result anew, add ${sinks.line(sink, { allowed: ['never-handled'] })}, which hides any loss there`
   return { code: 'unaccounted-record', text }
 }
 
