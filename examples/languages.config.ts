@@ -20,7 +20,6 @@ const python: ServiceOptions = {
   command: ['.venv/bin/python', 'main.py'],
   feeds: [{ name: 'orders', value: id => ({ order_id: id, customer: 'ada', cents: 12 }) }],
   postgres: { migrations: './python-invoices/schema.sql' },
-  strict: true,
 }
 
 const go: ServiceOptions = {
@@ -29,7 +28,6 @@ const go: ServiceOptions = {
   command: ['./webhooks'],
   env: { PARTNER_URL: 'http://partner.example' },
   feeds: [{ name: 'orders', value: order }],
-  strict: true,
 }
 
 const spring: ServiceOptions = {
@@ -38,7 +36,6 @@ const spring: ServiceOptions = {
   command: ['java', '-jar', 'target/shipping.jar'],
   feeds: [{ name: 'orders', headers: { __TypeId__: 'com.example.shipping.Order' }, value: order }],
   // It promises at least once.
-  strict: true,
   sinks: { 'topic shipments': { allowed: ['handled-twice'] } },
 }
 
@@ -48,7 +45,6 @@ const streams: ServiceOptions = {
   command: ['java', '-jar', 'target/numbering.jar'],
   env: { STATE_DIR: '{disk}' },
   feeds: [{ name: 'orders', value: order }],
-  strict: true,
   sinks: { 'topic numbered-orders': {} },
   // This check states the whole promise: one number for each order, without gaps.
   defaultCheck: false,

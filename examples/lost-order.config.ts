@@ -10,7 +10,6 @@ export default defineConfig({
       env: { KAFKA_BROKERS: '{kafka}', DATABASE_URL: '{postgres}' },
       feeds: [{ name: 'orders', value: id => ({ orderId: id, customer: 'customer', cents: 12 - (id % 7) }) }],
       postgres: { migrations: './billing/migrations' },
-      strict: true,
     }),
   ],
 })

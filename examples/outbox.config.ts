@@ -22,7 +22,6 @@ const outbox: ServiceOptions = {
   writes: [{ name: 'outbox.event.order' }],
   postgres: { server: 'postgres', migrations: './outbox/schema.sql' },
   // Debezium promises at least once.
-  strict: true,
   sinks: { 'topic outbox.event.order': { allowed: ['handled-twice'] } },
 }
 

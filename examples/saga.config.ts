@@ -26,7 +26,6 @@ export default defineConfig({
       requests: [{ path: '/orders', body: id => ({ orderId: id, customer: 'ada', cents: 1250 }) }],
       writes: [{ name: 'order-placed' }, { name: 'order-paid' }, { name: 'order-shipped' }],
       postgres: { server: 'postgres' },
-      strict: true,
     }),
   ],
 })

@@ -18,7 +18,6 @@ const refunds = defineService({
   postgres: { migrations: './schema.sql' },
   feeds: [{ name: 'payments' }],
   entities: [{ name: 'order', steps: fc.array(event, { maxLength: 6 }).map(events => [open, ...events]) }],
-  strict: true,
   // The model below takes the place of the default check.
   defaultCheck: false,
   check({ log, sql }) {

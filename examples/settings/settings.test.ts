@@ -8,7 +8,6 @@ const settings = defineService({
   name: 'settings',
   entry: './main.ts',
   writes: [{ name: 'settings', partitions: 1 }],
-  strict: true,
   api: {
     model: 'register',
     consistency: 'linearizable',

@@ -21,6 +21,7 @@ const payouts = (check: (trial: JudgedTrial) => void, MISTAKE = 'none') =>
     instances: 1,
     records: [4, 6],
     feeds: [{ name: 'payouts', value: id => fc.record({ id: fc.constant(id), cents: fc.nat(5_000) }) }],
+    defaultCheck: false,
     check,
   })
 

@@ -175,10 +175,10 @@ function expectBriefFailure(outcome: Outcome): void {
   expect(around.join()).not.toMatch(/\.html|replay/)
 }
 
-it('a pass shows its unreached bounds, its excused steps, its risks and that it was not strict', async () => {
+it('a pass shows its unreached bounds, its excused steps and its risks', async () => {
   const { code, stdout } = await merged([
     {
-      sideEffects: { ...COUNTS, steps: { checked: 9, refused: 46 }, unfed: ['refunds'], isStrict: false },
+      sideEffects: { ...COUNTS, steps: { checked: 9, refused: 46 }, unfed: ['refunds'] },
       conditions: { stated: { recordAge: 1_000 }, runs: [], risks: [] },
       damage: [{ limit: 'deadLetters', amount: 7, text: '7 records', token: null, command: 'trial replay s0' }],
     },
@@ -188,7 +188,6 @@ it('a pass shows its unreached bounds, its excused steps, its risks and that it 
     /^PASS shop.*recordAge/m,
     /sent +55 .*46 refused/,
     /not checked .*refunds.*if others write/,
-    /strict: true/,
   ]
   for (const line of [...lines, /risk +7 records.*trial replay s0/, /deadLetters: 0/]) expect(stdout).toMatch(line)
 })

@@ -1,4 +1,4 @@
-/** Tests with a simulated service that allowed damage reaches the user, and that a guessed role hides no loss. */
+/** Tests with a simulated service that allowed damage reaches the user, and that an alert hides no loss. */
 import { afterAll, expect, it } from 'vitest'
 import { defineService, type ServiceOptions } from '../../src/index.ts'
 import { replayToken, runTrials } from '../../src/api/vitest/index.ts'
@@ -26,7 +26,7 @@ const REFUSED = [{ fault: 'refuse', point: 'before POST /push' }] as const
 it('good records among the dead letters are a risk, whose token fails with the limit', LONG, async () => {
   const [out, scenario] = [emptyFolder(), `refuse ${REFUSED[0].point}`]
   const { valid, damage, sideEffects } = await runTrials({ workload: notices(''), scenario, seed: '1', seeds: 1, out })
-  const amount = sideEffects!.steps!['guessed-dead-letter']!
+  const amount = sideEffects!.steps!['dead-letter']!
   expect([valid, damage, sideEffects!.unfed]).toMatchObject([1, [{ limit: 'deadLetters', amount }], ['recalls']])
   const workloads = [notices('', { limits: { deadLetters: amount - 1 } })]
   await expect(replayToken(damage![0]!.token!, { expect: 'valid', workloads, out })).rejects.toThrow('limit-exceeded')

@@ -1,4 +1,4 @@
-/** Tests what `strict`, and the fields that stood for it in released definitions, resolve to. */
+/** Tests what the absent fields of a definition resolve to. */
 import { expect, it } from 'vitest'
 import { defineService } from '../../src/index.ts'
 import type { ServiceDefinition } from '../../src/service/definition/definition.ts'
@@ -7,32 +7,35 @@ import { resolveService } from '../../src/service/definition/resolve-service.ts'
 const BASE = { name: 'shop', entry: import.meta.filename, feeds: [{ name: 'orders' }] }
 const resolve = (fields: Partial<ServiceDefinition>) => resolveService({ ...BASE, ...fields })
 
-it.each([{}, { check: () => true }])('`strict` means the same as empty `sinks` and `conditions`', more => {
-  expect(resolve({ ...more, strict: true })).toEqual(resolve({ ...more, sinks: {}, conditions: {} }))
+it('a definition without `sinks` and `conditions` means the same as one with empty ones', () => {
+  expect({ ...resolve({}), conditions: {} }).toEqual(resolve({ sinks: {}, conditions: {} }))
 })
 
-it.each([
-  [{}, false, 'guessed', 'warning', 'warning'],
-  [{ conditions: {} }, false, 'guessed', 'warning', 'warning'],
-  [{ sinks: {} }, false, 'declared', 'failure', 'warning'],
-  [{ strict: true }, true, 'declared', 'failure', 'failure'],
-])('%j keeps its roles and severities', (fields, strict, roles, wrongState, wrongTime) => {
-  expect(resolve(fields)).toMatchObject({ strict, roles, severities: { wrongState, wrongTime } })
+it('`strict: true` stays valid, and changes nothing', () => {
+  expect(defineService({ ...BASE, strict: true }).name).toBe('shop')
+  expect(resolve({ strict: true })).toEqual({ ...resolve({}), strict: true })
 })
 
-it('a `check` replaces the default check only if the definition is not strict', () => {
-  expect([false, true].map(strict => resolve({ strict, check: () => true }).defaultCheck)).toEqual([false, true])
+it('a definition has the default bounds, unless it states others', () => {
+  const defaults = { backlog: 100, kafkaOutage: 5_000, clockSkew: 100, latency: 50 }
+  expect(resolve({}).resolvedConditions.bounds).toMatchObject(defaults)
+  const { bounds } = resolve({ conditions: { backlog: 7, latency: false } }).resolvedConditions
+  expect([bounds.backlog, bounds.kafkaOutage, bounds.latency]).toEqual([7, 5_000, undefined])
 })
 
-it('a service that has only an API can be strict without the default check', () => {
+it('the default check runs beside a `check`, unless it is switched off', () => {
+  const check = () => true
+  expect([{ check }, { check, defaultCheck: false }].map(one => resolve(one).defaultCheck)).toEqual([true, false])
+})
+
+it('a service that has only an API needs no default check', () => {
   const api = { model: 'register', consistency: 'linearizable', operations: {} } as const
-  expect(resolve({ feeds: [], api, strict: true })).toMatchObject({ strict: true, defaultCheck: false })
+  expect(resolve({ feeds: [], api }).defaultCheck).toBe(false)
 })
 
-it.each<object>([{ strict: 'yes' }, { strict: false, sinks: {} }, { check() {}, limits: { deadLetters: 0 } }])(
+it.each<object>([{ strict: 'yes' }, { strict: false }, { check() {}, defaultCheck: false, limits: { deadLetters: 0 } }])(
   '%j is refused',
   fields => {
-    expect(defineService({ ...BASE, strict: true }).name).toBe('shop')
     expect(() => defineService({ ...BASE, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))
   },
 )

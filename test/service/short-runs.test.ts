@@ -23,7 +23,6 @@ const receipts = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
     env: { KAFKA_BROKERS: '{kafka}', MISTAKE },
     feeds: [{ name: 'orders', value: id => ({ id }) }],
     instances: 1,
-    strict: true,
     ...more,
   })
 
@@ -81,7 +80,6 @@ describe('a sweep without the experiments that others cover', () => {
       },
       sinks: { 'table inbox': {}, 'table totals': { ignore: ['last'] } },
       records: [8, 8],
-      strict: true,
     })
     const { points, aims } = await surveyPoints(workload)
     const { singles, pruned } = planSweep(points, { faults: EXPERIMENT_FAULTS, seed: 'a', prunes: { aims } })

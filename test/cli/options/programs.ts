@@ -28,7 +28,6 @@ export const PROGRAM_FILES: Readonly<Record<string, string>> = {
     const { Kafka } = require('kafkajs')
     const admin = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(',') }).admin()
     admin.connect().then(() => admin.listTopics()).then(note).finally(() => process.exit(1))`,
-  'dead-letters.cjs': SERVICE.replace("'invoices'", "'orders.dlq'"),
   'commits-last.cjs': SERVICE.replace(/(.*commitOffsets.*\n)(.*\n)/, '$2$1'),
   'timing-producer.cjs':
     NOTE +

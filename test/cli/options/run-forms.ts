@@ -6,7 +6,7 @@ import { type Comparison, each, type Form, type NightlyComparison } from './form
 import { CONFIG_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'
 
 export const SERVICE = `--feed orders --writes invoices --value {id} --header a=b --env A=b --instances 1 --postgres
-  --allow handled-twice --check-state`
+  --allow handled-twice`
 export const ISOLATION = '--isolate --allow-real-servers'
 export const SCENARIO = "--scenario 'kill before OffsetCommit'"
 export const CONDITIONS = '--conditions none'
@@ -170,7 +170,6 @@ export const RUN_FORMS: readonly Form[] = [
         `${ONE_INSTANCE} --scenario 'kill before Produce invoices' --no-shrink --no-report -- node service.cjs`,
         { '--allow never-handled': /^FAIL never-handled/m },
       ],
-      [`${ONE_INSTANCE} --faults none -- node in/dead-letters.cjs`, { '--check-state': /^exit 0/ }],
     ],
   },
   {

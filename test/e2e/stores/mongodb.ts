@@ -64,6 +64,7 @@ export const MONGODB: StoreCases = {
         env: { DRIVER, MONGO_URL },
         mongodb: { migrations: ['migrations', '{ "insert": "settings", "documents": [{ "name": "migrated" }] }'] },
         seed: { settings: { name: 'seeded' } },
+        defaultCheck: false,
         check: findsDocuments,
       },
     ]),

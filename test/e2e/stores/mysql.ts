@@ -38,6 +38,7 @@ export const MYSQL: StoreCases = {
       instances: 1,
       mysql: { migrations: 'features.sql' },
       seed: { settings: { name: 'seeded' } },
+      defaultCheck: false,
       check: findsRows,
     },
     typeorm: through('typeorm', 'typeorm-migrations'),

@@ -52,7 +52,7 @@ export const REDIS: StoreCases = {
     },
     {
       name: 'lock',
-      definition: { ...common, entry: 'lock.js', redis: true, check: oneAtATime },
+      definition: { ...common, entry: 'lock.js', redis: true, defaultCheck: false, check: oneAtATime },
       mistake: {
         does: 'trusts a lock that may have expired',
         file: 'lock.js',

@@ -77,7 +77,7 @@ const withoutWrites = (result: TrialResult): TrialResult => ({
 export async function modelCampaign({ outcome, alerts, definition }: ModelCampaign, baseSeed = 'a') {
   const sinks = { 'topic dlq': { role: 'dead-letter' }, ...definition?.sinks } as const
   const fields = { name: 'model', entry: '../programs/retrier.cjs', feeds: [{ name: 'orders', samples: SAMPLES }] }
-  const workload = withoutBaselines(defineService({ ...fields, strict: true, ...definition, sinks }))
+  const workload = withoutBaselines(defineService({ ...fields, ...definition, sinks }))
   const handle: Model['handle'] = ({ id, fault }, world) => {
     if (fault === 'refuse') world.send('dlq', { id })
     else if (fault !== 'lost') world.call('http://bank.test/charges', { id })
@@ -89,7 +89,7 @@ export async function modelCampaign({ outcome, alerts, definition }: ModelCampai
     if (fault === 'error') throw new Error('the run has failed')
     const { check } = inVariant(workload, choice.variant).serviceDefinition as ServiceOptions
     const key = `${fault} ${check === undefined}`
-    if (!results.has(key)) results.set(key, resultOf({ handle, sinks, strict: true, ...(check && { check }) }, fault))
+    if (!results.has(key)) results.set(key, resultOf({ handle, sinks, ...(check && { check }) }, fault))
     // As in the simulation, a run without faults does not follow its injection points.
     return choice.scenario?.length ? results.get(key)! : results.get(key)!.then(withoutWrites)
   }

@@ -1,7 +1,6 @@
 /** Tests where the ids of records are recognised, and what counts as a change of a seeded row. */
 import { describe, expect, it } from 'vitest'
-import { repeatFactors } from '../../../src/service/verdict/ids/repeated-updates.ts'
-import { type Increment, withoutDecoySinks, withoutSeeds } from '../../../src/service/feeds/seeded-rows.ts'
+import { withoutDecoySinks, withoutSeeds } from '../../../src/service/feeds/seeded-rows.ts'
 import { uuidOf } from '../../../src/service/feeds/uuid-of.ts'
 import {
   idsIn,
@@ -12,7 +11,6 @@ import {
 } from '../../../src/service/side-effects.ts'
 import { missedSinks, requiredSinks } from '../../../src/service/baseline/required-sinks.ts'
 import { stepIn } from '../verdict/model-service.ts'
-import { suggestsDeadLetters } from '../../../src/service/definition/failure-names.ts'
 
 const ID = 1_000_001
 const KNOWN = new Set(Array.from({ length: 20 }, (_, index) => ID + index))
@@ -60,8 +58,8 @@ describe('an id', () => {
 describe('a seeded row', () => {
   const OPEN = { id: ID, state: 'open', paid: 10, log: '{a}' }
   const rows = (list: readonly Record<string, unknown>[]) => list.map(row => sideEffectOfRow('table t', row))
-  const effects = (before: Record<string, unknown>[], after: Record<string, unknown>[], steps: Increment[] = []) =>
-    withoutSeeds(rows(before), rows(after), KNOWN, steps)
+  const effects = (before: Record<string, unknown>[], after: Record<string, unknown>[]) =>
+    withoutSeeds(rows(before), rows(after), KNOWN)
   const places = (...given: Parameters<typeof effects>) => effects(...given).map(({ sink }) => sink)
 
   it('is a side effect only by its changes', () => {
@@ -72,14 +70,10 @@ describe('a seeded row', () => {
     expect(places([OPEN, OPEN], [])).toEqual(['table t (deleted)', 'table t (row 2) (deleted)'])
   })
 
-  it('has missed its result if it stays claimed, but not if it has failed', () => {
+  it('has missed its result if it stays claimed', () => {
     const record = (state: string) => stepIn(places([OPEN], [{ ...OPEN, state }]))
     const required = requiredSinks([record('done')])
     expect(missedSinks(required, record('processing'))).toEqual(['table t.state=done'])
-    expect(['processing', 'failed'].map(state => [...record(state).results.keys()].some(suggestsDeadLetters))).toEqual([
-      false,
-      true,
-    ])
   })
 
   it('does not count where a decoy has changed, too', () => {
@@ -92,22 +86,5 @@ describe('a seeded row', () => {
       ],
     )
     expect(withoutDecoySinks(changed, new Set([ID + 1])).map(({ sink }) => sink)).toEqual(['table t.state=done'])
-  })
-
-  it('is updated twice if all rows have moved by whole multiples', () => {
-    const steps = (...changes: object[]): Increment[] => {
-      const found: Increment[] = []
-      const before = changes.map((_, at) => ({ ...OPEN, id: ID + at }))
-      effects(
-        before,
-        before.map((row, at) => ({ ...row, ...changes[at] })),
-        found,
-      )
-      return found
-    }
-    const calm = steps({ paid: 8, log: '{a,b}' }, { paid: 7 })
-    expect([...repeatFactors(steps({ paid: 8 }, { paid: 1 }), calm).values()]).toEqual([3])
-    expect([...repeatFactors(steps({ log: '{a,b,b}' }), calm).values()]).toEqual([2])
-    expect([...repeatFactors(steps({ paid: 6 }, { paid: 6 }), calm).values()]).toEqual([])
   })
 })

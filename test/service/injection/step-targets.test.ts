@@ -24,12 +24,11 @@ const lifecycle = (SWALLOWS: string) =>
     name: 'lifecycle',
     entry: '../programs/lifecycle.cjs',
     env: { SWALLOWS, DATABASE_URL: '{postgres}', KAFKA_BROKERS: '{kafka}' },
-    feeds: [{ name: 'bookings', filtered: true, samples: { file, ids: ['value.bookingId', 'key'] } }],
+    feeds: [{ name: 'bookings', filtered: [4], samples: { file, ids: ['value.bookingId', 'key'] } }],
     entities: [{ name: 'booking', steps: [1, 2, 3].map(sample => ({ topic: 'bookings', sample })) }],
     postgres: {
       migrations: 'CREATE TABLE bookings (id text PRIMARY KEY, status text, version int); CREATE TABLE holds (id text)',
     },
-    strict: true,
   })
 
 const planOf = (workload: Workload, text: string, seed = 'a') =>

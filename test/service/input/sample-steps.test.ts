@@ -24,7 +24,7 @@ import { inVariant } from '../../../workloads/in-variant.ts'
 import { LONG } from '../../long.ts'
 
 const [file, amounts] = ['./bookings.jsonl', ['value.cents']]
-const BOOKINGS = { name: 'bookings', filtered: true, samples: { file, amounts, ids: ['key', 'value.bookingId'] } }
+const BOOKINGS = { name: 'bookings', filtered: [4], samples: { file, amounts, ids: ['key', 'value.bookingId'] } }
 const REFUNDS = {
   name: 'refunds',
   samples: { file, amounts, only: [3], ids: ['key', 'value.refundId', 'value.booking'] },
@@ -41,7 +41,6 @@ const service = (more: Partial<ServiceOptions> = {}) =>
   defineService({
     name: 'bookings',
     entry: '../programs/booking-copier.cjs',
-    strict: true,
     feeds: [BOOKINGS, REFUNDS],
     ...stepsOf(1, 2, 3),
     ...more,
@@ -125,7 +124,6 @@ function stepsOfProcesses(conditions: Conditions) {
   const workload = defineService({
     name: 'a',
     command: ['node', 'main.js'],
-    strict: true,
     feeds: [BOOKINGS, REFUNDS],
     ...stepsOf(1, 2, 3),
   })
@@ -155,7 +153,7 @@ it.each<[string, Partial<ServiceOptions>]>([
   ['a sample that the file lacks', stepsOf(1, 9)],
   ['unrelated samples', stepsOf(1, 4)],
   ['a feed without samples', { feeds: [BOOKINGS, { name: 'refunds' }] }],
-  ['a definition that is not strict', { strict: false, feeds: [{ ...BOOKINGS, filtered: false }, REFUNDS] }],
+  ['a filter for a sample that the file lacks', { feeds: [{ ...BOOKINGS, filtered: [9] }, REFUNDS] }],
 ])('refuses %s', (_, changes) => {
   expect(() => service(changes)).toThrow(expect.objectContaining({ code: 'config' }))
 })

@@ -115,7 +115,6 @@ it('keeps the default check of feeds, except for the state that operations write
     writes: [...new Set(['copies', TARGET])].map(name => ({ name, partitions: 1 })),
     records: [6, 6],
     instances: 1,
-    strict: true,
   })
   const [apart, shared] = [await run(writingTo('tickets')), await run(writingTo('copies'))]
   expect([apart.verdict, apart.stats!['generate']!.ok, shared.verdict]).toEqual(['valid', 10, 'valid'])

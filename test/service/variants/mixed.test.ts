@@ -46,7 +46,7 @@ const SERVICES = {
   mirror: { feeds: [USAGE] },
 }
 
-function accounts(KEEPS: keyof typeof SERVICES, MISTAKE = '', more: Partial<ServiceOptions> = { strict: true }) {
+function accounts(KEEPS: keyof typeof SERVICES, MISTAKE = '', more: Partial<ServiceOptions> = {}) {
   const own = SERVICES[KEEPS]
   const urls = {
     ...('postgres' in own && { DATABASE_URL: '{postgres}' }),
@@ -151,8 +151,8 @@ it('leaves out the id of an event without a note', NIGHTLY, async () => {
 })
 
 /** Replaces the baselines of a service whose only variant is `large-amounts`. */
-function withBaselines(more: Partial<ServiceOptions>, whyDropped: (name: string) => string | undefined): Workload {
-  const { injectionPoints: _, variants: real, ...workload } = accounts('balance', '', more)
+function withBaselines(whyDropped: (name: string) => string | undefined): Workload {
+  const { injectionPoints: _, variants: real, ...workload } = accounts('balance')
   const variants: NonNullable<Workload['variants']> = {
     names: () => ['large-amounts'],
     workload: name => ({ ...workload, variants, ...(name && { variant: real!.workload(name)!.variant! }) }),
@@ -163,7 +163,7 @@ function withBaselines(more: Partial<ServiceOptions>, whyDropped: (name: string)
 }
 
 it('gives a variant trials of its own if the service only refuses it as a part', async () => {
-  const workload = withBaselines({ strict: true }, name => (name.startsWith('mixed:') ? 'refused' : undefined))
+  const workload = withBaselines(name => (name.startsWith('mixed:') ? 'refused' : undefined))
   expect(await experimentInputs(workload)).toMatchObject({ mixed: undefined, others: ['large-amounts'] })
 })
 
@@ -171,26 +171,18 @@ describe.each(['baseline', 'trial'])('an error in the %s of the mixed input', pl
   function failIn(here: string): undefined {
     if (here === place) throw new RangeError('no such amount')
   }
-  const experimentOf = async (more: Partial<ServiceOptions>, skipsRisks = false) => {
-    const workload = withBaselines(more, () => failIn('baseline'))
+  const experimentOf = (skipsRisks: boolean) => {
+    const workload = withBaselines(() => failIn('baseline'))
     const options = { generate: OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1, skipsRisks }
-    const { verdict, list } = await fakeExperiment(workload, options, variant => {
+    return fakeExperiment(workload, options, variant => {
       if (variant !== undefined) failIn('trial')
       return 'valid'
     })
-    return { verdict, dropped: Object.keys(viewsOf(list.entries).droppedVariants!) }
   }
 
-  it('leaves the verdict to the given input if variants only give risks', async () => {
-    expect(await experimentOf({})).toEqual({ verdict: 'valid', dropped: [expect.stringContaining('large-amounts')] })
-  })
-
-  it.runIf(place === 'trial')('is reached with --no-risks only if variants can fail the campaign', async () => {
-    expect(await experimentOf({}, true)).toEqual({ verdict: 'valid', dropped: [] })
-    await expect(experimentOf({ strict: true }, true)).rejects.toThrow(RangeError)
-  })
-
-  it('ends the trial of a strict service', () => expect(experimentOf({ strict: true })).rejects.toThrow(RangeError))
+  it.each([false, true])('ends the trial (--no-risks: %s)', skipsRisks =>
+    expect(experimentOf(skipsRisks)).rejects.toThrow(RangeError),
+  )
 })
 
 function runTrialOf(workload: Workload, seed: string, generate: object) {
@@ -229,15 +221,8 @@ it('needs no second run if each step adds to its entity', NIGHTLY, async () => {
   expect((await experimentInputs(accounts('balance'))).all).toEqual([`${SHARED}+large-amounts`])
 })
 
-it('gives only a risk without `strict`', NIGHTLY, async () => {
-  const scenario = [{ fault: 'pause', point: 'before postgres INSERT accounts', nth: 1 }]
-  const { verdict, failure, conditions } = await runTrialOf(accounts('version', 'yes', {}), '1', { scenario })
-  expect({ verdict, failure }).toEqual({ verdict: 'valid', failure: undefined })
-  expect(conditions!.risks).toMatchObject([{ anomaly: 'wrong-state', variant: expect.stringContaining(SHARED) }])
-})
-
 it('finds by default that an entity loses its later steps after an error at the second write', LONG, async () => {
-  const workload = accounts('mirror', 'yes', { strict: true, instances: 1 })
+  const workload = accounts('mirror', 'yes', { instances: 1 })
   const options = { generate: OPTIONS, baseSeed: 'a', shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
   expect((await experimentInputs(workload)).all).toEqual([undefined, expect.stringContaining(SHARED)])
   const refusals = (await scheduledRuns(workload, options, 50)).filter(({ run }) => {

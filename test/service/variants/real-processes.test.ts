@@ -40,7 +40,6 @@ const stock = ({ env, ...options }: Partial<ServiceOptions> = {}) =>
       migrations: `CREATE TABLE stock (sku text PRIMARY KEY, available int);
         CREATE TABLE orders (id text PRIMARY KEY, is_reserved boolean)`,
     },
-    strict: true,
     ...options,
   })
 

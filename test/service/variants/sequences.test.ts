@@ -16,7 +16,6 @@ const mirror = (more: Partial<ServiceOptions>) =>
     name: 'mirror',
     entry: '../programs/retrier.cjs',
     feeds: [{ name: 'products', samples: { file: './products.jsonl', ids: ['value.event', 'value.sku'] } }],
-    strict: true,
     ...more,
   })
 
@@ -40,23 +39,20 @@ it.each([{ entities: entitiesOf(3, 4) }, { entities: entitiesOf(1, 2), variants:
 
 const check = () => true
 
-it.each<[Partial<ServiceOptions>, boolean, readonly string[]]>([
-  [{ check }, false, []],
-  [{ check }, true, ['input variants']],
-  [{ check, variants: true }, true, []],
-  [{ check, strict: false }, false, ['the default check and its input variants']],
-  [{ feeds: [{ name: 'a', vary: true, value: id => fc.constant({ id }) }] }, false, ['input variants of a']],
+it.each<[Partial<ServiceOptions>, readonly string[]]>([
+  [{ check }, []],
+  [{ check, defaultCheck: false }, ['the default check and its input variants']],
+  [{ feeds: [{ name: 'a', vary: true, value: id => fc.constant({ id }) }] }, ['input variants of a']],
   [
     { check, feeds: [{ name: 'a', value: id => ({ id, at: EPOCH_MS }) }] },
-    false,
     ['old dates within the records of a'],
   ],
-])('names what a definition switches off (%#)', (more, skipsRisks, names) => {
-  expect(mirror(more).facts!.switchedOff!(skipsRisks).map(({ name }) => name)).toEqual(names)
+])('names what a definition switches off (%#)', (more, names) => {
+  expect(mirror(more).facts!.switchedOff!().map(({ name }) => name)).toEqual(names)
 })
 
 it('looks for dates in a value that depends on the key of its feed', () => {
   const value = (id: number, key: string | null) => ({ id, shop: JSON.parse(key!).shop, at: EPOCH_MS })
   const feeds = [{ name: 'products', key: (id: number) => ({ shop: id % 2 }), value }]
-  expect(mirror({ feeds, check: () => true }).facts!.switchedOff!(false)).toHaveLength(1)
+  expect(mirror({ feeds, check: () => true }).facts!.switchedOff!()).toHaveLength(1)
 })

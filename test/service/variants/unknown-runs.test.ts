@@ -16,7 +16,7 @@ const unknownWith = (variant: string) => ({ undecided: [{ command: expect.string
 function run(MISTAKE: string, ids: readonly string[], scenario: string, more: object = {}) {
   const samples = { file: pathOf('credits.jsonl'), ids, amounts: ['value.cents'] }
   const feeds = [{ name: 'credits', partitions: 1, samples }]
-  const fields = { name: 'credits', entry: pathOf('credits.cjs'), env: { MISTAKE }, instances: 1, strict: true, feeds }
+  const fields = { name: 'credits', entry: pathOf('credits.cjs'), env: { MISTAKE }, instances: 1, feeds }
   const folder = emptyFolder()
   writeFileSync(
     join(folder, 'trial.config.mjs'),

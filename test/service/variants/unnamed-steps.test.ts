@@ -28,7 +28,6 @@ const NINE = upTo(9)
 const TEN = upTo(10)
 
 const INPUT: Omit<Model, 'handle'> = {
-  strict: true,
   value: n => `${idOf(n)} in ${JSON.stringify(userOf(n))}`,
   origin: n => isStep(n) && { isVaried: true, entity: entityOf(n), isUnnamed: true },
 }

@@ -39,7 +39,6 @@ const accounts = (more: Partial<ServiceOptions> = {}, MISTAKE = '') =>
     feeds: [{ ...FEED, key }],
     records: [20, 20],
     postgres: { migrations: 'CREATE TABLE accounts (id text PRIMARY KEY, units int)' },
-    strict: true,
     sinks: {},
     ...more,
   })

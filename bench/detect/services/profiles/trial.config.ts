@@ -26,7 +26,6 @@ export default defineConfig({
       writes: [{ name: 'users.dlq' }],
       postgres: { migrations: './migrations' },
       // Results must end as they do without faults. `sinks` says what may differ.
-      strict: true,
       sinks: { 'table profiles': {}, 'topic users.dlq': { role: 'dead-letter' } },
       // What production can do. A violation beyond these bounds is only a risk: `trial list conditions`.
       conditions: { backlog: 100, kafkaOutage: '5s', clockSkew: '100ms', latency: '50ms' },

@@ -18,7 +18,6 @@ export default defineConfig({
       writes: [{ name: 'deposits.dlq' }, { name: 'credited' }],
       postgres: { migrations: './migrations' },
       // Results must end as they do without faults. `sinks` says what may differ.
-      strict: true,
       sinks: {
         'table accounts': {},
         'table inbox': {},

@@ -3,7 +3,7 @@ import { serialize } from 'pg-protocol'
 import { expect, it } from 'vitest'
 import { Attribution } from '../../../../src/campaign/subjects/process/attribution.ts'
 import { processBaselineOf } from '../../../../src/campaign/subjects/process/process-baseline.ts'
-import { learnedFeeds } from '../../../../src/campaign/subjects/process/learned-feeds.ts'
+import { guessedFeeds, learnedFeeds } from '../../../../src/campaign/subjects/process/learned-feeds.ts'
 import { StatementMessages } from '../../../../src/service/injection/statement-messages.ts'
 import type { Wire } from '../../../../src/service/runtime/process/contract.ts'
 import type { ServiceMessage } from '../../../../src/service/injection/service-message.ts'
@@ -102,15 +102,10 @@ it.each([
   ).toBe(expected)
 })
 
-it('a topic named like a dead-letter topic is not fed, unless `sinks` is declared or no other is read', () => {
+it('each topic that is read and is no sink is fed, but `init` proposes none that is named like one for failures', () => {
   const reading = (...names: string[]) => ({ ...noRequestedTopics(), reads: new Set(names) })
   const sinks = { 'topic later': { role: 'dead-letter' } } as const
-  expect(learnedFeeds(reading('orders', 'parking', 'later'), { sinks, roles: 'declared' })).toEqual([
-    'orders',
-    'parking',
-  ])
-  expect(learnedFeeds(reading('orders', 'orders-dlt', 'orders-retry-0'), { sinks: {}, roles: 'guessed' })).toEqual([
-    'orders',
-  ])
-  expect(learnedFeeds(reading('parking'), { sinks: {}, roles: 'guessed' })).toEqual(['parking'])
+  expect(learnedFeeds(reading('orders', 'parking', 'later'), { sinks })).toEqual(['orders', 'parking'])
+  expect(guessedFeeds(reading('orders', 'orders-dlt', 'orders-retry-0'))).toEqual(['orders'])
+  expect(guessedFeeds(reading('parking'))).toEqual(['parking'])
 })

@@ -83,7 +83,7 @@ describe.skipIf(process.platform === 'win32')('a reference run of a service that
   ])('has the whole result if the service %s at SIGTERM', async (atStop, isSentAtStop) => {
     const feeds = [{ name: 'orders' }]
     const command = [process.execPath, TOTALS]
-    const workload = defineService({ name: 'totals', command, feeds, strict: true, env: { AT_STOP: atStop } })
+    const workload = defineService({ name: 'totals', command, feeds, env: { AT_STOP: atStop } })
     const service = commandOf(workload)!
     const baselineWrites = new Map([['orders', ['after Produce totals (no id)']]])
     const baseline = { commitMs: 10_000, writeDelayMs: 10_000, baselineWrites } as unknown as ProcessBaseline

@@ -10,15 +10,15 @@ const FIELDS = {
   entry: fileURLToPath(new URL('../../../service/programs/counts-offsets.cjs', import.meta.url)),
   feeds: [{ name: 'orders', vary: true, value: (id: number) => JSON.stringify({ id, amount: 5 }) }],
 }
-const STATED = { strict: true, conditions: { backlog: 50 } }
+const STATED = { conditions: { backlog: 50 } }
 const [MIXED, PATHS] = ['mixed input in experiments', 'error paths']
 const [BOUNDS, RANDOM, PROBES] = ['trials at the bounds', 'random conditions and variants', 'probes for risks']
 
 it.each([
   [{}, STATED, []],
   [{ faults: 'kill' }, STATED, [RANDOM, PROBES]],
-  [{ faults: 'kill' }, { strict: true }, [BOUNDS, RANDOM, PROBES]],
-  [{ faults: 'cut' }, {}, [PATHS, PROBES]],
+  [{ faults: 'kill' }, {}, [BOUNDS, RANDOM, PROBES]],
+  [{ faults: 'cut' }, {}, [PATHS, BOUNDS, RANDOM, PROBES]],
   [{ faultRate: 'high' }, STATED, ['sweep', MIXED, PATHS, PROBES]],
   [{ conditions: 'none' }, STATED, [MIXED, PATHS, BOUNDS, RANDOM, PROBES]],
   [{ scenario: 'kill before OffsetCommit' }, STATED, ['sweep', PATHS, BOUNDS, RANDOM, PROBES]],

@@ -82,7 +82,7 @@ it('gives two experiments the same few records, and names them in the command an
 
 it('finds a loss that needs many records in one of the first trials', LONG, async () => {
   const env = { KAFKA_BROKERS: '{kafka}', MISTAKE: 'full-after-restart' }
-  const workload = service({ entry: '../../../service/programs/receipts.cjs', env, instances: 1, strict: true })
+  const workload = service({ entry: '../../../service/programs/receipts.cjs', env, instances: 1 })
   const verdictAt = async (index: number) => {
     const run = experimentOf(KILL)
     const origin = originOf({ ...run, choice: choiceAt(index, run, workload) }, OPTIONS, workload)
