@@ -1,13 +1,12 @@
 /** An API passes only if a read could have contradicted a write. These tests give the verdict its calls directly. */
 import { expect, it } from 'vitest'
 import { callsIn } from '../../../checkers/consistency/calls.ts'
-import type { CheckContext } from '../../../checkers/contract.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import type { ApiDefinition } from '../../../src/service/api/definition.ts'
 import { copyOf } from '../../../src/service/api/item-addresses.ts'
 import { resolveService } from '../../../src/service/definition/resolve-service.ts'
-import { BASELINE_CALLS, withApiVerdict } from '../../../src/service/verdict/api-verdict.ts'
-import type { DefaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
+import { BASELINE_CALLS, checkApi } from '../../../src/service/verdict/api-verdict.ts'
+import type { CheckedTrial } from '../../../src/service/verdict/check.ts'
 import { REGISTER } from './services.ts'
 
 /** `w:1` writes 1, `r:1` reads it, and `0:1` reads it from the item of call 0. A value from 400 is a failed status. */
@@ -29,16 +28,16 @@ function callsOf(text: string) {
 function verdictOf(calls: string, baseline: string, more: Partial<ApiDefinition> = {}) {
   const operations = { ...REGISTER.operations, read: { ...REGISTER.operations.read, outcome: () => undefined } }
   const api = { ...REGISTER, operations, consistency: 'linearizable', ...more } as const
-  return withApiVerdict(
-    { findings: [] } as unknown as DefaultVerdict,
-    resolveService({ name: 'notes', feeds: [], api }),
-    callsOf(calls),
-    { context: { guarantees: {} } as CheckContext, outside: BASELINE_CALLS.given(callsOf(baseline)) },
-  )
+  return checkApi({
+    definition: resolveService({ name: 'notes', feeds: [], api }),
+    run: { calls: callsOf(calls) },
+    context: { guarantees: {} },
+    trial: { outside: BASELINE_CALLS.given(callsOf(baseline)) },
+  } as CheckedTrial)
 }
 
 function outcomeOf(...trial: Parameters<typeof verdictOf>) {
-  const { findings, whyPartlyChecked } = verdictOf(...trial)
+  const { findings = [], whyPartlyChecked } = verdictOf(...trial)
   return findings[0]?.anomaly ?? (whyPartlyChecked === undefined ? 'valid' : 'unknown')
 }
 
@@ -62,7 +61,7 @@ it.each([
 })
 
 it('counts a discarded 404 as a stale read', () => {
-  expect(verdictOf('w:1 r:404 w:2 r:2', '').counts.api!.staleness).toMatchObject({ reads: 2, staleReads: 1 })
+  expect(verdictOf('w:1 r:404 w:2 r:2', '').counts!.api!.staleness).toMatchObject({ reads: 2, staleReads: 1 })
 })
 
 it('lets `keepsItems` decide whether older items must stay', () => {

@@ -65,7 +65,7 @@ it('finds the port beside that of metrics, and gives `check` the responses', asy
   let seen: readonly SentRequest[] = []
   const requests = [{ path: '/tickets', body: (id: number) => ({ ticketId: id, seat: 7 }) }]
   const { verdict, results } = await run(
-    service('awaited', { requests, check: trial => ((seen = trial.requests), []) }),
+    service('awaited', { requests, defaultCheck: false, check: trial => ((seen = trial.requests), []) }),
   )
   expect(seen.map(({ response }) => [response?.status, response?.body])).toEqual([
     [404, ''],

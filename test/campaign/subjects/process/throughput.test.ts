@@ -49,10 +49,10 @@ function sweepOf({ recordMs = 0, timeMs = 0, skipsRisks = false, conditions = {}
 }
 
 it.each([
-  [{}, [8, 200]],
-  [{ recordMs: 1_000 }, [4, 60]],
+  [{}, [8, 100, 200]],
+  [{ recordMs: 1_000, conditions: { backlog: 10 } }, [4, 10, 60]],
   [{ recordMs: 1_000, conditions: { backlog: 150 }, skipsRisks: true }, [4, 150]],
-  [{ skipsRisks: true }, [8]],
+  [{ skipsRisks: true }, [8, 100]],
 ])('a sweep with %j feeds full batches and backlogs of %j records', async (given, sizes) => {
   const { sweep, runs } = sweepOf(given)
   await sweep.runWithinBounds()

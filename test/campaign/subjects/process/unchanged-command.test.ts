@@ -35,7 +35,8 @@ const runWith = (verdict: string) => ({
 
 it.each<[string, string, object]>([
   ['valid valid', 'unchanged faster faster', {}],
-  ['unknown valid', 'unchanged unchanged faster', {}],
+  // The runs at the bounds would come second, and they decide nothing about the command.
+  ['unknown valid', 'unchanged unchanged faster', { conditions: {} }],
   ['learns valid', 'unchanged unchanged faster', { conditions: { latency: 1 } }],
   // The runs after a violation confirm it, so one that passes decides nothing.
   ['invalid valid', 'unchanged unchanged unchanged', {}],
