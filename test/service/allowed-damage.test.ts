@@ -24,11 +24,12 @@ const notices = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
 const REFUSED = [{ fault: 'refuse', point: 'before POST /push' }] as const
 
 it('good records among the dead letters are a risk, whose token fails with the limit', LONG, async () => {
+  const sinks = { 'topic error-log': { role: 'dead-letter' } } as const
   const [out, scenario] = [emptyFolder(), `refuse ${REFUSED[0].point}`]
-  const { valid, damage, sideEffects } = await runTrials({ workload: notices(''), scenario, seed: '1', seeds: 1, out })
+  const { valid, damage, sideEffects } = await runTrials({ workload: notices('', { sinks }), scenario, seed: '1', seeds: 1, out })
   const amount = sideEffects!.steps!['dead-letter']!
   expect([valid, damage, sideEffects!.unfed]).toMatchObject([1, [{ limit: 'deadLetters', amount }], ['recalls']])
-  const workloads = [notices('', { limits: { deadLetters: amount - 1 } })]
+  const workloads = [notices('', { sinks, limits: { deadLetters: amount - 1 } })]
   await expect(replayToken(damage![0]!.token!, { expect: 'valid', workloads, out })).rejects.toThrow('limit-exceeded')
 })
 

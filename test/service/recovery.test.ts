@@ -107,7 +107,7 @@ describe('a simulated service', () => {
   it.each([
     ['refuses the steps of entities', ENTITIES, FOR_EVER],
     ['closes its server', { ...SERVER, instances: 1 }, { CLOSES: '1' }],
-    ['has a check of its own', { requests: SERVER.requests, writes: [{ name: 'shipped' }], check() {} }, FOR_EVER],
+    ['has a check of its own', { requests: SERVER.requests, writes: [{ name: 'shipped' }], defaultCheck: false, check() {} }, FOR_EVER],
     ['needs more than the usual time', SERVER, { OPEN_MS: '500000' }],
   ])('does not recover if it %s', NIGHTLY, async (_, input, env) => {
     expect((await tried(input, env)).outcome).toMatchObject({ verdict: 'invalid', anomalies: ['no-progress'] })
@@ -115,11 +115,12 @@ describe('a simulated service', () => {
 
   it.each([
     // The outage hits three of the four tenants.
-    ['Infinity', [{ limit: 'lastingRefusals', amount: 12 }]],
-    ['120000', []],
-  ])('has a risk only if it never accepts some tenants again: %s ms', LONG, async (OPEN_MS, expected) => {
-    const { outcome, result } = await tried({ ...SERVER, instances: 1, records: [20, 20] }, { OPEN_MS, TENANTS: '4' })
-    expect([outcome.verdict, result.results.flatMap(({ risks = [] }) => risks)]).toMatchObject(['valid', expected])
+    ['Infinity', 'invalid', [{ anomaly: 'limit-exceeded', evidence: { limit: 'lastingRefusals', amount: 12 } }]],
+    ['120000', 'valid', []],
+  ])('fails only if it never accepts some tenants again: %s ms', LONG, async (OPEN_MS, verdict, findings) => {
+    const { result } = await tried({ ...SERVER, instances: 1, records: [20, 20] }, { OPEN_MS, TENANTS: '4' })
+    expect(result).toMatchObject({ verdict, findings })
+    expect(result.results.flatMap(({ risks = [] }) => risks)).toEqual([])
   })
 
   it('gets a whole entity after an outage that refuses the first step of all others', LONG, async () => {

@@ -107,7 +107,7 @@ it('ends a campaign after one trial if the service cannot start, and names the l
 })
 
 it('proves nothing by a campaign without any side effect, whatever its own check says', LONG, async () => {
-  const totals = await campaign(service('idle', { check: () => [] }), { trials: 1 })
+  const totals = await campaign(service('idle', { defaultCheck: false, check: () => [] }), { trials: 1 })
   expect(totals.valid).toBe(1)
   expect(provesNothing(totals)).toBe(true)
 })

@@ -12,7 +12,7 @@ export const collector = (MISTAKE: string, { env, ...options }: Partial<ServiceO
     records: [12, 12],
     instances: 1,
     responses: { 'login.test': { access_token: 'first-token', expires_in: 30 } },
-    sinks: { 'host api.test': {}, 'host login.test': {} },
+    sinks: { 'host api.test': {}, 'POST https://login.test/token': { role: 'bookkeeping' } },
     env: { KAFKA_BROKERS: '{kafka}', MISTAKE, ...env },
     ...options,
   })

@@ -35,9 +35,10 @@ it.each([{ latncy: 5 }, { latency: 'slow' }, { latency: true }, { backlog: 0 }, 
   conditions => expect(() => sessions({ conditions } as never)).toThrow(expect.objectContaining({ code: 'config' })),
 )
 
-it('gives no trial a condition, a variant or another scenario without `conditions`', async () => {
-  const runs = await scheduledRuns(stockroom(), { ...OPTIONS, skipsRisks: true }, 20)
-  expect(runs.filter(({ run }) => Object.keys(run.choice).length > 0)).toEqual([])
+it('schedules the default bounds and the variants without `conditions`', async () => {
+  const choices = (await scheduledRuns(stockroom(), { ...OPTIONS, skipsRisks: true }, 40)).map(({ run }) => run.choice)
+  expect(choices.map(({ conditions }) => conditions)).toContainEqual(expect.objectContaining({ backlog: 100, latency: 50 }))
+  expect(choices.some(({ variant }) => variant !== undefined)).toBe(true)
 })
 
 const passing = sessions({ conditions: { ...ALL_OFF, backlog: 5 }, variants: false })

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import { shellWords } from '../../../src/config/formats/shell-words.ts'
+import { CATALOGUE } from '../../../src/plan/conditions/catalogue.ts'
 import { conditionsOf, conditionsText } from '../../../src/plan/conditions/named-conditions.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
@@ -14,6 +15,7 @@ import { unmetConditions } from '../../../src/trial/users/unmet-conditions.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
+import { scheduledRuns } from '../variants/scheduled-runs.ts'
 
 const FIELDS = {
   name: 'counter',
@@ -91,8 +93,16 @@ describe('a campaign', () => {
       (await trial(folder, 'replay', ...shellWords(command.split(' replay ')[1]!), '--no-report')).code
     return { code, replay, ...JSON.parse(stdout) }
   }
-  /** The trial whose probe has transaction markers. */
-  const PROBING = ['--shard', '28/100']
+
+  /** Runs the first trial with probes. Its only probe has aborted records, whose markers leave gaps between offsets. */
+  async function runProbe(fields: object = {}) {
+    const others = CATALOGUE.filter(({ name }) => name !== 'abortedRecords')
+    const conditions = Object.fromEntries(others.map(({ name }) => [name, false]))
+    const options = { generate: optionsWith({}), baseSeed: 'a', shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
+    const runs = await scheduledRuns(defineService({ ...FIELDS, conditions }), options, 40)
+    const { turn } = runs.find(({ entry }) => entry.kind === 'random' && entry.probes !== undefined)!
+    return run({ ...fields, conditions }, '--shard', `${turn + 1}/100`)
+  }
 
   it('shrinks a failure to the condition that it needs', LONG, async () => {
     const flags = ['--conditions', 'jitter,transactionMarkers', '--scenario', 'no fault', '--shrink-budget', '3']
@@ -104,16 +114,15 @@ describe('a campaign', () => {
   })
 
   it('passes with a risk, whose command shows the violation', LONG, async () => {
-    const { code, risks, anomalies, replay } = await run({}, ...PROBING)
+    const { code, risks, anomalies, replay } = await runProbe()
     expect({ code, anomalies }).toEqual({ code: 0, anomalies: {} })
-    for (const conditions of [{ offsetGaps: 1 }, { transactionMarkers: 1 }])
-      expect(risks).toContainEqual(expect.objectContaining({ anomaly: 'never-handled', conditions }))
+    expect(risks).toMatchObject([{ anomaly: 'never-handled', conditions: { abortedRecords: 1 } }])
     expect(await replay(risks[0].command)).toBe(1)
   })
 
   it('passes if a probe hangs', { ...NIGHTLY, timeout: 300_000 }, async () => {
-    const { code, conditions } = await run({ env: { MISTAKE: 'spins' } }, ...PROBING)
+    const { code, conditions } = await runProbe({ env: { MISTAKE: 'spins' } })
     expect(code).toBe(0)
-    expect(conditions[0].undecided).toHaveProperty('transactionMarkers')
+    expect(conditions[0].undecided).toHaveProperty('abortedRecords')
   })
 })

@@ -54,20 +54,19 @@ it.each(['repeatedEvents', 'brokenRecords'] as const)('finds a loss that needs %
 
 it.each([
   ['variant', {}, 'failure'],
-  ['variant', { check }, 'risk'],
-  ['variant', { check, variants: true }, 'failure'],
+  ['variant', { check }, 'failure'],
   ['errorPath', { check }, 'failure'],
   ['response', {}, 'risk'],
   ['latency', { conditions: { latency: 100 } }, 'risk'],
   ['latency', { conditions: { latency: 200 } }, 'failure'],
-  ['loadedPause', {}, 'risk'],
-  ['loadedPause', { conditions: { backlog: 50 } }, 'failure'],
+  ['loadedPause', { conditions: { backlog: 10 } }, 'risk'],
+  ['loadedPause', {}, 'failure'],
 ] as const)('reports the mistake %s with %o as a %s', LONG, async (mistake, definition, severity) => {
   expect(severityOf(await campaign(mistake, { definition }))).toBe(severity)
 })
 
 it('gives each trial the check of the user, also if variants can fail the campaign', LONG, async () => {
-  expect((await campaign('none', { definition: { check: () => false, variants: true } })).valid).toBeLessThanOrEqual(1)
+  expect((await campaign('none', { definition: { check: () => false } })).valid).toBeLessThanOrEqual(1)
 })
 
 it('is unknown after an error in a required run, and has a gap after an error in any other', LONG, async () => {

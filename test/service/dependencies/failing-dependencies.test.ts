@@ -55,10 +55,13 @@ it.each([
   expect(await run([one], { VIA })).toMatchObject({ verdict: 'valid', findings: [] })
 })
 
-it('takes a record in a dead-letter topic for parked, also if `writes` lacks the topic', LONG, async () => {
+it('takes a record for a dead letter only if its topic has that role, whatever its name', LONG, async () => {
   const tooLarge = fault('broker-error', 'produce', 'MESSAGE_TOO_LARGE')
-  expect((await run([tooLarge], { VIA: 'send', PARKS: 'orders.dlq' })).verdict).toBe('valid')
-  expect((await run([tooLarge], { VIA: 'send', PARKS: 'audit' })).anomalies).toEqual(['never-handled'])
+  const parking = (role?: 'dead-letter' | 'bookkeeping') =>
+    run([tooLarge], { VIA: 'send', PARKS: 'orders.dlq' }, role && { sinks: { 'topic orders.dlq': { role } } })
+  expect((await parking()).verdict).toBe('unknown')
+  expect((await parking('dead-letter')).verdict).toBe('valid')
+  expect((await parking('bookkeeping')).anomalies).toEqual(['never-handled'])
 })
 
 it('counts a call that is reset after its effect, but not its repetition with the same key', LONG, async () => {

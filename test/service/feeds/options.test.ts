@@ -72,7 +72,7 @@ describe('ordered', () => {
     expect(found(right)).toEqual(['valid'])
     expect(sinkCountsOf(right.results)).toMatchObject({ orderedPairs: 2 })
     const wrong = await run('at-once', given)
-    expect(found(wrong)).toEqual(['invalid', 'out-of-order'])
+    expect(found(wrong)).toEqual(['invalid', 'out-of-order', 'wrong-state'])
     expect(wrong.findings[0]!.evidence).toMatchObject({ isOverwrite: true })
   })
 })

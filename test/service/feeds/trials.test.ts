@@ -74,6 +74,7 @@ const AVRO = withRegistry(
 const TABLES = `CREATE TABLE drivers (id integer PRIMARY KEY);
   CREATE TABLE trips (id text PRIMARY KEY, driver integer REFERENCES drivers, state text, paid integer, data bytea)`
 const seeded = (SQL: string, rest: Partial<Case> = { postgres: { migrations: TABLES } }): Case => ({
+  writes: [],
   seed: { drivers: { id: 1 } },
   feed: {
     value: id => ({ id: uuidOf(id) }),
@@ -88,6 +89,7 @@ describe('a feed', () => {
   it('has keys, headers and tombstones, and outside hosts respond as defined', LONG, async () => {
     const service: Case = {
       env: { WORK: 'envelope' },
+      writes: [],
       feed: { key: () => 'eur', value: () => null, headers: id => ({ id }) },
       responses: {
         'localhost:7000/rates': ({ url }, response) => ((response.status = 201), { path: url.pathname.slice(7) }),
@@ -147,7 +149,7 @@ describe('a service with a schema registry', LONG, () => {
 
 describe('a seeded row', LONG, () => {
   it('is changed twice by an addition, but not by an assignment', async () => {
-    await expectFinding('handled-twice', seeded('UPDATE trips SET paid = paid + 5 WHERE id = $1'), { LINGERS: '1' })
+    await expectFinding('wrong-state', seeded('UPDATE trips SET paid = paid + 5 WHERE id = $1'), { LINGERS: '1' })
     const assigns = seeded('UPDATE trips SET paid = 15 WHERE id = $1')
     expect(await placesOf(assigns, { LINGERS: '1' })).toEqual({ verdict: 'valid', 'table trips.paid': 3 })
   })

@@ -34,19 +34,19 @@ const ticket = (id: number) => fc.record({ ticketId: fc.constant(id), seat: fc.i
 it('sends the stored key, value and headers', LONG, async () => {
   const headers = fc.record({ zone: fc.constantFrom('a', 'b') })
   const feeds = [{ name: 'events', partitions: 1, value: event, key: fc.uuid(), headers }]
-  const { plan, result, trial } = await runWithoutFaults({ feeds, defaultCheck: true })
+  const { plan, result, trial } = await runWithoutFaults({ feeds })
   expect(result.verdict).toBe('valid')
   const sent = recordsOf(trial, 'events').map(record => ({ ...record, value: JSON.parse(record.value!) }))
   expect(sent).toHaveLength(4)
   expect(sent).toMatchObject(plan.operations.filter(isInputOperation).map(send => storedParts(send)))
 })
 
-it('runs the default check only if it is asked for beside a check', LONG, async () => {
+it('runs the default check beside a check, unless it is switched off', LONG, async () => {
   const options = { feeds: [{ name: 'events', value: (id: number) => ({ id, also: id + 1 }) }], check: () => false }
   const anomalies = async (more: object) =>
     new Set((await runWithoutFaults({ ...options, ...more })).result.findings.map(({ anomaly }) => anomaly))
-  expect(await anomalies({})).toEqual(new Set(['check-failed']))
-  expect(await anomalies({ defaultCheck: true })).toEqual(new Set(['handled-twice', 'check-failed']))
+  expect(await anomalies({ defaultCheck: false })).toEqual(new Set(['check-failed']))
+  expect(await anomalies({})).toEqual(new Set(['handled-twice', 'check-failed']))
 })
 
 it('sends generated bodies, and steps that use a response', LONG, async () => {
@@ -59,7 +59,6 @@ it('sends generated bodies, and steps that use a response', LONG, async () => {
     ...TICKETS,
     requests: [request],
     entities: [{ name: 'visit', steps }],
-    defaultCheck: true,
   })
   expect(result.verdict).toBe('valid')
   const stored = plan.operations.filter(isInputOperation).map(one => JSON.stringify(storedParts(one).value))
@@ -76,7 +75,7 @@ it('refuses the default check for a step with the id of an earlier step', LONG, 
     { ...request, name: 'first' },
     { ...request, headers: { after: fromResponse('first', 'headers.ticket') } },
   ]
-  const options = { ...TICKETS, entities: [{ name: 'visit', steps }], defaultCheck: true }
+  const options = { ...TICKETS, entities: [{ name: 'visit', steps }] }
   await expect(runWithoutFaults(options)).rejects.toMatchObject({
     code: 'config',
     hint: expect.stringContaining('`check`'),
@@ -91,7 +90,7 @@ it('has no verdict if the service refuses one kind of step', NIGHTLY, async () =
 })
 
 it('shrinks to one record and one fault, which still fail after the arbitrary has changed', NIGHTLY, async () => {
-  const workload = wallet({ check: paysOnce, records: [8, 8] })
+  const workload = wallet({ defaultCheck: false, check: paysOnce, records: [8, 8] })
   const { plan, finding, result } = (await checkPlan(planOf(workload, 'c'), workload, { shrinkBudget: 200 })).failure!
   expect(plan.operations.filter(isInputOperation).map(one => storedParts(one).value)).toMatchObject([
     { cents: 50, note: '' },
@@ -101,7 +100,7 @@ it('shrinks to one record and one fault, which still fail after the arbitrary ha
     input: [expect.stringContaining('cents: 50')],
     diff: ['2 !== 1'],
   })
-  const changed = wallet({ check: paysOnce, feeds: [{ name: 'events', value: id => fc.constant({ id, cents: 0 }) }] })
+  const changed = wallet({ defaultCheck: false, check: paysOnce, feeds: [{ name: 'events', value: id => fc.constant({ id, cents: 0 }) }] })
   expect((await runTrial(plan, changed)).findings).toMatchObject([{ anomaly: 'check-failed' }])
 })
 
@@ -129,7 +128,7 @@ it('keeps the steps of a real process in the token of its failure', NIGHTLY, asy
     ]
     const feeds = [{ name: 'events' }, { name: 'opened' }]
     const env = { LARGE: '50', TOPICS: 'opened,events' }
-    return defineService({ ...WALLET, command, env, feeds, entities: [{ name: 'order', steps }], check: paysOnce })
+    return defineService({ ...WALLET, command, env, feeds, entities: [{ name: 'order', steps }], defaultCheck: false, check: paysOnce })
   }
   const options = { seed: 'a', faults: [] }
   const only = {
