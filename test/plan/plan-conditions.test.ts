@@ -37,11 +37,12 @@ function severityIn(plan: ConditionPlan, name: ConditionName): string {
 }
 
 describe.each(['entry', 'command'] as const)('a service with %s', runtime => {
-  it.each(CATALOGUE)('gets $name as its definition says', ({ name, kind, runtimes }) => {
+  it.each(CATALOGUE)('gets $name as its definition says', ({ name, kind, runtimes, scale }) => {
     const unstated = runtime === 'command' && ['lateTopics', 'addedPartitions'].includes(name) ? 'not tried' : 'risk'
+    const usual = kind === 'always' || scale?.defaultBound !== undefined ? 'failure' : unstated
     const table = [
-      [undefined, unstated],
-      [{}, kind === 'always' ? 'failure' : unstated],
+      [undefined, usual],
+      [{}, usual],
       [{ [name]: ALL_ON[name] }, 'failure'],
       [{ [name]: false }, 'off'],
     ] as const
@@ -76,8 +77,9 @@ it.each([
   [{ brokenRecords: ['tombstone'] }, { brokenRecords: 1 }],
   [{ lateTopics: ['orders'] }, { lateTopics: 1 }],
 ])('gives the field %j a run of its own only in real time', (field, conditions) => {
-  expect(planOf('command', field)).toMatchObject({ ofInput: [{ conditions, experiments: [[]] }], withinBounds: [] })
-  expect(planOf('entry', field)).toMatchObject({ ofInput: [], withinBounds: [] })
+  const { withinBounds } = planOf('command', {})
+  expect(planOf('command', field)).toMatchObject({ ofInput: [{ conditions, experiments: [[]] }], withinBounds })
+  expect(planOf('entry', field)).toMatchObject({ ofInput: [], withinBounds: planOf('entry', {}).withinBounds })
 })
 
 it.each([
@@ -98,8 +100,8 @@ it('separates a large backlog from slow calls in real time', () => {
 it.each([
   [[10_000], 130, false],
   [[10_000, 300_000], 130, true],
-  [[30_000, 60_000], 50, true],
-  [[45_000, 300_000], 50, true],
+  [[30_000, 60_000], undefined, true],
+  [[45_000, 300_000], undefined, true],
 ])('follows the timeouts %j of a real client as far as a minute allows', (groupTimeoutsMs, latency, isListed) => {
   const { probes, unprobed } = planConditions(
     facts,
@@ -129,5 +131,5 @@ it('keeps random conditions within the bounds', () => {
   const chosen = Array.from({ length: 100 }, (_, seed) => chooseConditions(required, String(seed), 'random'))
   expect(chosen).toContainEqual({})
   expect(chosen.some(({ latency }) => latency)).toBe(true)
-  expect(chosen.filter(({ latency = 0, jitter, backlog }) => latency > 70 || jitter || backlog)).toEqual([])
+  expect(chosen.filter(({ latency = 0, jitter, backlog = 0 }) => latency > 70 || jitter || backlog > 100)).toEqual([])
 })

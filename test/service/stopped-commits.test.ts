@@ -25,12 +25,12 @@ const fieldsOf = (MISTAKE: string) => ({
 })
 
 it.each([
-  ['stays-pending', [{ limit: 'uncommittedRecords', cause: 'commits-stopped' }]],
-  ['', []],
-])('a simulated service with the mistake "%s" has the risks %j', LONG, async (mistake, risks) => {
+  ['stays-pending', 'invalid', [{ anomaly: 'limit-exceeded', evidence: { limit: 'uncommittedRecords' } }]],
+  ['', 'valid', []],
+])('a simulated service with the mistake "%s" is %s', LONG, async (mistake, verdict, findings) => {
   const workload = defineService({ ...fieldsOf(mistake), entry: PROGRAM, records: [8, 8] })
-  const { verdict, results } = await runUnder(workload, {}, REFUSED)
-  expect([verdict, damageIn(results)]).toMatchObject(['valid', risks])
+  const result = await runUnder(workload, {}, REFUSED)
+  expect([result, damageIn(result.results)]).toMatchObject([{ verdict, findings }, []])
 })
 
 it.skipIf(process.platform === 'win32').each([

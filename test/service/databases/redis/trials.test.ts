@@ -55,6 +55,7 @@ describe('a service with Redis', LONG, () => {
     const { workload, plan } = claimer('counts', {
       redis: { migrations: 'SET shop "open now"\nINCR starts' },
       feeds: [{ ...FEED, seed: id => ({ [`stock:${id}`]: { left: 5 } }) }],
+      defaultCheck: false,
       check(trial) {
         const left = (trial.redis('KEYS', 'stock:*') as string[]).map(key => trial.redis('HGET', key, 'left'))
         seen.push([trial.redis('GET', 'shop'), trial.redis('INCR', 'starts'), left])
