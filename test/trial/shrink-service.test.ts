@@ -16,15 +16,16 @@ import { firstBad } from '../../src/trial/trial-result.ts'
 import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
 import { LONG, NIGHTLY } from '../long.ts'
 
-/** The baseline has no such record, so only reference runs can tell that the service does filter it. */
+/** The baseline has no such record, so only reference runs can tell that the service filters it. */
 const PRIVATE_ID = 999
 
 const workload = defineService({
   name: 'notifier',
   entry: fileURLToPath(new URL('../service/programs/notifier.cjs', import.meta.url)),
-  feeds: [{ name: 'orders', value: id => ({ id, isPrivate: id % 1_000 === PRIVATE_ID }), filtered: ({ value }) => value.isPrivate }],
+  feeds: [{ name: 'orders', value: id => ({ id, isPrivate: id % 1_000 === PRIVATE_ID }) }],
   records: [8, 8],
   instances: 1,
+  sinks: { 'POST http://mail.example.com/archive': { optional: true } },
 })
 
 async function shrunk(...steps: readonly ScenarioStep[]) {

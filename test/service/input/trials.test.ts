@@ -42,11 +42,11 @@ it('sends the stored key, value and headers', LONG, async () => {
 })
 
 it('runs the default check beside a check, unless it is switched off', LONG, async () => {
-  const options = { feeds: [{ name: 'events', value: (id: number) => ({ id, also: id + 1 }) }], check: () => false }
+  const options = { feeds: [{ name: 'events', value: event, times: { 'topic transfers': 2 } }], check: () => false }
   const anomalies = async (more: object) =>
     new Set((await runWithoutFaults({ ...options, ...more })).result.findings.map(({ anomaly }) => anomaly))
   expect(await anomalies({ defaultCheck: false })).toEqual(new Set(['check-failed']))
-  expect(await anomalies({})).toEqual(new Set(['handled-twice', 'check-failed']))
+  expect(await anomalies({})).toEqual(new Set(['never-handled', 'check-failed']))
 })
 
 it('sends generated bodies, and steps that use a response', LONG, async () => {
