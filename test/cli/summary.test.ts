@@ -184,11 +184,7 @@ it('a pass shows its unreached bounds, its excused steps and its risks', async (
     },
   ])
   expect(code).toBe(0)
-  const lines = [
-    /^PASS shop.*recordAge/m,
-    /sent +55 .*46 refused/,
-    /not checked .*refunds.*if others write/,
-  ]
+  const lines = [/^PASS shop.*recordAge/m, /sent +55 .*46 refused/, /not checked .*refunds.*if others write/]
   for (const line of [...lines, /risk +7 records.*trial replay s0/, /deadLetters: 0/]) expect(stdout).toMatch(line)
 })
 

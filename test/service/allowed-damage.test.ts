@@ -26,7 +26,13 @@ const REFUSED = [{ fault: 'refuse', point: 'before POST /push' }] as const
 it('good records among the dead letters are a risk, whose token fails with the limit', LONG, async () => {
   const sinks = { 'topic error-log': { role: 'dead-letter' } } as const
   const [out, scenario] = [emptyFolder(), `refuse ${REFUSED[0].point}`]
-  const { valid, damage, sideEffects } = await runTrials({ workload: notices('', { sinks }), scenario, seed: '1', seeds: 1, out })
+  const { valid, damage, sideEffects } = await runTrials({
+    workload: notices('', { sinks }),
+    scenario,
+    seed: '1',
+    seeds: 1,
+    out,
+  })
   const amount = sideEffects!.steps!['dead-letter']!
   expect([valid, damage, sideEffects!.unfed]).toMatchObject([1, [{ limit: 'deadLetters', amount }], ['recalls']])
   const workloads = [notices('', { sinks, limits: { deadLetters: amount - 1 } })]

@@ -107,7 +107,11 @@ describe('a simulated service', () => {
   it.each([
     ['refuses the steps of entities', ENTITIES, FOR_EVER],
     ['closes its server', { ...SERVER, instances: 1 }, { CLOSES: '1' }],
-    ['has a check of its own', { requests: SERVER.requests, writes: [{ name: 'shipped' }], defaultCheck: false, check() {} }, FOR_EVER],
+    [
+      'has a check of its own',
+      { requests: SERVER.requests, writes: [{ name: 'shipped' }], defaultCheck: false, check() {} },
+      FOR_EVER,
+    ],
     ['needs more than the usual time', SERVER, { OPEN_MS: '500000' }],
   ])('does not recover if it %s', NIGHTLY, async (_, input, env) => {
     expect((await tried(input, env)).outcome).toMatchObject({ verdict: 'invalid', anomalies: ['no-progress'] })

@@ -33,12 +33,13 @@ it('a service that has only an API needs no default check', () => {
   expect(resolve({ feeds: [], api }).defaultCheck).toBe(false)
 })
 
-it.each<object>([{ strict: 'yes' }, { strict: false }, { check() {}, defaultCheck: false, limits: { deadLetters: 0 } }])(
-  '%j is refused',
-  fields => {
-    expect(() => defineService({ ...BASE, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))
-  },
-)
+it.each<object>([
+  { strict: 'yes' },
+  { strict: false },
+  { check() {}, defaultCheck: false, limits: { deadLetters: 0 } },
+])('%j is refused', fields => {
+  expect(() => defineService({ ...BASE, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))
+})
 
 it.each(['waitMs', 'crashes', 'lastingRefusals'])('a `command` takes limits on damage, but refuses %s', name => {
   const real = { name: 'shop', command: [process.execPath], feeds: BASE.feeds }

@@ -37,7 +37,9 @@ it.each([{ latncy: 5 }, { latency: 'slow' }, { latency: true }, { backlog: 0 }, 
 
 it('schedules the default bounds and the variants without `conditions`', async () => {
   const choices = (await scheduledRuns(stockroom(), { ...OPTIONS, skipsRisks: true }, 40)).map(({ run }) => run.choice)
-  expect(choices.map(({ conditions }) => conditions)).toContainEqual(expect.objectContaining({ backlog: 100, latency: 50 }))
+  expect(choices.map(({ conditions }) => conditions)).toContainEqual(
+    expect.objectContaining({ backlog: 100, latency: 50 }),
+  )
   expect(choices.some(({ variant }) => variant !== undefined)).toBe(true)
 })
 

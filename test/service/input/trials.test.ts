@@ -100,7 +100,11 @@ it('shrinks to one record and one fault, which still fail after the arbitrary ha
     input: [expect.stringContaining('cents: 50')],
     diff: ['2 !== 1'],
   })
-  const changed = wallet({ defaultCheck: false, check: paysOnce, feeds: [{ name: 'events', value: id => fc.constant({ id, cents: 0 }) }] })
+  const changed = wallet({
+    defaultCheck: false,
+    check: paysOnce,
+    feeds: [{ name: 'events', value: id => fc.constant({ id, cents: 0 }) }],
+  })
   expect((await runTrial(plan, changed)).findings).toMatchObject([{ anomaly: 'check-failed' }])
 })
 
@@ -128,7 +132,15 @@ it('keeps the steps of a real process in the token of its failure', NIGHTLY, asy
     ]
     const feeds = [{ name: 'events' }, { name: 'opened' }]
     const env = { LARGE: '50', TOPICS: 'opened,events' }
-    return defineService({ ...WALLET, command, env, feeds, entities: [{ name: 'order', steps }], defaultCheck: false, check: paysOnce })
+    return defineService({
+      ...WALLET,
+      command,
+      env,
+      feeds,
+      entities: [{ name: 'order', steps }],
+      defaultCheck: false,
+      check: paysOnce,
+    })
   }
   const options = { seed: 'a', faults: [] }
   const only = {

@@ -27,7 +27,6 @@ import { createTrialRunner } from '../../../src/campaign/subjects/simulation/cam
 import { LONG, NIGHTLY } from '../../long.ts'
 import { stockroom } from './stockroom.ts'
 import { variedDefinition } from '../../../src/service/variants/variation.ts'
-import { viewsOf } from '../../../src/plan/conditions/list-views.ts'
 
 const file = './samples.jsonl'
 const postgres = {

@@ -43,10 +43,7 @@ it.each<[Partial<ServiceOptions>, readonly string[]]>([
   [{ check }, []],
   [{ check, defaultCheck: false }, ['the default check and its input variants']],
   [{ feeds: [{ name: 'a', vary: true, value: id => fc.constant({ id }) }] }, ['input variants of a']],
-  [
-    { check, feeds: [{ name: 'a', value: id => ({ id, at: EPOCH_MS }) }] },
-    ['old dates within the records of a'],
-  ],
+  [{ check, feeds: [{ name: 'a', value: id => ({ id, at: EPOCH_MS }) }] }, ['old dates within the records of a']],
 ])('names what a definition switches off (%#)', (more, names) => {
   expect(mirror(more).facts!.switchedOff!().map(({ name }) => name)).toEqual(names)
 })

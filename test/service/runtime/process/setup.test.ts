@@ -72,7 +72,7 @@ const ONE = [...RUN, '--seeds', '1', '--jobs', '1']
 const runsIn = (folder: string): number =>
   existsSync(join(COUNTS, basename(folder))) ? readFileSync(join(COUNTS, basename(folder))).length : 0
 /** A check that fails unless the expression is true. */
-const checking = (expression: string): string => `defaultCheck: true, check: trial => ${expression}`
+const checking = (expression: string): string => `check: trial => ${expression}`
 
 async function expectValid(folder: string, ...args: readonly string[]): Promise<void> {
   const outcome = await trialOn({ decoys: DECOYS }, folder, ...args)
