@@ -117,7 +117,7 @@ export const RUN_FORMS: readonly Form[] = [
       // The usual `copier` has no variants, so it refuses this flag.
       ...varied('copier'),
       [
-        'run copier --seed a --jobs 1 --faults none',
+        `run copier --seed a --jobs 1 --faults none ${CONDITIONS}`,
         { ...REPORTING, ...CONFIG_ACTS, '--faults deploy': /^ +faults +deploy\b/m, '--rounds 1': /^1 experiment: /m },
       ],
       ['run copier --seed a --jobs 1 --faults none', { '--print-config': /"baseSeed"/ }],
@@ -144,7 +144,7 @@ export const RUN_FORMS: readonly Form[] = [
       ),
       ...isolated(TYPED),
       [
-        `run --seed a --faults none ${TYPED}`,
+        `run --seed a --faults none ${CONDITIONS} ${TYPED}`,
         {
           ...REPORTING,
           // A value is only possible with its feed.
@@ -163,7 +163,7 @@ export const RUN_FORMS: readonly Form[] = [
     nightly: [
       watched('-- node -e 0'),
       [
-        `${ONE_INSTANCE} --faults none -- node in/surroundings.cjs`,
+        `${ONE_INSTANCE} --faults none ${CONDITIONS} -- node in/surroundings.cjs`,
         { '--writes mauve': /^file noted.*mauve/m, '--postgres': /^file noted.*postgres\w*:\/\//m },
       ],
       [
