@@ -15,6 +15,7 @@ import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { askForRecords, canAsk } from '../init/ask-samples.ts'
+import { howToDecide, tellUndecided } from '../init/conclude.ts'
 import { isUneditedDraft, writeConfig } from '../init/draft-file.ts'
 import { initService } from '../init/init-service.ts'
 import { initWorkflow, WORKFLOW } from '../init/init-workflow.ts'
@@ -58,7 +59,7 @@ export function defineInit(command: Command): void {
       'after',
       '\nA command after -- starts the service as a real process.\n' +
         'Existing files stay as they are. --config FILE writes the config file there.\n' +
-        'Exit code 2: the config file does not work yet, or none could be written.\n',
+        'Exit code 2: the config file does not work yet, has a proposed line to decide, or none could be written.\n',
     )
     .action((flags: InitFlags) =>
       runAction(flags, output => {
@@ -116,6 +117,10 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
     write(path, text, output)
   }
   if (code !== undefined) return code
+  if (tellUndecided(file, output)) {
+    output.line(howToDecide(run))
+    return ExitCode.Unknown
+  }
   if (!isNew && workflow !== true) output.line(`to see whether its service works: ${doctor}`)
   if (isNew) output.line(`next: replace the client and the check in ${file} by yours, and test them with: ${run}`)
   return ExitCode.Valid

@@ -3,6 +3,8 @@ import { ExitCode } from '../../base/exit-code.ts'
 import { configText } from './config-text.ts'
 import type { Draft } from './draft.ts'
 import type { Learned } from './learn.ts'
+import { undecidedIn } from './proposed-lines.ts'
+import { readText } from '../../service/project-files.ts'
 import { offersOf } from './offers.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import type { CliOutput } from '../output.ts'
@@ -18,6 +20,7 @@ import { printError, printRemarks, printStages, writeLog } from '../doctor/print
 import { shortList } from '../../base/short-list.ts'
 
 export const UNTRIED = 'did not try it, and assumes:'
+export const PASSES_IF_ACCEPTED = 'it passes with the lines that are proposed below'
 export const LOSES = 'works, but loses some of its input'
 
 export interface Conclusion {
@@ -35,12 +38,29 @@ export interface Conclusion {
 }
 
 /** A draft that is not finished can be replaced by a later `trial init` with further flags. */
-export function writeDraft(draft: Draft, isFinished: boolean, { place, write }: PlacedRequest): void {
-  write(configText(withInput(draft), place.root, place.here, place.metadata), {
-    needsPackage: draft.command === undefined,
-    isFinished,
-  })
+export function writeDraft(draft: Draft, isReady: boolean, request: PlacedRequest): void {
+  const isFinished = isReady && !hasUndecided(draft, request)
+  request.write(textOf(draft, request), { needsPackage: draft.command === undefined, isFinished })
 }
+
+const textOf = (draft: Draft, { place }: PlacedRequest): string =>
+  configText(withInput(draft), place.root, place.here, place.metadata)
+
+export const hasUndecided = (draft: Draft, request: PlacedRequest): boolean =>
+  undecidedIn(textOf(draft, request)).length > 0
+
+/** Lists the proposed lines of a config file that are still comments. @returns whether there are any */
+export function tellUndecided(file: string, output: CliOutput): boolean {
+  const undecided = undecidedIn(readText(file) ?? '')
+  for (const { line, code, saw, hides } of undecided) {
+    output.line(masked(`to decide in ${file}:${line}: ${saw}. This line would hide ${hides}:`))
+    output.row(`  // ${code.replace(/'.*?'/g, masked)},`)
+  }
+  return undecided.length > 0
+}
+
+export const howToDecide = (run: string): string =>
+  'next: remove the `// ` before each such line that is intended, and delete the others. Then run: ' + run
 
 export function conclude(
   learned: Learned,
@@ -72,6 +92,10 @@ export function conclude(
   const hasOthers = observed !== undefined && learned.hasSideEffects
   for (const sample of hasOthers ? failedSamples : [])
     output.line(`The sample ${sample} had no side effect, although other input had. Check its topic or route.`)
+  if (tellUndecided(file, output) && isReady) {
+    output.line(howToDecide(run))
+    return ExitCode.Unknown
+  }
   const flag = diagnosis?.advice.some(one => one.flag) ? ', or add the flag to this `trial init` command' : ''
   output.line(isReady ? `next: ${run}` : `next: edit ${file} and run \`${doctor}\`${isUneditedDraft(file) ? flag : ''}`)
   if (!isReady) request.lacksRecords(topicsWithoutRecords(learned))

@@ -4,6 +4,8 @@ import type { Code, Draft, DraftFeed, DraftMigration, DraftProgram } from './dra
 import { entitiesOf } from './records/draft-entities.ts'
 import { offerComments } from './offers.ts'
 import { isBelow } from './project.ts'
+import { inputField, proposedText, withLinesAccepted } from './proposed-lines.ts'
+import type { SinkDefinition } from '../../service/definition/definition.ts'
 import { suggestedConditions } from './suggested-conditions.ts'
 
 const WIDTH = 120
@@ -36,23 +38,24 @@ ${indented(body, INDENTATION)}
 `
 }
 
-/** Returns the text of a module that exports the argument of `defineService`. */
+/** Returns the text of a module that exports the argument of `defineService`, with all proposed lines accepted. */
 export const definitionText = (draft: Draft, root: string, here = ''): string =>
-  `import { uuidOf } from 'kafka-trial'\nexport default {\n${fieldsText(draft, root, here)}\n}`
+  `import { uuidOf } from 'kafka-trial'\nexport default {\n${withLinesAccepted(fieldsText(draft, root, here))}\n}`
 
 /** Fills in `{root}`. A path inside the config's folder starts with `./` instead of going up and down again. */
 const withRoot = (code: string, root: string, here: string): string =>
   code.replaceAll(`{root}${here}/`, './').replaceAll('{root}', root)
 
-/** Returns the functions that write a program's paths (`path`) and its fields without secrets (`own`). */
+/** Returns the functions that write a program's paths, and its code and fields without secrets. */
 function writerOf({ written }: DraftProgram, root: string, here: string) {
   const path = (file: string): string =>
     quoted(
       file.startsWith('/') ? file : here !== '' && isBelow(here, file) ? `.${file.slice(here.length)}` : root + file,
     )
-  const own = (code: Code = {}): readonly string[] =>
-    Object.entries(code).map(([key, text]) => `${key}: ${withRoot(written.text(text), root, here)}`)
-  return { path, own }
+  const code = (text: string): string => withRoot(written.text(text), root, here)
+  const own = (fields: Code = {}): readonly string[] =>
+    Object.entries(fields).map(([key, text]) => `${key}: ${code(text)}`)
+  return { path, code, own }
 }
 
 /**
@@ -94,16 +97,17 @@ function programText(program: DraftProgram, root: string, here: string): string 
 function fieldsText(draft: Draft, root: string, here: string): string {
   const { name, command, feeds, postgres, sqlite, written } = draft
   const { requests, ...others } = draft.fields
-  const { path, own } = writerOf(draft, root, here)
+  const { path, code, own } = writerOf(draft, root, here)
   const programs = (draft.programs ?? []).map(program => programText(program, root, here))
   const feed = ({ topic, fields, records }: DraftFeed): string => {
     // A trial does not vary records from a function, which may be the user's, unless the feed has `vary: true`.
     const isGuessed = records !== undefined && records.samples === undefined
-    const flags = [...(isGuessed ? ['vary: true'] : []), ...(records?.isFiltered ? ['filtered: true'] : [])]
+    const flags = isGuessed ? ['vary: true'] : []
     // Without this line, a trial must assume that a feed without results fills a cache for the other input.
     const isRequired = !('checked' in fields) && (feeds.length > 1 || requests !== undefined)
     if (isRequired) flags.push('checked: true')
-    return block('', [`name: ${quoted(topic)}`, ...own(fields), ...flags], '{}', 2)
+    const texts = Object.entries(fields).map(([key, text]) => inputField(topic, key, code(text)))
+    return block('', [`name: ${quoted(topic)}`, ...texts, ...flags], '{}', 2)
   }
   const migrations = (all: readonly DraftMigration[]): readonly string[] => {
     const texts = all.map(one =>
@@ -152,11 +156,14 @@ function fieldsText(draft: Draft, root: string, here: string): string {
     STRICT,
     'strict: true',
     ...sinksText(draft),
+    ...rejectionText(draft),
     ...field('conditions', suggestedConditions(draft), '{}').flatMap(text => [CONDITIONS, text]),
     ...offerComments(draft).map(line => withRoot(written.text(line), root, here)),
   ]
-  return fields.map(text => (text.startsWith('//') ? text : `${text},`)).join('\n')
+  return fields.map(withComma).join('\n')
 }
+
+const withComma = (item: string): string => (item.startsWith('//') ? item : `${item},`)
 
 const FEEDS = '// The trial fills these topics. Each record must have its side effects exactly once.'
 const REQUESTS = '// The trial sends these requests. Each that gets a 2xx must leave its `id`.'
@@ -172,17 +179,45 @@ function entitiesText(draft: Draft): readonly string[] {
   return field('entities', entities, '[]').flatMap(text => [ENTITIES, text])
 }
 
-function sinksText({ sinks = {}, repeatingSinks = [], relayedTopics = [] }: Draft): readonly string[] {
-  const entries = [...new Set([...Object.keys(sinks), ...repeatingSinks])].map(sink => {
-    const role = sinks[sink] ?? 'result'
-    const settings = [
-      ...(role === 'result' ? [] : [`role: '${role}'`]),
+function sinksText({ sinks = {}, proposedSinks = {}, relayedTopics = [] }: Draft): readonly string[] {
+  const entries = Object.keys({ ...sinks, ...proposedSinks }).map(sink => {
+    const [start, role, proposed] = [`${quoted(sink)}: `, sinks[sink], proposedSinks[sink]]
+    const written = [
+      ...(role === undefined || role === 'result' ? [] : [`role: '${role}'`]),
       ...(relayedTopics.includes(sink) ? ["delivery: 'at-least-once'"] : []),
-      ...(repeatingSinks.includes(sink) ? ["allowed: ['handled-twice']"] : []),
     ]
-    return `${quoted(sink)}: ${settings.length === 0 ? '{}' : `{ ${settings.join(', ')} }`}`
+    if (proposed === undefined) return written.length === 0 ? `${start}{}` : block(start, written, '{}', 2)
+    const { settings, saw } = proposed
+    const code = Object.entries(settings)
+      .map(([key, value]) => `${key}: ${Array.isArray(value) ? listed(value) : value === true || quoted(value)}`)
+      .join(', ')
+    const hides = hiddenBy(settings)
+    // Even an empty entry would declare the sink as a result.
+    if (role === undefined) return proposedText({ code: `${start}{ ${code} }`, saw, hides })
+    return block(start, [...written, proposedText({ code, saw, hides })], '{}', 2)
   })
-  return entries.length === 0 ? [] : [block('sinks: ', entries, '{}')]
+  return field('sinks', entries, '{}')
+}
+
+function hiddenBy({ role, optional, delivery, ignore, allowed = [] }: SinkDefinition): string {
+  if (role === 'dead-letter') return 'the loss of each input that ends there'
+  if (role === 'bookkeeping') return 'all that is lost, repeated or wrong there'
+  const harms = [
+    optional && 'writes that are missing even without faults',
+    allowed.includes('never-handled') && 'every loss',
+    allowed.includes('handled-twice') ? 'every duplicate' : delivery && 'equal copies',
+    ignore && 'wrong values of the ignored fields',
+  ]
+  return `${harms.filter(Boolean).join(' and ')} there`
+}
+
+/** Until these sinks have a role, a trial would take the rejections in them for results, and pass. */
+function rejectionText({ rejectingSinks = [] }: Draft): readonly string[] {
+  if (rejectingSinks.length === 0) return []
+  const message =
+    `the records of \`trial init\` only reached ${rejectingSinks.join(', ')}, so the service seems to reject them. ` +
+    'Correct the feeds, and remove this check'
+  return [`check() {\n  throw new Error(${quoted(message)})\n}`]
 }
 
 const inputs = (feeds: readonly string[], requests: readonly string[]): readonly string[] => [
@@ -207,5 +242,5 @@ export function block(start: string, items: readonly string[], [open, close]: st
   const line = `${start}${open}${space}${items.join(', ')}${space}${close}`
   return !line.includes('\n') && INDENTATION + depth + line.length < WIDTH
     ? line
-    : [`${start}${open}`, ...items.map(item => indented(`${item},`, 2)), close].join('\n')
+    : [`${start}${open}`, ...items.map(item => indented(withComma(item), 2)), close].join('\n')
 }

@@ -4,7 +4,7 @@
  */
 import type { SinkRole } from '../../../checkers/sinks.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
-import type { MigrationCommand, PortProtocol } from '../../service/definition/definition.ts'
+import type { MigrationCommand, PortProtocol, SinkDefinition } from '../../service/definition/definition.ts'
 import type { CommandSurvey } from '../../campaign/subjects/process/survey-result.ts'
 import type { StoreName } from '../../service/definition/stores.ts'
 import type { SideEffect } from '../../service/side-effects.ts'
@@ -39,10 +39,12 @@ export interface Draft {
   readonly programs?: readonly DraftProgram[]
   readonly feeds: readonly DraftFeed[]
   readonly writes: readonly string[]
-  /** The role of each sink, by its name. The roles are proposed after the last try. */
+  /** The results, and the sinks whose role is beyond doubt, by their names. Most are added after the last try. */
   readonly sinks?: Readonly<Record<string, SinkRole>>
-  /** The entries of `sinks` that allow `handled-twice`. */
-  readonly repeatingSinks?: readonly string[]
+  /** The settings that only the user may choose, by the names of their sinks. */
+  readonly proposedSinks?: Readonly<Record<string, ProposedSink>>
+  /** The sinks without a role in which the service has reported that it rejects all input. */
+  readonly rejectingSinks?: readonly string[]
   /** The entries of `sinks` with at-least-once delivery. */
   readonly relayedTopics?: readonly string[]
   readonly postgres?: DraftPostgres
@@ -58,6 +60,12 @@ export interface Draft {
   readonly written: WrittenValues
   /** Optional settings that learners have found, in addition to the general ones of offers.ts. */
   readonly offers?: readonly Offer[]
+}
+
+export interface ProposedSink {
+  readonly settings: SinkDefinition
+  /** What `init` has seen. */
+  readonly saw: string
 }
 
 /** A program that runs beside the main program of a draft. Its name is also its host name. */

@@ -17,12 +17,14 @@ import { installedPostgres } from '../../service/databases/postgres/real/install
 import { STORES } from '../../service/definition/stores.ts'
 import { networkAbilities } from '../../campaign/subjects/process/run-survey.ts'
 import type { CliOutput } from '../output.ts'
-import { conclude, LOSES, refuse, UNTRIED, writeDraft } from './conclude.ts'
+import { conclude, hasUndecided, LOSES, PASSES_IF_ACCEPTED, refuse, UNTRIED, writeDraft } from './conclude.ts'
 import { keepDraft, whyNotLoaded } from './load-draft.ts'
 import { learningFor, type PlacedRequest } from './service-request.ts'
 import { factLine, setupFacts } from './tell-service.ts'
 import { followOutput } from '../doctor/print-diagnosis.ts'
 import { lostInputs } from './lost-inputs.ts'
+import { triedWithLines } from './propose-from-findings.ts'
+import { hasLooped } from './repetitions.ts'
 import { observeCommand } from './observe.ts'
 
 /** Programs that are tried until one works. */
@@ -68,22 +70,26 @@ export async function tellCommand(
   output: CliOutput,
 ): Promise<ExitCode> {
   const { found, foreignAddress } = start
-  const { draft, observed: last, hasSideEffects } = tried
+  const { observed: last, hasSideEffects } = tried
   const missing = last?.process?.reads.length === 0 && !hasSideEffects ? lackOf(found, wordsOf(last)) : undefined
-  const problem = missing ?? (last && (await whyNotLoaded(draft, request.place)))
+  const problem = missing ?? (last && (await whyNotLoaded(tried.draft, request.place)))
   if (problem !== undefined) return refuse(found.name, found.main, problem, request, output)
-  const observed = hasSideEffects ? await examineConfig(draft, request, output) : last
-  const [learned, survey] = [{ ...tried, observed }, observed?.process]
+  const examine = (next: Draft) => examineConfig(next, request, output)
+  const [draft, observed] = hasSideEffects
+    ? await triedWithLines(tried.draft, examine, one => (hasLooped(one) ? [] : (one.process!.failures ?? [])))
+    : [tried.draft, last]
+  const [learned, survey] = [{ ...tried, draft, observed }, observed?.process]
   const loses = survey?.anomaly === 'never-handled' && lostInputs(draft, observed!).length > 0
   const hasInput = draft.feeds.length > 0 || 'requests' in draft.fields
   const isReady = survey
     ? hasSideEffects && (survey.verdict === 'valid' || loses)
     : hasInput && foreignAddress === undefined
   writeDraft(draft, isReady && learned.failedSamples.length === 0, request)
-  const which = draft.feeds.some(({ records }) => records?.isFiltered) ? 'records' : 'each record'
   const result = loses
     ? `it ${LOSES}. ${survey.reason} A run with \`--faults none\` shows why`
-    : `${which} reached ${survey?.sinks.join(', ')}`
+    : hasUndecided(draft, request)
+      ? PASSES_IF_ACCEPTED
+      : `each record reached ${survey?.sinks.join(', ')}`
   const answer = survey ? `tried it once, without faults: ${result}` : UNTRIED
   const facts = masked([...factsOf(start, learned)])
   const warnings = survey?.warnings?.map(sentence => `${found.name}: ${sentence}`)

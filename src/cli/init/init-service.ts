@@ -28,13 +28,15 @@ import { checkedParts, sinkLines } from '../../trial/users/sink-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { initCommand } from './init-command.ts'
 import { initSystem } from './init-system.ts'
-import { conclude, LOSES, refuse, UNTRIED, writeDraft } from './conclude.ts'
+import { conclude, hasUndecided, LOSES, PASSES_IF_ACCEPTED, refuse, UNTRIED, writeDraft } from './conclude.ts'
 import { writeConfig } from './draft-file.ts'
 import { whyNotLoaded } from './load-draft.ts'
 import { learningFor, type PlacedRequest, type ServiceRequest, tellTry } from './service-request.ts'
 import { assumptionsOf, factLine, tell } from './tell-service.ts'
 import { pairsOf } from '../service-flags.ts'
-import { filteredFacts, withFiltered } from './learners/samples-learner.ts'
+import { triedWithLines } from './propose-from-findings.ts'
+import { hasLooped } from './repetitions.ts'
+import type { Draft } from './draft.ts'
 import { hasEqualRecords } from './lost-inputs.ts'
 
 /** Programs that are tried until one works. */
@@ -138,18 +140,16 @@ async function writeAndTell(first: LearnedService, request: PlacedRequest, outpu
   const problem = isTried ? await whyNotLoaded(finalDraft(first), request.place) : undefined
   if (problem !== undefined) return refuse(first.service.name, first.service.entry.file, problem, request, output)
   const mayWork = isTried && first.hasSideEffects && !first.lacksTables
-  const [learned, tried] = mayWork ? await wholeTrial(first, request, output) : [first]
-  const draft = finalDraft(learned)
-  const inputs = !('requests' in draft.fields)
-    ? 'records'
-    : draft.feeds.length > 0
-      ? 'records and requests'
-      : 'requests'
-  const outcome = tried === undefined ? withoutTrial(learned, isTried) : confirmed(tried, learned, inputs, output)
+  const [learned, tried] = mayWork ? await wholeTrial(first, request, output) : [{ ...first, draft: finalDraft(first) }]
+  const { draft } = learned
+  const outcome = tried === undefined ? withoutTrial(learned, isTried) : confirmed(tried, learned, request, output)
   writeDraft(draft, outcome.isReady && learned.failedSamples.length === 0, request)
-  const facts = [...assumptionsOf({ ...learned, draft }), ...outcome.facts]
-  return conclude({ ...learned, draft }, { ...outcome, main: learned.service.entry.file, facts }, request, output)
+  const facts = [...assumptionsOf(learned), ...outcome.facts]
+  return conclude(learned, { ...outcome, main: learned.service.entry.file, facts }, request, output)
 }
+
+const inputsOf = ({ fields, feeds }: Draft): string =>
+  !('requests' in fields) ? 'records' : feeds.length > 0 ? 'records and requests' : 'requests'
 
 const withoutTrial = ({ lacks }: LearnedService, isTried: boolean) => ({
   isReady: !isTried && lacks.length === 0,
@@ -160,19 +160,22 @@ const withoutTrial = ({ lacks }: LearnedService, isTried: boolean) => ({
 /** One whole trial without faults. If varied records leave it without a verdict, the plain ones are taken. */
 async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, output: CliOutput) {
   const trial = async (one: LearnedService): Promise<readonly [LearnedService, TriedService]> => {
-    tellTry(output, `${learned.service.name}: a whole trial without faults`)
-    const workload = await workloadOf(finalDraft(one), place)
-    writeConfig(place.file, configText(finalDraft(one), place.root, place.here, place.metadata), false)
-    return [one, await tryService(workload, place.metadata)]
+    const [draft, tried] = await triedWithLines(
+      finalDraft(one),
+      async next => {
+        tellTry(output, `${learned.service.name}: a whole trial without faults`)
+        const workload = await workloadOf(next, place)
+        writeConfig(place.file, configText(next, place.root, place.here, place.metadata), false)
+        return tryService(workload, place.metadata)
+      },
+      // A service that is expelled from its group, or that never flushes its buffer, cannot mean to.
+      ({ failures }) => (hasLooped(one.observed!) || one.bufferedTopics?.length ? [] : failures),
+    )
+    return [{ ...one, draft }, tried]
   }
   const varied = await trial(learned)
   const [{ plain, assumes }, { verdict, finding }] = varied
   if (losesInput(...varied)) return varied
-  // The tries cannot tell that a sample is ignored if the service notes its id in a table for bookkeeping.
-  const topic = finding?.anomaly === 'never-handled' ? serviceEvidence(finding).topic : undefined
-  const draft = topic && !learned.bufferedTopics?.includes(topic) ? withFiltered(learned.draft, [topic]) : undefined
-  const filtering = draft && (await trial({ ...learned, draft }))
-  if (filtering?.[1].verdict === 'valid') return filtering
   // A wrong state may be a lost update, which two instances also make without faults.
   if (plain === undefined || verdict === 'valid' || isRace(finding)) return varied
   const other = await trial({
@@ -243,8 +246,8 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
 }
 
 /** Says how the whole trial went. */
-function confirmed(tried: TriedService, learned: LearnedService, inputs: string, output: CliOutput) {
-  const { bufferedTopics = [], lossyInputs = [], observed } = learned
+function confirmed(tried: TriedService, learned: LearnedService, request: PlacedRequest, output: CliOutput) {
+  const { bufferedTopics = [], lossyInputs = [], draft } = learned
   const { verdict, records, finding, reason, isReferenceStuck } = tried
   // Only the trials of a run have entities, and so an order to compare.
   const sideEffects = tried.sideEffects && without(tried.sideEffects, ['orderedPairs', 'orderedPairsBySink'])
@@ -273,7 +276,7 @@ function confirmed(tried: TriedService, learned: LearnedService, inputs: string,
           : 'works, but does its work twice'
   const answer =
     verdict === 'valid'
-      ? `${start}: all ${records} ${inputs} were processed`
+      ? `${start}: ${hasUndecided(draft, request) ? PASSES_IF_ACCEPTED : `all ${records} ${inputsOf(draft)} were processed`}`
       : stalls
         ? `${start}: it works, but stalls as a single instance. A run with \`instances: 1\` shows why`
         : `${start}: it ${problem}. ${finding?.title} A run with \`--faults none\` shows why`
@@ -283,7 +286,6 @@ function confirmed(tried: TriedService, learned: LearnedService, inputs: string,
     ...(loses ? [] : lossyInputs).flatMap(input =>
       factLine('lost', [`some input of ${input} in an earlier try without faults, although equal input had results`]),
     ),
-    ...filteredFacts(sideEffects?.filtered, observed),
     ...factLine('checked', [checked.join('; ')]),
     ...factLine('unchecked', [notChecked.join('; ')]),
   ])

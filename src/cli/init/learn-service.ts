@@ -162,7 +162,6 @@ export function finalDraft({ service, draft, observed, hasSideEffects }: Learned
   // A topic that the service also reads is no result. If a retry topic counted as one, a later loss would be hidden.
   const ends = written.filter(sink => !reads.some(topic => sinkName('topic', topic) === sink))
   // A config without a checked feed does not load. So the feeds are checked even if their records only led to failures.
-  // The sinks of those failures count as dead letters, which alone do not let a trial pass.
   const onlyFails = !hasSideEffects && draft.feeds.every(({ fields }) => 'checked' in fields)
   return withSinks(onlyFails ? { ...draft, feeds: draft.feeds.map(checked) } : draft, {
     project: service.sources.project,

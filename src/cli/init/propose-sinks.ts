@@ -1,10 +1,13 @@
 /**
  * Proposes the `sinks` of the config that `trial init` writes: the tables, topics and endpoints that receive a
- * service's side effects. Their roles come from what the service wrote without faults, and from their names.
+ * service's side effects. It sets a role only if that is beyond doubt, and otherwise leaves it to the user.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { SinkRole } from '../../../checkers/sinks.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { hostOf, isSameSink, parseSink, sinkName } from '../../base/sink-name.ts'
+import { without } from '../../base/without.ts'
+import type { SinkDefinition } from '../../service/definition/definition.ts'
 import { withoutCredentials } from '../../service/definition/sinks.ts'
 import { idsIn, withoutIds } from '../../service/side-effects.ts'
 import {
@@ -15,6 +18,7 @@ import {
   topicSettingsIn,
 } from './dead-letters.ts'
 import type { Draft, Observed } from './draft.ts'
+import { loginsIn } from './logins.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
 import { named } from './progress.ts'
 import { isBelow, type Project } from './project.ts'
@@ -41,29 +45,48 @@ const isTopic = (sink: string): boolean => parseSink(sink).kind === 'topic'
 export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   const reads = [...draft.feeds.map(({ topic }) => topic), ...evidence.reads]
   const isRead = (sink: string): boolean => reads.map(topicSink).includes(sink)
+  const { observed, failures = [] } = evidence
+  const { certain: logins = [], possible = [] } = observed ? loginsIn(observed) : {}
+  // A login before the first input is no result, and needs no role.
+  const possibleLogins = possible.filter(sink => evidence.results.includes(sink))
   // A dead-letter topic keeps its role even if some records got there.
-  const results = evidence.results.filter(sink => !(isTopic(sink) && namesDeadLetters(sink))).map(entryOf)
+  const results = evidence.results
+    .filter(sink => !(isTopic(sink) && namesDeadLetters(sink)) && ![...logins, ...possibleLogins].includes(sink))
+    .map(entryOf)
   // A topic such as `payment.failed` that the service reads is an ordinary input.
   const deadLetters = candidates(draft, evidence, reads).filter(sink =>
     isRead(sink) ? namesDeadLetters(sink) && !reads.every(namesDeadLetters) : suggestsDeadLetters(sink),
   )
   // Some topics are only in `writes` so that they exist. If they were the only result topics, every verdict would be
-  // unknown, so they get the role `bookkeeping`.
+  // unknown, so they need a role.
   const unused =
     results.length === 0 || results.some(isTopic) ? [] : draft.writes.map(topicSink).filter(sink => !isRead(sink))
 
+  const taken: string[] = []
+  const take = (names: readonly string[]): readonly string[] =>
+    names.toSorted().filter(sink => {
+      const isNew = !taken.some(other => (isTopic(sink) ? other === sink : isSameSink(other, sink)))
+      taken.push(sink)
+      return isNew && isWritable(sink, draft)
+    })
   const sinks: Record<string, SinkRole> = {}
-  const add = (names: readonly string[], role: SinkRole): void => {
-    for (const sink of names.toSorted())
-      if (!Object.keys(sinks).some(other => (isTopic(sink) ? other === sink : isSameSink(other, sink))))
-        sinks[sink] = role
+  for (const sink of take(results)) sinks[sink] = 'result'
+  for (const sink of take(deadLetters.filter(namesDeadLetters))) sinks[sink] = 'dead-letter'
+  for (const sink of take(logins.map(endpointOf))) sinks[sink] = 'bookkeeping'
+  const relayed = observed === undefined ? [] : relayedTopics(observed)
+  let next: Draft = { ...draft, sinks, relayedTopics: relayed.filter(topic => sinks[topic] === 'result') }
+  const propose = (names: readonly string[], role: SinkRole, saw: (sink: string) => string): void => {
+    for (const sink of take(names)) next = withProposedSink(next, sink, { role }, saw)
   }
-  add(results, 'result')
-  add([...deadLetters, ...(evidence.failures ?? []).map(entryOf).filter(sink => !isRead(sink))], 'dead-letter')
-  add(unused, 'bookkeeping')
-  const written = Object.fromEntries(Object.entries(sinks).filter(([sink]) => isWritable(sink, draft)))
-  const relayed = evidence.observed === undefined ? [] : relayedTopics(evidence.observed)
-  return { ...draft, sinks: written, relayedTopics: relayed.filter(topic => written[topic] === 'result') }
+  propose(deadLetters, 'dead-letter', sink => `${sink} is named like dead letters, but may hold alerts or results`)
+  propose(unused, 'bookkeeping', sink => `without faults, ${sink} got no record, and may be for retries or alerts`)
+  propose(possibleLogins.map(endpointOf), 'bookkeeping', sink => `${sink} returned a credential, as a login does`)
+  const reached = [...(observed?.written ?? []), ...(observed?.process?.writes.map(topicSink) ?? [])].map(entryOf)
+  const rejections = [...failures.map(entryOf), ...reached.filter(sink => deadLetters.includes(sink))]
+  const rejectingSinks = [...new Set(rejections)].filter(
+    sink => results.length === 0 && !isRead(sink) && !(sink in sinks) && isWritable(sink, draft),
+  )
+  return { ...next, rejectingSinks }
 }
 
 /** Gives the dead-letter topics in `writes` their role before a try, which would otherwise wait for results there. */
@@ -73,13 +96,26 @@ export function withDeadLetterRoles(draft: Draft): Draft {
   return topics.length === 0 ? draft : { ...draft, sinks: { ...roles, ...draft.sinks } }
 }
 
-/** Allows duplicates in these sinks only. The service-wide `allowed` would hide duplicates in all other sinks too. */
-export function withRepeatsAllowed(draft: Draft, places: readonly string[]): Draft {
-  const known = draft.repeatingSinks ?? []
-  const added = places
-    .map(place => (parseSink(place).kind === 'call' ? endpointOf(place) : entryOf(place)))
-    .filter(entry => isWritable(entry, draft) && !known.includes(entry))
-  return added.length === 0 ? draft : { ...draft, repeatingSinks: [...new Set([...known, ...added])] }
+/**
+ * Adds settings to those that are proposed for a sink, unless the config already has them or must not name the sink.
+ * @param saw gets the name of the sink in the config
+ */
+export function withProposedSink(
+  draft: Draft,
+  sink: string,
+  given: SinkDefinition,
+  saw: (sink: string) => string,
+): Draft {
+  const entry = parseSink(sink).kind === 'call' ? endpointOf(sink) : entryOf(sink)
+  const { sinks = {}, proposedSinks = {}, relayedTopics: relayed = [] } = draft
+  const before = proposedSinks[entry]
+  const merged = { ...before?.settings, ...(relayed.includes(entry) ? without(given, ['delivery']) : given) }
+  // A role leaves nothing for other settings to excuse.
+  const settings = merged.role === undefined ? merged : { role: merged.role }
+  const isNeeded = (sinks[entry] ?? 'result') === 'result' && !isDeepStrictEqual(settings, before?.settings ?? {})
+  if (!isNeeded || !isWritable(entry, draft)) return draft
+  const seen = before === undefined || before.saw.includes(saw(entry)) ? before?.saw : `${before.saw}; ${saw(entry)}`
+  return { ...draft, proposedSinks: { ...proposedSinks, [entry]: { settings, saw: seen ?? saw(entry) } } }
 }
 
 /**
@@ -92,7 +128,7 @@ const isWritable = (sink: string, { written }: Draft): boolean =>
   (parseSink(sink).kind !== 'call' || masked(sink) === sink)
 
 /**
- * Names the endpoint of an HTTP call. An entry for the whole host would allow duplicates at its other endpoints too.
+ * Names the endpoint of an HTTP call. An entry for the whole host would also hold for its other endpoints.
  */
 const endpointOf = (call: string): string =>
   withoutIds(withoutCredentials(call))
@@ -130,21 +166,14 @@ function candidates(draft: Draft, { project, files, known }: SinkEvidence, reads
 }
 
 /** Returns lines that tell the user which settings weaken the check. */
-export function sinkAssumptions({
-  sinks = {},
-  repeatingSinks = [],
-  relayedTopics: relayed = [],
-}: Draft): readonly string[] {
+export function sinkAssumptions({ sinks = {}, relayedTopics: relayed = [] }: Draft): readonly string[] {
   const line = (role: SinkRole, label: string, text: string): readonly string[] => {
     const names = Object.keys(sinks).filter(sink => sinks[sink] === role)
     return names.length === 0 ? [] : [`${label} ${named(names)}: ${text}`]
   }
   return [
     ...line('dead-letter', 'guessed  ', 'for dead letters, by name. A record there needs no result; check `sinks`'),
-    ...line('bookkeeping', 'unchecked', 'got no record. If results belong there, remove the role in `sinks`'),
+    ...line('bookkeeping', 'unchecked', 'a login, since it returns `access_token`'),
     ...relayed.map(sink => `accepts   equal copies in ${sink}, because a relay sends stored rows at least once`),
-    ...repeatingSinks.map(
-      sink => `unchecked ${sink}: has an id more than once even without faults, so \`handled-twice\` is allowed there`,
-    ),
   ]
 }

@@ -11,7 +11,7 @@ import { evaluateConfig } from '../../trial/input/load-config.ts'
 import { definitionText } from './config-text.ts'
 import type { Draft, DraftFeed, Run } from './draft.ts'
 import { observeCommand } from './observe.ts'
-import { checked, type ConfigPlace } from './try-draft.ts'
+import { asTried, type ConfigPlace } from './try-draft.ts'
 import { firstKinds } from './records/draft-entities.ts'
 
 /** The first batch has at least this many records in each topic, and at least one for each partition. */
@@ -24,7 +24,7 @@ export const commandOf = async (draft: Draft, { file, root, here }: ConfigPlace)
 export const commandTries =
   (place: ConfigPlace, options: SurveyOptions): Run =>
   async (draft, { isAlone = false } = {}) => {
-    const feeds = draft.feeds.map(feed => withPartitions(checked(feed), firstKinds(draft, feed).length, isAlone))
+    const feeds = draft.feeds.map(feed => withPartitions(asTried(feed), firstKinds(draft, feed).length, isAlone))
     const tried = { ...draft, feeds, fields: { ...draft.fields, ...(isAlone && { instances: '1' }) } }
     return observeCommand(() => commandOf(tried, place), options)
   }

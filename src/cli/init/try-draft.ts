@@ -13,6 +13,7 @@ import { CALLER_HOST } from '../../service/requests/sent-requests.ts'
 import { configText } from './config-text.ts'
 import type { Draft, DraftFeed, Observed, RunOptions } from './draft.ts'
 import { observeSimulated, refused } from './observe.ts'
+import { withLinesAccepted } from './proposed-lines.ts'
 import type { Switches } from '../../config/switches.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { inputGroups, isEntityStep, isSingleSend } from '../../config/input.ts'
@@ -47,9 +48,9 @@ export interface ConfigPlace {
   readonly metadata?: MetadataMode | undefined
 }
 
-/** @throws TrialError if the draft is refused */
+/** Accepts all proposed lines. @throws TrialError if the draft is refused */
 export async function workloadOf(draft: Draft, { file, root, here, switches }: ConfigPlace): Promise<Workload> {
-  const workload = (await evaluateConfig(configText(draft, root, here), file)).workloads![0]!
+  const workload = (await evaluateConfig(withLinesAccepted(configText(draft, root, here)), file)).workloads![0]!
   workload.setup?.allow(switches ?? {})
   return workload
 }
@@ -60,7 +61,7 @@ export async function tryDraft(
   { given, settleMs = SETTLE_MS, restarts = false, laterTopics = [] }: RunOptions = {},
 ): Promise<Observed> {
   const hasInput = draft.feeds.length > 0 || ('requests' in draft.fields && draft.writes.length > 0)
-  const feeds: readonly DraftFeed[] = hasInput ? draft.feeds.map(checked) : [{ topic: NO_TOPIC, fields: {} }]
+  const feeds: readonly DraftFeed[] = hasInput ? draft.feeds.map(asTried) : [{ topic: NO_TOPIC, fields: {} }]
   const fields = { ...draft.fields, instances: '1', restart: restarts ? "'always'" : "'never'" }
   try {
     const workload = await workloadOf({ ...draft, feeds, fields }, place)
@@ -86,6 +87,10 @@ const recordsNeeded = (draft: Draft, feed: DraftFeed): number =>
 
 /** Removes `checked: false` from a feed, so that the try shows what its records do. */
 export const checked = ({ fields: { checked: _, ...fields }, ...feed }: DraftFeed): DraftFeed => ({ ...feed, fields })
+
+/** Returns the feed of a try, which must show which samples the service ignores. */
+export const asTried = (feed: DraftFeed): DraftFeed =>
+  checked(feed.records?.isFiltered ? { ...feed, fields: { ...feed.fields, filtered: '() => true' } } : feed)
 
 /** Each topic gets the same number of records, one topic after the other. One entity of each kind follows. */
 function planOf(

@@ -16,6 +16,7 @@ export interface TriedService {
   /** The number of records sent to the service's topics, plus the requests that the service accepted. */
   readonly records: number
   readonly sideEffects: SinkCounts | undefined
+  readonly failures: readonly Finding[]
   /** The finding that matters most, if there is any. */
   readonly finding: Finding | undefined
   /** Why the verdict is unknown. */
@@ -36,6 +37,7 @@ export async function tryService(workload: Workload, metadata?: MetadataMode): P
     verdict: result.verdict,
     records: result.history.filter(({ f, type }) => (f === 'send' || f === 'request') && type === 'ok').length,
     sideEffects: sinkCountsOf(result.results),
+    failures: bad,
     finding,
     reason: result.results.find(({ reason }) => reason !== undefined)?.reason,
     isReferenceStuck: result.results.some(({ isReferenceStuck }) => isReferenceStuck),

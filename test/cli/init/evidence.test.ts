@@ -57,14 +57,14 @@ it('goes on to the program of another script only after a program that is no con
 })
 
 it.each([
-  [1, {}],
-  [2, { 'table bills': 'dead-letter' }],
+  [1, []],
+  [2, ['table bills']],
 ])('takes a sink for the failure path only if all rejected records reach it: %i of 2', (count, sinks) => {
   const first = surmiseService(serviceOf({ 'index.js': CONSUMER }))
   const sideEffects = [{ sink: 'table bills', text: '' }]
   const records = [0, 1].map(id => ({ id, topic: 'orders', sideEffects: id < count ? sideEffects : [] }))
   const draft = { ...first.draft, feeds: [{ topic: 'orders', fields: { checked: 'false' } }] }
-  expect(finalDraft({ ...first, draft, observed: observed({ records }) }).sinks).toEqual(sinks)
+  expect(finalDraft({ ...first, draft, observed: observed({ records }) }).rejectingSinks).toEqual(sinks)
 })
 
 it.each(['started', 'wrote'] as const)('advises a missing topic before a variable at the stage %s', stage => {

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Draft, Observed } from '../../../src/cli/init/draft.ts'
 import { projectOf } from '../../../src/cli/init/project.ts'
+import { undecidedIn } from '../../../src/cli/init/proposed-lines.ts'
 import { findServices, type FoundService } from '../../../src/cli/init/survey.ts'
 import { noRequestedTopics } from '../../../src/service/traffic/requested-topics.ts'
 import { newWatch } from '../../../src/service/watch.ts'
@@ -68,6 +69,10 @@ export function installed(files: Files): string {
 }
 
 export const configIn = (cwd: string): string => readFileSync(join(cwd, 'trial.config.ts'), 'utf8').replace(/\s+/g, ' ')
+
+/** The lines that the config only proposes. */
+export const proposedIn = (cwd: string): readonly string[] =>
+  undecidedIn(readFileSync(join(cwd, 'trial.config.ts'), 'utf8')).map(({ code }) => code)
 
 /** A whole service. Its handler has `topic` and `record`. */
 export const program = ({

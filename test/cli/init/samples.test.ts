@@ -20,7 +20,7 @@ import { withId } from '../../../src/service/feeds/samples/sample-fields.ts'
 import { withSamples } from '../../../src/service/feeds/samples/sampled-input.ts'
 import { emptyFolder, removeFolders, sharedProcess } from '../run-cli.ts'
 import { LONG, NIGHTLY, variants } from '../../long.ts'
-import { configIn, CONSUMER, installed, program, serviceOf } from './projects.ts'
+import { configIn, CONSUMER, installed, program, proposedIn, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
 const trial = sharedProcess()
@@ -172,7 +172,7 @@ it('writes no config for a file of samples that is missing', LONG, async () => {
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
 
-it('keeps a step that the service ignores, and leaves out one that it rejects', LONG, async () => {
+it('proposes to filter a step that the service ignores, and to leave out one that it rejects', LONG, async () => {
   const cwd = installed({
     'a.jsonl': ['sent', 'seen', 'lost', 'torn'].map(type => kcat('P-1', { parcelId: 'P-1', depot: 3, type })).join(''),
     'main.js': program({
@@ -182,9 +182,9 @@ it('keeps a step that the service ignores, and leaves out one that it rejects', 
     }),
   })
   const { code } = await trial(cwd, 'init', '--record', 'a.jsonl')
-  expect(configIn(cwd)).toContain("samples: { file: './a.jsonl', ids: ['value.parcelId', 'key'], only: [1, 2, 3] }")
-  expect(configIn(cwd)).toMatch(/filtered: true.*sample: 1 .*sample: 2 .*sample: 3 /s)
-  expect([code, isUneditedDraft(join(cwd, 'trial.config.ts'))]).toEqual([0, false])
+  expect(proposedIn(cwd)).toEqual(['only: [1, 2, 3]', 'filtered: [2]'])
+  expect(configIn(cwd)).toMatch(/sample: 1 .*sample: 2 .*sample: 3 /s)
+  expect([code, isUneditedDraft(join(cwd, 'trial.config.ts'))]).toEqual([2, true])
 })
 
 const LABEL = "await fetch('http://labels.example/' + record.code, { method: 'POST', body: record.parcelId })"
@@ -195,7 +195,7 @@ it('learns a service that ignores the first step, and whose type of event is nam
     'main.js': program({ handler: `if (record.code === 'sent') ${LABEL}` }),
   })
   const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
-  expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringMatching(/filtered: true.*sinks: .*labels/s)])
+  expect([code, configIn(cwd)], stdout).toEqual([2, expect.stringMatching(/\/\/ filtered: \[1\].*sinks: .*labels/s)])
   expect(configIn(cwd)).not.toContain('records: [')
 })
 

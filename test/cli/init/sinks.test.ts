@@ -1,32 +1,28 @@
 /** Tests the `sinks` that `trial init` proposes. */
 import { afterAll, expect, it } from 'vitest'
-import { configText } from '../../../src/cli/init/config-text.ts'
 import { suggestsDeadLetters } from '../../../src/cli/init/dead-letters.ts'
 import type { Draft, Observed } from '../../../src/cli/init/draft.ts'
 import { finalDraft, surmiseService } from '../../../src/cli/init/learn-service.ts'
-import { withRepeatsAllowed } from '../../../src/cli/init/propose-sinks.ts'
-import { Sinks } from '../../../src/service/definition/sinks.ts'
 import { noRequestedTopics } from '../../../src/service/traffic/requested-topics.ts'
 import { removeFolders, sharedProcess } from '../run-cli.ts'
 import { LONG, NIGHTLY, variants } from '../../long.ts'
-import { configIn, CONSUMER, type Files, installed, observed, program, serviceOf } from './projects.ts'
+import { configIn, CONSUMER, type Files, installed, observed, program, proposedIn, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
 const trial = sharedProcess()
 
 function proposed(seen: Partial<Observed>, draft: Partial<Draft> = {}, files: Files = {}, hasSideEffects = true) {
   const first = surmiseService(serviceOf({ 'index.js': CONSUMER, ...files }))
-  return finalDraft({ ...first, draft: { ...first.draft, ...draft }, observed: observed(seen), hasSideEffects }).sinks
+  const learned = { ...first, draft: { ...first.draft, ...draft }, observed: observed(seen), hasSideEffects }
+  const { sinks, proposedSinks = {} } = finalDraft(learned)
+  const roles = Object.entries(proposedSinks).map(([sink, { settings }]) => [sink, `proposed ${settings.role}`])
+  return { ...sinks, ...Object.fromEntries(roles) }
 }
 
 it('reads names as whole words', () => {
   const suggestive = ['orders.DLT', 'ordersDLQ', 'dead_letters', 'deadletter', 'FailedEvents', 'orders-errors']
   const others = ['spark-metrics', 'deadlines', 'terrors', 'failover', 'parking_tickets', 'cache-invalidations']
   expect([...suggestive, ...others].filter(suggestsDeadLetters)).toEqual(suggestive)
-})
-
-it('writes `sinks` without a try', () => {
-  expect(configText(finalDraft(surmiseService(serviceOf({ 'index.js': CONSUMER }))), './')).toContain(' strict: true,')
 })
 
 it('lists results by names that hold in every trial', () => {
@@ -42,10 +38,10 @@ it('proposes empty sinks for dead letters, from the source, the migrations and t
   const seen = { written: ['table shop.errors'], tables: ['table parked', 'table rates'] }
   expect(proposed(seen, { postgres: { migrations: ['sql'], extensions: [] } }, files)).toEqual({
     'table shop.errors': 'result',
-    'table failed_orders': 'dead-letter',
-    'table parked': 'dead-letter',
+    'table failed_orders': 'proposed dead-letter',
+    'table parked': 'proposed dead-letter',
     'topic orders-dlq': 'dead-letter',
-    'topic orders.rejected': 'dead-letter',
+    'topic orders.rejected': 'proposed dead-letter',
   })
 })
 
@@ -65,7 +61,7 @@ it('takes dead-letter topics from where a topic stands, in the source, the setti
 
 it('does not take the failure path for the result of a service that rejects all records', () => {
   expect(proposed({ written: ['topic orders.failed'] }, {}, {}, false)).toEqual({
-    'topic orders.failed': 'dead-letter',
+    'topic orders.failed': 'proposed dead-letter',
   })
 })
 
@@ -78,10 +74,10 @@ it('lists no topic that the service reads, except its dead-letter topic', () => 
   expect(proposed(seen, { writes })).toEqual({ 'table bills': 'result', 'topic orders-dlq': 'dead-letter' })
 })
 
-it('takes an unused topic out of the check only if no topic has results', () => {
+it('proposes to take an unused topic out of the check only if no topic has results', () => {
   const writes = ['mails', 'bills']
   expect(proposed({ written: ['topic bills'] }, { writes })).toEqual({ 'topic bills': 'result' })
-  expect(proposed({ written: ['table bills'] }, { writes })).toMatchObject({ 'topic mails': 'bookkeeping' })
+  expect(proposed({ written: ['table bills'] }, { writes })).toMatchObject({ 'topic mails': 'proposed bookkeeping' })
 })
 
 const withTables = (schema: string, handler: string): string =>
@@ -96,8 +92,9 @@ it('writes a working config for a service that keeps no ids', NIGHTLY, async () 
     "await pool.query('INSERT INTO visits VALUES ($1) ON CONFLICT DO NOTHING', [btoa(record.visitId)])",
   )
   const { code, stdout } = await trial(cwd, 'init')
-  expect(code, stdout).toBe(0)
-  expect(configIn(cwd)).toContain("sinks: { 'table visits': {}, 'table failed_visits': { role: 'dead-letter' } }")
+  expect([code, proposedIn(cwd)], stdout).toEqual([2, ["'table failed_visits': { role: 'dead-letter' }"]])
+  expect(stdout).toContain('it passes with the lines')
+  expect(configIn(cwd)).toContain("sinks: { 'table visits': {},")
 })
 
 it('ends with exit code 2 and the error if one of two writes always fails', LONG, async () => {
@@ -109,28 +106,10 @@ it('ends with exit code 2 and the error if one of two writes always fails', LONG
   expect(await trial(cwd, 'init')).toMatchObject({ code: 2, stdout: expect.stringContaining('23514') })
 })
 
-it('allows duplicates by entries that match the sink in every trial, and that hold no secret', () => {
-  const { draft } = surmiseService(serviceOf({ 'index.js': CONSUMER }))
-  const places = [
-    'table log in a.db',
-    'POST http://pay.example/orders/{id}/notes',
-    'POST http://chat.example/T0x81mVx0',
-  ]
-  const { repeatingSinks = [] } = withRepeatsAllowed(draft, [...places, 'topic replies-1000004'])
-  expect(repeatingSinks).toEqual(['table log', 'POST http://pay.example/orders/*/notes', 'POST http://chat.example/*'])
-  const sinks = new Sinks({
-    sinks: Object.fromEntries(repeatingSinks.map(sink => [sink, { role: 'result', allowed: ['handled-twice'] }])),
-    writes: [],
-    roles: 'declared',
-  })
-  const others = ['table bills in a.db', 'POST http://pay.example/orders/{id}/charges']
-  expect([...places, ...others].filter(place => sinks.of(place).allowed.length > 0)).toEqual(places)
-})
-
 variants.each([
   ['a simulated service', []],
   ['a real process', ['--', 'node', 'main.js']],
-])('allows duplicates only in the sink that has them without faults, for %s', async (_, command) => {
+])('proposes to allow duplicates only in the sink that has them without faults, for %s', async (_, command) => {
   const cwd = installed({
     'a.json': '{"id":1}',
     'package.json': JSON.stringify({ scripts: { start: 'node main.js' }, dependencies: { kafkajs: '2', pg: '8' } }),
@@ -143,9 +122,9 @@ variants.each([
     }),
   })
   const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.json', ...command)
-  expect(code, stdout).toBe(0)
-  expect(configIn(cwd)).toContain("sinks: { 'table bills': {}, 'table steps': { allowed: ['handled-twice'] } }")
-  expect(configIn(cwd).match(/(?<!\/\/ )allowed:/g)).toHaveLength(1)
+  expect([code, proposedIn(cwd)], stdout).toEqual([2, ["allowed: ['handled-twice']"]])
+  expect(stdout).toContain('it passes with the lines')
+  expect(configIn(cwd)).toContain("sinks: { 'table bills': {}, 'table steps': { // To decide")
 })
 
 for (const [runtime, command, tier] of [

@@ -26,11 +26,11 @@ it('learns topics from settings and patterns, unusual ports, and which topic has
   expect(config).not.toContain('maxFailures')
   expect(config).toContain("ports: { 4000: 'http', 9097: 'kafka' }")
   expect(config).toMatch(/name: 'parcels', value: id => \({ parcelId: /)
-  expect(config).toMatch(/name: 'ping-trial',[^\]]* checked: false/)
-  expect(stdout).toMatch(/\n +unchecked +ping-trial\b[^]*\nnext: \S.* run\n$/)
+  expect(config).toMatch(/name: 'ping-trial',[^\]]* \/\/ checked: false/)
+  expect(stdout).toMatch(/\nto decide .* ping-trial had no result[^]*\nnext: \S.* run\n$/)
   const lines = (stderr + stdout).trimEnd().split('\n')
-  expect(lines.flatMap(line => wrappedLine(line)).length, stdout).toBeLessThanOrEqual(15)
-  expect(code).toBe(0)
+  expect(lines.flatMap(line => wrappedLine(line)).length, stdout).toBeLessThanOrEqual(19)
+  expect(code).toBe(2)
 })
 
 it(

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { withAcceptedLines } from '../accept-lines.ts'
 import { hasOutbox, mayRepeatOutput, type Service } from '../../service/verdict/traits.ts'
 import { trial } from '../stores/projects.ts'
 import { programOf } from './program.ts'
@@ -90,10 +91,10 @@ export function writeProject(service: Service, folder: string): void {
   symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'), 'dir')
 }
 
-/** Runs `trial init`, and makes the only edit that a user should need: `delivery` for a topic that may repeat. */
+/** Runs `trial init`, accepts its proposals, and makes the only other edit that a user should need: `delivery` for a topic that may repeat. */
 export async function initProject(service: Service, folder: string) {
   const requests = service.secondInput === 'requests' ? ['--request', 'POST /plans=request.json'] : []
-  const result = await trial(folder, ['init', '--record', 'samples.jsonl', ...requests])
+  const result = withAcceptedLines(folder, await trial(folder, ['init', '--record', 'samples.jsonl', ...requests]))
   if (result.code === 0 && mayRepeatOutput(service)) {
     const [path, sink] = [join(folder, 'trial.config.ts'), "'topic plan-changes'"]
     writeFileSync(path, readFileSync(path, 'utf8').replace(`${sink}: {}`, `${sink}: { delivery: 'at-least-once' }`))

@@ -7,6 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { withAcceptedLines } from '../accept-lines.ts'
 import type { Repetition, Sweep } from '../../../src/plan/sweep/sweep.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
 import { campaign, expectValid, type Outcome, trial } from '../stores/projects.ts'
@@ -113,7 +114,7 @@ async function convictsUnconfigured({ folder: own, planted: [variable, value] }:
   const cwd = join(folder, own)
   const file = join(cwd, 'trial.config.ts')
   rmSync(file, { force: true })
-  const { code, stdout, stderr } = await trial(cwd, ['init'])
+  const { code, stdout, stderr } = withAcceptedLines(cwd, await trial(cwd, ['init']))
   if (code !== 0) throw new Error(`trial init ended with ${code}\n${stdout}${stderr}`)
   writeFileSync(file, readFileSync(file, 'utf8').replace('env: {', `env: { ${variable}: '${value}',`))
   const [failure] = (await run(cwd, [])).failures

@@ -7,6 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
+import { withAcceptedLines } from '../accept-lines.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
 import { withoutHolds } from '../../../src/nemesis/holds.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
@@ -101,7 +102,7 @@ async function hasFeatures(path: string): Promise<string> {
 async function convictsUnconfigured(path: string, { entry, anomaly }: StoreCases['unconfigured']): Promise<string> {
   const manifest = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as object
   writeFileSync(join(path, 'package.json'), JSON.stringify({ ...manifest, scripts: { start: `node ${entry}` } }))
-  const { code, stdout, stderr } = await trial(path, ['init', '--service', entry])
+  const { code, stdout, stderr } = withAcceptedLines(path, await trial(path, ['init', '--service', entry]))
   if (code !== 0) throw new Error(`trial init ended with ${code}\n${stdout}${stderr}`)
   return `${anomaly} found in trial ${(await convicts(path, anomaly, ['--no-shrink'])).trials}`
 }

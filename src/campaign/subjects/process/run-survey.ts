@@ -2,7 +2,6 @@
  * Runs a service's real processes once without faults (a survey), and summarizes what they read, wrote and rejected.
  * `trial init` and `trial doctor` use the survey to propose or diagnose a definition.
  */
-import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { runSubjects } from '../core/run-subjects.ts'
 import { sinkCountsOf } from '../../../trial/users/sink-counts.ts'
@@ -61,7 +60,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     verdict: verdict === 'valid' && rejection !== undefined ? 'unknown' : verdict,
     reason: reason ?? failure?.title ?? rejection,
     anomaly: failure?.anomaly,
-    failedSink: serviceEvidence(failure ?? {}).place,
+    failures: run && failuresOf(run),
     idle,
     reads: run === undefined ? [] : guessedFeeds(run.topics),
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name, groups)),

@@ -2,6 +2,7 @@
  * Declares what `trial init` and `trial doctor` learn about this machine, and about a service that runs as real
  * processes. They learn the latter from a survey, which is a run without faults (see `run-survey.ts`).
  */
+import type { Finding } from '../../../../checkers/contract.ts'
 import type { FinishedRun } from '../../../../workloads/contract.ts'
 import type { Millis } from '../../../base/time.ts'
 import type { RequestedTopics } from '../../../service/traffic/requested-topics.ts'
@@ -21,8 +22,8 @@ export interface CommandSurvey {
   readonly reason: string | undefined
   /** The anomaly that was found, if the verdict is invalid. */
   readonly anomaly: string | undefined
-  /** The sink in which that anomaly was found. */
-  readonly failedSink?: string | undefined
+  /** The findings that make the verdict invalid. */
+  readonly failures?: readonly Finding[] | undefined
   /** The input topics of which no record had a side effect. */
   readonly idle: readonly string[]
   /** Topics that the service reads and does not write. They are known even if the definition has no feeds. */

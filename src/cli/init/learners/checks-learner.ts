@@ -1,6 +1,6 @@
 /**
- * Adapts the checks of a draft config to what the service does in a try (a short run without faults). `trial init`
- * stops checking topics without side effects, and notes repeated side effects, so that no trial blames faults for them.
+ * Notes which topics have no side effects in a try (a short run without faults), and which side effects repeat. Later
+ * tries excuse both, and the config proposes the lines that would.
  */
 import { masked } from '../../../base/secrets/secrets.ts'
 import { timeSpan } from '../../../base/words.ts'
@@ -8,8 +8,8 @@ import type { CommandSurvey } from '../../../campaign/subjects/process/survey-re
 import { quoted } from '../config-text.ts'
 import { errorsOfEveryRecord } from '../doctor/remarks.ts'
 import type { Draft, DraftFeed, Learner, Observed, ObservedRecord, Proposal } from '../draft.ts'
-import { hasSideEffects, isReading, named, workingTopics } from '../progress.ts'
-import { withRepeatsAllowed } from '../propose-sinks.ts'
+import { hasSideEffects, isReading, workingTopics } from '../progress.ts'
+import { withLinesOf } from '../propose-from-findings.ts'
 import { isForFailures } from '../records/outcome.ts'
 import { hasLooped, recordsFor, type Repetitions, repetitionsIn, timeOfRecord } from '../repetitions.ts'
 import { checked } from '../try-draft.ts'
@@ -90,20 +90,17 @@ export class ChecksLearner implements Learner {
   }
 
   /** Adapts the checks for a real process. There is no extra wait for late work, and a new try confirms each change. */
-  private forProcess(draft: Draft, observed: Observed): Proposal | undefined {
-    const { anomaly, failedSink, idle, sinks } = observed.process!
+  private async forProcess(draft: Draft, observed: Observed): Promise<Proposal | undefined> {
+    const { anomaly, failures = [], idle, sinks } = observed.process!
     if (sinks.every(isForFailures) && workingTopics(observed).length === 0) return undefined
     if (anomaly === 'handled-twice') {
       const counted = this.finished(draft, observed)
       const hasCounts = ({ feeds }: Draft): boolean => feeds.some(({ fields }) => 'times' in fields)
       if (hasCounts(counted) && !hasCounts(draft))
         return { draft: counted, because: 'with several side effects for each record' }
-      const allowing = withRepeatsAllowed(draft, [
-        ...this.repetitions(observed).duplicated,
-        ...(failedSink ? [failedSink] : []),
-      ])
-      if (allowing !== draft)
-        return { draft: allowing, because: `with duplicates allowed in ${named(allowing.repeatingSinks!)}` }
+      const repeats = hasLooped(observed) ? [] : failures.filter(one => one.anomaly !== 'never-handled')
+      const allowing = await withLinesOf(repeats, draft)
+      if (allowing !== draft) return { draft: allowing, because: 'with the duplicates that it makes without faults' }
     }
     const out = draft.feeds.map(({ topic }) => topic).filter(topic => idle.includes(topic))
     const hasOthers = out.length < draft.feeds.length || workingTopics(observed).length > 0
@@ -153,13 +150,13 @@ export class ChecksLearner implements Learner {
       observed.records.some(one => one.topic === topic && one.sideEffects.length > 0)
     if (working.length === 0)
       return { ...draft, feeds: draft.feeds.map(feed => (hasAnySideEffect(feed) ? feed : checked(feed))) }
-    const { times, duplicated } = this.repetitions(observed)
+    const { times } = this.repetitions(observed)
     const feeds = draft.feeds.map(feed => {
       const counts = [...(times.get(feed.topic) ?? [])].map(([place, count]) => `${quoted(place)}: ${count}`)
       const fields = working.includes(feed.topic) ? checked(feed).fields : { ...feed.fields, checked: 'false' }
       return { ...feed, fields: { ...fields, ...(counts.length > 0 && { times: `{ ${counts.join(', ')} }` }) } }
     })
-    const counted = withRepeatsAllowed({ ...draft, feeds }, duplicated)
+    const counted = { ...draft, feeds }
     if (observed.process !== undefined) return counted
     const longest = this.longest(observed)
     const records = recordsFor(hasLooped(observed) ? { records: [] } : longest, timeOfRecord(longest))
@@ -174,28 +171,18 @@ export class ChecksLearner implements Learner {
     return this.withLateWork(this.patient === undefined || this.patient.isStuck ? observed : this.patient)
   }
 
-  tell({ feeds }: Draft, observed: Observed) {
-    const unchecked = feeds.filter(({ fields }) => 'checked' in fields).map(({ topic }) => topic)
-    const { times } = this.repetitions(observed)
+  tell(_: Draft, observed: Observed) {
     const logged = this.loggedError === undefined ? '' : ` (it logged "${masked(this.loggedError)}")`
     const line = (names: readonly string[], text: string) =>
       names.length > 0 ? [`unchecked ${names.join(', ')}: ${text}`] : []
     return {
       assumes: [
-        ...line(unchecked, 'in the baseline run, not all records have a side effect'),
         ...line(
           this.failingTopics,
           `gets no records, since the service fails on those that were tried${logged}. ` +
             'Give it a sample with --record TOPIC=FILE',
         ),
         ...this.bufferedTopics.map(topic => `buffers   ${topic}: the last records have no result until others arrive`),
-        ...[...times]
-          .filter(([topic]) => feeds.some(feed => feed.topic === topic && 'times' in feed.fields))
-          .flatMap(([topic, counts]) =>
-            [...counts].map(
-              ([place, count]) => `expects   ${count} side effects in ${place} for each record of ${topic}`,
-            ),
-          ),
         ...commitAdvice(observed.process?.rareCommits),
       ],
     }

@@ -1,8 +1,7 @@
 /**
  * Decides what becomes of the user's samples that have no result, although others of their topic have one. If the
- * service ignores them, the feed gets `filtered: true`. Only the samples that it rejects are left out.
+ * service ignores them, later tries excuse them. If it rejects them, the config proposes to leave them out.
  */
-import type { SinkCounts } from '../../../../checkers/contract.ts'
 import type { Draft, DraftFeed, Learner, Observed, ObservedRecord, Proposal } from '../draft.ts'
 import { hasSideEffects, named, workingTopics } from '../progress.ts'
 import { entitiesOf } from '../records/draft-entities.ts'
@@ -12,8 +11,8 @@ import { missingNames } from './tables-learner.ts'
 const hasSeveralSamples = ({ records }: DraftFeed): boolean =>
   records?.samples !== undefined && records.kinds.length > 1
 
-/** Returns the draft with `filtered: true` on those of these topics that can have it, or undefined if there is none. */
-export function withFiltered(draft: Draft, topics: readonly string[]): Draft | undefined {
+/** Marks those of these topics that have several samples as filtered. Returns undefined if there is none. */
+function withFiltered(draft: Draft, topics: readonly string[]): Draft | undefined {
   const feeds = draft.feeds.map(feed =>
     topics.includes(feed.topic) && hasSeveralSamples(feed) && !feed.records!.isFiltered
       ? { ...feed, records: { ...feed.records!, isFiltered: true } }
@@ -22,16 +21,7 @@ export function withFiltered(draft: Draft, topics: readonly string[]): Draft | u
   return feeds.every(feed => draft.feeds.includes(feed)) ? undefined : { ...draft, feeds }
 }
 
-/** Names the samples that the verdict of a run has accepted as filtered. If it counts none, the try tells them. */
-export function filteredFacts(filtered: SinkCounts['filtered'], observed?: Observed): readonly string[] {
-  const ofTry = observed?.records.flatMap(one => (one.isFiltered ? `sample ${one.sample} of ${one.topic}` : []))
-  const names = filtered === undefined ? [...new Set(ofTry)] : Object.keys(filtered)
-  const samples = named(names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })))
-  return samples === '' ? [] : [`filtered  the service ignores ${samples}. If it should not, remove \`filtered\``]
-}
-
 export class SamplesLearner implements Learner {
-  private readonly rejected: string[] = []
   private readonly triedFilters = new Set<string>()
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
@@ -71,21 +61,19 @@ export class SamplesLearner implements Learner {
       const samples = rejectedSamples(topic, observed)
       const kinds = records!.kinds.filter(({ sample }) => !samples.includes(sample!))
       if (samples.length === 0 || kinds.length === 0) continue
-      this.rejected.push(`unchecked sample ${named(samples.map(String))} of ${records!.from}: the service fails on it`)
-      plans.set(topic, { ...records!, kinds })
+      plans.set(topic, { ...records!, kinds, rejected: [...(records!.rejected ?? []), ...samples] })
     }
     return plans.size === 0 ? undefined : { draft: withPlans(draft, plans), because: 'without the samples that fail' }
   }
 
-  tell(draft: Draft, observed?: Observed) {
+  tell(draft: Draft) {
     const entities = entitiesOf(draft).map(({ name, steps }) => {
       const texts = steps.map(
         ({ topic, sample }, at) => `${sample}${steps[at + 1]?.topic === topic ? '' : ` of ${topic}`}`,
       )
       return `entities  ${name}: samples ${texts.join(', ')}`
     })
-    const filtered = observed?.process ? filteredFacts(observed.process.filtered, observed) : []
-    return { assumes: [...entities, ...filtered, ...this.rejected] }
+    return { assumes: entities }
   }
 }
 

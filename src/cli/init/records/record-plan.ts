@@ -4,6 +4,7 @@
  */
 import { block, quoted } from '../config-text.ts'
 import type { Code, Draft, DraftFeed, Observed } from '../draft.ts'
+import { proposedText } from '../proposed-lines.ts'
 import { FeedCode, type Variety } from './feed-code.ts'
 import type { SeededRow } from './rows.ts'
 import { type Field, namesOf, type Path, type Shape } from './shape.ts'
@@ -43,6 +44,8 @@ export interface RecordPlan extends Variety {
   }
   /** The service ignores some of the samples. */
   readonly isFiltered?: boolean
+  /** The positions of the samples that are not among `kinds` because the service fails on them. */
+  readonly rejected?: readonly number[]
 }
 
 export function feedOf(topic: string, records: RecordPlan): DraftFeed {
@@ -72,7 +75,10 @@ const codeOf = (plan: RecordPlan): FeedCode =>
     { ...plan, keepsUuids: plan.samples !== undefined },
   )
 
-export function samplesCode({ kinds, samples, amounts = [] }: RecordPlan): string {
+export function samplesCode({ kinds, samples, amounts = [], rejected = [] }: RecordPlan): string {
+  const only = `only: [${kinds.map(({ sample }) => sample).join(', ')}]`
+  const saw = `without faults, the service failed on sample ${rejected.join(', ')}`
+  const choice = rejected.length === 0 ? only : proposedText({ code: only, saw, hides: 'that failure' })
   const carriers = kinds.flatMap(({ shape }) =>
     [...shape].flatMap(([path, { is }]) => ((is === 'id' || is === 'text') && isOfRecord(path) ? path : [])),
   )
@@ -91,7 +97,7 @@ export function samplesCode({ kinds, samples, amounts = [] }: RecordPlan): strin
       'amounts',
       amounts.filter(path => kinds.some(({ shape }) => shape.has(path))),
     ),
-    ...(kinds.length < samples!.count ? [`only: [${kinds.map(({ sample }) => sample).join(', ')}]`] : []),
+    ...(kinds.length < samples!.count ? [choice] : []),
   ]
   return block('', parts, '{}', 4 + 'samples: '.length)
 }

@@ -10,7 +10,6 @@ import { idsIn } from '../../../service/side-effects.ts'
 import type { Draft, Learner, Observed, Run } from '../draft.ts'
 import type { LearnedService } from '../learn-service.ts'
 import { workingTopics } from '../progress.ts'
-import { withRepeatsAllowed } from '../propose-sinks.ts'
 import { hintsOf } from '../records/hints.ts'
 import { regularPlaces } from '../records/outcome.ts'
 import { MAX_PROBE_MS } from '../records/probe.ts'
@@ -167,12 +166,11 @@ async function confirm(
     else if (good.length < kept.length) kept = good
     else {
       const before = known.hasSideEffects ? workingTopics(known.observed!) : []
-      const { times, duplicated } = repetitionsIn(observed)
+      const { times } = repetitionsIn(observed)
       const isWorse = !before.every(topic => working.includes(topic)) || (observed.isStuck && !known.observed!.isStuck)
-      if (known.hasSideEffects && (isWorse || (duplicated.length > 0 && draft.repeatingSinks === undefined)))
-        return undefined
+      if (known.hasSideEffects && isWorse) return undefined
       const counted = kept.map((one, at) => ({ ...one, times: times.get(names[at]!) }))
-      return { draft: written(withRepeatsAllowed(draft, duplicated), counted), observed, kept }
+      return { draft: written(draft, counted), observed, kept }
     }
   }
   return undefined

@@ -1,11 +1,12 @@
 /** Writes the HTTP routes that `trial init` has found as the source code of the config's `requests` field. */
 import { block, quoted } from '../config-text.ts'
 import type { Draft } from '../draft.ts'
+import { inputField } from '../proposed-lines.ts'
 import { FeedCode } from '../records/feed-code.ts'
 import type { Learned } from '../records/probe.ts'
 import { withServiceSeed } from '../records/service-seed.ts'
 import { changed, constant, ID, leafValue, pathOf, text } from '../records/shape.ts'
-import { ANY_PARAMETER, PARAMETER, type ProbedRoute } from './request-probe.ts'
+import { ANY_PARAMETER, nameOf, PARAMETER, type ProbedRoute } from './request-probe.ts'
 
 export interface FoundRoute extends Learned {
   readonly route: ProbedRoute
@@ -49,6 +50,6 @@ function requestCode({ route, shape, rows, times }: FoundRoute, idHeaders: reado
     ...(counts.length > 0 && { times: `{ ${counts.join(', ')} }` }),
     vary: 'true',
   }
-  const parts = Object.entries(fields).map(([name, code]) => `${name}: ${code}`)
+  const parts = Object.entries(fields).map(([name, code]) => inputField(nameOf(route), name, code!))
   return block('', parts, '{}', 2)
 }
