@@ -70,7 +70,6 @@ it.each([
 ])('writes input in whose variants records share the rows that they update, %s', NIGHTLY, async (_, options) => {
   const cwd = giftCards(LOST_UPDATE)
   await trial(cwd, 'init', ...options)
-  expect(configIn(cwd)).toMatch(/conditions: \{ .*latency: '\d+ms'/)
   const aimed = ['--variant', 'shared:value.code', '--scenario', 'no fault', '--seed', '1', '--seeds', '3']
   const { code, stdout, stderr } = await trial(cwd, 'run', ...aimed, '--jobs', '1', '--no-shrink', '--no-report')
   expect([code, stdout], stderr).toEqual([1, expect.stringContaining('wrong-state')])

@@ -114,7 +114,9 @@ it('gives a token to a service that reads one, although it also works without', 
         await fetch('http://events.test/', { method: 'POST', headers, body: record.eventId })`,
     }),
   })
-  await trial(cwd, 'init')
+  const { code, stdout } = await trial(cwd, 'init')
+  expect(code, stdout).toBe(0)
+  expect(configIn(cwd)).toContain("'POST http://login.test/jwt': { role: 'bookkeeping' }")
   expect(configIn(cwd)).toMatch(/responses: \{ 'POST login.test\/jwt': \{ access_token: '/)
 })
 
