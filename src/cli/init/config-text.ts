@@ -6,7 +6,6 @@ import { offerComments } from './offers.ts'
 import { isBelow } from './project.ts'
 import { inputField, proposedText, withLinesAccepted } from './proposed-lines.ts'
 import type { SinkDefinition } from '../../service/definition/definition.ts'
-import { suggestedConditions } from './suggested-conditions.ts'
 
 const WIDTH = 120
 /** The indentation of the definition's fields in the config file. */
@@ -18,6 +17,9 @@ export const quoted = (text: string): string =>
 export const keyText = (name: string): string => (/^(?:[A-Za-z_$][\w$]*|[1-9]\d*)$/.test(name) ? name : quoted(name))
 
 const listed = (texts: readonly string[]): string => `[${texts.map(quoted).join(', ')}]`
+
+export const timesCode = (counts: Iterable<readonly [sink: string, count: number]>): string =>
+  `{ ${[...counts].map(([sink, count]) => `${quoted(sink)}: ${count}`).join(', ')} }`
 
 /**
  * @param root the path from the config file to the project, such as `./`
@@ -102,12 +104,8 @@ function fieldsText(draft: Draft, root: string, here: string): string {
   const feed = ({ topic, fields, records }: DraftFeed): string => {
     // A trial does not vary records from a function, which may be the user's, unless the feed has `vary: true`.
     const isGuessed = records !== undefined && records.samples === undefined
-    const flags = isGuessed ? ['vary: true'] : []
-    // Without this line, a trial must assume that a feed without results fills a cache for the other input.
-    const isRequired = !('checked' in fields) && (feeds.length > 1 || requests !== undefined)
-    if (isRequired) flags.push('checked: true')
     const texts = Object.entries(fields).map(([key, text]) => inputField(topic, key, code(text)))
-    return block('', [`name: ${quoted(topic)}`, ...texts, ...flags], '{}', 2)
+    return block('', [`name: ${quoted(topic)}`, ...texts, ...(isGuessed ? ['vary: true'] : [])], '{}', 2)
   }
   const migrations = (all: readonly DraftMigration[]): readonly string[] => {
     const texts = all.map(one =>
@@ -153,11 +151,8 @@ function fieldsText(draft: Draft, root: string, here: string): string {
           '// Each instance would have a file of its own, and would not see what the other has done.',
         ]),
     ...own({ ...(sqlite && { instances: '1' }), ...others }),
-    STRICT,
-    'strict: true',
     ...sinksText(draft),
     ...rejectionText(draft),
-    ...field('conditions', suggestedConditions(draft), '{}').flatMap(text => [CONDITIONS, text]),
     ...offerComments(draft).map(line => withRoot(written.text(line), root, here)),
   ]
   return fields.map(withComma).join('\n')
@@ -168,8 +163,7 @@ const withComma = (item: string): string => (item.startsWith('//') ? item : `${i
 const FEEDS = '// The trial fills these topics. Each record must have its side effects exactly once.'
 const REQUESTS = '// The trial sends these requests. Each that gets a 2xx must leave its `id`.'
 const ENTITIES = '// Related samples are sent in this order, with common ids. `sample` is the position in the file.'
-const STRICT = '// Results must end as they do without faults. `sinks` says what may differ.'
-const CONDITIONS = '// What production can do. A violation beyond these bounds is only a risk: `trial list conditions`.'
+const SINKS = '// Results must end as they do without faults. `sinks` says what may differ.'
 
 function entitiesText(draft: Draft): readonly string[] {
   const entities = entitiesOf(draft).map(({ name, steps }) => {
@@ -196,7 +190,7 @@ function sinksText({ sinks = {}, proposedSinks = {}, relayedTopics = [] }: Draft
     if (role === undefined) return proposedText({ code: `${start}{ ${code} }`, saw, hides })
     return block(start, [...written, proposedText({ code, saw, hides })], '{}', 2)
   })
-  return field('sinks', entries, '{}')
+  return field('sinks', entries, '{}').flatMap(text => [SINKS, text])
 }
 
 function hiddenBy({ role, optional, delivery, ignore, allowed = [] }: SinkDefinition): string {

@@ -291,7 +291,7 @@ function confirmed(tried: TriedService, learned: LearnedService, request: Placed
   ])
   const evidence = [
     ...(sideEffects !== undefined && hasDetails ? sinkLines(sideEffects).map(line => `  ${line}`) : []),
-    ...(topic === undefined || buffers ? [] : [ON_PURPOSE]),
+    ...(topic === undefined || buffers || loses ? [] : [ON_PURPOSE]),
   ]
   return { isReady: works, answer, reason: reason ?? finding?.title, facts, evidence }
 }

@@ -5,8 +5,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Finding } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import type { SinkDefinition } from '../../service/definition/definition.ts'
 import { evaluateConfig } from '../../trial/input/load-config.ts'
+import { timesCode } from './config-text.ts'
 import type { Draft } from './draft.ts'
 import { withProposedSink } from './propose-sinks.ts'
 
@@ -26,10 +28,10 @@ export async function withLinesOf(findings: readonly Finding[], draft: Draft): P
   const known = new Set<string>()
   for (const finding of findings) {
     const { accept, acceptInFeed, topic } = serviceEvidence(finding)
-    if (acceptInFeed) next = withFeedLine(next, topic, acceptInFeed)
+    if (acceptInFeed) next = await withFeedLine(next, topic, acceptInFeed)
     if (!accept || known.has(accept)) continue
     known.add(accept)
-    const entries = (await evaluateConfig(`export default { ${accept} }`, 'sinks.ts')) as Record<string, SinkDefinition>
+    const entries = await valuesIn<SinkDefinition>(accept)
     for (const [sink, settings] of Object.entries(entries)) {
       // A wrong value may be a lost update, which only the cause in the report of a run can tell.
       const saw = settings.role === undefined ? SAW[finding.anomaly] : (name: string) => `${name} held no usual results`
@@ -39,12 +41,24 @@ export async function withLinesOf(findings: readonly Finding[], draft: Draft): P
   return isDeepStrictEqual([next.feeds, next.proposedSinks], [draft.feeds, draft.proposedSinks]) ? draft : next
 }
 
-function withFeedLine(draft: Draft, topic: string | undefined, line: string): Draft {
-  const [field, value] = line.split(/: (.*)/s)
-  const feeds = draft.feeds.map(feed =>
-    feed.topic === topic ? { ...feed, fields: { ...feed.fields, [field!]: value! } } : feed,
-  )
-  return { ...draft, feeds }
+/** Evaluates the source code of an object's fields. */
+const valuesIn = async <T>(fields: string) =>
+  (await evaluateConfig(`export default { ${fields} }`, 'fields.ts')) as Readonly<Record<string, T>>
+
+async function withFeedLine(draft: Draft, topic: string | undefined, line: string): Promise<Draft> {
+  const feed = draft.feeds.find(one => one.topic === topic)
+  const [field, value] = line.split(/: (.*)/s) as [string, string]
+  if (feed === undefined || feed.fields[field] === value || masked(line) !== line) return draft
+  let code = value
+  // A finding counts the side effects in its own sink only.
+  if (field === 'times') {
+    const counts = await valuesIn<number>(`...${feed.fields[field] ?? '{}'}, ...${value}`)
+    code = timesCode(Object.entries(counts))
+  }
+  return {
+    ...draft,
+    feeds: draft.feeds.with(draft.feeds.indexOf(feed), { ...feed, fields: { ...feed.fields, [field]: code } }),
+  }
 }
 
 /** Repeats a trial with the lines that its findings name, to show whether the config works once they are accepted. */

@@ -33,7 +33,7 @@ const EXCUSES: Readonly<Record<string, Omit<ProposedLine, 'code'>>> = {
   checked: { saw: 'some or all records of {input} had no result', hides: 'every loss of these records' },
   filtered: { saw: 'some samples of {input} had no result', hides: 'that the service drops them' },
   times: {
-    saw: 'each input of {input} had several different side effects in one sink',
+    saw: 'each input of {input} had several side effects in one sink',
     hides: 'work that is always repeated there',
   },
 }

@@ -5,7 +5,7 @@
 import { masked } from '../../../base/secrets/secrets.ts'
 import { timeSpan } from '../../../base/words.ts'
 import type { CommandSurvey } from '../../../campaign/subjects/process/survey-result.ts'
-import { quoted } from '../config-text.ts'
+import { timesCode } from '../config-text.ts'
 import { errorsOfEveryRecord } from '../doctor/remarks.ts'
 import type { Draft, DraftFeed, Learner, Observed, ObservedRecord, Proposal } from '../draft.ts'
 import { hasSideEffects, isReading, workingTopics } from '../progress.ts'
@@ -152,9 +152,9 @@ export class ChecksLearner implements Learner {
       return { ...draft, feeds: draft.feeds.map(feed => (hasAnySideEffect(feed) ? feed : checked(feed))) }
     const { times } = this.repetitions(observed)
     const feeds = draft.feeds.map(feed => {
-      const counts = [...(times.get(feed.topic) ?? [])].map(([place, count]) => `${quoted(place)}: ${count}`)
+      const counts = times.get(feed.topic)
       const fields = working.includes(feed.topic) ? checked(feed).fields : { ...feed.fields, checked: 'false' }
-      return { ...feed, fields: { ...fields, ...(counts.length > 0 && { times: `{ ${counts.join(', ')} }` }) } }
+      return { ...feed, fields: { ...fields, ...(counts && { times: timesCode(counts) }) } }
     })
     const counted = { ...draft, feeds }
     if (observed.process !== undefined) return counted

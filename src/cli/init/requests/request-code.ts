@@ -1,5 +1,5 @@
 /** Writes the HTTP routes that `trial init` has found as the source code of the config's `requests` field. */
-import { block, quoted } from '../config-text.ts'
+import { block, quoted, timesCode } from '../config-text.ts'
 import type { Draft } from '../draft.ts'
 import { inputField } from '../proposed-lines.ts'
 import { FeedCode } from '../records/feed-code.ts'
@@ -40,14 +40,13 @@ function requestCode({ route, shape, rows, times }: FoundRoute, idHeaders: reado
     ...idHeaders.map(name => [pathOf('headers', name), text(`request-${ID}`)] as const),
   ])
   const { key: path, value, ...others } = new FeedCode(sent).fields([rows])
-  const counts = [...(times ?? [])].map(([place, count]) => `${quoted(place)}: ${count}`)
   const fields = {
     ...(route.method !== 'POST' && { method: quoted(route.method) }),
     path: path!.replace(/^\(\) => /, ''),
     ...(hasPorts && { port: String(route.port) }),
     body: value,
     ...others,
-    ...(counts.length > 0 && { times: `{ ${counts.join(', ')} }` }),
+    ...(times && { times: timesCode(times) }),
     vary: 'true',
   }
   const parts = Object.entries(fields).map(([name, code]) => inputField(nameOf(route), name, code!))
