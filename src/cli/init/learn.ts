@@ -19,7 +19,7 @@ import { type Hints, NO_HINTS } from './records/hints.ts'
 import { GivenLearner } from './learners/given-learner.ts'
 import { failedStage, stageNumber } from './stages.ts'
 import { checked } from './try-draft.ts'
-import { SamplesLearner } from './learners/samples-learner.ts'
+import { SamplesLearner, withIgnoredSteps } from './learners/samples-learner.ts'
 import { isForFailures } from './records/outcome.ts'
 import { lostInputs } from './lost-inputs.ts'
 
@@ -155,7 +155,8 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     }
   }
   const { draft: tried, observed, lossyInputs } = withoutLosses(latest.draft, latest.observed, checks, own)
-  const draft = checks.finished(tried, observed)
+  const finished = (one: Draft, seen: Observed): Draft => withIgnoredSteps(checks.finished(one, seen), seen)
+  const draft = finished(tried, observed)
   const told = [givenLearner, ...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
   const others = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))
   const working = [...checks.working(tried, observed), ...(own.withoutIds?.(draft, observed) ?? [])]
@@ -177,7 +178,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     failedSamples: [...new Set(failed.map(({ plans }) => plans[0]!.from))],
     assumes: told.flatMap(one => one.assumes ?? []),
     lacks: told.flatMap(one => one.lacks ?? []),
-    plain: plain && plain.observed !== observed ? checks.finished(plain.draft, plain.observed) : undefined,
+    plain: plain && plain.observed !== observed ? finished(plain.draft, plain.observed) : undefined,
   } satisfies Learned
 }
 

@@ -10,6 +10,7 @@ import type { SinkDefinition } from '../../service/definition/definition.ts'
 import { evaluateConfig } from '../../trial/input/load-config.ts'
 import { timesCode } from './config-text.ts'
 import type { Draft } from './draft.ts'
+import { samplesText } from './learners/samples-learner.ts'
 import { withProposedSink } from './propose-sinks.ts'
 
 /** One finding may hide another, which only a trial with the first line shows. */
@@ -50,7 +51,11 @@ async function withFeedLine(draft: Draft, topic: string | undefined, line: strin
   const [field, value] = line.split(/: (.*)/s) as [string, string]
   if (feed === undefined || feed.fields[field] === value || masked(line) !== line) return draft
   let code = value
-  // A finding counts the side effects in its own sink only.
+  // A finding knows neither the samples nor the counts that the feed already has.
+  if (field === 'filtered') {
+    const { samples } = await valuesIn<number[]>(`samples: [...${feed.fields[field] ?? '[]'}, ...${value}]`)
+    code = samplesText(samples!)
+  }
   if (field === 'times') {
     const counts = await valuesIn<number>(`...${feed.fields[field] ?? '{}'}, ...${value}`)
     code = timesCode(Object.entries(counts))
@@ -67,11 +72,15 @@ export async function triedWithLines<T>(
   trial: (draft: Draft) => Promise<T>,
   findingsOf: (tried: T) => readonly Finding[],
 ): Promise<readonly [Draft, T]> {
-  let draft = first
-  for (let count = 1; ; count++) {
-    const tried = await trial(draft)
-    const next = count < MAX_TRIALS ? await withLinesOf(findingsOf(tried), draft) : draft
-    if (next === draft) return [draft, tried]
+  const plain = await trial(first)
+  let [draft, tried] = [first, plain]
+  for (let count = 1; count < MAX_TRIALS; count++) {
+    const next = await withLinesOf(findingsOf(tried), draft)
+    if (next === draft) break
     draft = next
+    tried = await trial(draft)
   }
+  // Lines that remove no anomaly declare nothing that the service could mean, and would only blur its failure.
+  const hasHelped = findingsOf(plain).some(({ anomaly }) => findingsOf(tried).every(one => one.anomaly !== anomaly))
+  return hasHelped ? [draft, tried] : [first, plain]
 }

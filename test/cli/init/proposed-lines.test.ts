@@ -44,11 +44,11 @@ it('writes a config that excuses nothing, and that loads with each line accepted
     (await evaluateConfig(text, file)).workloads![0]!.serviceDefinition as ResolvedService
   const text = configText(draft, './')
   const [written, accepted] = [await load(text), await load(withLinesAccepted(text))]
-  expect(written.sinks).toEqual({ 'topic bills': { delivery: 'at-least-once' } })
+  expect(written.sinks).toEqual({ 'topic bills': { role: 'result', delivery: 'at-least-once' } })
   expect(written.feeds.filter(({ times, checked }) => times !== undefined || checked === false)).toEqual([])
   expect(accepted.sinks).toEqual({
-    'topic bills': { delivery: 'at-least-once', optional: true },
-    "table it's": { allowed: ['handled-twice'] },
+    'topic bills': { role: 'result', delivery: 'at-least-once', optional: true },
+    "table it's": { role: 'result', allowed: ['handled-twice'] },
   })
   expect(accepted.feeds).toMatchObject([{ times: { 'table entries': 2 } }, { checked: false }])
   expect(undecidedIn(withLinesAccepted(text))).toEqual([])

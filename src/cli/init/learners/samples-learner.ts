@@ -21,6 +21,19 @@ function withFiltered(draft: Draft, topics: readonly string[]): Draft | undefine
   return feeds.every(feed => draft.feeds.includes(feed)) ? undefined : { ...draft, feeds }
 }
 
+export const samplesText = (samples: readonly number[]): string =>
+  `[${[...new Set(samples)].sort((a, b) => a - b).join(', ')}]`
+
+/** Proposes `filtered` for the steps of entities that the service has ignored. A finding names only single samples. */
+export function withIgnoredSteps(draft: Draft, { records }: Observed): Draft {
+  const feeds = draft.feeds.map(feed => {
+    const steps = records.filter(one => one.topic === feed.topic && one.isFiltered && one.entity !== undefined)
+    const filtered = samplesText(steps.map(({ sample }) => sample!))
+    return steps.length === 0 ? feed : { ...feed, fields: { ...feed.fields, filtered } }
+  })
+  return { ...draft, feeds }
+}
+
 export class SamplesLearner implements Learner {
   private readonly triedFilters = new Set<string>()
 
