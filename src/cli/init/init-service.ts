@@ -35,7 +35,7 @@ import { learningFor, type PlacedRequest, type ServiceRequest, tellTry } from '.
 import { assumptionsOf, factLine, tell } from './tell-service.ts'
 import { pairsOf } from '../service-flags.ts'
 import { triedWithLines } from './propose-from-findings.ts'
-import { hasLooped } from './repetitions.ts'
+import { hasLooped, withoutTimes } from './repetitions.ts'
 import type { Draft } from './draft.ts'
 import { hasEqualRecords } from './lost-inputs.ts'
 
@@ -159,18 +159,21 @@ const withoutTrial = ({ lacks }: LearnedService, isTried: boolean) => ({
 
 /** One whole trial without faults. If varied records leave it without a verdict, the plain ones are taken. */
 async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, output: CliOutput) {
+  const run = async (draft: Draft): Promise<TriedService> => {
+    tellTry(output, `${learned.service.name}: a whole trial without faults`)
+    const workload = await workloadOf(draft, place)
+    writeConfig(place.file, configText(draft, place.root, place.here, place.metadata), false)
+    return tryService(workload, place.metadata)
+  }
   const trial = async (one: LearnedService): Promise<readonly [LearnedService, TriedService]> => {
-    const [draft, tried] = await triedWithLines(
-      finalDraft(one),
-      async next => {
-        tellTry(output, `${learned.service.name}: a whole trial without faults`)
-        const workload = await workloadOf(next, place)
-        writeConfig(place.file, configText(next, place.root, place.here, place.metadata), false)
-        return tryService(workload, place.metadata)
-      },
-      // A service that is expelled from its group, or that never flushes its buffer, cannot mean to.
-      ({ failures }) => (hasLooped(one.observed!) || one.bufferedTopics?.length ? [] : failures),
-    )
+    const counted = finalDraft(one)
+    // Side effects that differ in earnest, as the two entries of a transfer do, need no `times` and no decision.
+    const uncounted = withoutTimes(counted)
+    const first = uncounted && (await run(uncounted))
+    if (first?.verdict === 'valid') return [{ ...one, draft: uncounted! }, first]
+    // A service that is expelled from its group, or that never flushes its buffer, cannot mean to.
+    const isMistake = hasLooped(one.observed!) || Boolean(one.bufferedTopics?.length)
+    const [draft, tried] = await triedWithLines(counted, run, ({ failures }) => (isMistake ? [] : failures))
     return [{ ...one, draft }, tried]
   }
   const varied = await trial(learned)
@@ -251,6 +254,7 @@ function confirmed(tried: TriedService, learned: LearnedService, request: Placed
   const { verdict, records, finding, reason, isReferenceStuck } = tried
   // Only the trials of a run have entities, and so an order to compare.
   const sideEffects = tried.sideEffects && without(tried.sideEffects, ['orderedPairs', 'orderedPairsBySink'])
+  const isUndecided = hasUndecided(draft, request)
   const start = 'tried it once, without faults'
   // The config is right, and a run has something to find.
   const loops = verdict === 'invalid' && 'livelock' in serviceEvidence(finding ?? {})
@@ -276,12 +280,14 @@ function confirmed(tried: TriedService, learned: LearnedService, request: Placed
           : 'works, but does its work twice'
   const answer =
     verdict === 'valid'
-      ? `${start}: ${hasUndecided(draft, request) ? PASSES_IF_ACCEPTED : `all ${records} ${inputsOf(draft)} were processed`}`
+      ? `${start}: ${isUndecided ? PASSES_IF_ACCEPTED : `all ${records} ${inputsOf(draft)} were processed`}`
       : stalls
         ? `${start}: it works, but stalls as a single instance. A run with \`instances: 1\` shows why`
         : `${start}: it ${problem}. ${finding?.title} A run with \`--faults none\` shows why`
   const hasDetails = output.verbose || !works
-  const { checked = [], notChecked = [] } = sideEffects === undefined || hasDetails ? {} : checkedParts(sideEffects)
+  // The counts are those of a config with the proposed lines, which the user may not accept.
+  const { checked = [], notChecked = [] } =
+    sideEffects === undefined || hasDetails || isUndecided ? {} : checkedParts(sideEffects)
   const facts = masked([
     ...(loses ? [] : lossyInputs).flatMap(input =>
       factLine('lost', [`some input of ${input} in an earlier try without faults, although equal input had results`]),

@@ -78,7 +78,11 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   const propose = (names: readonly string[], role: SinkRole, saw: (sink: string) => string): void => {
     for (const sink of take(names)) next = withProposedSink(next, sink, { role }, saw)
   }
-  propose(deadLetters, 'dead-letter', sink => `${sink} is named like dead letters, but may hold alerts or results`)
+  propose(
+    deadLetters,
+    'dead-letter',
+    sink => `${sink} is named like dead letters. If it holds alerts, its role is 'bookkeeping'`,
+  )
   propose(unused, 'bookkeeping', sink => `without faults, ${sink} got no record, and may be for retries or alerts`)
   propose(possibleLogins.map(endpointOf), 'bookkeeping', sink => `${sink} returned a credential, as a login does`)
   const reached = [...(observed?.written ?? []), ...(observed?.process?.writes.map(topicSink) ?? [])].map(entryOf)

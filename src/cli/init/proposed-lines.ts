@@ -19,6 +19,11 @@ export const proposedText = ({ code, saw, hides }: ProposedLine): string =>
 
 export const withLinesAccepted = (config: string): string => config.replace(UNDECIDED, '$1$3, // hides $4')
 
+export const withoutProposed = (field: string, config: string): string =>
+  config.replace(new RegExp(`${UNDECIDED.source}\n`, 'gm'), (all, _start, _saw, code: string) =>
+    code.startsWith(`${field}: `) ? '' : all,
+  )
+
 /** Returns the proposed lines that are still comments, with their numbers in the config. */
 export const undecidedIn = (config: string): readonly (ProposedLine & { readonly line: number })[] =>
   [...config.matchAll(UNDECIDED)].map(({ 2: saw, 3: code, 4: hides, index }) => ({

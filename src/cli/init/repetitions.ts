@@ -5,7 +5,9 @@
  */
 import { msToUs } from '../../base/time.ts'
 import { TRAFFIC } from '../../service/traffic/service-traffic.ts'
-import type { Observed } from './draft.ts'
+import { without } from '../../base/without.ts'
+import type { Draft, Observed } from './draft.ts'
+import { withoutProposed } from './proposed-lines.ts'
 
 /** A count is expected if every record reaches this share of the largest count, since long series vary a little. */
 const MIN_SHARE = 0.9
@@ -39,6 +41,18 @@ export function repetitionsIn({ records }: Pick<Observed, 'records'>): Repetitio
     }
   }
   return { times, duplicated: [...duplicated] }
+}
+
+/** @returns undefined if no feed or request of the draft has `times` */
+export function withoutTimes(draft: Draft): Draft | undefined {
+  const { feeds, fields } = draft
+  const requests = fields['requests'] && withoutProposed('times', fields['requests'])
+  if (requests === fields['requests'] && !feeds.some(feed => 'times' in feed.fields)) return undefined
+  return {
+    ...draft,
+    feeds: feeds.map(feed => ({ ...feed, fields: without(feed.fields, ['times']) })),
+    fields: { ...fields, ...(requests && { requests }) },
+  }
 }
 
 /** Returns a range for the number of records that keeps a trial quick, or undefined if the default will do. */

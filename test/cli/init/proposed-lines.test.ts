@@ -85,7 +85,7 @@ for (const [behaviour, handler, line, tier] of [
   ['a repeated call', post('print') + post('print'), /allowed: \['handled-twice'\]/, LONG],
   ['a dropped sample', `if (record.size === 'small') ${post('print')}`, /^filtered: \[2\]$/, LONG],
   ['a missed sink', `${post('print')} if (record.size === 'small') ${post('pack')}`, /pack.*optional: true/, NIGHTLY],
-  ['two different calls', post('print') + post('print', "record.id + ' copy'"), /^times: /, NIGHTLY],
+  ['a repeat with a random value', post('print', 'record.id + " " + Math.random()').repeat(2), /^times: /, NIGHTLY],
   [
     'a failing sample',
     `if (record.size === 'large') return console.error('ERROR: too large'); ${post('print')}`,
@@ -103,6 +103,12 @@ for (const [behaviour, handler, line, tier] of [
     const run = await trial(cwd, ...CALM)
     expect(run.code, run.stdout).toBe(0)
   })
+
+it('has nothing to decide for two different calls of each record', NIGHTLY, async () => {
+  const cwd = project(post('print') + post('print', "record.id + ' copy'"))
+  const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.jsonl')
+  expect([code, proposedIn(cwd)], stdout).toEqual([0, []])
+})
 
 it('ends with 2 for an edited config until its lines are accepted or deleted', async () => {
   const text = configText(draftWith({ feeds: [{ topic: 'orders', fields: { times: "{ 'table a': 2 }" } }] }), './')
