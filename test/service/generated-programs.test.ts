@@ -36,11 +36,15 @@ it('covers every pair of traits', NIGHTLY, () => {
   fc.assert(isCovered, { numRuns: 20_000 })
 })
 
-it('init accepts an ignored event beside a timer, and seeds no row that the service creates', LONG, async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  const service = serviceNamed('input=lifecycle,ignores=one-type,history=by-serial,timer=snapshot')
-  writeProject(service, folder)
-  expect(await initProject(service, folder)).toMatchObject({ code: 0 })
-  expect(readFileSync(join(folder, 'trial.config.ts'), 'utf8').match(/\b(?:seed|filtered):/g)).toEqual(['filtered:'])
-})
+it(
+  'init proposes to filter an ignored event beside a timer, and seeds no row that the service creates',
+  LONG,
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const service = serviceNamed('input=lifecycle,ignores=one-type,history=by-serial,timer=snapshot')
+    writeProject(service, folder)
+    expect(await initProject(service, folder)).toMatchObject({ code: 0 })
+    expect(readFileSync(join(folder, 'trial.config.ts'), 'utf8').match(/\b(?:seed|filtered):/g)).toEqual(['filtered:'])
+  },
+)

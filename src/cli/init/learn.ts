@@ -19,7 +19,7 @@ import { type Hints, NO_HINTS } from './records/hints.ts'
 import { GivenLearner } from './learners/given-learner.ts'
 import { failedStage, stageNumber } from './stages.ts'
 import { checked } from './try-draft.ts'
-import { SamplesLearner, withIgnoredSteps } from './learners/samples-learner.ts'
+import { SamplesLearner, withIgnoredSamples } from './learners/samples-learner.ts'
 import { isForFailures } from './records/outcome.ts'
 import { lostInputs } from './lost-inputs.ts'
 
@@ -155,7 +155,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     }
   }
   const { draft: tried, observed, lossyInputs } = withoutLosses(latest.draft, latest.observed, checks, own)
-  const finished = (one: Draft, seen: Observed): Draft => withIgnoredSteps(checks.finished(one, seen), seen)
+  const finished = (one: Draft, seen: Observed): Draft => withIgnoredSamples(checks.finished(one, seen), seen)
   const draft = finished(tried, observed)
   const told = [givenLearner, ...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
   const others = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))

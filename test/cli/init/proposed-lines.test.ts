@@ -104,6 +104,14 @@ for (const [behaviour, handler, line, tier] of [
     expect(run.code, run.stdout).toBe(0)
   })
 
+it('proposes the samples that a real process drops', NIGHTLY, async () => {
+  const handler = `if (record.size === 'small') ${post('print')}`
+  const cwd = project('', { 'main.js': program({ handler, brokers: "process.env.KAFKA_BROKERS.split(',')" }) })
+  const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.jsonl', '--', 'node', 'main.js')
+  expect([code, proposedIn(cwd)], stdout).toEqual([2, ['filtered: [2]']])
+  expect(stdout).toContain('it passes with the lines')
+})
+
 it('has nothing to decide for two different calls of each record', NIGHTLY, async () => {
   const cwd = project(post('print') + post('print', "record.id + ' copy'"))
   const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.jsonl')

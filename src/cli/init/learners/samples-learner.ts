@@ -24,12 +24,18 @@ function withFiltered(draft: Draft, topics: readonly string[]): Draft | undefine
 export const samplesText = (samples: readonly number[]): string =>
   `[${[...new Set(samples)].sort((a, b) => a - b).join(', ')}]`
 
-/** Proposes `filtered` for the steps of entities that the service has ignored. A finding names only single samples. */
-export function withIgnoredSteps(draft: Draft, { records }: Observed): Draft {
+/**
+ * Proposes `filtered` for the ignored samples that no finding will name: the steps of entities, and the samples of a
+ * real process, whose run ends at the first record without a result.
+ */
+export function withIgnoredSamples(draft: Draft, { records, process }: Observed): Draft {
+  const isIgnored = ({ topic, sample, entity, isFiltered }: ObservedRecord): boolean =>
+    process?.filtered === undefined
+      ? isFiltered === true && entity !== undefined
+      : `sample ${sample} of ${topic}` in process.filtered
   const feeds = draft.feeds.map(feed => {
-    const steps = records.filter(one => one.topic === feed.topic && one.isFiltered && one.entity !== undefined)
-    const filtered = samplesText(steps.map(({ sample }) => sample!))
-    return steps.length === 0 ? feed : { ...feed, fields: { ...feed.fields, filtered } }
+    const samples = records.flatMap(one => (one.topic === feed.topic && isIgnored(one) ? one.sample! : []))
+    return samples.length === 0 ? feed : { ...feed, fields: { ...feed.fields, filtered: samplesText(samples) } }
   })
   return { ...draft, feeds }
 }
