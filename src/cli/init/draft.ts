@@ -62,7 +62,7 @@ export interface Draft {
   readonly offers?: readonly Offer[]
 }
 
-export interface ProposedSink {
+interface ProposedSink {
   readonly settings: SinkDefinition
   /** What `init` has seen. */
   readonly saw: string

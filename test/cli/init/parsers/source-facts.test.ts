@@ -69,7 +69,11 @@ describe('a service for Node', () => {
       const DLQ_TOPIC: string = 'orders.dlq'
       query(\`-- insert into failed_bills
         insert /* later */ into "shop"."failed_orders" values ($1)\`)`
-    expect(draft(code).sinks).toEqual({ 'topic orders.dlq': 'dead-letter', 'table failed_orders': 'dead-letter' })
+    const { sinks, proposedSinks = {} } = draft(code)
+    expect([sinks, Object.keys(proposedSinks)]).toEqual([
+      { 'topic orders.dlq': 'dead-letter' },
+      ['table failed_orders'],
+    ])
   })
 
   it('has no Prisma schema for PostgreSQL by a comment', () => {
