@@ -154,9 +154,9 @@ describe('a seeded row', LONG, () => {
     expect(await placesOf(assigns, { LINGERS: '1' })).toEqual({ verdict: 'valid', 'table trips.paid': 3 })
   })
 
-  it('shows nothing if the service changes all rows', async () => {
-    const { run } = trialOf(seeded("UPDATE trips SET state = 'ended' WHERE $1 <> ''"), {}, false)
-    expect((await run()).verdict).toBe('unknown')
+  it('shows no record if the service changes all rows, so that only the state is compared', async () => {
+    const service = seeded("UPDATE trips SET state = 'ended' WHERE $1 <> ''")
+    expect(await placesOf(service, {}, false)).toEqual({ verdict: 'valid' })
   })
 
   it('is inserted into tables that the service creates, and counts when it is deleted', NIGHTLY, async () => {
