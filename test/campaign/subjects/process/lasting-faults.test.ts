@@ -44,7 +44,7 @@ async function run(env: object, extraFields: object, ...flags: readonly string[]
     `import { defineService } from ${JSON.stringify(ENTRY)}
     export default { workloads: [defineService(${JSON.stringify(fields)})] }`,
   )
-  const commonFlags = ['--seed', 'a', '--jobs', '1', '--reporter', 'json', '--reporter', 'html=page.html']
+  const commonFlags = '--seed a --jobs 1 --conditions none --reporter json --reporter html=page.html'.split(' ')
   const { code, stdout, stderr } = await trial(folder, 'run', '--config', 'trial.config.mjs', ...commonFlags, ...flags)
   expect(stdout, stderr).not.toBe('')
   return { code, stderr, folder, ...(JSON.parse(stdout) as Outcome) }

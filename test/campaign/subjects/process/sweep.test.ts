@@ -64,6 +64,8 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
       'a',
       '--jobs',
       '1',
+      '--conditions',
+      'none',
       '--reporter',
       'json',
       ...args,
@@ -124,7 +126,9 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   })
 
   it('that reject every record get the verdict unknown', async () => {
-    const outcome = await run(emptyFolder(), '--rounds', '0', ...service('rejects-all'))
+    const sinks = { 'topic orders.DLT': { role: 'dead-letter' } }
+    const rejecting = { name: 'a', command: COPIER, feeds, instances: 1, env: { MISTAKE: 'rejects-all' }, sinks }
+    const outcome = await run(projectWith([], rejecting), '--rounds', '0')
     expect(outcome).toMatchObject({ code: 2, unknown: 1, failures: [] })
     expect(JSON.stringify(outcome)).toMatch(/"reason":"[^"]*orders\.DLT/)
   })
@@ -142,7 +146,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   })
 
   it('that pass get a summary of at most 12 lines, which counts the experiments', NIGHTLY, async () => {
-    const flags = 'run --seed a --jobs 1 --rounds 1 --progress none'.split(' ')
+    const flags = 'run --seed a --jobs 1 --rounds 1 --conditions none --progress none'.split(' ')
     const { code, stdout, stderr } = await trial(projectWith(['none']), ...flags)
     const lines = `${stderr}${stdout}`.trimEnd().split('\n')
     expect([code, lines.at(-1)]).toEqual([0, expect.stringMatching(/^\d experiments?: 1 valid.*incomplete.*--rounds/)])
