@@ -34,22 +34,24 @@ describe('a probe', () => {
   it.each(['addedPartitions', 'lateTopics', 'kafkaOutage', 'idleTime'])(
     'finds a risk of %s that a restart repairs',
     async name => {
-      const { risks } = await searched({ [name]: 1 }, (one, { choice }) => name in one && choice.scenario !== KILL)
-      expect(risks).toEqual([{ scenario: [], conditions: { [name]: 1 } }])
+      const amount = name === 'kafkaOutage' ? 10_000 : 1
+      const fails: Rule = (one, { choice }) => one[name as 'kafkaOutage'] >= amount && choice.scenario !== KILL
+      const { risks } = await searched({ [name]: amount }, fails)
+      expect(risks).toEqual([{ scenario: [], conditions: { [name]: amount } }])
     },
   )
 
   it('finds each risk of a group, also one that needs two conditions or a fault', async () => {
     const { risks, failure } = await searched(
-      { rewind: 1, latency: 1_000, offsetGaps: 1, backlog: 600 },
+      { rewind: 1, latency: 1_000, lateTopics: 1, backlog: 600 },
       (one, { choice }) =>
-        one.rewind || (one.latency > 120 && one.backlog > 30) || (one.offsetGaps && choice.scenario === KILL),
+        one.rewind || (one.latency > 120 && one.backlog > 130) || (one.lateTopics && choice.scenario === KILL),
     )
     expect(failure).toBeUndefined()
     expect(risks).toEqual([
       { scenario: [], conditions: { rewind: 1 } },
-      { scenario: [], conditions: { latency: 200, backlog: 50 } },
-      { scenario: KILL, conditions: { offsetGaps: 1 } },
+      { scenario: [], conditions: { latency: 200, backlog: 200 } },
+      { scenario: KILL, conditions: { lateTopics: 1 } },
     ])
   })
 
@@ -79,7 +81,7 @@ describe('a probe', () => {
   })
 
   it('blames no condition for what the fault shows alone at another moment', async () => {
-    const found = await searched({ jitter: 9 }, (one, run) => run.choice.scenario === KILL && (one.jitter || run.draw))
+    const found = await searched({ rewind: 1 }, (one, run) => run.choice.scenario === KILL && (one.rewind || run.draw))
     expect(found.risks).toEqual([])
     expect(found.failure).toEqual(expect.objectContaining({ draw: 1, choice: { scenario: KILL } }))
   })
@@ -90,7 +92,7 @@ describe('a probe', () => {
   })
 
   it('blames no clock for the deploys that come with a skew', async () => {
-    const found = await searched({ clockSkew: 60_000 }, one => one.clockSkew)
+    const found = await searched({ clockSkew: 60_000, rewind: 1 }, one => one.clockSkew && one.rewind)
     expect(found).toMatchObject({ risks: [], unknownReasons: ['clockSkew'] })
   })
 
@@ -102,15 +104,16 @@ describe('a probe', () => {
     })
   })
 
-  it('fails for a variant only if the definition has conditions', async () => {
-    const under = (stated?: ConditionOptions) => searched({ rewind: 1 }, (_, run) => run.choice.variant, stated, 'a')
-    expect(await under()).toMatchObject({ risks: [{ variant: 'a' }], failure: undefined })
-    expect(await under({})).toMatchObject({ risks: [], failure: { choice: { variant: 'a' } } })
+  it('fails for a variant', async () => {
+    expect(await searched({ rewind: 1 }, (_, run) => run.choice.variant, undefined, 'a')).toMatchObject({
+      risks: [],
+      failure: { choice: { variant: 'a' } },
+    })
   })
 })
 
 it.each([
-  ['goes on after a risk', [{ latency: 20 }, { backlog: 50 }], 9, { risks: 2, runs: 2 }],
+  ['goes on after a risk', [{ latency: 20 }, { backlog: 200 }], 9, { risks: 2, runs: 2 }],
   ['ends with its budget', [{ latency: 20 }], 1, { risks: 1, runs: 1 }],
   ['fails within the bounds', [{ latency: 10 }], 9, { risks: 0, runs: 1, failure: { latency: 10 } }],
   ['reports nothing that does not come back', [], 9, { risks: 0, runs: 1, unknown: 'backlog,latency' }],

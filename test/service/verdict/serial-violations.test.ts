@@ -202,11 +202,8 @@ describe('a record that is dropped while equal ones have results', () => {
     ['table totals', (_, world) => world.add('totals', 'all', 1)],
   ])('in %s is lost although `filtered` names it, and passes with the printed line', async (sink, write) => {
     const model: Model = { value, handle: (record, world) => void (record.n === 8 || write(record, world)) }
-    const { outcome, evidence } = await verdictOf(
-      { ...model, feeds: [{ name: 'orders', filtered: () => true }] },
-      TWELVE,
-    )
-    expect([outcome, evidence.accept]).toEqual(['never-handled', `'${sink}': { optional: true }`])
+    const verdict = await verdictOf({ ...model, feeds: [{ name: 'orders', filtered: () => true }] }, TWELVE)
+    expect(verdict).toMatchObject({ outcome: 'never-handled', evidence: { accept: `'${sink}': { optional: true }` } })
     expect(await outcomeOf({ ...model, sinks: { [sink]: { optional: true } } }, TWELVE)).toBe('valid')
   })
 })

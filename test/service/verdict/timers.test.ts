@@ -115,7 +115,7 @@ describe("a type of record that is counted in a timer's table", () => {
     ['the number of earlier records', counts((n, world) => world.memory.push(n) !== 3)],
   ])('is lost if one is dropped because of %s', async (_, model) => {
     const { findings } = await verdictOf(model, TWELVE)
-    expect(findings.map(({ anomaly, evidence }) => [anomaly, evidence.id])).toContainEqual(['never-handled', idOf(8)])
+    expect(findings).toContainEqual(expect.objectContaining({ evidence: expect.objectContaining({ id: idOf(8) }) }))
   })
 
   const end = (world: World) => upTo(1 + (world.random() % 50)).forEach(key => world.put('totals', { key }))

@@ -7,7 +7,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { comparedRows, learnModel } from '../../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { isTopic } from '../../observation/locate-steps.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
 import { stateOf, type StateRow } from '../../observation/rows.ts'
 import { contentOfStep } from '../../observation/step-writes.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
@@ -16,6 +16,9 @@ import type { TrialReferences } from '../trial-references.ts'
 
 const valueOf = (row: StateRow): string =>
   signatureOf({ ...row, cells: new Map([...row.cells].filter(([column]) => column.startsWith('value'))) })
+
+const contentWithoutKey = (step: ObservedStep): string =>
+  step.key ? contentOfStep(step).replaceAll(step.key, '{key}') : contentOfStep(step)
 
 function distinctById(rows: readonly StateRow[], contentOf: typeof signatureOf): ReadonlyMap<number, number> {
   const contents = rows.flatMap(row => row.ids.map(id => ({ id, content: contentOf(row) })))
@@ -38,7 +41,7 @@ export async function allowedCopiesOf(steps: readonly CheckedStep[], references:
     const model = learnModel(sinks.of(sink), [pair], rows, { isBatched: false })
     const compared = comparedRows(model, rows)
     const distinct = distinctById(compared, signatureOf)
-    const ofEqualSteps = [...groupBy(reference.steps, contentOfStep).values()].map(equal =>
+    const ofEqualSteps = [...groupBy(reference.steps, contentWithoutKey).values()].map(equal =>
       equal.flatMap(({ id }) => distinct.get(id) ?? []),
     )
     // Which step has how many may depend on the order. The state comparison decides that.
