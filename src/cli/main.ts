@@ -2,7 +2,6 @@
 /**
  * `trial`: entry point of the command line. Each command has a file in `commands/`; exit codes are in `exit-code.ts`.
  */
-import '../register.ts'
 import { Command, CommanderError } from 'commander'
 import { COMMANDS, layOutProgramHelp } from './commands/index.ts'
 import { commandName, trialCommand, withCommandName } from '../replay/shell-command.ts'
@@ -31,7 +30,11 @@ const words = process.argv.slice(2)
 hideCredentials(words)
 const [first, second] = words.filter(word => !word.startsWith('-'))
 const called = first === 'help' ? second : first
-if (called !== undefined) useCompileCache()
+if (called !== undefined) {
+  useCompileCache()
+  // No module of a command or of the user may keep the original `Date`.
+  await import('../register.ts')
+}
 // Every command is listed in the help, but only the called command is loaded, so that `trial` starts quickly.
 for (const { usage, task, describes, summary = describes, isGroup = false, load } of COMMANDS) {
   const command = program.command(usage).description(describes).summary(summary).helpGroup(`${task}:`)

@@ -31,19 +31,17 @@ function loadedWith(...entries: string[]): string[] {
 }
 
 describe('the entry of the command line', () => {
-  it('loads commander and a few files of its own, nothing of the cluster, the workloads or the checkers', () => {
+  it('loads commander and a few files of its own, nothing of cluster, simulator, workloads or checkers', () => {
     const loaded = loadedWith('src/cli/main.ts')
     expect(loaded.filter(path => !path.endsWith('.ts'))).toEqual(['commander'])
     expect(loaded).toContain('src/cli/output.ts')
     const allowed = [
       ...['cli', 'replay', 'base'].map(folder => `src/${folder}/`),
       ...['thrown-at', 'user-place'].map(name => `workloads/user/scripts/${name}.ts`),
-      // The globals are replaced before any other module can keep the originals.
-      ...['src/register.ts', 'workloads/user/globals/replace-globals.ts', 'src/simulator/api/node/'],
       'commander',
     ]
     expect(loaded.filter(path => !allowed.some(start => path.startsWith(start)))).toEqual([])
-    expect(loaded.length).toBeLessThanOrEqual(32)
+    expect(loaded.length).toBeLessThanOrEqual(25)
   })
 
   it('is as small when compiled, because the rest is in other files', LONG, () => {
