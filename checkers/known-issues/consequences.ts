@@ -19,6 +19,7 @@ import {
   onRecords,
   onRenumberedBatch,
   onReplicaState,
+  onSkippedCommit,
   onSkippedRecord,
   onTransaction,
   onUncheckedProducer,
@@ -30,6 +31,7 @@ import {
   type Harm,
   harm,
   LOSS_OF_ABORT,
+  LOSS_OF_COMMIT,
   LOSS_OF_COMMITTED,
   LOSS_OF_COORDINATOR_STATE,
   LOSS_OF_IDEMPOTENCE,
@@ -229,6 +231,7 @@ const CONSEQUENCES: Readonly<Record<KnownIssueId, readonly Harm[]>> = {
   'failed-index-loses-abort': [harm(onAbortedRecords, LOSS_OF_ABORT), harm(onRecords, STUCK_READERS)],
   'empty-state-skips-replay': [
     harm(onAbortedRecords, LOSS_OF_ABORT),
+    harm(onSkippedCommit, LOSS_OF_COMMIT),
     harm(onReplicaState, ['producer-state-mismatch']),
     harm(onRecords, STUCK_READERS),
   ],

@@ -82,6 +82,16 @@ export const onAbortedRecords: Dependence = (finding, { key, offsets }, seen) =>
     .of(key)
     .some(one => !one.isCommitted && overlap(one.offsets, offsets) && isAbout(finding, key, one.offsets, seen))
 
+/** The finding is about a transaction that began before the offsets of the mechanism, and had its commit among them. */
+export const onSkippedCommit: Dependence = (finding, { key, offsets, time }, seen) =>
+  seen.facts.transactions
+    .of(key)
+    .filter(one => one.isCommitted && one.endedAt <= time)
+    .some(
+      ({ offsets: range }) =>
+        !includes(offsets, range[0]) && includes(offsets, range[1]) && isAbout(finding, key, range, seen),
+    )
+
 /** The finding is about a record that was in its log before the mechanism moved the position of its group. */
 export const onEarlierRecord: Dependence = (finding, { time }, seen) =>
   [...seen.coordinators.dataPartitions].some(key =>

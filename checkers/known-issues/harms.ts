@@ -74,6 +74,19 @@ export const LOSS_OF_ABORT = [
   'missing-output',
 ]
 
+/** Anomalies that can follow when a replica serves a committed transaction as aborted. */
+export const LOSS_OF_COMMIT = [
+  'poll-skip',
+  'int-poll-skip',
+  'lost-write',
+  'unseen',
+  'vanished-read',
+  'torn-transaction',
+  'wrong-total',
+  'negative-balance',
+  'missing-output',
+]
+
 /** Anomalies that can follow when a replica never ends a transaction. */
 export const STUCK_READERS = ['unseen', 'hanging-transaction', 'no-progress']
 

@@ -1179,10 +1179,12 @@ const issues = [
       'remembers a transaction with an unreplicated marker. So this also takes a restart, or a truncation below the ' +
       'high watermark. If the truncation removes a marker, the replica does not know that the transaction is open ' +
       'again, and its abort index later lacks it. Consumers with read_committed then get the aborted records.',
-    notes: 'Producers expire after a day by default; the plan sets 564 ms.',
+    notes:
+      'The replica may also miss a commit after its last snapshot. The next abort of that producer then hides the ' +
+      'committed records. Producers expire after a day by default; the plans set about half a second.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java',
     methods: ['UnifiedLog#rebuildProducerState', 'ProducerStateManager#isEmpty'],
-    plans: ['known-empty-state-skips-replay'],
+    plans: ['known-empty-state-skips-replay', 'known-empty-state-skips-commit'],
     upstream: {
       status: 'not-found',
       searched: 'rebuildProducerState skips the log when the state is empty, truncated marker',

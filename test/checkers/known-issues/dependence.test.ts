@@ -235,3 +235,33 @@ it('a record that a share group gave up explains no other record', () => {
     [recorded, at('undelivered-record', 4)],
   )
 })
+
+it('a replay that was skipped hides only a transaction whose commit it would have read', () => {
+  const producer = { ...WHERE, producerId: PRODUCER, producerEpoch: 0 }
+  const skippedFrom = (offset: number): Recorded =>
+    new Recorded()
+      .wrote(0)
+      .wrote(1)
+      .see({ kind: 'transaction-opened', ...producer, firstOffset: 1, guarded: true })
+      .wrote(2)
+      .see({
+        kind: 'marker-written',
+        ...producer,
+        coordinatorEpoch: 0,
+        commit: true,
+        offset: 2,
+        firstOffset: 1,
+        transactionVersion: 2,
+      })
+      .wrote(3)
+      .see({ kind: 'producer-expired', ...WHERE, producerId: PRODUCER, wallClock: 0, expirationMs: 1, isReload: true })
+      .see({ kind: 'transactions-not-replayed', ...WHERE, offset })
+  const skipped = at('poll-skip', 1)
+  expectOnlyFirst(
+    'empty-state-skips-replay',
+    [skippedFrom(2), skipped],
+    [skippedFrom(3), skipped],
+    [skippedFrom(1), skipped],
+    [skippedFrom(2), at('poll-skip', 0)],
+  )
+})
