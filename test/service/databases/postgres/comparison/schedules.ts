@@ -20,8 +20,8 @@ export const SCHEMA = `
   end $$`
 
 /**
- * `#` stands for a number from 1 to 3, and `{a|b}` for one of its parts. No foreign key is null, because PostgreSQL 15
- * then locks the other table, and 19 does not.
+ * `#` stands for a number from 1 to 3, and `{a|b}` for one of its parts. No foreign key is null, and LOCK has no
+ * NOWAIT, because PostgreSQL 15 and 19 differ there.
  */
 const STATEMENTS: Readonly<Record<string, readonly [weight: number, templates: string]>> = {
   transactions: [
@@ -64,7 +64,7 @@ const STATEMENTS: Readonly<Record<string, readonly [weight: number, templates: s
     4,
     `select balance from accounts where id = # for {update|no key update|share|key share} {||nowait|skip locked}
     select id from orders where state = 'new' order by id limit 1 for update {|skip locked}
-    lock table {accounts|orders} in {share|share row exclusive|exclusive|access exclusive} mode {||nowait}
+    lock table {accounts|orders} in {share|share row exclusive|exclusive|access exclusive} mode
     select pg_{|try_}advisory_{xact_|}lock{||_shared}(#)
     select pg_advisory_unlock{(#)|_all()}`,
   ],
