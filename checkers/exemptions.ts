@@ -248,7 +248,8 @@ export const GENERAL_EXEMPTIONS = {
   'clock-time': {
     label: 'a time from the clock',
     evidence: 'The column follows the clock in two runs without faults.',
-    limit: 'The clocks explain the difference, with 15 minutes to spare. The tolerance for times is at least 12 hours.',
+    limit:
+      'The clocks explain the difference, with a minute to spare, or 15 for whole minutes. The tolerance for times is at least 12 hours.',
     beyond: '`limits.shiftedTimes`; beyond the tolerance, `wrong-state`',
   },
   'unfed-topic': {

@@ -9,6 +9,8 @@ const OPEN_HEADER = /^(?:content-(?:type|length|encoding|language)|accept(?:-\w+
 /** Clients add these by themselves, and they say nothing about a call. */
 const OF_TRANSPORT = /^(?:host|connection|transfer-encoding|sec-fetch-\w+)$/
 
+export const describesMessage = (name: string): boolean => OPEN_HEADER.test(name) || OF_TRANSPORT.test(name)
+
 export const isOpenHeader = (name: string, value: string): boolean =>
   OPEN_HEADER.test(name) || IDEMPOTENCY_HEADER.test(name) || (name !== 'authorization' && isHarmless(name, value))
 

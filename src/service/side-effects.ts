@@ -33,6 +33,8 @@ export interface SideEffect {
   readonly bytes?: readonly Uint8Array[]
   /** Set only for calls. A second call with the same key has no further effect. */
   readonly idempotencyKey?: string
+  /** Set only for calls. They are not in `fields`, because most say nothing about a result. */
+  readonly headers?: HttpRequest['headers']
   /** True for a call whose receiver is another program under test. */
   readonly isInternal?: boolean
   /** The columns of a row, with bytes in hexadecimal. */
@@ -125,7 +127,6 @@ function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<SideEf
   return method === 'PUT' || method === 'DELETE' ? { idempotencyKey: `${url} ${body}`, replaces: url } : {}
 }
 
-/** Headers are left out: they hold credentials, trace ids and counts of retries. */
 function fieldsOfCall({ url, headers, body, bytes }: HttpRequest): NonNullable<SideEffect['fields']> {
   const [address = '', query = ''] = url.split(/\?(.*)/s)
   const isForm = String(headers['content-type']).startsWith('application/x-www-form-urlencoded') && !/^[{[]/.test(body)
@@ -145,6 +146,7 @@ export function sideEffectOfCall(call: HttpRequest): SideEffect {
     text: withIdsUnescaped(`${url} ${JSON.stringify(headers)} ${body}`),
     name: `${method} ${url}`,
     fields: fieldsOfCall(call),
+    headers,
     ...idempotencyOf(call),
     ...binary(bytes === undefined ? [] : [bytes]),
   }

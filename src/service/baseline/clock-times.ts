@@ -4,7 +4,8 @@
  */
 import type { ClockRange, Millis } from '../../base/time.ts'
 
-const HOUR = 3_600_000
+const MINUTE = 60_000
+const HOUR = 60 * MINUTE
 const DAY = 24 * HOUR
 const YEAR = 365 * DAY
 /** The offset of each time zone is a multiple of this. */
@@ -48,7 +49,10 @@ export class ClockTimes {
     this.isWithin(a, b, this.mayEnd(DAY) ? CALENDAR_MS : BACKOFF_MS) || this.areRounded(a, b)
 
   /** Whether the clocks or the calendar explain the difference, so that it needs no margin for backoffs. */
-  readonly needNoBackoff = (a: Millis, b: Millis): boolean => this.followClock(a, b) || this.mayEnd(DAY)
+  readonly needNoBackoff = (a: Millis, b: Millis): boolean =>
+    this.isWithin(a, b, a % MINUTE === 0 && b % MINUTE === 0 ? ZONE_STEP : MINUTE) ||
+    this.areRounded(a, b) ||
+    this.mayEnd(DAY)
 
   /** Whether both are the start or the end of an hour, a day, a week or a month, and one of these ended in the runs. */
   readonly areRounded = (a: Millis, b: Millis): boolean => {

@@ -34,6 +34,8 @@ export interface IdExemptions {
   readonly lateDeadLetters?: ByStep<{ readonly sink: string }>
   /** For each step and sink, how many distinct side effects it may have there. Unlike in `StateResult`, a limit. */
   readonly copies?: ByStep<Readonly<Record<string, number>>>
+  /** The topics in which a step has more records than an equal one, even without faults. */
+  readonly uneven?: readonly string[]
 }
 
 /**

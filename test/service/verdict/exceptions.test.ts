@@ -252,8 +252,8 @@ const GENERAL: Record<Exclude<keyof typeof GENERAL_EXEMPTIONS, 'cached-topic'>, 
     {
       ...jobs(({ fault = 0 }, { now }) => ({ at: EPOCH_MS + Math.floor(now / 1000) + Number(fault) * HOUR_MS })),
     },
+    faultAtRecord2('0.01'),
     faultAtRecord2('0.2'),
-    faultAtRecord2('4'),
     'exceeds shiftedTimes',
   ),
   'unfed-topic': [

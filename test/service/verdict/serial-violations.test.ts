@@ -215,3 +215,87 @@ it('an ignored step of each entity is lost, and the finding names its sample', a
   }
   expect(await verdictOf(model, TWELVE)).toMatchObject({ evidence: { acceptInFeed: 'filtered: [2]' } })
 })
+
+it('a call with the idempotency key of another record is lost, unless its sink is optional', async () => {
+  const sink = 'POST http://pay.test/charges'
+  const charges = (keyOf: (n: number) => number): Model => ({
+    handle: ({ id, n }, world) => world.call('http://pay.test/charges', { id }, { 'idempotency-key': `${keyOf(n)}` }),
+  })
+  expect(
+    await outcomeOf(
+      charges(n => n),
+      SIX,
+    ),
+  ).toBe('valid')
+  expect(
+    await verdictOf(
+      charges(n => n % 5),
+      SIX,
+    ),
+  ).toMatchObject({
+    outcome: 'never-handled',
+    evidence: { id: idOf(5), accept: `'${sink}': { optional: true }` },
+  })
+  expect(await outcomeOf({ ...charges(n => n % 5), sinks: { [sink]: { optional: true } } }, SIX)).toBe('valid')
+})
+
+describe('a correct service', () => {
+  const value = (n: number): string => JSON.stringify({ id: idOf(n) })
+
+  it('whose number of recipients depends on its state passes with the printed line', async () => {
+    const handle: Handler = ({ id, n }, world) => upTo(1 + (n % 3)).forEach(at => world.send('feed', { id }, 'abc'[at]))
+    expect(await verdictOf({ value, handle }, TWELVE)).toMatchObject({
+      evidence: { accept: "'topic feed': { optional: true }" },
+    })
+    expect(await outcomeOf({ value, handle, sinks: { 'topic feed': { optional: true } } }, TWELVE)).toBe('valid')
+  })
+
+  it('with fewer rows than `times` for some records passes only if the sink is optional', async () => {
+    const model: Model = {
+      feeds: [{ name: 'orders', times: { 'table tickets': 2 } }],
+      handle: ({ id, n }, world) => upTo(isLarge(n) ? 2 : 1).forEach(() => world.put('tickets', { id })),
+    }
+    expect(await outcomeOf(model, TWELVE)).toBe('never-handled')
+    expect(await outcomeOf({ ...model, sinks: { 'table tickets': { optional: true } } }, TWELVE)).toBe('valid')
+  })
+
+  it('may write only to its outbox for a later step of an entity', async () => {
+    const model: Model = {
+      value,
+      origin: n => ({ entity: n >> 1, sample: 1 + (n % 2), ...(n % 2 === 1 && { follows: idOf(n - 1) }) }),
+      handle: ({ id, n }, world) => (
+        n % 2 === 0 && world.put('orders', { key: id }),
+        world.put('outbox', { key: id, sent: 0 })
+      ),
+      timer(world) {
+        for (const { row } of world.rows.filter(one => one.sink === 'table outbox' && one.row!['sent'] === 0)) {
+          world.send('events', { id: row!['key'] })
+          world.put('outbox', { ...row, sent: 1 })
+        }
+      },
+    }
+    expect(await outcomeOf(model, TWELVE)).toBe('valid')
+  })
+
+  const withTimer = (period: number, flush: (world: World) => void): Model => ({
+    feeds: [{ name: 'orders' }, { name: 'refunds' }],
+    value,
+    handle: (record, world) => (bills(record, world), world.memory.push(record.n)),
+    timer: (world, count) => void (count % period === period - 1 && flush(world)),
+    end: flush,
+  })
+
+  it('may send equal mails for two records at once', async () => {
+    const flush = (world: World) => world.memory.splice(0).forEach(() => world.call('http://mail.test/send', 'thanks'))
+    expect(await outcomeOf(withTimer(2, flush), TWELVE)).toBe('valid')
+  })
+
+  it('may store only the latest value from time to time', async () => {
+    const flush = (world: World) =>
+      world.memory
+        .splice(0)
+        .slice(-1)
+        .forEach(n => world.put('latest', { key: 'one', price: 10 + n }))
+    expect(await outcomeOf({ ...withTimer(3, flush), feeds: [{ name: 'orders' }] }, TWELVE)).toBe('valid')
+  })
+})

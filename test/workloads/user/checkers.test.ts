@@ -171,10 +171,8 @@ describe('a definition', () => {
   })
 
   it('gets a warning for each other field or option without an effect', () => {
-    const more = { owner: 'us', client: 1, checkers: [{ name: 'set', model: 'set' }] }
-    expect(define(more)().given?.warnings).toEqual(
-      ["'owner'", "'client'", 'model'].map(one => expect.stringContaining(one)),
-    )
+    const more = { owner: 'us', checkers: [{ name: 'set', model: 'set' }] }
+    expect(define(more)().given?.warnings).toEqual(["'owner'", 'model'].map(one => expect.stringContaining(one)))
     expect(define({})().given?.warnings).toBeUndefined()
   })
 

@@ -67,7 +67,7 @@ const RUNS_TRIALS = `
     let runs = 0
     const client = async context => (runs++, context.record('read', null).ok(read()))
     const workload = defineWorkload({ name: 'own', topics: [], clients: { client }, check: () => true })
-    const options = { workload, seeds: 2, faults: [], brokers: 1, chaosMs: 100, report: 'never' }
+    const options = { workload, seeds: 2, faults: [], brokers: 1, simTime: '100ms', report: 'never' }
     return runTrials(options).then(() => runs, error => error.message)
   }`
 

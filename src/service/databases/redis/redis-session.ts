@@ -251,7 +251,9 @@ export class RedisSession implements StoreSession {
       redis.machine.rowWrites.commit(done, redis.machine.env.now())
       client.changed(done.flatMap(({ ids, isUndeclared }) => (isUndeclared ? [] : [...ids])))
     } else if (mayWrite) {
-      const equal = calls.filter(call => ADDS_MEMBER.test(call[0]!) && !refused.includes(call))
+      const equal = calls.filter(
+        call => ADDS_MEMBER.test(call[0]!) && !/^[nx]x$/i.test(call[2] ?? '') && !refused.includes(call),
+      )
       const done = equal.map(call => ({ ...redis.keyspace.writeOf(call), hasChanged: false, isEqual: true }))
       redis.machine.rowWrites.commit(done, redis.machine.env.now())
     }

@@ -1,7 +1,7 @@
 /**
  * Finds how many side effects each step (input record or request) may have in a sink. A debit and a credit are two side
  * effects of one record. Rows that differ only in times or random keys count as one. So do records that differ only in
- * their keys or headers, unless each equal step sends them.
+ * their keys or headers, unless each equal step sends them, or the sink is `optional`.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { comparedRows, learnModel } from '../../baseline/sink-model.ts'
@@ -28,6 +28,7 @@ function distinctById(rows: readonly StateRow[], contentOf: typeof signatureOf):
 
 export async function allowedCopiesOf(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
   const copies: Record<number, Record<string, number>> = {}
+  const uneven = new Set<string>()
   const repeated = new Set(
     steps.flatMap(({ repeats }) => repeats.flatMap(({ sink, isAllowed }) => (isAllowed ? [] : sink))),
   )
@@ -41,17 +42,19 @@ export async function allowedCopiesOf(steps: readonly CheckedStep[], references:
     const model = learnModel(sinks.of(sink), [pair], rows, { isBatched: false })
     const compared = comparedRows(model, rows)
     const distinct = distinctById(compared, signatureOf)
-    const ofEqualSteps = [...groupBy(reference.steps, contentWithoutKey).values()].map(equal =>
-      equal.flatMap(({ id }) => distinct.get(id) ?? []),
-    )
     // Which step has how many may depend on the order. The state comparison decides that.
-    const most = Math.max(
-      1,
-      ...(isTopic(sink) ? distinctById(compared, valueOf) : distinct).values(),
-      ...ofEqualSteps.flatMap(counts => (counts.length === 0 ? [] : Math.min(...counts))),
-    )
-    for (const [id, count] of distinctById(comparedRows(model, rowsIn(references.trial)), signatureOf))
-      (copies[id] ??= {})[sink] = Math.min(count, most)
+    const most = Math.max(1, ...distinct.values())
+    const ofValues =
+      isTopic(sink) && !sinks.of(sink).optional ? Math.max(1, ...distinctById(compared, valueOf).values()) : most
+    const equalSteps = groupBy(reference.steps, contentWithoutKey)
+    const counts = distinctById(comparedRows(model, rowsIn(references.trial)), signatureOf)
+    for (const step of steps.filter(({ id }) => counts.has(id))) {
+      const equal = step.isVaried ? [] : (equalSteps.get(contentWithoutKey(step)) ?? [])
+      const ofEach = Math.min(most, ...equal.flatMap(({ id }) => distinct.get(id) ?? []))
+      const [count, allowed] = [counts.get(step.id)!, Math.max(ofValues, ofEach)]
+      ;(copies[step.id] ??= {})[sink] = Math.min(count, allowed)
+      if (count > allowed && count <= (distinct.get(step.id) ?? 0)) uneven.add(sink)
+    }
   }
-  return copies
+  return { copies, ...(uneven.size > 0 && { uneven: [...uneven] }) }
 }

@@ -48,7 +48,7 @@ export async function findIdExemptions(
       : checkIds(trial, { baseline, exceptions: withCachedTopics({}, steps, cached, baseline) }, sinks)
   const serial = await exemptionsFromSerialRuns(unexplained.filter(lacksResult), references, baseline, sinks)
   const copies = await allowedCopiesOf(unexplained, references, sinks)
-  let exemptions = withCachedTopics({ ...serial, copies }, steps, cached, baseline)
+  let exemptions = withCachedTopics({ ...serial, ...copies }, steps, cached, baseline)
   exemptions = withoutOversizedSteps(await withBatchedTopics(exemptions, references, baseline, sinks), trial)
   const checkedSteps = checkIds(trial, { baseline, exceptions: exemptions }, sinks)
   exemptions = { ...exemptions, ...(await findIgnoredSteps(checkedSteps, references, baseline, sinks)) }
@@ -121,7 +121,7 @@ function missedSinksIn(
   const missed = locateSteps(run, sinks).map(step => {
     const lacking = step.results.size > 0 ? missedSinks(baseline.required, step) : []
     // Fewer side effects than `times` states are no filter.
-    const results = lacking.filter(sink => step.isVaried || !step.results.has(sink))
+    const results = lacking.filter(sink => step.isVaried || sinks.of(sink).optional || !step.results.has(sink))
     const topics = step.isRequired && !run.isStuck ? missedTopics(baseline.requiredTopics, step) : []
     return [step.id, [...results, ...topics]] as const
   })

@@ -38,8 +38,12 @@ export async function findIgnoredSteps(
     locateSteps(run, sinks).filter(step => step.deliveries.length > 0 && step.reached.length === 0)
 
   const declared = delivered.filter(step => isWorking(step) && mayBeIgnored(step, baseline, sinks))
-  const named = declared.filter(step => step.mayBeFiltered)
-  const filtered = named.length === 0 ? [] : [...among(named, withoutResultIn(await references.cheapest()))]
+  const ofBaseline = declared.length === 0 ? [] : withoutResultIn(await references.runs.baseline())
+  const usual = declared.filter(
+    step =>
+      step.mayBeFiltered || ofBaseline.some(({ source, sample }) => source === step.source && sample === step.sample),
+  )
+  const filtered = usual.length === 0 ? [] : [...among(usual, withoutResultIn(await references.cheapest()))]
   // A service that keeps no ids has all its steps excused, but the summary must still name those that it ignores.
   const withoutId = steps.filter(step => step.mayBeFiltered && step.hasResult && step.results.size === 0)
   if (withoutId.length > 0) filtered.push(...among(withoutId, stepsWithoutEffect(await references.cheapest(), sinks)))

@@ -64,7 +64,9 @@ export function stepsWithSinks(run: RunObservation, sinks: Sinks, relayed: Reado
 
 /** A record that changes nothing is compared with its whole feed, or an ignored step of each entity would pass. */
 const isComparedWith = (step: StepWithSinks, other: StepWithSinks): boolean =>
-  step.record && step.changed.size === 0 ? step.source === other.source : kindOf(step) === kindOf(other)
+  step.record && step.changed.size + step.results.size === 0
+    ? step.source === other.source
+    : kindOf(step) === kindOf(other)
 
 /** Whether `others` change the sink together with each one that the step changes, so that none excludes it. */
 const showsMissed = ({ step, sink }: MissedSink, others: readonly StepWithSinks[]): boolean =>
@@ -106,7 +108,12 @@ export async function relayedSinks(run: RunObservation, runs: ReferenceRuns, sin
           one.changed.has(sink) &&
           suspects.some(step => isComparedWith(step, one) && showsMissed({ step, sink }, [one])),
       )
-      if (provesEffect(await controls.effectOf(writers), writers)) relayed.delete(sink)
+      // The writers may have overwritten the effect of the others.
+      if (
+        provesEffect(await controls.effectOf(writers), writers) &&
+        hasNoEffect(await controls.effectOf(suspects, writers))
+      )
+        relayed.delete(sink)
     }
   }
   return relayed
@@ -119,9 +126,9 @@ export async function hasRelayedAlternative(
   relayed: ReadonlySet<string>,
   { runs, sinks }: { readonly runs: ReferenceRuns; readonly sinks: Sinks },
 ): Promise<boolean> {
-  const alike = stepsWithSinks(run, sinks, relayed).filter(one => isComparedWith(step, one))
+  const alike = stepsWithSinks(run, sinks, relayed).filter(one => kindOf(one) === kindOf(step))
   const reaching = alike.filter(({ changed }) => changed.has(sink))
-  const missing = alike.filter(one => kindOf(one) === kindOf(step) && !reaching.includes(one))
+  const missing = alike.filter(one => !reaching.includes(one))
   for (const other of missing.length === 0 ? [] : relayed) {
     const controls = new ControlRuns(run, runs, sinks, [other])
     const changesIt = async (steps: readonly ObservedStep[]) => provesEffect(await controls.effectOf(steps), steps)

@@ -20,6 +20,7 @@ import {
 import { lostRequest, repeatedRequest } from './request-findings.ts'
 import type { ServiceComparison } from '../comparison.ts'
 import { missedWithoutFaults, repeatedWithoutFaults } from './serial-findings.ts'
+import { reusedKeyFindings } from './reused-keys.ts'
 import { asExpired } from './expired-results.ts'
 import { whyNotCopies, differingFields, differingTimes, fieldsOfDifferingCopies } from '../acceptance/record-copies.ts'
 import { groupBy } from '../../../base/group-by.ts'
@@ -77,14 +78,14 @@ export function idFindings(checkedRun: CheckedRun): readonly UserFinding[] {
       keepsAllRecords && (record ?? request) === undefined && !isAcknowledged && checks !== 'none' && results.size > 0,
   )
   const repeats = [...repeatFindings(checkedRun, { isAllowed: false }), ...repeatedWithoutFaults(checkedRun)]
-  return [...losses, ...repeats, ...uncommitted.map(handledUncommitted)]
+  return [...losses, ...reusedKeyFindings(checkedRun), ...repeats, ...uncommitted.map(handledUncommitted)]
 }
 
 /**
  * Returns a finding for each repeat that its sink accepts if `isAllowed` is true, and otherwise for each other repeat.
  */
 export function repeatFindings(
-  { run, steps, sinks }: CheckedRun,
+  { run, steps, sinks, comparison }: CheckedRun,
   { isAllowed }: Pick<RepeatedEffect, 'isAllowed'>,
 ): readonly UserFinding[] {
   const repeats = steps.flatMap(step =>
@@ -105,7 +106,8 @@ export function repeatFindings(
     const differ = ofSink.some(({ repeat, times }) =>
       fieldsOfDifferingCopies(repeat, sink).some(one => !times.includes(one)),
     )
-    if (ignore !== undefined) entries.set(name, { delivery: 'at-least-once', ignore })
+    if (comparison.exceptions.uneven?.includes(name)) entries.set(name, { optional: true })
+    else if (ignore !== undefined) entries.set(name, { delivery: 'at-least-once', ignore })
     else if (!differ) entries.set(name, { allowed: ['handled-twice'] })
   }
   return repeats.map(({ step, repeat, times }) => {
@@ -177,5 +179,9 @@ function suggestionForLoss(
   if (!isFaultFree || !hasResult) return ''
   // Any other entry would make an intermediate topic a result, in which repeats fail.
   const topics = missed.filter(sink => isRequiredTopic(sink, baseline))
-  return topics.map(sink => sinks.line(sink, { role: 'bookkeeping' })).join(', ')
+  const withTooFew = missed.filter(sink => results.has(sink))
+  return [
+    ...topics.map(sink => sinks.line(sink, { role: 'bookkeeping' })),
+    ...withTooFew.map(sink => sinks.line(sink, { optional: true })),
+  ].join(', ')
 }

@@ -10,7 +10,7 @@ import type { CheckedRun } from './id-findings.ts'
 import { repeatedRecord } from './record-findings.ts'
 import { repeatedRequest } from './request-findings.ts'
 
-const subjectOf = ({ id, source, request }: CheckedStep): string =>
+export const subjectOf = ({ id, source, request }: CheckedStep): string =>
   request === undefined ? `Record ${id} of topic ${source}` : `Request ${id} (${source})`
 
 /** Returns the reworded finding, or undefined if the step has its results without faults. */

@@ -158,7 +158,9 @@ async function findRepeated(
         const alike = byKind.get(kindOf(step)) ?? []
         const same = alike.filter(one => one.id === step.id && contentOfStep(one) === contentOfStep(step))
         // A relay may send the results of several steps during one, but not during each.
-        const counts = (same.length > 0 && !ofTimers.has(sink) ? same : alike).map(({ id }) => repeats?.get(id) ?? 1)
+        const counts = (ofTimers.has(sink) ? run.steps : same.length > 0 ? same : alike).map(
+          ({ id }) => repeats?.get(id) ?? 1,
+        )
         const effects = counts.length === 0 ? 1 : Math.min(...counts)
         return effects > (timesOf(step, sink) ?? 1) ? { id: step.id, sink, effects } : []
       })

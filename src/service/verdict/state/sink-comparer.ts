@@ -28,6 +28,7 @@ import {
 } from './equal-records.ts'
 import { missingSends } from './missing-sends.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
+import { headerDifferences } from './header-differences.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
 import { clockColumns, roundedColumns, timeDifferences, type TimedPair } from './time-differences.ts'
@@ -162,6 +163,7 @@ export class SinkComparer {
       ...this.hiddenLosses(sink, expected, actual, rows),
       ...this.withClocks(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
       ...this.changedTexts(sink, expected, actual),
+      ...this.changedHeaders(sink, expected, actual),
     ]
     this.cachedDifferences.set(model, [...earlier, [expected, actual, found]])
     return found
@@ -223,6 +225,16 @@ export class SinkComparer {
   private pairsOf(sink: string): readonly RowsPair[] {
     const repeated = this.faultFreePairs.map(([a, b]): RowsPair => [this.rowsOf(a, sink), this.rowsOf(b, sink)])
     return [...repeated, ...(this.moved.get(sink) ?? []), ...(this.batched.get(sink) ?? [])]
+  }
+
+  private changedHeaders(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+    if (this.modelOf(sink).method !== 'rows') return []
+    const faultFree = { baseline: this.rowsOf(this.runs.baseline, sink), pairs: this.pairsOf(sink) }
+    return headerDifferences(
+      [this.rowsOf(expected, sink), this.rowsOf(actual, sink)],
+      faultFree,
+      this.sinks.of(sink).ignore,
+    )
   }
 
   private changedTexts(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
