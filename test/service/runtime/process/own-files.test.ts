@@ -92,7 +92,7 @@ function user({ home = 'home', tmp, isolate }: Layout = {}) {
 }
 
 /** A campaign with two runs: the baseline and its reference run. */
-const RUN = 'run --seed a --faults none --allow-real-servers'.split(' ')
+const RUN = 'run --seed a --faults none --conditions none --allow-real-servers'.split(' ')
 const AFTER_SETUP = 'prepared mine mine mine mine mine mine'
 const mounting = (line: string): readonly string[] => ['sh', '-c', `${line} && exec "$@"`, 'sh']
 
