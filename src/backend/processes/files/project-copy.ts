@@ -14,6 +14,8 @@ import { entriesOf, ifReadable, isOfProject, isWithin, realPathOf, walk } from '
 const MAX_TEXT_BYTES = 2 ** 18
 /** The copying pauses this often, so that the harness can react to a signal. */
 const SLICE_MS = 50
+/** What precedes an absolute path: a separator, a URL without a host, a default in the shell, or a short option. */
+const BEFORE_PATH = /^|[^\w./~})-]|:\/{2,3}|\$\{\w+:?-|(?:^|[\s"'])-[A-Za-z]/
 const OWNER_ACCESS = 0o700
 const MIB = 2 ** 20
 
@@ -79,7 +81,7 @@ export class ProjectCopy {
     const original = source === '' ? text : text.replaceAll(source, '')
     if (!names.some(name => original.includes(name))) return original
     const escaped = names.toSorted((a, b) => b.length - a.length).map(name => name.replace(/[^\w/]/g, '\\$&'))
-    const paths = new RegExp(`(?<=^|[^\\w./~})-]|file://)(${escaped.join('|')})(?![\\w.-])(/[\\w./-]*)?`, 'g')
+    const paths = new RegExp(`(?<=${BEFORE_PATH.source})(${escaped.join('|')})(?![\\w.-])(/[\\w./-]*)?`, 'g')
     return original.replace(paths, (all, name: string, rest = '') => {
       // A name such as /app may also begin the route of an HTTP server, so it counts only before a file of the project.
       const isPath = dirname(name) !== '/' || statOf(`${name}/${rest.split('/')[1] ?? ''}`) !== undefined
