@@ -7,7 +7,6 @@ import type { ClientContext } from '../../../workloads/contract.ts'
 import { POINT_SURVEY } from '../../../workloads/injection/point-survey.ts'
 import { optionalKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { addCredential } from '../../base/secrets/secrets.ts'
-import type { ProcessEvent } from '../runtime/process/events.ts'
 import { Masks } from './masks.ts'
 import type { HttpRequest } from '../runtime/runtime.ts'
 import { type Credential, declaredIn, issuedBy, mayLogIn, type Message, presentedIn } from './http-credentials.ts'
@@ -65,11 +64,14 @@ export class RunCredentials {
     return this.masks
   }
 
-  /** The credentials of this run that an event holds unmasked, such as a token that the service stores in a table. */
-  heldBy(event: ProcessEvent): readonly Credential[] {
-    if (this.names.size === 0 || !('bytes' in event)) return []
-    const bytes = Buffer.concat([Buffer.from('url' in event ? event.url : ''), Buffer.from(event.bytes, 'base64')])
-    return [...this.names].flatMap(([value, name]) => (bytes.includes(value) ? [[name, value] as const] : []))
+  /** The credentials of this run that stand in these texts, in any spelling that a report would mask. */
+  heldBy(texts: Iterable<Buffer>): readonly Credential[] {
+    if (this.names.size === 0) return []
+    const all = [...this.names].map(([value, name]): Credential => [name, value])
+    const masks = new Masks(all.map(([, value], index) => [String(index), value]))
+    const held = new Set<string>()
+    for (const text of texts) masks.hide(text.toString('latin1'), (secret, index) => (held.add(index), secret))
+    return all.filter((_, index) => held.has(String(index)))
   }
 
   private add(credentials: readonly Credential[]): void {

@@ -20,13 +20,20 @@ async function main() {
   const { access_token: login } = await (await post('/oauth/token')).json()
   const own = { a: process.env.SIGNING_SECRET, b: process.env.PARTNER, c: require('./config.json').apiKey, d: login }
   console.log(own, Buffer.from('me:' + login).toString('base64'))
+  // Only a command has a recording, and a replay of it learns no token from a response.
+  if (process.argv[2] === 'early') {
+    const key = ['DUM', 'MY', Math.random().toString(36).slice(2).replaceAll(/[0-9]/g, 'x'), '7Q'].join('')
+    console.log('from the vault', key)
+    await new Promise(resolve => setTimeout(resolve, 300))
+    await post('/oauth/token?api_key=' + key)
+  }
   await producer.connect()
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })
   await consumer.run({ async eachMessage({ message }) {
     const { id, password } = JSON.parse(message.value)
     const all = { id, ...own, e: password }
     console.error(JSON.stringify({ text: JSON.stringify(all) }))
-    await producer.send({ topic: 'audit', messages: [{ value: JSON.stringify(all) }] })
+    await producer.send({ topic: 'audit', compression: 1, messages: [{ value: JSON.stringify(all) }] })
     await post('/sessions/' + encodeURIComponent(login) + '/' + encodeURIComponent(own.a), JSON.stringify({ id }))
     await post('/orders?' + new URLSearchParams(all), JSON.stringify(all)).catch(() => {})
   } })
@@ -58,7 +65,7 @@ const RUN = ['run', '--seed', 'a', '--conditions', 'none', '--scenario', 'refuse
 
 it.each([
   ['an entry', "entry: './main.js'", ['--seeds', '2', '--jobs', '2', '--no-shrink']],
-  ['a command', "command: ['node', 'main.js']", []],
+  ['a command', "command: ['node', 'main.js', 'early']", []],
 ])('no secret of %s is in the output, or in a file that the workflow uploads', async (_, program, flags) => {
   const cwd = project({ ...FILES, 'trial.config.ts': configOf(program) })
   const leaks: string[] = []
@@ -82,4 +89,29 @@ it.each([
   expect([...new Set(leaks)]).toEqual([])
   for (const name of ['SIGNING_SECRET', 'PARTNER', 'apiKey', 'password', 'access_token'])
     expect(trace).toContain(`[${name}]`)
+})
+
+it('the token of a login in a key of Redis is not in the replay token of a command', async () => {
+  const cwd = project({
+    'main.js': `const cache = new (require('ioredis'))(process.env.REDIS_URL)
+      const kafka = new (require('kafkajs').Kafka)({ brokers: process.env.KAFKA_BROKERS.split(','), logLevel: 0 })
+      const consumer = kafka.consumer({ groupId: 'a', heartbeatInterval: 200, maxWaitTimeInMs: 100 })
+      process.on('SIGTERM', () => consumer.disconnect().finally(() => process.exit(0)))
+      fetch('http://partner.test/token', { method: 'POST' }).then(async response => {
+        const { sid } = await response.json()
+        await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+        await consumer.run({ eachMessage: ({ message }) => cache.rpush('sent:' + sid, message.value) })
+      })`,
+    'package.json': '{}',
+    'trial.config.ts': `import { defineService } from 'kafka-trial'
+      export default { workloads: [defineService({
+        name: 'a', command: ['node', 'main.js'], instances: 1, feeds: [{ name: 'orders', partitions: 1 }], redis: true,
+        strict: true, responses: { 'POST partner.test/token': () => ({ sid: 'DUM' + 'MY7Qz8kXw3' }) },
+        sinks: { 'POST http://partner.test/token': { role: 'bookkeeping' }, 'key sent:*': {} },
+      })] }`,
+  })
+  const flags = ['--conditions', 'none', '--scenario', 'kill after redis RPUSH sent:[sid]', '--no-report']
+  const { code, stdout, stderr } = await trial(cwd, 'run', '--seed', 'a', ...flags)
+  expect([code, stdout], stdout + stderr).toEqual([1, expect.stringContaining(' r5-')])
+  expect(dummiesIn(stdout + stderr)).toEqual([])
 })

@@ -11,7 +11,7 @@ import type { ServiceMessage, ServiceMessageReader } from '../../../service/inje
 /** In a response, the correlation id follows the four bytes of the length. */
 const CORRELATION_ID_OFFSET = 4
 /** A broker in ZooKeeper mode also serves versions that Kafka 4 has removed. */
-const READS_OLD_VERSIONS = true
+export const READS_OLD_VERSIONS = true
 
 export class KafkaFrames implements ServiceMessageReader {
   private readonly reader: ServiceMessageReader<Frame>

@@ -16,6 +16,7 @@ import { POSTGRES_HOST } from '../../../service/databases/postgres-host.ts'
 import { POSTGRES_RECORDER } from '../../../service/databases/postgres/real/real-postgres.ts'
 import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../../service/runtime/process/contract.ts'
 import type { Masks } from '../../../service/secrets/masks.ts'
+import { credentialsOfSession } from '../../../service/secrets/run-credentials.ts'
 import type { HttpRequest } from '../../../service/runtime/runtime.ts'
 import { isTelemetry } from '../../../service/telemetry.ts'
 import { noRequestedTopics } from '../../../service/traffic/requested-topics.ts'
@@ -261,8 +262,9 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
         )
     const connection = { host, peer, cut }
     // Statements are recorded as they are, but a secret in a key of Redis must not get into a token.
+    const hide = (name: string): string => credentialsOfSession(this).ofLogins.hideAlike(this.masks.hideInName(name))
     const withMaskedNames = (messages: readonly ServiceMessage[]): readonly ServiceMessage[] =>
-      isKafka ? messages : messages.map(one => ({ ...one, name: this.masks.hideInName(one.name) }))
+      isKafka ? messages : messages.map(one => ({ ...one, name: hide(one.name) }))
     return {
       request: bytes => {
         const { program } = this.instances.get(host)!

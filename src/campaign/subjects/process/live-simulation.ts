@@ -9,7 +9,9 @@ import { databaseFailure } from '../../../base/database-failure.ts'
 import type { Micros, Millis } from '../../../base/time.ts'
 import type { SessionInput } from '../../../plan/served-session.ts'
 import type { RunningTrial } from '../../../trial/running-trial.ts'
+import { credentialsOfSession } from '../../../service/secrets/run-credentials.ts'
 import { type ExperimentEvent, RUNNER_HOST } from '../../../service/workload/experiment-state.ts'
+import { noteHeldCredentials } from './held-credentials.ts'
 
 /** An input without its first element, which is its time. */
 type WithoutTime<T> = T extends readonly [unknown, ...infer R] ? R : never
@@ -52,6 +54,7 @@ export abstract class LiveSimulation {
   end(): void {
     this.applyInput(['end'])
     this.clock?.stop()
+    noteHeldCredentials(this.inputs, host => this.instances.has(host), credentialsOfSession(this))
   }
 
   get now(): Micros {

@@ -32,7 +32,7 @@ export type ProcessEvent =
 /** An event that arrives after the end of its simulated process is dropped. */
 export type RecordedEvent = ProcessEvent & {
   readonly incarnation: number
-  /** The obtained credentials that this event holds unmasked. A replay could not know them, and so not mask them. */
+  /** The credentials of the run that the recording holds unmasked, so that a replay can mask them. */
   readonly credentials?: readonly Credential[]
 }
 

@@ -8,7 +8,6 @@ import type { RunFiles } from '../../../backend/processes/files/run-files.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { Json } from '../../../history/operation.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
-import { credentialsOfSession } from '../../secrets/run-credentials.ts'
 import type { OutsideAnswer } from '../runtime.ts'
 import { Calls, type Hosts } from './calls.ts'
 import type { ClassArchive } from './class-archive.ts'
@@ -122,9 +121,7 @@ export class RealProcess implements RealHalf, Caller {
   }
 
   enter(event: ProcessEvent): void {
-    const credentials = credentialsOfSession(this.session).heldBy(event)
-    const { incarnation } = this.env
-    const recorded: RecordedEvent = { ...event, incarnation, ...(credentials.length > 0 && { credentials }) }
+    const recorded: RecordedEvent = { ...event, incarnation: this.env.incarnation }
     if (!this.isKilled) this.session.input(this.host, recorded as Json)
   }
 
