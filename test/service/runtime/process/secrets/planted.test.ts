@@ -103,7 +103,7 @@ describe.skipIf(process.platform === 'win32')('planted secrets', LONG, () => {
       ["call.headers['x-own']", 2],
       ['call.url', 2],
     ] as const) {
-      const check = `*check({ calls }) { calls.map(call => ${read}) },`
+      const check = `defaultCheck: false, *check({ calls }) { calls.map(call => ${read}) },`
       writeFileSync(join(cwd, 'trial.config.ts'), BY_HAND.replace('responses:', `${check} responses:`))
       expect(await trial(cwd, 'replay', folder, '--no-report'), read).toMatchObject({ code })
     }
