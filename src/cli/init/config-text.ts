@@ -60,10 +60,7 @@ function writerOf({ written }: DraftProgram, root: string, here: string) {
   return { path, code, own }
 }
 
-/**
- * Writes the fields that say how a program starts.
- * @param between fields to put after `command` or `entry`
- */
+/** Writes the fields that say how a program starts. */
 function startFields(program: DraftProgram, path: (file: string) => string) {
   const { entry, preload, cwd, ports, database, written, envFile = [], setup = [] } = program
   const commandText = (one: string | readonly string[]): string =>
