@@ -82,11 +82,19 @@ export const onAbortedRecords: Dependence = (finding, { key, offsets }, seen) =>
     .of(key)
     .some(one => !one.isCommitted && overlap(one.offsets, offsets) && isAbout(finding, key, one.offsets, seen))
 
-/** The finding is about a transaction that began before the offsets of the mechanism, and had its commit among them. */
+/**
+ * The finding is about a transaction that began before the offsets of the mechanism, and had its commit among them. Only
+ * a later abort of its producer hides it.
+ */
 export const onSkippedCommit: Dependence = (finding, { key, offsets, time }, seen) =>
   seen.facts.transactions
     .of(key)
     .filter(one => one.isCommitted && one.endedAt <= time)
+    .filter(one =>
+      seen.facts.aborts
+        .of(key)
+        .some(({ producerId, offset }) => producerId === one.producerId && offset > one.offsets[1]),
+    )
     .some(
       ({ offsets: range }) =>
         !includes(offsets, range[0]) && includes(offsets, range[1]) && isAbout(finding, key, range, seen),

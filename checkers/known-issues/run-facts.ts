@@ -40,6 +40,8 @@ class Lists<T> {
 export class RunFacts {
   /** By partition. */
   readonly transactions = new Lists<LoggedTransaction>()
+  /** By partition: abort markers, including those that end no records. */
+  readonly aborts = new Lists<{ readonly producerId: number; readonly offset: number }>()
   /** By partition: offsets at which a leader appended although an earlier log had reached them. */
   readonly rewritten = new Lists<OffsetRange>()
   /** By partition: batches that leaders rejected for their sequence number. */
@@ -74,6 +76,7 @@ export class RunFacts {
       this.transactions.add(keyOf(event), { producerId, offsets, openedAt, endedAt: Infinity, isCommitted: false })
     },
     'marker-written': (event, _node, time) => {
+      if (!event.commit) this.aborts.add(keyOf(event), { producerId: event.producerId, offset: event.offset })
       if (event.firstOffset < 0) return
       const transaction = this.transactions
         .of(keyOf(event))

@@ -236,26 +236,20 @@ it('a record that a share group gave up explains no other record', () => {
   )
 })
 
-it('a replay that was skipped hides only a transaction whose commit it would have read', () => {
+it('a replay that was skipped hides only a transaction whose commit it would have read, and only after an abort', () => {
   const producer = { ...WHERE, producerId: PRODUCER, producerEpoch: 0 }
-  const skippedFrom = (offset: number): Recorded =>
+  const marker = { kind: 'marker-written', ...producer, coordinatorEpoch: 0, transactionVersion: 2 } as const
+  const skippedFrom = (offset: number, next: { commit?: boolean; producerId?: number } = {}): Recorded =>
     new Recorded()
       .wrote(0)
       .wrote(1)
       .see({ kind: 'transaction-opened', ...producer, firstOffset: 1, guarded: true })
       .wrote(2)
-      .see({
-        kind: 'marker-written',
-        ...producer,
-        coordinatorEpoch: 0,
-        commit: true,
-        offset: 2,
-        firstOffset: 1,
-        transactionVersion: 2,
-      })
+      .see({ ...marker, commit: true, offset: 2, firstOffset: 1 })
       .wrote(3)
       .see({ kind: 'producer-expired', ...WHERE, producerId: PRODUCER, wallClock: 0, expirationMs: 1, isReload: true })
       .see({ kind: 'transactions-not-replayed', ...WHERE, offset })
+      .see({ ...marker, commit: false, offset: 4, firstOffset: -1, ...next })
   const skipped = at('poll-skip', 1)
   expectOnlyFirst(
     'empty-state-skips-replay',
@@ -263,5 +257,7 @@ it('a replay that was skipped hides only a transaction whose commit it would hav
     [skippedFrom(3), skipped],
     [skippedFrom(1), skipped],
     [skippedFrom(2), at('poll-skip', 0)],
+    [skippedFrom(2, { commit: true }), skipped],
+    [skippedFrom(2, { producerId: PRODUCER + 1 }), skipped],
   )
 })
