@@ -27,7 +27,7 @@ function parts(prefixes: string, database: string): Variables {
  * Only these variables are inherited from the user's shell. Programs need them, and others may lead to real systems.
  */
 const INHERITED =
-  /^(?:PATH|HOME|USER|LOGNAME|SHELL|TMPDIR|TZ|LANG|LC_\w+|(?:DY)?LD_LIBRARY_PATH|XDG_\w+_HOME|JAVA_(?:HOME|OPTS)|JDK_JAVA_OPTIONS|CLASSPATH|(?:MAVEN|GRADLE)_(?:HOME|USER_HOME|OPTS)|VIRTUAL_ENV|PYTHON(?:PATH|HOME)|PYENV_(?:ROOT|VERSION)|CONDA_PREFIX|GO(?:ROOT|PATH|CACHE|MODCACHE|FLAGS|TOOLCHAIN)|NODE_PATH|DOTNET_ROOT|(?:CARGO|RUSTUP|GEM)_HOME|GEM_PATH|(?:ASDF|MISE)_(?:DATA_)?DIR)$/
+  /^(?:PATH|HOME|USER|LOGNAME|SHELL|TMPDIR|(?:DY)?LD_LIBRARY_PATH|XDG_\w+_HOME|JAVA_(?:HOME|OPTS)|JDK_JAVA_OPTIONS|CLASSPATH|(?:MAVEN|GRADLE)_(?:HOME|USER_HOME|OPTS)|VIRTUAL_ENV|PYTHON(?:PATH|HOME)|PYENV_(?:ROOT|VERSION)|CONDA_PREFIX|GO(?:ROOT|PATH|CACHE|MODCACHE|FLAGS|TOOLCHAIN)|NODE_PATH|DOTNET_ROOT|(?:CARGO|RUSTUP|GEM)_HOME|GEM_PATH|(?:ASDF|MISE)_(?:DATA_)?DIR)$/
 
 export const inheritedVariables = (shell: NodeJS.ProcessEnv): Variables =>
   Object.fromEntries(Object.entries(shell).filter(([name]) => INHERITED.test(name))) as Variables
@@ -49,6 +49,9 @@ const OWN = {
   ...all('SPRING_DOCKER_COMPOSE_ENABLED QUARKUS_DEVSERVICES_ENABLED', 'false'),
   PYTHONUNBUFFERED: '1',
 }
+
+/** As in a container, so that a verdict does not depend on the machine. */
+const REGION = { TZ: 'UTC', LANG: 'C.UTF-8' }
 
 const PROXY = {
   ...all('HTTP_PROXY http_proxy HTTPS_PROXY https_proxy', '{proxy}'),
@@ -122,6 +125,7 @@ export const noProxy = (direct: readonly string[]): Variables => all('NO_PROXY n
 export const usualVariables = (definition: ServiceDefinition): Variables => ({
   ...KAFKA,
   ...OWN,
+  ...REGION,
   ...PROXY,
   ...REDIS_OF_FRAMEWORKS,
   ...MONGODB_OF_FRAMEWORKS,

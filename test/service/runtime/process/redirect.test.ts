@@ -53,6 +53,18 @@ it('only the variables of toolchains are inherited', () => {
   expect(inheritedVariables({ ...kept, DATABASE_URL: 'postgres://prod', AWS_PROFILE: 'prod' })).toEqual(kept)
 })
 
+it('gives a process the time zone and the locale of its definition, not those of the machine', () => {
+  const shell = { TZ: 'Europe/Istanbul', LANG: 'tr_TR.UTF-8', LC_ALL: 'tr_TR.UTF-8' }
+  const regionWith = (env: Record<string, string>): unknown[] => {
+    const { variables } = new Launch({ name: 'a', feeds: [] }, { command: ['java'], env }, import.meta.dirname, {
+      shell,
+    })
+    return Object.keys(shell).map(name => variables[name])
+  }
+  expect(regionWith({})).toEqual(['UTC', 'C.UTF-8', undefined])
+  expect(regionWith({ TZ: 'Asia/Tokyo', LANG: 'ja_JP.UTF-8' })).toEqual(['Asia/Tokyo', 'ja_JP.UTF-8', undefined])
+})
+
 it('gives Spring either the URI of MongoDB or its host', () => {
   const ports = { instance: 1, http: 1, registry: 2, own: 3, nowhere: 4, brokers: [5], origins: [] }
   const databases = { postgres: 6, mysql: 7, redis: 8, mongodb: 9 }
