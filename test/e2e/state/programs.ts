@@ -48,6 +48,8 @@ const WITH_MISTAKE: Readonly<Record<string, Definition>> = {
         value: (id, key) => ({ eventId: `event-${id}`, orderId: key, type: ['created', 'paid', 'cancelled'][id % 3] }),
       },
     ],
+    // A creation is no transition, and a transition may come before its order exists.
+    sinks: { 'table orders': { optional: true }, 'table transitions': { optional: true } },
   },
   'lost-update': {
     feeds: [
