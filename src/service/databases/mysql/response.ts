@@ -70,6 +70,13 @@ export class Response {
     this.payloads.at(-1)![this.statusAt]! |= MORE_RESULTS
   }
 
+  /** Tells the client that no transaction is open, although the harness has opened one for this statement. */
+  announceCommitted(): void {
+    if (this.status === undefined) return
+    this.status = (this.status & ~IN_TRANSACTION) | AUTOCOMMIT
+    this.payloads.at(-1)!.writeUInt16LE(this.status, this.statusAt)
+  }
+
   get count(): number {
     return this.rowPayloads.length + this.changed
   }

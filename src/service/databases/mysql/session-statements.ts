@@ -7,6 +7,7 @@ import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../simulator/api/env.ts'
 import type { DependencyOperation } from '../../../simulator/api/injected-errors.ts'
 import { idsIn } from '../../side-effects.ts'
+import { commitDuration } from '../commit-duration.ts'
 import type { StoreClient } from '../stores/store-machine.ts'
 import { pinning, unlessExists } from './databases.ts'
 import type { Statement } from './lock-waits.ts'
@@ -14,7 +15,7 @@ import { type Connection, NO_TIMEOUT } from './mysqld.ts'
 import { COMMAND, command, errorPayload, type Login, okPayload } from './packets.ts'
 import { AUTOCOMMIT, IN_TRANSACTION, Response } from './response.ts'
 import type { MysqlProcess } from './session.ts'
-import { codeOf, databaseIn, isAboutUsers, isWrite, outlineOf, secondsOf } from './sql.ts'
+import { codeOf, databaseIn, isAboutUsers, isWrite, outlineOf, ROW_COUNT, secondsOf } from './sql.ts'
 
 const LOCK_WAIT_TIMEOUT = 1205
 const DEADLOCK = 1213
@@ -77,7 +78,7 @@ export class SessionStatements {
   }
 
   reset(): void {
-    this.undo(command(COMMAND.resetConnection))
+    this.endTransaction('rollback', command(COMMAND.resetConnection))
     this.timeouts = { ...DEFAULT_TIMEOUTS }
   }
 
@@ -110,10 +111,19 @@ export class SessionStatements {
     ]
     const error = client.injected(operations, text, new Set([...(this.changes ?? []), ...idsIn(text)]))
     if (error === 'closed' || error === 'too-many-clients') return
-    if (error === 'conflict') this.undo(command(COMMAND.query, 'rollback'))
-    if (error !== undefined) respond(errorOf(error))
-    else if (commits) client.beginCommit(() => this.start(request, code, respond))
-    else this.start(request, code, respond)
+    if (error === 'conflict') this.endTransaction('rollback', command(COMMAND.query, 'rollback'))
+    if (error !== undefined) return respond(errorOf(error))
+    if (!commits) return this.start(request, code, respond)
+    const duration = commitDuration(this.process.machine.env, 'mysql')
+    // A procedure commits its statements itself, and would behave differently within a transaction.
+    if (!isAlone || statement.verb === 'CALL' || LOOKS_BACK.test(code))
+      return client.beginCommit(() => this.start(request, code, respond), duration)
+    const commit = (response: Response): void => {
+      this.endTransaction('commit', command(COMMAND.query, `set ${ROW_COUNT} = row_count(), autocommit = 1`))
+      response.announceCommitted()
+      respond(response)
+    }
+    this.start(request, code, response => client.beginCommit(() => commit(response), duration), true)
   }
 
   private withDatabase(request: Request): Request {
@@ -134,11 +144,21 @@ export class SessionStatements {
     return { text, payload: command(COMMAND.query, unlessExists(text)) }
   }
 
-  private start({ text, payload }: Request, code: string, respond: (response: Response) => void): void {
+  /**
+   * With `postponesCommit`, a single statement runs in a transaction that stays open, so that other sessions meet its
+   * locks and miss its rows while it commits. BEGIN would release the session's table locks, so `autocommit` opens it.
+   */
+  private start(
+    { text, payload }: Request,
+    code: string,
+    respond: (response: Response) => void,
+    postponesCommit = false,
+  ): void {
     const { client, connection, process } = this
     const { machine, waits } = process
     const [sleeps = 0, asksLock = 0] = this.waitsIn(text, code)
-    const pin = pinning(process.clock.read() / 1_000, process.draw(), process.draw())
+    const pinned = pinning(process.clock.read() / 1_000, process.draw(), process.draw())
+    const pin = `${pinned}, ${ROW_COUNT} = null${postponesCommit ? ', autocommit = 0' : ''}`
     const before = code === '' || LOOKS_BACK.test(code) ? [] : [command(COMMAND.query, pin)]
     let response = undefined as Response | undefined
     let refusal = undefined as Response | undefined
@@ -151,7 +171,7 @@ export class SessionStatements {
     const canRepeat = code === '' || classifyStatement(text, 'mysql').verb !== 'CALL'
     const statement: Statement = {
       connection,
-      holdsLocks: this.holdsLocks,
+      holdsLocks: this.holdsLocks || postponesCommit,
       canRepeat,
       send: () => connection.send(...before, payload).at(-1)!,
       mustWait: one => {
@@ -250,9 +270,9 @@ export class SessionStatements {
     if (metadata !== metadataTimeout) this.timeouts.metadata = Number(metadata)
   }
 
-  private undo(payload: Buffer): void {
+  private endTransaction(verb: 'commit' | 'rollback', payload: Buffer): void {
     const [response] = this.connection.ask(payload)
-    this.note('rollback', 'rollback', response!)
+    this.note(verb, verb, response!)
     this.process.waits.freed()
   }
 }

@@ -91,7 +91,9 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
 /** This replaces UUID(). It is deterministic, because RAND() is seeded for each statement. */
 const UUID =
   "insert(insert(insert(insert(left(sha2(concat(rand(),rand()),256),32),9,0,'-'),14,1,'-4'),19,1,'-8'),24,0,'-')"
-const REPLACED = /\b(uuid|connection_id|sleep|get_lock)\s*\(|\butf8mb4_0900_\w+/gi
+/** Holds ROW_COUNT() of a single statement after the harness has committed it, and is NULL otherwise. */
+export const ROW_COUNT = '@trial_row_count'
+const REPLACED = /\b(uuid|connection_id|row_count|sleep|get_lock)\s*\(|\butf8mb4_0900_\w+/gi
 
 export interface Rewriting {
   readonly connectionId: number
@@ -126,6 +128,7 @@ export function repeatableSql(sql: string, { connectionId, isMariadb, refuse }: 
     // Skip matches such as `KEY uuid (uuid)`, which are not function calls.
     if (name !== undefined && !isWait && code.slice(last, end - 1).trim() !== '') continue
     let made = /^uuid/i.test(match) ? UUID : `abs(${connectionId})`
+    if (/^row_count/i.test(match)) made = `cast(coalesce(${ROW_COUNT}, row_count()) as signed)`
     // Waits take no real time: the session waits in virtual time.
     if (isWait) made = `${sql.slice(index, last)}0*(${sql.slice(last, end)})`
     if (name === undefined) made = /bin|cs$/i.test(match) ? 'utf8mb4_bin' : 'utf8mb4_unicode_ci'

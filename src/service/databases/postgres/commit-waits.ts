@@ -6,8 +6,6 @@
  * wait. That needs no snapshot of memory. An earlier commit, as within a procedure, sleeps like `pg_sleep` instead.
  */
 import { classifySql } from '../../../base/sql/classify.ts'
-import type { Micros } from '../../../base/time.ts'
-import type { Env } from '../../../simulator/api/env.ts'
 import type { Engine } from './engine.ts'
 import type { PostgresProcess } from './process.ts'
 import { splitMessages } from './protocol.ts'
@@ -20,19 +18,6 @@ const XACT_EVENT_PRE_COMMIT = 5
 const MAX_SLEEPS = 8
 /** The length of the sleep in a commit, which the server draws. PostgreSQL itself never sleeps for no time. */
 export const UNTIL_COMMITTED = 0
-
-const USUAL_COMMIT_US = 250
-const MAX_DOUBLINGS = 5
-
-/**
- * Draws how long a commit takes beside the sync of its log. Most are quick and a few take milliseconds, as when a
- * process waits for a lock of the log or for a processor. So rows become visible out of the order of their ids.
- */
-export function commitDuration(env: Env): Micros {
-  const nth = env.nextDrawIndex('postgres-commit')
-  const doublings = Math.min(Math.clz32(env.draw('postgres-slow-commit', nth)), MAX_DOUBLINGS)
-  return env.draw('postgres-commit', nth) % (USUAL_COMMIT_US << doublings)
-}
 
 /** Says which commits of a request wait. */
 export interface CommitWaits {

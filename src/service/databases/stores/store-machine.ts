@@ -173,10 +173,10 @@ export class StoreClient {
   }
 
   /** Runs a commit, or a write outside a transaction, a moment later: a crash in between undoes it. */
-  beginCommit(run: () => void): void {
+  beginCommit(run: () => void, duration: Micros = COMMIT_US): void {
     this.machine.env.observe({ kind: 'database-commit', phase: 'begun', client: this.peer })
     this.isCommitting = true
-    this.machine.timer(COMMIT_US, () => {
+    this.machine.timer(duration, () => {
       this.isCommitting = false
       if (!this.isClosed) run()
       this.work()
