@@ -13,6 +13,8 @@ export interface Statement {
   readonly connection: Connection
   /** Whether the statement's transaction holds locks from earlier statements. */
   readonly holdsLocks: boolean
+  /** Its transaction has no other statement, so an interruption undoes that too, and frees the locks taken so far. */
+  readonly isAlone: boolean
   /** This is false if an interrupted statement may have had partial effects, as with CALL. */
   readonly canRepeat: boolean
   send(): Response
@@ -86,6 +88,7 @@ export class LockWaits {
     if (this.running.get(statement) === undefined) return
     this.mysqld.control.call([`kill query ${statement.connection.id}`])
     statement.connection.wait()
+    if (statement.isAlone) statement.connection.call(['rollback'])
     this.running.set(statement, undefined)
   }
 

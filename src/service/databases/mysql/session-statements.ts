@@ -171,7 +171,8 @@ export class SessionStatements {
     const canRepeat = code === '' || classifyStatement(text, 'mysql').verb !== 'CALL'
     const statement: Statement = {
       connection,
-      holdsLocks: this.holdsLocks || postponesCommit,
+      holdsLocks: this.holdsLocks,
+      isAlone: postponesCommit,
       canRepeat,
       send: () => connection.send(...before, payload).at(-1)!,
       mustWait: one => {

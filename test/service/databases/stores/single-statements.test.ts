@@ -65,6 +65,18 @@ describe('a single statement in MySQL', LONG, () => {
     expect((await runSessions(writer, writer, writer)).notes).toEqual([30])
   })
 
+  it('meets no deadlock if all take their rows in one order', async () => {
+    const addToNine = 'update notes set value = value + 1 where id = 9'
+    const addToBoth = 'insert into notes values (5, 1), (9, 1) on duplicate key update value = value + 1'
+    const { notes } = await runSessions(
+      ['insert into notes values (9, 0)', 'begin', addToNine, 'do sleep(0.2)', 'commit'],
+      ['do sleep(0.05)', addToNine],
+      ['do sleep(0.07)', addToBoth],
+      ['do sleep(0.09)', addToBoth],
+    )
+    expect(notes).toEqual([2, 4])
+  })
+
   it('leaves its session as a real server does', async () => {
     const { notes, responses } = await runSessions([
       'lock tables outbox write',
