@@ -249,7 +249,7 @@ export const GENERAL_EXEMPTIONS = {
     label: 'a time from the clock',
     evidence: 'The column follows the clock in two runs without faults.',
     limit:
-      'The clocks explain the difference, with a minute to spare, or 15 for whole minutes. The tolerance for times is at least 12 hours.',
+      'The clocks explain the difference, with a minute to spare, or 15 for whole minutes or a jitter. The tolerance for times is at least 12 hours.',
     beyond: '`limits.shiftedTimes`; beyond the tolerance, `wrong-state`',
   },
   'unfed-topic': {

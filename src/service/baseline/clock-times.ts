@@ -44,6 +44,9 @@ export class ClockTimes {
   /** Whether the clocks alone explain the difference. If not, a time that differs without faults is random. */
   readonly followClock = (a: Millis, b: Millis): boolean => this.isWithin(a, b, ZONE_STEP) || this.areRounded(a, b)
 
+  /** Whether two times of runs without faults are further apart than the clocks, with a second for rounding. */
+  readonly showJitter = (a: Millis, b: Millis): boolean => !this.isWithin(a, b, 1_000)
+
   /** Whether a trial may have one time where its reference run has the other. */
   readonly areClose = (a: Millis, b: Millis): boolean =>
     this.isWithin(a, b, this.mayEnd(DAY) ? CALENDAR_MS : BACKOFF_MS) || this.areRounded(a, b)

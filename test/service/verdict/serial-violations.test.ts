@@ -239,6 +239,14 @@ it('a call with the idempotency key of another record is lost, unless its sink i
   expect(await outcomeOf({ ...charges(n => n % 5), sinks: { [sink]: { optional: true } } }, SIX)).toBe('valid')
 })
 
+it.each(['charges?order=ID', 'orders/ID/charge'])('a reused idempotency key is also found at %s', async path => {
+  const handle: Handler = ({ id, n }, world) =>
+    world.call(`http://pay.test/${path.replace('ID', `${id}`)}`, {}, { 'idempotency-key': `${n % 5}` })
+  expect(await outcomeOf({ handle }, upTo(5))).toBe('valid')
+  expect(await verdictOf({ handle }, SIX)).toMatchObject({ outcome: 'never-handled', evidence: { id: idOf(5) } })
+  expect(await outcomeOf({ handle, sinks: { 'POST http://pay.test/*/*/charge': {} } }, SIX)).toBe('never-handled')
+})
+
 describe('a correct service', () => {
   const value = (n: number): string => JSON.stringify({ id: idOf(n) })
 

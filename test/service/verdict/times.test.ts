@@ -61,6 +61,15 @@ it('a time that has moved by hours fails, unless the definition accepts it', asy
     expect(await outcomeOf({ ...model, sinks: { 'table parking': sink } }, WITH_FAULT)).toBe('valid')
 })
 
+it.each([90, 600])('an expiry with a jitter of %d s passes, unless a fault moves it further', async seconds => {
+  const handle: Handler = ({ id, fault }, world) => {
+    const jitter = world.random() % (seconds * 1000)
+    world.put('cache', { key: id, expires: iso(nowIn(world) + (fault ? 2 : 1) * HOUR + jitter) })
+  }
+  expect(await outcomeOf({ handle }, upTo(30))).toBe('valid')
+  expect(await outcomeOf({ handle }, WITH_FAULT)).toBe('limit-exceeded')
+})
+
 it('times pass that differ by ignored attempts or by a random expiry', async () => {
   const handle: Handler = ({ id, fault }, world) => {
     const [now, attempts] = [nowIn(world), fault ? 8 : 1]

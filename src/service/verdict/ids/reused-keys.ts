@@ -8,10 +8,10 @@ import type { CheckedRun } from './id-findings.ts'
 import { subjectOf } from './serial-findings.ts'
 
 export function reusedKeyFindings({ run, steps, sinks }: CheckedRun): readonly UserFinding[] {
-  const keyOf = ({ name, idempotencyKey }: SideEffect): string => `${name} ${idempotencyKey}`
+  const keyOf = ({ sink, idempotencyKey }: SideEffect): string => `${sink} ${idempotencyKey}`
   const hasKey = (call: SideEffect): boolean =>
     call.idempotencyKey !== undefined && call.replaces === undefined && call.isInternal !== true
-  const byKey = groupBy(run.effects.filter(hasKey), keyOf)
+  const byKey = groupBy(run.effects.filter(hasKey), call => keyOf({ ...call, sink: sinks.endpointOf(call.sink) }))
   if (byKey.size === 0) return []
   const sent = new Set(steps.map(({ id }) => id))
   const ownersOf = (call: SideEffect) => [...idsIn(byKey.get(keyOf(call))![0]!.text)].filter(id => sent.has(id))

@@ -31,7 +31,7 @@ import { type RowDifference, rowDifferences } from './row-differences.ts'
 import { headerDifferences } from './header-differences.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
-import { clockColumns, roundedColumns, timeDifferences, type TimedPair } from './time-differences.ts'
+import { clockColumns, roundedColumns, shiftedTimes, timeDifferences, type TimedPair } from './time-differences.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 
 type CachedComparison = readonly [
@@ -171,9 +171,8 @@ export class SinkComparer {
 
   /** Returns the rows whose times are within the tolerance for backoffs, but further apart than the clocks explain. */
   shiftedTimes(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
-    return this.withClocks(sink, expected, actual).flatMap(pair =>
-      timeDifferences(this.modelOf(sink), pair, (a, b) => pair.clock.needNoBackoff(a, b) || !pair.clock.areClose(a, b)),
-    )
+    const faultFree = this.faultFreePairs.flatMap(pair => this.withClocks(sink, ...pair))
+    return this.withClocks(sink, expected, actual).flatMap(pair => shiftedTimes(this.modelOf(sink), pair, faultFree))
   }
 
   /**

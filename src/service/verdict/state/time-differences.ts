@@ -93,6 +93,18 @@ export function timeDifferences(
   })
 }
 
+/** Returns the rows whose times are close, but further apart than the clocks and the jitter of `faultFree` explain. */
+export function shiftedTimes(model: SinkModel, pair: TimedPair, faultFree: readonly TimedPair[]): RowDifference[] {
+  const { needNoBackoff, followClock, areClose } = pair.clock
+  return (model.times ?? []).flatMap(column => {
+    const hasJitter = faultFree.some(one =>
+      pairedRows(model, one, column).some(([a, b]) => one.clock.showJitter(a.time, b.time)),
+    )
+    const isExplained = (a: number, b: number): boolean => needNoBackoff(a, b) || (hasJitter && followClock(a, b))
+    return timeDifferences({ ...model, times: [column] }, pair, (a, b) => isExplained(a, b) || !areClose(a, b))
+  })
+}
+
 /**
  * Whether the rows differ in a small ignored number. It may count attempts, from which the service computes the time.
  */
