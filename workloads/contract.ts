@@ -214,6 +214,8 @@ export interface SerialRunOptions {
   /** How long the sender pauses in all. */
   readonly lastsUs: Micros
   readonly move?: InputMove | undefined
+  /** The records and requests that were sent after those of the trial's plan. */
+  readonly addedSteps?: readonly PlanOperation[]
 }
 
 /**

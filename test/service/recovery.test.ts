@@ -56,7 +56,7 @@ const fieldsOf = (input: Partial<ServiceOptions>, env: Record<string, string>) =
 })
 
 /** `continued` counts the runs with recovery steps. */
-async function tried(input: Partial<ServiceOptions>, env: Record<string, string>) {
+async function tried(input: Partial<ServiceOptions>, env: Record<string, string>, nth: number = FAULT.nth) {
   const defined = defineService({ entry: PROGRAM, records: [12, 12], ...fieldsOf(input, env) })
   let continued = 0
   const workload: Workload = {
@@ -66,7 +66,7 @@ async function tried(input: Partial<ServiceOptions>, env: Record<string, string>
       return defined.drain(context)
     },
   }
-  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: scenarioOf([FAULT]) }
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: scenarioOf([{ ...FAULT, nth }]) }
   const plan = await planOfSeed('a', options, workload)
   const result = await runTrial(plan, workload)
   const reason = result.results.find(one => one.reason !== undefined)?.reason
@@ -97,6 +97,16 @@ describe('a simulated service', () => {
       { OPEN_MS: '100000' },
     )
     expect(outcome, reason).toMatchObject({ verdict: 'valid', continued: 1 })
+  })
+
+  it.each([
+    ['requests', SERVER, {}, 'valid', []],
+    ['entities', ENTITIES, {}, 'valid', []],
+    ['requests, and then drops the new ones', SERVER, { DROPS: '1' }, 'invalid', ['never-handled']],
+  ])('is checked with new steps if it has refused all %s', LONG, async (_, input, env, verdict, anomalies) => {
+    const { outcome, result, reason } = await tried({ ...input, instances: 1 }, { OPEN_MS: '100000', ...env }, 1)
+    expect(result.history.filter(({ f, type }) => f === 'request' && type === 'ok')).toEqual([])
+    expect(outcome, reason).toMatchObject({ verdict, anomalies })
   })
 
   it('fails if it makes dead letters for ever', LONG, async () => {

@@ -68,7 +68,9 @@ export function checkStepData({ definition, schemas }: InputDefinition, operatio
       refuse(`has the path ${shown(step.path)}`, 'a path begins with a slash')
     const request = requestOfStep(definition, operation, step)
     checkHeaders(request.headers, '', refuse)
-    return checkIds(definition, id, step, step.checked === false ? undefined : request)
+    // The key or a response can identify the results of a request, but the faults of real processes aim at ids.
+    const needsId = step.checked !== false && definition.command !== undefined
+    return checkIds(definition, id, step, needsId ? request : undefined)
   }
   const record = recordOfStep(definition, operation, step)
   encodePart(schemas, operation.topic, 'key', record.key)

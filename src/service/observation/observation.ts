@@ -61,6 +61,8 @@ export interface ObservedStep extends StepOrigin {
   readonly resetTo?: number | undefined
   /** The services are stuck at or before this record, so it is consumer lag and not lost. */
   readonly isWaiting?: boolean
+  /** A later step of its entity contains its id, so a row or record with that id may belong to either. */
+  readonly isReferenced?: true
   /** The record's value was enlarged by the condition `recordSize`. */
   readonly isLarge?: true
 }

@@ -2,6 +2,7 @@
  * Builds the `RunObservation` that the checks read. It gathers what was recorded during a run of services: the history
  * of inputs, the traffic to the brokers, the writes to databases, and the final state.
  */
+import { withEntityKeys } from './entity-keys.ts'
 import type { RunToCheck } from '../../../workloads/contract.ts'
 import { CLOCK_RANGES, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isSameSink, sinkName } from '../../base/sink-name.ts'
@@ -30,7 +31,7 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
   const isStuck = !isDrained || neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
   const intervals = STEP_INTERVALS.in(outside)
   const intermediate = intermediateTopics(definition, readTopics)
-  return {
+  return withEntityKeys({
     steps: traffic && isDrained ? observeSteps(definition, run, positionsOf(traffic, isStuck)) : [],
     ...(definition.api && { calls: callsIn(history) }),
     effects: SIDE_EFFECTS.in(outside),
@@ -65,7 +66,7 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
     intervals,
     rowHistory: ROW_HISTORY.in(outside),
     realTime: REAL_TIME_END.in(outside),
-  }
+  })
 }
 
 function positionsOf(traffic: ServiceTraffic, isStuck: boolean): ReadPositions {

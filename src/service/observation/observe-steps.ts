@@ -47,10 +47,11 @@ export function observeSteps(
   const log = DRAINED_LOG.in(outside).records
   const feeds = TRIAL_FEEDS.in(outside)
   const unchecked = new Set([...BROKEN_IDS.in(outside), ...(feeds?.uncheckedSteps ?? [])])
-  const [byAll, bySome] = [idsBefore(positions.beginnings, log), idsBefore(positions.latestBeginnings, log)]
+  const before = (offsets: Offsets) => idsBefore(offsets, log, id => feeds?.origins.get(id)?.follows !== undefined)
+  const [byAll, bySome] = [before(positions.beginnings), before(positions.latestBeginnings)]
   const steps = [
     ...recordSteps(definition, run, log, positions),
-    ...requestSteps(definition, run, idsBefore(positions.resets, log)),
+    ...requestSteps(definition, run, before(positions.resets)),
   ]
   const all = steps.map((step): ObservedStep => ({
     ...step,
@@ -173,11 +174,17 @@ function loggedInput(log: Log, fed: ReadonlySet<string>) {
   return records
 }
 
-/** Maps each id in a record before these offsets to the offset. The record may be input, or written by a service. */
-function idsBefore(offsets: Offsets, log: Log): ReadonlyMap<number, number> {
+/**
+ * Maps each id in a record before these offsets to the offset. The record may be input, or written by a service.
+ * @param isLaterStep tells the records that may also contain the id of an earlier step of their entity
+ */
+function idsBefore(offsets: Offsets, log: Log, isLaterStep: (id: number) => boolean): ReadonlyMap<number, number> {
   const ids = new Map<number, number>()
   for (const [partition, first] of offsets)
-    for (const { offset, key, value, headers = {} } of log[partition] ?? [])
-      if (offset < first) for (const id of idsIn([key, value, ...Object.values(headers)].join(' '))) ids.set(id, first)
+    for (const { id: sent, offset, key, value, headers = {} } of log[partition] ?? []) {
+      const own = typeof sent === 'number' && isLaterStep(FIRST_ID + sent) ? [FIRST_ID + sent] : undefined
+      if (offset < first)
+        for (const id of own ?? idsIn([key, value, ...Object.values(headers)].join(' '))) ids.set(id, first)
+    }
   return ids
 }

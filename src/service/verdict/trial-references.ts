@@ -10,6 +10,8 @@ import type { RunObservation } from '../observation/observation.ts'
 import type { CheckedStep } from './ids/check-ids.ts'
 import { baselineFor } from '../baseline/shared-steps.ts'
 
+type Steps = readonly CheckedStep[]
+
 /** Says which steps the final state must show, and which it may show. */
 export interface StepSelection {
   /** Steps that may have all, some or none of their effects: dead letters, failed requests, skipped records. */
@@ -59,21 +61,20 @@ export function selectSteps(
   }
 }
 
-/** The guess is reversed for at most this many optional steps, one at a time, because each costs a reference run. */
-const MAX_FLIPPED_STEPS = 4
+/** The guess is reversed for this many optional steps one at a time, and for more in groups: each try costs a run. */
+export const MAX_FLIPPED_STEPS = 4
 
-/** Returns the first optional steps for which the guess, whether they have had an effect, may be wrong. */
+/** Returns the optional steps for which the guess, whether they have had an effect, may be wrong. */
 export function uncertainSteps({ optional, effective, possible }: StepSelection, trial: RunObservation) {
   // If every write names its step, a step without a write has had no effect.
   const isAttributed = areWritesAttributed(trial)
-  const uncertain = possible.filter(step => optional.has(step.id) && (effective.includes(step) || !isAttributed))
-  return uncertain.slice(0, MAX_FLIPPED_STEPS)
+  return possible.filter(step => optional.has(step.id) && (effective.includes(step) || !isAttributed))
 }
 
-/** Removes `step` from `steps`, or adds it if it is not among them. */
-export function withOppositeGuess({ possible }: StepSelection, steps: readonly CheckedStep[], step: CheckedStep) {
+/** Removes from `steps` those of `flipped` that are among them, and adds the others. */
+export function withOppositeGuess({ possible }: StepSelection, steps: Steps, flipped: Steps): Steps {
   const included = new Set(steps)
-  return possible.filter(one => included.has(one) !== (one === step))
+  return possible.filter(one => included.has(one) !== flipped.includes(one))
 }
 
 /**
@@ -89,7 +90,9 @@ export function otherSelections(selection: StepSelection, trial: RunObservation,
     const steps = effective.filter(({ id }) => !optional.has(id) || writers.has(id))
     return steps.some(({ id }) => optional.has(id)) ? [steps] : []
   })
-  const withOneFlipped = uncertainSteps(selection, trial).map(step => withOppositeGuess(selection, effective, step))
+  const withOneFlipped = uncertainSteps(selection, trial)
+    .slice(0, MAX_FLIPPED_STEPS)
+    .map(step => withOppositeGuess(selection, effective, [step]))
   const all = [...bySink, possible, possible.filter(({ id }) => !optional.has(id)), ...withOneFlipped]
   return all.filter(({ length }) => length !== effective.length)
 }

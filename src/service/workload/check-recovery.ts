@@ -120,7 +120,7 @@ async function checkRefusals(
   const recurring = recurringRefusals(ofTrial, ofBaseline)
   const isSettled = verdict.findings.length > 0 || verdict.unknown !== undefined || recurring.length === 0
   if (isSettled) return verdict
-  return { ...(await checkRecurring(trial, recurring)), recovered: verdict.recovered ?? [] }
+  return { ...(await checkRecurring(trial, recurring)), continued: verdict.continued }
 }
 
 interface RefusingTrial {
@@ -143,7 +143,7 @@ function continuation({ service, plan, runs, baseline, recoveryMs }: RefusingTri
     final: new Set([...times].flatMap(([id, at]) => (at >= msToUs(recoveryMs) ? id : []))),
     attemptsOf,
     isNew,
-    again: (extent: RecoveryInput['extent']) => runs.again(given(extent)),
+    again: async (extent: RecoveryInput['extent']) => ({ run: await runs.again(given(extent)), given: given(extent) }),
     async withoutFaults(attempts: readonly Attempt[]) {
       const run = await runs.withoutFaults(given(attempts.map(({ id }) => id - FIRST_ID)), LASTING_CONDITIONS)
       return attemptsOf(run).filter(isNew)
@@ -157,8 +157,9 @@ async function checkLasting(trial: RefusingTrial, refusals: readonly Attempt[]):
   const { final, attemptsOf, isNew, again, withoutFaults } = continuation(trial, roundsOver(recoveryMs))
   const hadItsTime = (own: readonly Attempt[]): boolean => own.some(({ id }) => final.has(id))
 
-  let run = await again('accepted')
-  if (!neverAccepted(attemptsOf(run).filter(isNew)).every(hadItsTime)) run = await again('all')
+  let continued = await again('accepted')
+  if (!neverAccepted(attemptsOf(continued.run).filter(isNew)).every(hadItsTime)) continued = await again('all')
+  const { run } = continued
   const all = attemptsOf(run)
   const attempts = all.filter(isNew)
   // By now the service may have processed a dead letter again, so only the write shows that it was one.
@@ -169,13 +170,12 @@ async function checkLasting(trial: RefusingTrial, refusals: readonly Attempt[]):
     ({ id }) => all.some(one => one.id === id && !one.isAccepted) || dead.some(({ ids }) => ids.has(id)),
   )
   if (!isRepeated || attempts.length === 0) return recoveryUnknown('the trial could not be continued with new steps')
-  const recovered = [...new Set(attempts.flatMap(({ kind, isAccepted }) => (isAccepted ? kind : [])))]
-  if (neverAccepted(attempts).length === 0) return { ...NO_RECOVERY_PROBLEM, recovered }
+  if (neverAccepted(attempts).length === 0) return { ...NO_RECOVERY_PROBLEM, continued }
 
   const reference = await withoutFaults(attempts)
   if (reference.length === 0) return recoveryUnknown('the run without faults did not get to the new steps')
   const verdict = recoveryVerdict({ refusals, attempts, reference, final, recoveryMs })
-  return { ...verdict, recovered, traffic: TRAFFIC.in(run.outside) }
+  return { ...verdict, continued, traffic: TRAFFIC.in(run.outside) }
 }
 
 async function checkRecurring(trial: RefusingTrial, refusals: readonly Attempt[]): Promise<RecoveryVerdict> {
@@ -184,9 +184,9 @@ async function checkRecurring(trial: RefusingTrial, refusals: readonly Attempt[]
     attempts.some(({ kind, refusal }) => refusals.some(one => one.kind === kind && one.refusal === refusal))
   // Most such refusals come from several faults. A short run shows that, and saves the whole time for recovery.
   const short = continuation(trial, MANY_ROUNDS_MS)
-  if (!refusesAgain(short.attemptsOf(await short.again('all')).filter(short.isNew))) return NO_RECOVERY_PROBLEM
+  if (!refusesAgain(short.attemptsOf((await short.again('all')).run).filter(short.isNew))) return NO_RECOVERY_PROBLEM
   const { final, attemptsOf, isNew, again, withoutFaults } = continuation(trial, roundsOver(recoveryMs, MANY_ROUNDS_MS))
-  const attempts = attemptsOf(await again('all')).filter(isNew)
+  const attempts = attemptsOf((await again('all')).run).filter(isNew)
   if (!refusesAgain(attempts.filter(({ id }) => final.has(id)))) return NO_RECOVERY_PROBLEM
   return recurringVerdict({ refusals, attempts, reference: await withoutFaults(attempts), final, recoveryMs })
 }

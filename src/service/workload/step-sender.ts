@@ -18,20 +18,12 @@ import { messageOf } from '../registry/codec.ts'
 import { findRequest, isAccepted, isCutOff, requestOf } from '../requests/http-messages.ts'
 import { STEP_OUTCOMES } from '../requests/sent-requests.ts'
 import { Caller } from './caller.ts'
-import { FIRST_ID, idsIn } from '../side-effects.ts'
-import { textOfBytes } from '../feeds/encoded-ids.ts'
-import { toJson } from '../../../workloads/user/input/stored-data.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import type { Outcome } from '../requests/exchange.ts'
 import { isCall } from '../api/service-api.ts'
 import { ApiCallers } from './api-callers.ts'
 
 type RequestOperation = Extract<InputOperation, { f: 'request' }>
-
-/** What an entity has sent so far. */
-interface EntityProgress {
-  readonly sent: InputOperation[]
-  readonly responses: Map<string, StepResponse>
-}
 
 export class StepSender {
   readonly api: ApiCallers | undefined
@@ -41,7 +33,8 @@ export class StepSender {
   /** Undefined if the plan has only requests. */
   private readonly producer: RecordedProducer | undefined
   readonly caller: Caller
-  private readonly entities = new Map<number, EntityProgress>()
+  /** For each entity, the responses to its requests by their names. */
+  private readonly entities = new Map<number, Map<string, StepResponse>>()
 
   constructor(context: ClientContext, definition: ResolvedService, feeds: TrialFeeds) {
     this.context = context
@@ -65,12 +58,10 @@ export class StepSender {
       const outcome = yield* this.startRequest(operation)
       return outcome !== undefined && typeof (yield* outcome.wait()) !== 'string'
     }
-    if (!this.entities.has(entity.firstId)) this.entities.set(entity.firstId, { sent: [], responses: new Map() })
-    const { sent, responses } = this.entities.get(entity.firstId)!
+    if (!this.entities.has(entity.firstId)) this.entities.set(entity.firstId, new Map())
+    const responses = this.entities.get(entity.firstId)!
     if (referencesIn(operation.input!.data).some(name => !responses.has(name))) return false
     const step = resolveReferences(storedParts<StoredStep>(operation), responses)
-    this.refuseEarlierIds(step, sent)
-    sent.push(operation)
     return yield* operation.f === 'send' ? this.produce(operation, step) : this.request(operation, step, responses)
   }
 
@@ -94,21 +85,6 @@ export class StepSender {
 
   *close(): Task<void> {
     if (this.producer !== undefined) yield* this.producer.close()
-  }
-
-  /**
-   * Refuses a step that contains the id of an earlier step. The default check would count its side effects for the
-   * earlier step, and so hide a loss.
-   */
-  private refuseEarlierIds(step: StoredStep, earlier: readonly InputOperation[]): void {
-    if (!this.definition.defaultCheck) return
-    const ids = idsIn(toJson(step, textOfBytes))
-    if (earlier.some(({ id }) => ids.has(FIRST_ID + id) && !this.feeds.uncheckedSteps.has(FIRST_ID + id)))
-      throw new TrialError(
-        'config',
-        'a step has the id of an earlier step from `fromResponse`, so the default check cannot tell them apart',
-        'name the entity by its key and not by the id of a step, or write a `check`',
-      )
   }
 
   private *produce(operation: SendOperation, step: StoredStep): Task<boolean> {

@@ -15,8 +15,8 @@ export const serialSteps = ({ operations }: Plan, sender: string) =>
   operations.filter(isSentInput).map(step => ({ ...step, client: sender, at: 0 }))
 
 export function serialPlan(baseline: Plan, trial: Plan, options: SerialRunOptions): Plan {
-  const { input, sender, variant, lastsUs } = options
-  const source = input === 'trial' ? trial : baseline
+  const { input, sender, variant, lastsUs, addedSteps = [] } = options
+  const source = input === 'trial' ? { ...trial, operations: [...trial.operations, ...addedSteps] } : baseline
   const steps = serialSteps(source, sender)
   const nextId = steps.reduce((last, { id }) => Math.max(last, id), 0) + 1
   const programs = groupBy(

@@ -69,17 +69,14 @@ it('sends generated bodies, and steps that use a response', LONG, async () => {
   ])
 })
 
-it('refuses the default check for a step with the id of an earlier step', LONG, async () => {
+it('makes the default check of a step with the id of an earlier step', LONG, async () => {
   const request = { path: '/tickets', port: 8080, body: ticket }
   const steps = [
     { ...request, name: 'first' },
-    { ...request, headers: { after: fromResponse('first', 'headers.ticket') } },
+    { ...request, body: { ticketId: fromResponse('first', 'headers.ticket'), seat: 1 } },
   ]
-  const options = { ...TICKETS, entities: [{ name: 'visit', steps }] }
-  await expect(runWithoutFaults(options)).rejects.toMatchObject({
-    code: 'config',
-    hint: expect.stringContaining('`check`'),
-  })
+  const { result } = await runWithoutFaults({ ...TICKETS, entities: [{ name: 'visit', steps }] })
+  expect(result).toMatchObject({ verdict: 'valid', findings: [] })
 })
 
 it('has no verdict if the service refuses one kind of step', NIGHTLY, async () => {

@@ -3,6 +3,7 @@
 // With EVERY_MS it accepts only one step in that time. With LAST_ID it refuses all higher ids.
 // With INVALID_ID it refuses that id alone.
 // With TENANTS it refuses only the steps of the tenant whose step has failed.
+// With DROPS it accepts steps again after a failure, but no longer sends them.
 // With REDRIVE_MS it sends each dead letter to `shipped` after that time.
 const { createServer } = require('node:http')
 const { text } = require('node:stream/consumers')
@@ -22,6 +23,7 @@ async function forward(value) {
   if (Date.now() < openUntil.get(tenant)) return 503
   if (Date.now() < limitedUntil) return 429
   limitedUntil = Date.now() + Number(EVERY_MS)
+  if (process.env.DROPS && openUntil.has(tenant)) return 202
   try {
     await producer.send({ topic: 'shipped', messages: [{ key: 'all', value }] })
     return 202

@@ -3,6 +3,7 @@
  * that handles one record, and a trial is a list of deliveries. The model makes the same observations as the real
  * runtimes, including the baseline and the reference runs, but takes microseconds instead of seconds.
  */
+import { withEntityKeys } from '../../../src/service/observation/entity-keys.ts'
 import type { StateCheck } from '../../../workloads/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { draw32 } from '../../../src/base/random.ts'
@@ -165,6 +166,8 @@ export interface Model extends Partial<ServiceDefinition> {
   /** The value of each record. */
   readonly value?: string | ((n: number) => string)
   readonly hasRequests?: boolean | ((n: number) => boolean)
+  /** The key of the entity to which a request belongs. */
+  readonly keyOf?: (n: number) => string
   /** The request that gets a 422 in every run. */
   readonly invalid?: number
   /** The topics that the service reads. */
@@ -211,7 +214,7 @@ function observe(model: Model, all: readonly Timed[], seed: number, hasWaitedLon
   rowHistory.update(world.rows, undefined)
   const state = [...world.rows, ...world.sent]
   const { writes, errors, now: endedAt } = world
-  return {
+  return withEntityKeys({
     steps: [...new Set(all.map(({ n }) => n))].map(n => ({ ...stepOf(model, n, intervals), ...commits.get(n) })),
     intervals,
     rowHistory,
@@ -234,7 +237,7 @@ function observe(model: Model, all: readonly Timed[], seed: number, hasWaitedLon
     lastOutput: '',
     loggedErrors: world.loggedErrors,
     notes: [],
-  }
+  })
 }
 
 /** Repeats a run with only these steps. The timer still fires at the times of the steps that are left out. */
@@ -251,11 +254,12 @@ function controlRun(model: Model, { intervals, endedAt }: RunObservation, steps:
   return { ...run, steps: run.steps.filter(isSent), intervals: run.intervals.filter(isSent) }
 }
 
-export const requestOf = (n: number, status: number | undefined): Partial<ObservedStep> => ({
+export const requestOf = (n: number, status: number | undefined, key?: string): Partial<ObservedStep> => ({
   isAcknowledged: status === 200,
   request: {
     id: idOf(n),
     route: 'POST /',
+    ...(key !== undefined && { key }),
     method: 'POST',
     path: '/',
     headers: {},
@@ -266,7 +270,7 @@ export const requestOf = (n: number, status: number | undefined): Partial<Observ
 })
 
 function stepOf(
-  { feeds = [], hasRequests, invalid, origin, source: sourceOf, value: given = '' }: Model,
+  { feeds = [], hasRequests, invalid, keyOf, origin, source: sourceOf, value: given = '' }: Model,
   n: number,
   intervals: readonly StepInterval[],
 ): ObservedStep {
@@ -282,7 +286,7 @@ function stepOf(
     isAcknowledged: true,
     checks: checked ? 'all' : 'repeats',
     ...((typeof hasRequests === 'function' ? hasRequests(n) : hasRequests)
-      ? requestOf(n, n === invalid ? 422 : 200)
+      ? requestOf(n, n === invalid ? 422 : 200, keyOf?.(n))
       : { record: { topic: source, partition: n % 2, offset: n >> 1, value } }),
     deliveries: intervals.flatMap(({ id, from }) => (id === idOf(n) ? from : [])),
   }

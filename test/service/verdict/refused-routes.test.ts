@@ -2,37 +2,42 @@
 import { expect, it } from 'vitest'
 import { LOAD_BALANCER } from '../../../src/service/requests/load-balancer.ts'
 import { SENT_REQUESTS } from '../../../src/service/requests/sent-requests.ts'
-import { NO_RECOVERY_PROBLEM, RECOVERY_VERDICT } from '../../../src/service/verdict/progress/recovery.ts'
-import { type Delivery, type Model, outcomeOf, requestOf } from './model-service.ts'
+import { type Delivery, type Model, outcomeOf, requestOf, upTo, worstReportOf } from './model-service.ts'
 import { wholeVerdict } from './whole-verdict.ts'
 
-const UNCHECKED = { feeds: [{ name: 'orders', checked: false }] }
+it.each([503, 400])('a route whose requests all get %i is not tested, even if other input works', async status => {
+  const model: Model = {
+    handle: ({ id }, world) => world.put('plans', { id }),
+    requests: [{ path: '/', body: id => ({ id }) }],
+    source: n => (n % 2 === 1 ? 'POST /' : 'orders'),
+    hasRequests: n => n % 2 === 1,
+    step: n => n === 1 && requestOf(n, status),
+  }
+  const outside = new Map()
+  SENT_REQUESTS.of(outside).set(1, requestOf(1, status).request!)
+  LOAD_BALANCER.of(outside).ports.set('model', new Set([8080]))
+  const { reasonCode } = await wholeVerdict({ model, deliveries: [0, [1, 'drop']] }, '', outside)
+  expect(reasonCode).toBe('requests-failed')
+})
 
-it.each<[string, number, string | undefined, Partial<Model>, string]>([
-  ['an outage while other input works', 503, 'POST /', {}, 'valid'],
-  ['no check of recovery, as with real processes', 503, undefined, {}, 'requests-failed'],
-  ['only another route has recovered', 503, 'PUT /', {}, 'requests-failed'],
-  ['a rejected request', 400, 'POST /', {}, 'requests-failed'],
-  ['no other input that is checked', 503, 'POST /', UNCHECKED, 'requests-failed'],
-])(
-  'a route whose requests all fail passes only if it has recovered and other input is checked: %s (%i)',
-  async (_, status, recovered, changes, expected) => {
-    const model: Model = {
-      handle: ({ id }, world) => world.put('plans', { id }),
-      requests: [{ path: '/', body: id => ({ id }) }],
-      source: n => (n % 2 === 1 ? 'POST /' : 'orders'),
-      hasRequests: n => n % 2 === 1,
-      step: n => n === 1 && requestOf(n, status),
-      ...changes,
-    }
-    const outside = new Map()
-    SENT_REQUESTS.of(outside).set(1, requestOf(1, status).request!)
-    LOAD_BALANCER.of(outside).ports.set('model', new Set([8080]))
-    if (recovered !== undefined) RECOVERY_VERDICT.set(outside, { ...NO_RECOVERY_PROBLEM, recovered: [recovered] })
-    const { verdict, reasonCode } = await wholeVerdict({ model, deliveries: [0, [1, 'drop']] }, '', outside)
-    expect(reasonCode ?? verdict).toBe(expected)
-  },
-)
+it.each<[string, Record<number, string>, string]>([
+  ['all of their results or none', { 9: 'late', 17: 'late' }, 'nothing'],
+  ['a row without its record', { 9: 'late', 17: 'half' }, 'exceeds partialRequests'],
+  ['a row twice', { 9: 'late', 17: 'twice' }, 'unknown'],
+  ['no effect, but an accepted one is lost', { 0: 'drop' }, 'never-handled'],
+])('many requests without a response and without ids have %s', async (_, faults, expected) => {
+  const model: Model = {
+    hasRequests: true,
+    step: n => n > 1 && requestOf(n, undefined),
+    handle({ n, fault }, world) {
+      world.put('parcels', { weight: n })
+      if (fault === 'twice') world.put('parcels', { weight: n })
+      if (fault !== 'half') world.send('parcels', { weight: n })
+    },
+  }
+  const deliveries = upTo(20).map((n): Delivery => [n, faults[n] ?? (n > 1 ? 'drop' : '')])
+  expect(await worstReportOf([model, deliveries])).toBe(expected)
+})
 
 it('a total passes if it includes just those failed requests that have committed', async () => {
   const model: Model = {

@@ -227,7 +227,9 @@ function damageOfSteps(steps: readonly AccountedStep[], checkedRun: CheckedRun, 
   const { comparison, baseline } = checkedRun
   const missingSinks = (step: AccountedStep): readonly string[] => {
     const withoutId = comparison.state?.partialRequests?.flatMap(({ id, sink }) => (id === step.id ? sink : [])) ?? []
-    return [...missedSinks(baseline.required, step), ...withoutId].map(withoutCredentials)
+    const notExpected = comparison.exceptions.notExpected?.[step.id] ?? []
+    const missed = missedSinks(baseline.required, step).filter(sink => !notExpected.includes(sink))
+    return [...missed, ...withoutId].map(withoutCredentials)
   }
   const stepsIn = (...categories: AccountedStep['category'][]) =>
     steps.filter(({ category }) => categories.includes(category))

@@ -5,9 +5,6 @@ import { sentRequests, STEP_OUTCOMES, type StepOutcome } from '../../requests/se
 import { LOAD_BALANCER } from '../../requests/load-balancer.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { shortened } from '../../../base/shortened.ts'
-import type { ServiceBaseline } from '../../baseline/baseline.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { RECOVERY_VERDICT } from '../progress/recovery.ts'
 import { coded } from '../../../../checkers/verdict.ts'
 import { hasSingleRecords } from '../../input/generate-entity.ts'
 import { checkApi } from '../api-verdict.ts'
@@ -20,10 +17,7 @@ const MIN_REQUESTS = 5
 
 export const checkInput: Check = checked => {
   const { definition, trial, context, run, baseline } = checked
-  const { outside } = trial
-  const hadFaults = context.faultFreeUntil !== Infinity
-  const mayAllFail = hadFaults ? routesThatMayFail(run, baseline, outside) : []
-  const why = whyNoneAccepted(definition, outside, mayAllFail) ?? whyStepsRefused(outside, hadFaults)
+  const why = whyRequestsFailed(definition, trial.outside, context.faultFreeUntil !== Infinity)
   const refused = coded('requests-failed', why)
   const lacksRequests = !run.gotInput && !definition.feeds.some(feed => hasSingleRecords(definition, feed))
   const noneAccepted = lacksRequests ? (refused ?? checkApi(checked).whyPartlyChecked) : undefined
@@ -32,6 +26,10 @@ export const checkInput: Check = checked => {
     whyPartlyChecked: run.realTime?.unknownReason ?? refused,
   }
 }
+
+/** Returns why some kind of request has not been tested, because none was accepted. */
+export const whyRequestsFailed = (definition: ResolvedService, outside: ReadonlyOutside, hadFaults: boolean) =>
+  whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, hadFaults)
 
 const statusOf = ({ outcome }: StepOutcome): number | undefined =>
   typeof outcome === 'string' ? undefined : outcome.status
@@ -56,26 +54,8 @@ function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): string |
   return undefined
 }
 
-/**
- * Returns the routes whose requests may all fail without making the trial unknown, as one outage may hit them all. The
- * trial must have other input to check, and the route must have accepted a request after the faults. Real processes get
- * no such request, so none of their routes qualifies.
- */
-function routesThatMayFail({ steps }: RunObservation, { usedBy }: ServiceBaseline, outside: ReadonlyOutside) {
-  const { recovered = [] } = RECOVERY_VERDICT.in(outside)
-  const hasOtherInput = steps.some(({ isAcknowledged, checks }) => isAcknowledged && checks === 'all')
-  return hasOtherInput ? recovered.filter(route => route in usedBy) : []
-}
-
-/**
- * Returns why the trial has not tested a route of `requests`, or undefined if it has tested all of them.
- * @param mayAllFail the routes whose requests may all get a 5xx or no response
- */
-function whyNoneAccepted(
-  { name, requests = [] }: ResolvedService,
-  outside: ReadonlyOutside,
-  mayAllFail: readonly string[],
-) {
+/** Returns why the trial has not tested a route of `requests`, or undefined if it has tested all of them. */
+function whyNoneAccepted({ name, requests = [] }: ResolvedService, outside: ReadonlyOutside) {
   const [sent, names] = [sentRequests(outside), routeNames(requests)]
   const checkedRequests = requests.flatMap((request, index) =>
     request.checked === false ? [] : { ...request, route: names[index]! },
@@ -91,7 +71,6 @@ function whyNoneAccepted(
       continue
     const last = ofRoute.findLast(({ response }) => response !== undefined) ?? ofRoute.at(-1)
     if (last === undefined) return `no request was sent, since no instance of ${service} was up`
-    if (mayAllFail.includes(route) && ofRoute.every(({ response }) => (response?.status ?? 500) >= 500)) continue
     const body = last.response && shortened(last.response.body.replace(/\s+/g, ' ').trim(), MAX_SHOWN_LENGTH)
     const got = last.response ? `${last.response.status}${body ? `: ${body}` : ''}` : `no response (${last.error})`
     return `no request ${route} was accepted; the last one got ${got}`

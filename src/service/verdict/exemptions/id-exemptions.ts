@@ -47,13 +47,31 @@ export async function findIdExemptions(
       ? steps
       : checkIds(trial, { baseline, exceptions: withCachedTopics({}, steps, cached, baseline) }, sinks)
   const serial = await exemptionsFromSerialRuns(unexplained.filter(lacksResult), references, baseline, sinks)
+  const notExpected = { ...(await sinksOfUnsentSteps(steps, references, baseline, sinks)), ...serial.notExpected }
   const copies = await allowedCopiesOf(unexplained, references, sinks)
-  let exemptions = withCachedTopics({ ...serial, ...copies }, steps, cached, baseline)
+  let exemptions = withCachedTopics({ ...serial, notExpected, ...copies }, steps, cached, baseline)
   exemptions = withoutOversizedSteps(await withBatchedTopics(exemptions, references, baseline, sinks), trial)
   const checkedSteps = checkIds(trial, { baseline, exceptions: exemptions }, sinks)
   exemptions = { ...exemptions, ...(await findIgnoredSteps(checkedSteps, references, baseline, sinks)) }
   exemptions = await confirmExemptions(exemptions, references, baseline, sinks)
   return withLateWork(exemptions, references, baseline, sinks)
+}
+
+/** An entity ends at a request that has failed, which therefore lacks what later steps write under its id or key. */
+async function sinksOfUnsentSteps(
+  steps: readonly CheckedStep[],
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+) {
+  const failed = steps.filter(
+    step =>
+      step.request?.key && !step.isAcknowledged && step.results.size > 0 && missedSinks(baseline.required, step)[0],
+  )
+  if (failed.length === 0) return {}
+  const quick = await references.quick()
+  const missed = missedSinksIn({ ...quick, steps: quick.steps.filter(step => step.isAcknowledged) }, baseline, sinks)
+  return Object.fromEntries(failed.map(({ id }) => [id, missed[id] ?? []]))
 }
 
 /**

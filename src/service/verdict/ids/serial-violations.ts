@@ -118,10 +118,11 @@ function ignoredSamples(source: string, steps: readonly StepWithSinks[]): readon
 async function repeatsIn(run: RunObservation, { runs }: TrialReferences, sinks: Sinks, idle?: RunObservation) {
   const baseline = await runs.baseline()
   const comparer = new SinkComparer(sinks, run, baseline)
+  const referenced = new Set(run.steps.flatMap(({ id, isReferenced }) => (isReferenced ? id : [])))
   const count = (sink: string, contentOf: typeof signatureOf) => {
     const isUpdated = (run.rowHistory?.changes.get(sink)?.updates.size ?? 0) > 0
     const ofTimers = new Set(idle && comparer.comparedRowsOf(idle, sink).map(signatureOf))
-    const rows = comparer.comparedRowsOf(run, sink).filter(row => row.ids.length === 0)
+    const rows = comparer.comparedRowsOf(run, sink).filter(row => row.ids.every(id => referenced.has(id)))
     const ofSteps = ofTimers.size === 0 ? rows : rows.filter(row => !ofTimers.has(signatureOf(row)))
     return [...groupBy(ofSteps, contentOf).values()].flatMap(equal => {
       // The equal rows of a table without a key share one list of writers.

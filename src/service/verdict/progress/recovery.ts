@@ -10,7 +10,8 @@
  */
 import { invariant } from '../../../base/assert.ts'
 import type { Note } from '../../../../checkers/contract.ts'
-import { OutsideKey } from '../../../../workloads/outside.ts'
+import type { FinishedRun } from '../../../../workloads/contract.ts'
+import { OutsideKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionName } from '../../../base/partition-name.ts'
 import type { Micros, Millis } from '../../../base/time.ts'
@@ -56,8 +57,8 @@ export interface RecoveryVerdict {
   readonly unknown?: UnknownReason
   readonly warnings: readonly Note[]
   readonly damage?: readonly Damage[]
-  /** The kinds of steps, such as routes, that the service has accepted when the trial was continued. */
-  readonly recovered?: readonly string[]
+  /** The run in which the trial was continued with new steps, and what it was given for that. */
+  readonly continued?: { readonly run: FinishedRun; readonly given: ReadonlyOutside } | undefined
 }
 
 export const NO_RECOVERY_PROBLEM: RecoveryVerdict = { findings: [], warnings: [] }

@@ -8,6 +8,7 @@
  * to order 7. The stage `tryOrders` sends order 8 first, and gets the trial's state, so the trial is valid. If both
  * orders have the seat, no stage gets that state, and the row is reported.
  */
+import { differenceKey } from './state-uncertainty.ts'
 import { invariant } from '../../../base/assert.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { areWritesAttributed, oppositeOrders, ordersFor } from '../../baseline/commit-order.ts'
@@ -151,9 +152,15 @@ class StateComparison implements ComparedState {
     const runWith = (steps: readonly CheckedStep[]) => quickWithTrialOffsets(this.references, steps, this.sinks)
     for (const steps of otherSelections(selection, trial, [...suspects.keys()]))
       if (this.suspects().size > 0) this.withOtherSteps.add(await runWith(steps))
-    for (const sink of this.suspects().keys()) {
-      const countDifferences = (run: RunObservation): number => this.differencesFrom(run, sink).length
-      const run = await combineGuesses(this.references, this.expected, runWith, countDifferences)
+    // A step may have all of its results or none, so one run for all sinks is tried first.
+    for (const sinks of [
+      this.comparer.sinksIn([this.expected, this.actual]),
+      ...[...suspects.keys()].map(one => [one]),
+    ]) {
+      if (!sinks.some(sink => this.unexplained(sink).length > 0)) continue
+      const differencesFrom = (run: RunObservation) =>
+        sinks.flatMap(sink => this.differencesFrom(run, sink).map(one => `${sink} ${differenceKey(one)}`))
+      const run = await combineGuesses(this.references, this.expected, runWith, differencesFrom)
       if (run !== undefined) this.withOtherSteps.add(run)
     }
     // A dead letter that has taken effect fails the trial, so a run with it proves nothing if one without it is equal.

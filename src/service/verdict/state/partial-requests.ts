@@ -23,7 +23,11 @@ export function findPartialRequests(state: ComparedState) {
     // A dead letter may have a part of its results.
     if (reversed.length === 0 || reversed.flat().some(({ request, deadLetters }) => !request || deadLetters[0]))
       continue
-    const lacking = sinks.find(other => explains(expected, other) && explaining.every(run => !explains(run, other)))
+    const lacking = sinks.find(
+      other =>
+        [expected, ...withOtherSteps].some(run => explains(run, other)) &&
+        explaining.every(run => !explains(run, other)),
+    )
     const example = reversed[0]![0]!
     if (reversed.every(steps => steps.every(({ results }) => results.size > 0)))
       partialRequests.push({ id: example.id, sink })

@@ -1,0 +1,47 @@
+/**
+ * Gives a verdict to a trial whose faults have refused every request of some kind, so that it has not tested them. The
+ * check of its recovery has repeated it and sent new steps after the faults. That longer run is checked in its place.
+ */
+import type { ControlRuns, FinishedRun, RunToCheck, StateCheck } from '../../../workloads/contract.ts'
+import { optionalKey } from '../../../workloads/outside.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { observeRun } from '../observation/observe-run.ts'
+import { whyRequestsFailed } from '../verdict/accounting/refused-steps.ts'
+import { compareRun } from '../verdict/compare-run.ts'
+import { COMPARISON } from '../verdict/comparison.ts'
+import { RECOVERY_VERDICT } from '../verdict/progress/recovery.ts'
+import { RECOVERY_INPUT, stepsOf } from './recovery-steps.ts'
+import type { SimulatedReferences } from './simulated-references.ts'
+
+const CONTINUED_RUN = optionalKey<FinishedRun>('service-continued-run')
+
+export async function compareContinuedTrial(
+  definition: ResolvedService,
+  { outside, observed }: FinishedRun & { readonly observed: RunObservation },
+  { runs, references }: { readonly runs: ControlRuns; readonly references: SimulatedReferences },
+  stateCheck: StateCheck | undefined,
+): Promise<void> {
+  const { continued, findings } = RECOVERY_VERDICT.in(outside)
+  if (continued === undefined || findings.length > 0 || !continued.run.isDrained) return
+  // The user's `check` does not see the new steps, so it needs some input of the trial itself.
+  if (!(definition.defaultCheck || observed.gotInput) || !whyRequestsFailed(definition, outside, true)) return
+  const { run, given } = continued
+  const addedSteps = stepsOf(RECOVERY_INPUT.in(given)!.series)
+  const withAddedSteps: ControlRuns = {
+    ...runs,
+    plannedOrder: undefined,
+    inputKey: () => runs.inputKey() + JSON.stringify(addedSteps),
+    serial: (options, more) => runs.serial({ ...options, addedSteps }, more),
+    again: more => runs.again(new Map([...given, ...more])),
+  }
+  const longer = observeRun(definition, run)
+  COMPARISON.set(run.outside, await compareRun(definition, longer, references.of(longer, withAddedSteps), stateCheck))
+  CONTINUED_RUN.set(outside, run)
+}
+
+/** A continued run keeps what was found out about the trial itself, such as the result of the user's `check`. */
+export function runToCheck(trial: RunToCheck): RunToCheck {
+  const continued = CONTINUED_RUN.in(trial.outside)
+  return continued === undefined ? trial : { ...continued, outside: new Map([...trial.outside, ...continued.outside]) }
+}
