@@ -18,7 +18,7 @@ it.each([
   ['trace @ --reporter jsonl=@', 'zookeeper.trial.json'],
   ['replay @ --no-report --write plan.json --reporter json=plan.json', 'zookeeper.trial.json'],
   ['report runs/client --reporter junit=@', 'runs/client/report.json'],
-  ['guarantees --row acks-1 --jobs 1 --reporter json=@', 'server.properties'],
+  ['guarantees @ --jobs 1 --reporter json=@', 'server.properties'],
 ])('refuses %s', async (line, file) => {
   const { cwd, path, before } = folderWith(file)
   const { code } = await trial(cwd, ...line.replaceAll('@', file).split(' '))
