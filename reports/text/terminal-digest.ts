@@ -88,8 +88,9 @@ function wordOf({ excuse, badge, isClusterBug }: ReportModel['verdict']): string
 /** The verdict as Markdown, for the job summaries of CI services. */
 export function summaryMarkdown(model: ReportModel): string {
   const { verdict, reproduce } = withLabels(model)
+  const subject = verdict.badge === 'UNKNOWN' && verdict.anomaly === 'valid' ? 'no verdict' : verdict.anomaly
   return [
-    `## ${verdict.isClusterBug === true ? NOT_YOUR_CODE : verdict.badge}: ${markdownText(verdict.anomaly)}`,
+    `## ${verdict.isClusterBug === true ? NOT_YOUR_CODE : verdict.badge}: ${markdownText(subject)}`,
     '',
     `**${markdownText(verdict.whatBroke)}**`,
     '',

@@ -93,10 +93,10 @@ export function trials(lines: readonly CommandLine[]): Promise<readonly Outcome[
   return runWarm(lines, environment())
 }
 
-/** Paths of all files below a folder, separated by `/`. */
+/** Paths of all files below a folder but `.gitignore`, separated by `/`. */
 export function filesIn(folder: string): string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter(entry => entry.isFile())
+    .filter(entry => entry.isFile() && entry.name !== '.gitignore')
     .map(entry =>
       join(entry.parentPath, entry.name)
         .slice(folder.length + 1)

@@ -33,7 +33,8 @@ it('runs a command with the addresses, passes its output and exit code on, and k
   expect(served).toMatchObject({ code: 9, stdout: '3\n5\nbroker-1\n' })
   expect(served.stderr).toMatch(/^unknown: no client/m)
   expect(served.stderr).toContain('about the cluster, not your service')
-  expect(runsIn(folder)).toEqual(['latest', 'seed-x'])
+  expect(runsIn(folder)).toEqual(['.gitignore', 'latest', 'seed-x'])
+  expect(readFileSync(join(folder, 'reports/runs/.gitignore'), 'utf8')).toBe('*\n')
   const digest = /event digest (\w+)/
   const { stdout, code: same } = await trial(folder, 'replay', 'latest', '--verbose')
   expect(same).toBe(2)
@@ -77,7 +78,7 @@ it('ends with one sentence when something is wrong', LONG, async () => {
   }
   taken.close()
   // Only the command that ran has left a session.
-  expect(runsIn(folder).length).toBe(2)
+  expect(runsIn(folder).length).toBe(3)
 })
 
 it('runs until Ctrl-C, and a second one leaves a session that can be checked later', LONG, async () => {

@@ -111,12 +111,18 @@ it('a pass with 30 sinks leaves two of its 12 lines for the header and the repor
   expect(screen.length).toBeLessThanOrEqual(10)
 })
 
-it('a service does not pass beside an unknown trial, and only --verbose repeats a reason', async () => {
+it('a service does not pass beside an unknown trial, and each such trial is printed', async () => {
   const unknown = ['no luck 1', 'no luck 2', 'no time'].map(reason => ({ verdict: 'unknown', reason }) as const)
   const trials = [{ sideEffects: COUNTS }, ...unknown]
   const words = /luck|no time|PASS|UNKNOWN/g
-  expect((await merged(trials)).stdout.match(words)).toEqual(['luck', 'no time', 'UNKNOWN'])
-  expect((await merged(trials, '--verbose')).stdout.match(/luck/g)).toHaveLength(2)
+  expect((await merged(trials)).stdout.match(words)).toEqual(['luck', 'luck', 'no time', 'UNKNOWN'])
+})
+
+it('advises against no flag, and leaves a declared role alone', async () => {
+  const sideEffects = { ...COUNTS, state: [{ ...ROWS, sink: 'table inbox', role: 'bookkeeping' }] } as const
+  const { stdout } = await merged([{ sideEffects, marks: { 'at-work kill': 0 } }])
+  expect(stdout).toContain('table inbox (declared as bookkeeping)')
+  expect(stdout).toContain('faults kill: run a whole campaign with the default faults')
 })
 
 it('calls a fault untried only if no trial has failed, since a failing trial may have had it', async () => {

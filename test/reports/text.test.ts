@@ -58,6 +58,11 @@ describe('the terminal digest', () => {
     expect([head!.split(' ')[0], step]).toEqual(['UNKNOWN', '  1. final-reader reads'])
   })
 
+  it('does not call a run without a verdict valid in Markdown', () => {
+    const verdict = { ...model().verdict, badge: 'UNKNOWN', anomaly: 'valid' } as const
+    expect(summaryMarkdown({ ...model(), verdict })).toMatch(/^## UNKNOWN: no verdict\n/)
+  })
+
   it('does not call a valid run a failure', () => {
     const { verdict } = model()
     const valid = {

@@ -20,12 +20,13 @@ import type { CliOutput } from '../output.ts'
 import { conclude, hasUndecided, LOSES, PASSES_IF_ACCEPTED, refuse, UNTRIED, writeDraft } from './conclude.ts'
 import { keepDraft, whyNotLoaded } from './load-draft.ts'
 import { learningFor, type PlacedRequest } from './service-request.ts'
-import { factLine, setupFacts } from './tell-service.ts'
+import { factLine, replacedFacts, setupFacts } from './tell-service.ts'
 import { followOutput } from '../doctor/print-diagnosis.ts'
 import { lostInputs } from './lost-inputs.ts'
 import { triedWithLines } from './propose-from-findings.ts'
 import { hasLooped } from './repetitions.ts'
 import { observeCommand } from './observe.ts'
+import { asExamination } from './doctor/examine.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 2
@@ -82,7 +83,7 @@ export async function tellCommand(
   const loses = survey?.anomaly === 'never-handled' && lostInputs(draft, observed!).length > 0
   const hasInput = draft.feeds.length > 0 || 'requests' in draft.fields
   const isReady = survey
-    ? hasSideEffects && (survey.verdict === 'valid' || loses)
+    ? hasSideEffects && (asExamination(observed!).verdict === 'valid' || loses)
     : hasInput && foreignAddress === undefined
   writeDraft(draft, isReady && learned.failedSamples.length === 0, request)
   const result = loses
@@ -142,17 +143,13 @@ function factsOf({ tables, untriedMigration }: CommandStart, learned: Learned): 
     tables !== undefined &&
     !tables.setup &&
     (migrations.length > 0 || (!draft.setup?.length && survey?.verdict === 'valid'))
-  const replaced = draft.written.replacedIn(draft.env)
   const databases = [
     ...(draft.postgres ? ['PostgreSQL'] : []),
     ...Object.keys(draft.stores ?? {}).map(store => STORES[store as keyof typeof STORES].title),
   ]
   return [
     ...factLine('command', draft.programs === undefined ? [draft.written.words(draft.command!).join(' ')] : []),
-    ...factLine(
-      'replaced',
-      replaced.length === 0 ? [] : [`${replaced.join(', ')}: the values may be secret. Put back what is not`],
-    ),
+    ...replacedFacts(draft.written.replacedIn(draft.env)),
     ...factLine(
       'reads',
       draft.feeds.map(({ topic }) => topic),

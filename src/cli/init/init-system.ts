@@ -16,7 +16,7 @@ import type { CliOutput } from '../output.ts'
 import { refuse } from './conclude.ts'
 import { processTries, tellCommand } from './init-command.ts'
 import { learningFor, type PlacedRequest } from './service-request.ts'
-import { factLine } from './tell-service.ts'
+import { factLine, replacedFacts } from './tell-service.ts'
 
 const namesOf = (programs: readonly SystemProgram[]): string => programs.map(({ name }) => name).join(', ')
 
@@ -135,7 +135,4 @@ function obstacleOf(programs: readonly SystemProgram[], hasServer: boolean): str
 
 /** Those of the main program are told like those of a single one. */
 const replacedIn = ({ programs = [] }: Draft): readonly string[] =>
-  programs.flatMap(({ name, env, written }) => {
-    const names = written.replacedIn(env).join(', ')
-    return factLine('replaced', [names && `${names} of ${name}: the values may be secret. Put back what is not`])
-  })
+  programs.flatMap(({ name, env, written }) => replacedFacts(written.replacedIn(env), name))

@@ -5,6 +5,8 @@
 import { stripVTControlCharacters } from 'node:util'
 import { LOAD_BALANCER } from '../../service/requests/load-balancer.ts'
 import { SERVICE_ACTIVITY } from '../../service/service-activity.ts'
+import { isOwnTopic } from '../../service/definition/sinks.ts'
+import { errorsOfEveryRecord } from './doctor/remarks.ts'
 import { namesDeadLetters } from './dead-letters.ts'
 import type { Draft, Observed, ObservedRecord } from './draft.ts'
 import { isForFailures } from './records/outcome.ts'
@@ -37,6 +39,26 @@ export function workingTopics({ records, process }: Observed): readonly string[]
 }
 
 export const hasCrashed = ({ outside }: Observed): boolean => SERVICE_ACTIVITY.in(outside).crashes.all.length > 0
+
+/**
+ * Says why a service does not work although the check has passed it: it keeps crashing without any fault, or it cannot
+ * send to a topic. The check misses both if the writes before the error succeed, and the offsets get committed.
+ */
+export function whyBroken(observed: Observed): string | undefined {
+  const { outside, history, service } = observed
+  const from = history.find(({ f }) => f === 'send' || f === 'request')?.time ?? Infinity
+  const crashes = SERVICE_ACTIVITY.in(outside).crashes.all.filter(({ time }) => time >= from)
+  if (crashes.length > 1) return `it crashed ${crashes.length} times without any fault, with ${crashes[0]!.reason}`
+  const { feeds = [], writes = [] } = service?.definition ?? {}
+  const missing = unusedTopics(observed).filter(topic => ![...feeds, ...writes].some(({ name }) => name === topic))
+  return missing.length > 0 && errorsOfEveryRecord(observed).length > 0
+    ? `it logged an error for every input, and has sent nothing to ${named(missing)}`
+    : undefined
+}
+
+/** The topics that the service has asked for, and has then neither read nor written. They may not exist. */
+export const unusedTopics = ({ topics: { lookedUp, reads, writes, groups } }: Observed): readonly string[] =>
+  [...lookedUp].filter(topic => !reads.has(topic) && !writes.has(topic) && !isOwnTopic(topic, groups))
 
 /** True if a real process should take HTTP requests but never listened. Other records cannot change that. */
 export const hasNoServer = ({ fields }: Draft, { process, outside }: Observed): boolean =>

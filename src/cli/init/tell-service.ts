@@ -39,6 +39,15 @@ export function tellFacts(output: CliOutput, facts: readonly string[], hasDetail
 export const factLine = (what: string, texts: readonly string[]): readonly string[] =>
   texts.some(Boolean) ? [what.padEnd(WIDTH) + texts.join(', ')] : []
 
+/** @param names variables whose values in the project's files may be secret */
+export const replacedFacts = (names: readonly string[], program?: string): readonly string[] =>
+  factLine('replaced', [
+    names.length === 0
+      ? ''
+      : `${names.join(', ')}${program === undefined ? '' : ` of ${program}`}: \`env\` has a made-up value, because yours may be ` +
+        'secret. If the service needs yours, load it with `envFile`, and delete the variable from `env`',
+  ])
+
 export const setupFacts = ({ setup = [], written }: Draft): readonly string[] =>
   factLine('setup', masked(setup.map(one => `\`${written.text([one].flat().join(' '))}\``)))
 

@@ -8,6 +8,7 @@ import { shortList } from '../../base/short-list.ts'
 import { groupBy } from '../../base/group-by.ts'
 
 const MAX_NAMED = 3
+const MAX_WRITES = 12
 
 /** Returns no text if there are no names. */
 const gap = (names: readonly string[], text: (list: string) => string, most = MAX_NAMED): string[] =>
@@ -28,8 +29,11 @@ export const weakExperiments = (table: SweepTable | undefined): string[] =>
     2,
   )
 
-export const untriedWrites = (code: CodeCounts | undefined): string[] =>
-  gap(writesThatNeverRan(code).map(describeWrite), list => `${list}: add such input`)
+export function untriedWrites(code: CodeCounts | undefined): string[] {
+  const writes = writesThatNeverRan(code).map(describeWrite)
+  const rest = writes.length > MAX_WRITES ? ' (see --verbose)' : ''
+  return gap(writes, list => `${list}${rest}: add such input`, MAX_WRITES)
+}
 
 export const untriedPrograms = (names: readonly string[] = []): string[] =>
   gap(names, list => `faults in ${list}: run the whole sweep, with input for each program`, Infinity)

@@ -64,8 +64,8 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     output.line(output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${name}`) + withRisks + caveat)
     const { checked = [], notChecked = [] } = sideEffects === undefined ? {} : checkedParts(sideEffects)
     const others = notes.filter(({ kind }) => kind !== 'race')
-    const sweep = word === 'PASS' ? outcome.passes?.find(({ workload }) => workload === name) : undefined
-    printField('covered', sweep === undefined ? [] : coveredParts(sweep, output.verbose), output)
+    const sweep = outcome.passes?.find(({ workload }) => workload === name)
+    printField('covered', sweep === undefined || word !== 'PASS' ? [] : coveredParts(sweep, output.verbose), output)
     printField('checked', checked, output)
     printField('operations', statsLines(totals.stats), output)
     if (sideEffects !== undefined && Object.keys(sideEffects.steps ?? {}).some(one => !COMPLETE.includes(one)))
@@ -163,9 +163,9 @@ export function printFaults(
   const limit = cutShort === 'time' || cutShort === 'rounds' ? `--${cutShort}` : undefined
   const longer =
     trials === undefined
-      ? 'run without --seeds, --faults and --scenario'
+      ? 'run a whole campaign with the default faults'
       : `for more random faults, set --seeds above ${trials}`
-  const remedy = limit ? `raise ${limit} without --faults or --scenario` : atWork ? longer : 'choose them with --faults'
+  const remedy = atWork ? longer : limit ? `raise ${limit}` : 'choose them with --faults'
   printField('faults', tried.length === 0 ? ['none in a sweep'] : tried, output)
   if (output.verbose) printField('error paths', paths, output)
   if (untried.length > 0)

@@ -2,8 +2,8 @@
  * Writes the files of a failing trial, one folder for each failure below `reports/runs`. Apart from paths, commands and
  * the compressed bytes of the trace, the files depend only on the run, not on the machine or the clock.
  */
-import { accessSync, constants, existsSync, lstatSync, mkdirSync, readFileSync, statSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { accessSync, constants, existsSync, lstatSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, resolve, sep } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { junitXml, outcomeOfRun } from '../../../reports/ci/junit.ts'
 import { withWhatIf } from '../../../reports/fault-sentence.ts'
@@ -95,6 +95,8 @@ function makeFolders(folder: string): void {
   if (!existsSync(parent)) makeFolders(parent)
   try {
     mkdirSync(folder)
+    // Reports hold data of the service. A folder that the user has made, or has named otherwise, may be meant for git.
+    if (folder.endsWith(join(sep, DEFAULT_OUT))) writeFileSync(join(folder, '.gitignore'), '*\n')
   } catch (error) {
     if (!existsSync(folder) || !statSync(folder).isDirectory()) throw error
   }

@@ -19,6 +19,8 @@ export interface CallInCode {
   readonly writes: string | null | undefined
   /** True if `writes` was taken from an SQL string, which the call might only log. */
   readonly takesSql: boolean
+  /** True if an argument has an `await`. A write during the call may then come from that argument. */
+  readonly awaitsArgument: boolean
   readonly isInCatch: boolean
 }
 

@@ -20,6 +20,7 @@ export class KnownWrites {
 
   constructor(baseline: RunCoverage | undefined) {
     for (const [call, { runs, writes }] of baseline?.calls ?? []) {
+      if (call.awaitsArgument && !call.takesSql) continue
       // A timer of the service may run between a call and its write, so the counts are inexact and the majority
       // decides.
       const hasWritten = writes > runs / 2

@@ -197,7 +197,7 @@ export function checkedParts(counts: SinkCounts): { checked: string[]; notChecke
       ...(uncomparedRecords === undefined
         ? []
         : [`values for ${uncomparedRecords} of ${inputsOf(counts)} (${UNCOMPARED_TRIALS})`]),
-      ...part('', bookkeeping, " (remove `role: 'bookkeeping'`)"),
+      ...part('', bookkeeping, ' (declared as bookkeeping)'),
       ...(orderedPairs === 0
         ? ['order of keys (let several records share a key)']
         : part('order of keys in ', sinksWithoutOrder(counts), ` (${WITHOUT_ORDER})`)),

@@ -8,6 +8,9 @@ import type { CommandSurvey } from '../../../src/campaign/subjects/process/surve
 import { surveyOf } from '../../../src/campaign/subjects/process/run-survey.ts'
 import { lastTopics } from '../../../src/campaign/subjects/process/survey-last-topics.ts'
 import { SURVEY_CRASHES } from '../../../src/campaign/subjects/process/wait-limits.ts'
+import { asExamination } from '../../../src/cli/init/doctor/examine.ts'
+import { SERVICE_ACTIVITY } from '../../../src/service/service-activity.ts'
+import type { Outside } from '../../../workloads/outside.ts'
 import { removeFolders, trial } from '../run-cli.ts'
 import { NIGHTLY } from '../../long.ts'
 import { configIn, installed, observed, program } from './projects.ts'
@@ -120,4 +123,30 @@ it('finishes the config of a process that also reads its dead-letter topic', NIG
   const { code, stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=parcel.json', '--', 'node', 'main.js')
   expect(code, stdout + stderr).toBe(0)
   expect(configIn(cwd)).toContain("'topic parcels.DLT': { role: 'dead-letter' }")
+})
+
+it('creates the topic that a process cannot send to, and counts its idle connection to Redis', NIGHTLY, async () => {
+  const main = program({
+    brokers,
+    before: `const redis = new URL(process.env.REDIS_URL); require('node:net').connect(+redis.port, redis.hostname)
+      const producer = kafka.producer({ allowAutoTopicCreation: false, retry: { retries: 1 } }); await producer.connect()`,
+    handler: `await fetch('http://labels.example/labels', { method: 'PUT', body: message.value })
+      await producer.send({ topic: 'sorted', messages: [{ value: message.value }] }).catch(console.error)`,
+  })
+  const cwd = installed({ 'main.js': `${main}; () => require('ioredis')`, 'parcel.json': '{ "id": "p-17" }' })
+  const { code, stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=parcel.json', '--', 'node', 'main.js')
+  expect(code, stdout + stderr).toBe(0)
+  expect(configIn(cwd)).toMatch(/writes: \[{ name: 'sorted' }\], redis: true.*'topic sorted': {}/)
+  expect(stderr).not.toContain('no process connected')
+})
+
+it.each([
+  [[0, 20], 'valid'],
+  [[20, 30], 'unknown'],
+])('a process that passes the check and crashes at %j, with input from 10 on, is %s', (times, verdict) => {
+  const outside: Outside = new Map()
+  for (const time of times) SERVICE_ACTIVITY.of(outside).crashes.ends('a-1', 'a', 'exit code 1', time)
+  const history = [{ f: 'send', time: 10 }] as unknown as Observed['history']
+  const process = { verdict: 'valid' } as CommandSurvey
+  expect(asExamination(observed({ outside, history, process })).verdict).toBe(verdict)
 })

@@ -53,7 +53,7 @@ it.each(['cjs', 'mjs', 'ts'])('a program in a .%s file does the same with counte
 const SHOP = `export {}
 const post = () => fetch('http://db.example.com/', { method: 'POST' })
 const db = { query: async sql => { if (/^INSERT/.test(sql)) await post() }, prepare: () => ({}) }
-const orders = { save: post, find: async () => {} }
+const [orders, reply] = [{ save: post, find: async () => {} }, { send() {} }]
 const SQL = { cancel: 'DELETE FROM orders WHERE id = $1' }
 const audit = db.prepare('INSERT INTO audit VALUES (?)')
 async function refund() {
@@ -62,7 +62,7 @@ async function refund() {
 async function handle(order) {
   await orders.find()
   await orders.save(order)
-  await db.query('INSERT INTO orders VALUES ($1)')
+  reply.send({ id: await db.query('INSERT INTO orders VALUES ($1)') })
   const isLarge = Number(order.amount) >= 500
   if (order.amount > 0 && isLarge) {
     await db.query(\`UPDATE stock SET n = \${order.amount}\`) // UPDATE stock
@@ -73,6 +73,7 @@ async function handle(order) {
     await fetch('http://example.com/')
     await orders.find()
     await db.query('ROLLBACK')
+    reply.send('too large')
     await db.query(order.sql)
     await log('Update failed', 'insert into orders failed')
     await log('insert into orders failed')

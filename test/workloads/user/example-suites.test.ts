@@ -33,7 +33,7 @@ function runSuite(example: string, file: string, options = '', status = 0): stri
 }
 
 it('passes the register, and reports its local reads', LONG, () => {
-  expect(readdirSync(join(runSuite('register', 'register.test.ts'), 'reports/runs'))).not.toEqual([])
+  expect(readdirSync(join(runSuite('register', 'register.test.ts'), 'reports/runs')).length).toBeGreaterThan(1)
 })
 
 it('passes the correct leader, and draws and replays the ticket that the other issues twice', LONG, async () => {

@@ -11,7 +11,8 @@ import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { guessedValue } from '../learners/variable-values.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { stringsAmong } from '../parsers/code/syntax.ts'
-import { hasCrashed, progressOf, wordsOf, workingTopics } from '../progress.ts'
+import { idsIn } from '../../../service/side-effects.ts'
+import { hasCrashed, isReading, progressOf, unusedTopics, wordsOf, workingTopics } from '../progress.ts'
 import { isForFailures } from '../records/outcome.ts'
 import { missesTable } from './failed-statements.ts'
 import type { FoundCommand } from './found-command.ts'
@@ -155,7 +156,7 @@ export class CommandStart implements Learner {
       const next = this.withDatabases(draft, missing)
       return { draft: lacksTables ? this.withTables(next) : next, because: `with ${missing.join(', ')}` }
     }
-    const ofTopics = this.topics(draft, observed)
+    const ofTopics = this.topics(draft, observed) ?? this.outputTopics(draft, observed)
     if (ofTopics !== undefined) return ofTopics
     // A service that works may log an error about a table that it can do without.
     const mayLackTables = (): boolean => survey.verdict !== 'valid' && this.source < this.sources.others().length
@@ -213,6 +214,17 @@ export class CommandStart implements Learner {
     for (const topic of reads) this.known.add(topic)
     if (reads.length === 0 || (added.length === 0 && feeds.length === draft.feeds.length)) return undefined
     return { draft: withTopics({ ...draft, feeds }, added), because: `with topic ${reads.join(', ')}` }
+  }
+
+  /** A client that does not create topics cannot send to one that the definition lacks. */
+  private outputTopics(draft: Draft, observed: Observed): Proposal | undefined {
+    const listed = [...draft.feeds.map(({ topic }) => topic), ...draft.writes, ...this.known]
+    // A name that holds the id of a record changes in each trial.
+    const added = unusedTopics(observed).filter(topic => !listed.includes(topic) && idsIn(topic).size === 0)
+    // Until the service has got input, it may be asking for the topics that it wants to read.
+    if (added.length === 0 || !isReading(observed)) return undefined
+    for (const topic of added) this.known.add(topic)
+    return { draft: { ...draft, writes: [...draft.writes, ...added] }, because: `with topic ${added.join(', ')}` }
   }
 
   private starting(draft: Draft, words: string): Proposal | undefined {

@@ -15,7 +15,7 @@ import { isServed, protocolOf } from '../learners/connections-learner.ts'
 import { missingName, missingNameIn } from '../learners/database-errors.ts'
 import { seededTablesOf } from '../learners/seeds-learner.ts'
 import { absentSystems } from '../obstacles.ts'
-import { hasSideEffects, workingTopics } from '../progress.ts'
+import { hasSideEffects, unusedTopics, workingTopics } from '../progress.ts'
 import { readJson } from '../project.ts'
 import { FeedCode, seedCode } from '../records/feed-code.ts'
 import { NO_HINTS } from '../records/hints.ts'
@@ -246,8 +246,8 @@ function undeclared({ observed }: Symptoms, topics: Iterable<string>): readonly 
 
 /** Suggests the topics that the service has asked the brokers for, and has then neither read nor written. */
 function refusedTopics(symptoms: Symptoms): readonly Advice[] {
-  const { reads, writes, lookedUp } = symptoms.observed.topics
-  const missing = undeclared(symptoms, lookedUp).filter(topic => !reads.has(topic) && !writes.has(topic))
+  const { reads, lookedUp } = symptoms.observed.topics
+  const missing = undeclared(symptoms, unusedTopics(symptoms.observed))
   if (missing.length === 0) return []
   const hasFoundInput =
     symptoms.stage === 'wrote' || reads.size > 0 || inputsOf(symptoms.observed).topics.some(one => lookedUp.has(one))

@@ -9,7 +9,7 @@ import type { ResolvedService } from '../../../service/definition/resolved-servi
 import type { SurveyOptions } from '../../../campaign/subjects/process/run-survey.ts'
 import { baselinePlan } from '../../../trial/users/control-runs.ts'
 import { missesTable } from '../command/failed-statements.ts'
-import { hasSideEffects } from '../progress.ts'
+import { hasSideEffects, whyBroken } from '../progress.ts'
 
 /**
  * Each record goes to a random input topic (feed), so this many are sent per feed to make it likely that all get one.
@@ -26,11 +26,13 @@ export interface Examination {
 /**
  * Real processes get their verdict in the observed run. A simulated service is `unknown` until a whole trial has run.
  */
-export const asExamination = (observed: Observed): Examination => ({
-  observed,
-  verdict: observed.process?.verdict ?? 'unknown',
-  reason: observed.process?.reason,
-})
+export const asExamination = (observed: Observed): Examination =>
+  unlessBroken({ observed, verdict: observed.process?.verdict ?? 'unknown', reason: observed.process?.reason })
+
+function unlessBroken(examination: Examination): Examination {
+  const reason = examination.verdict === 'valid' ? whyBroken(examination.observed) : undefined
+  return reason === undefined ? examination : { ...examination, verdict: 'unknown', reason }
+}
 
 export async function examine(workload: Workload, options: SurveyOptions): Promise<Examination> {
   if (!supports(workload, 'deterministic')) return asExamination(await observeCommand(async () => workload, options))
@@ -40,11 +42,11 @@ export async function examine(workload: Workload, options: SurveyOptions): Promi
   const observed = await observeSimulated(workload, plan)
   if (failedStage(observed) === 'set up') return asExamination(observed)
   const { verdict, reason, finding } = await tryService(workload, options.metadata)
-  return {
+  return unlessBroken({
     observed,
     verdict: verdict === 'valid' && isHalfWorking(observed) ? 'unknown' : verdict,
     reason: reason ?? finding?.title,
-  }
+  })
 }
 
 /**

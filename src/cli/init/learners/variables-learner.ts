@@ -9,6 +9,7 @@ import { storesIn } from '../find-stores.ts'
 import { isBelow } from '../project.ts'
 import { isReading, wordsOf, works } from '../progress.ts'
 import { codeOf, type FoundService, ownFiles } from '../survey.ts'
+import { replacedFacts } from '../tell-service.ts'
 import { VARIABLE_NAME, VariableUses } from '../variable-uses.ts'
 import type { Variables } from '../variables.ts'
 import {
@@ -182,9 +183,7 @@ export class VariablesLearner implements Learner {
     return {
       assumes: [
         ...(madeUp.length > 0 ? [`made up   ${madeUp.join(', ')}: no file has a value`] : []),
-        ...(replaced.length > 0
-          ? [`replaced  ${replaced.join(', ')}: the values may be secret. Put back what is not`]
-          : []),
+        ...replacedFacts(replaced),
       ],
     }
   }

@@ -115,9 +115,15 @@ export class RealProcess implements RealHalf, Caller {
   accept(socket: Socket, destination: Destination): void {
     if (!this.isRunning) return reset(socket.on('error', () => {}))
     this.sockets.add(socket.on('close', () => this.sockets.delete(socket)))
+    if ('protocol' in destination) this.dials(destination.protocol)
     // MySQL's server speaks first, so there are no first bytes in which to look for TLS.
     if ('protocol' in destination && destination.protocol === 'mysql') this.serve(socket, destination)
     else this.machine.authority.unwrap(socket, 'localhost', plain => this.serve(plain, destination))
+  }
+
+  /** A connection counts even if the process sends nothing on it. */
+  dials(protocol: Wire['protocol']): void {
+    this.machine.used(protocol)
   }
 
   enter(event: ProcessEvent): void {
@@ -155,7 +161,6 @@ export class RealProcess implements RealHalf, Caller {
 
   private serve(socket: Socket, destination: Destination): void {
     if ('origin' in destination) return this.calls.accept(socket, destination.origin)
-    this.machine.used(destination.protocol)
     const id = ++this.ids
     const relay = new Relay(this, id, socket, destination)
     this.relays.set(id, relay)

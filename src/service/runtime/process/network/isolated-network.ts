@@ -178,6 +178,7 @@ export class IsolatedNetwork implements Network {
     if (peer !== undefined) return joinSockets(socket, peer)
     const usual = usualPorts().get(port)
     if (usual === 'mysql') return serve(socket, usual)
+    if (usual !== undefined) process?.dials?.(usual)
     // A client that waits for the greeting of its server sends nothing, so the address counts as refused until then.
     if (usual === undefined && !refused.has(key)) refused.set(key, { host, port })
     if (usual === undefined && OTHER_PROTOCOLS.has(port)) return reset(socket)

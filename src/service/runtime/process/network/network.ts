@@ -16,7 +16,7 @@ import { HTTP_ORIGIN, type InstanceAddresses } from '../launch.ts'
 import type { Destination, RealProcess } from '../real-process.ts'
 
 /** What a network needs of a process. */
-export type Client = Pick<RealProcess, 'accept' | 'groups' | 'isRunning'>
+export type Client = Pick<RealProcess, 'accept' | 'groups' | 'isRunning'> & Partial<Pick<RealProcess, 'dials'>>
 
 /** What a network needs of the trial. */
 export interface NetworkContext {

@@ -36,11 +36,17 @@ function chainOf(whole: Node): Chain {
 export function readCall(
   node: Node,
   constants: Constants,
-): Pick<CallInCode, 'names' | 'method' | 'writes' | 'takesSql'> {
+): Pick<CallInCode, 'names' | 'method' | 'writes' | 'takesSql' | 'awaitsArgument'> {
   const chain = chainOf(node)
   const sql = sqlOf(chain, constants)
   const writes = sql === undefined ? otherWrite(chain, constants) : sql
-  return { names: chain.names, method: chain.called.join('.'), writes, takesSql: sql !== undefined }
+  const awaitsArgument = chain.given.some(hasAwait)
+  return { names: chain.names, method: chain.called.join('.'), writes, takesSql: sql !== undefined, awaitsArgument }
+}
+
+function hasAwait(part: unknown): boolean {
+  if (typeof part !== 'object' || part === null || isFunction(part as Node)) return false
+  return (part as Node).type === 'AwaitExpression' || Object.values(part).some(hasAwait)
 }
 
 /**
