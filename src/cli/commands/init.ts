@@ -59,7 +59,7 @@ export function defineInit(command: Command): void {
       'after',
       '\nA command after -- starts the service as a real process.\n' +
         'Existing files stay as they are. --config FILE writes the config file there.\n' +
-        'Exit code 2: the config file does not work yet, has a proposed line to decide, or none could be written.\n',
+        'Exit code 2: the config file does not work yet, leaves out input, has a line to decide, or was not written.\n',
     )
     .action((flags: InitFlags) =>
       runAction(flags, output => {

@@ -18,6 +18,7 @@ import { asExamination, type Examination } from './doctor/examine.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { printError, printRemarks, printStages, writeLog } from '../doctor/print-diagnosis.ts'
 import { shortList } from '../../base/short-list.ts'
+import { isLeftOut } from './left-out.ts'
 
 export const UNTRIED = 'did not try it, and assumes:'
 export const PASSES_IF_ACCEPTED = 'it passes with the lines that are proposed below'
@@ -38,8 +39,8 @@ export interface Conclusion {
 }
 
 /** A draft that is not finished can be replaced by a later `trial init` with further flags. */
-export function writeDraft(draft: Draft, isReady: boolean, request: PlacedRequest): void {
-  const isFinished = isReady && !hasUndecided(draft, request)
+export function writeDraft({ draft, failedSamples, assumes }: Learned, isReady: boolean, request: PlacedRequest): void {
+  const isFinished = isReady && failedSamples.length === 0 && !assumes.some(isLeftOut) && !hasUndecided(draft, request)
   request.write(textOf(draft, request), { needsPackage: draft.command === undefined, isFinished })
 }
 
@@ -94,6 +95,10 @@ export function conclude(
     output.line(`The sample ${sample} had no side effect, although other input had. Check its topic or route.`)
   if (tellUndecided(file, output) && isReady) {
     output.line(howToDecide(run))
+    return ExitCode.Unknown
+  }
+  if (isReady && learned.assumes.some(isLeftOut)) {
+    output.line(`next: add the input that is left out to ${file}. To test only the rest, run: ${run}`)
     return ExitCode.Unknown
   }
   const flag = diagnosis?.advice.some(one => one.flag) ? ', or add the flag to this `trial init` command' : ''

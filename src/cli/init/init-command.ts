@@ -27,6 +27,7 @@ import { triedWithLines } from './propose-from-findings.ts'
 import { hasLooped } from './repetitions.ts'
 import { observeCommand } from './observe.ts'
 import { asExamination } from './doctor/examine.ts'
+import { topicsLeftOut } from './left-out.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 2
@@ -79,13 +80,13 @@ export async function tellCommand(
   const [draft, observed] = hasSideEffects
     ? await triedWithLines(tried.draft, examine, one => (hasLooped(one) ? [] : (one.process!.failures ?? [])))
     : [tried.draft, last]
-  const [learned, survey] = [{ ...tried, draft, observed }, observed?.process]
+  const [learned, survey] = [withUnfedTopics({ ...tried, draft, observed }), observed?.process]
   const loses = survey?.anomaly === 'never-handled' && lostInputs(draft, observed!).length > 0
   const hasInput = draft.feeds.length > 0 || 'requests' in draft.fields
   const isReady = survey
     ? hasSideEffects && (asExamination(observed!).verdict === 'valid' || loses)
     : hasInput && foreignAddress === undefined
-  writeDraft(draft, isReady && learned.failedSamples.length === 0, request)
+  writeDraft(learned, isReady, request)
   const result = loses
     ? `it ${LOSES}. ${survey.reason} A run with \`--faults none\` shows why`
     : hasUndecided(draft, request)
@@ -130,13 +131,18 @@ export function processTries(name: string, { place, switches, metadata }: Placed
   }
 }
 
-function factsOf({ tables, untriedMigration }: CommandStart, learned: Learned): readonly string[] {
+function withUnfedTopics(learned: Learned): Learned {
   const { draft, observed, assumes, failingTopics = [] } = learned
-  const survey = observed?.process
   // A topic on whose records the service has failed has its own line, and would only fail again as a feed.
   const unfed = draft.writes
     .filter(topic => !failingTopics.includes(topic))
-    .filter(topic => survey?.reads.includes(topic) ?? draft.programs === undefined)
+    .filter(topic => observed?.process?.reads.includes(topic) ?? draft.programs === undefined)
+  const why = 'read, but given no records. To check one, move it from `writes` to `feeds`'
+  return { ...learned, assumes: [...topicsLeftOut(unfed, observed, why), ...assumes] }
+}
+
+function factsOf({ tables, untriedMigration }: CommandStart, { draft, observed, assumes }: Learned): readonly string[] {
+  const survey = observed?.process
   // The user's setup commands may have taken the place of the migrations that were found.
   const { migrations = [] } = draft.postgres ?? draft.stores?.mysql ?? {}
   const hasTables =
@@ -170,12 +176,6 @@ function factsOf({ tables, untriedMigration }: CommandStart, learned: Learned): 
       'instances' in draft.fields
         ? ['1: a second one does not start, gets the same records, or cannot share `ports` on this system']
         : [],
-    ),
-    ...factLine(
-      'unchecked',
-      unfed.length === 0
-        ? []
-        : [`${unfed.join(', ')}: read, but given no records. To check one, move it from \`writes\` to \`feeds\``],
     ),
     ...assumes,
     ...sinkAssumptions(draft),

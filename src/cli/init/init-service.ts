@@ -141,9 +141,8 @@ async function writeAndTell(first: LearnedService, request: PlacedRequest, outpu
   if (problem !== undefined) return refuse(first.service.name, first.service.entry.file, problem, request, output)
   const mayWork = isTried && first.hasSideEffects && !first.lacksTables
   const [learned, tried] = mayWork ? await wholeTrial(first, request, output) : [{ ...first, draft: finalDraft(first) }]
-  const { draft } = learned
   const outcome = tried === undefined ? withoutTrial(learned, isTried) : confirmed(tried, learned, request, output)
-  writeDraft(draft, outcome.isReady && learned.failedSamples.length === 0, request)
+  writeDraft(learned, outcome.isReady, request)
   const facts = [...assumptionsOf(learned), ...outcome.facts]
   return conclude(learned, { ...outcome, main: learned.service.entry.file, facts }, request, output)
 }

@@ -137,8 +137,10 @@ export async function learnService(
     assumes: [...told.flatMap(one => one.assumes ?? []), ...absent],
     lacks: told.flatMap(one => one.lacks ?? []),
   }
-  const ofRequests = { learners: [connectionsLearner, variables, tables], run: learning.run, tries: learning.tries }
-  const isSearched = learning.given.routes.length + learning.given.records.length === 0
+  const { run, tries, given } = learning
+  const ofRequests = { learners: [connectionsLearner, variables, tables], run, tries, given: given.routes }
+  // Guessed requests must not take the place of samples that fail.
+  const isSearched = hasSideEffects || given.routes.length + given.records.length === 0
   return { ...learned, withRequests: async () => (isSearched ? learnRequests(learned, ofRequests) : learned) }
 }
 

@@ -1,5 +1,7 @@
 /** Tests how `trial init` finds routes, their bodies, and the program that replies to a service. */
-import { readFileSync } from 'node:fs'
+import { readFileSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import type { LearnedService } from '../../../src/cli/init/learn-service.ts'
 import { projectOf } from '../../../src/cli/init/project.ts'
@@ -9,7 +11,7 @@ import { findServices } from '../../../src/cli/init/survey.ts'
 import { noRequestedTopics } from '../../../src/service/traffic/requested-topics.ts'
 import { removeFolders, sharedProcess } from '../run-cli.ts'
 import { LONG } from '../../long.ts'
-import { configIn, installed, observed } from './projects.ts'
+import { configIn, installed, observed, program } from './projects.ts'
 
 afterAll(removeFolders)
 const trial = sharedProcess()
@@ -64,4 +66,36 @@ it('finds the program that replies on a topic', () => {
   const topics = { ...noRequestedTopics(), reads: new Set(['carts', 'price.reply']) }
   const known = { service: programs.find(({ name }) => name === 'carts'), observed: observed({ topics }) }
   expect(findResponders(known as LearnedService, programs).map(({ name }) => name)).toEqual(['prices'])
+})
+
+const ROOMS = `
+  const { z } = require('zod')
+  const db = new (require('pg').Pool)({ connectionString: process.env.DATABASE_URL })
+  const Event = z.discriminatedUnion('type', [z.object({ type: z.literal('Paid'), eventId: z.uuid() })])
+  function decode(record) {
+    try { return Event.parse(record) } catch { return undefined }
+  }
+  require('node:http').createServer(async (request, response) => {
+    const { bookingId } = JSON.parse(await require('node:stream/consumers').text(request))
+    if (request.method !== 'POST') response.statusCode = 405
+    else if (request.url === '/refunds') response.statusCode = 401
+    else if (request.url === '/search') await db.query('SELECT 1')
+    else if (request.url !== '/bookings') response.statusCode = 404
+    else if (!bookingId) response.statusCode = 400
+    else await db.query('INSERT INTO bookings VALUES ($1) ON CONFLICT DO NOTHING', [bookingId])
+    response.end()
+  }).listen(3000)`
+
+it('takes a route beside a consumer with a zod schema, and names the route that it leaves out', LONG, async () => {
+  const handler = `const event = decode(record)
+    if (event) await db.query('INSERT INTO payments VALUES ($1) ON CONFLICT DO NOTHING', [event.eventId])`
+  const cwd = installed({
+    'main.js': `${ROOMS};${program({ handler })}`,
+    'schema.sql': 'CREATE TABLE bookings (id text PRIMARY KEY); CREATE TABLE payments (id text PRIMARY KEY);',
+  })
+  symlinkSync(fileURLToPath(new URL('../../../node_modules/zod', import.meta.url)), join(cwd, 'node_modules/zod'))
+  const { code, stdout } = await trial(cwd, 'init')
+  expect(configIn(cwd), stdout).toMatch(/feeds: .*type: 'Paid', eventId: uuidOf.*requests: .*'\/bookings'/)
+  expect(stdout.match(/left out +POST \S+/g)).toEqual([expect.stringContaining('/refunds')])
+  expect([code, stdout.includes('/search')]).toEqual([2, false])
 })

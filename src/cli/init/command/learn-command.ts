@@ -4,7 +4,7 @@
  */
 import { parseSink, sinkName } from '../../../base/sink-name.ts'
 import type { Draft } from '../draft.ts'
-import type { GivenInput } from '../given/given-input.ts'
+import type { GivenInput, GivenRoute } from '../given/given-input.ts'
 import { openApiRoutes } from '../given/openapi.ts'
 import { learn, type Learned, type Learning, surmise } from '../learn.ts'
 import type { RecordGuesses } from '../learners/candidates-learner.ts'
@@ -18,6 +18,8 @@ import { filesIn } from './found-command.ts'
 import { fixedPortLearner } from './listening-port.ts'
 import { type RecordGuess, RecordShapes } from './record-shapes.ts'
 import { withoutUnusedDatabases } from './unused-databases.ts'
+import { leftOut } from '../left-out.ts'
+import { isSameRoute } from '../requests/routers.ts'
 
 const API_FILE = /(?:openapi|swagger|api-docs)[^/]*\.(?:ya?ml|json)$/i
 
@@ -40,15 +42,22 @@ export async function learnCommand(start: CommandStart, learning: Learning, firs
   const learners = { starting: [new PrerequisitesLearner(), ...ofPort, start], guesses: guessesOf(start), hints }
   const learned = withoutUnusedDatabases(await learn(first, learners, { ...learning, given }))
   // Routes from the project's OpenAPI file are not the user's samples, so their failures are not reported.
-  return completed(start, given === learning.given ? learned : { ...learned, failedSamples: [] })
+  if (given !== learning.given) return completed(start, { ...learned, failedSamples: [] })
+  const unsent = projectRoutes(start).filter(one => !given.routes.some(other => isSameRoute(one, other)))
+  const why = `gets no requests. Pass --request ${unsent[0]?.plans[0]!.from}`
+  const names = unsent.map(({ method, path }) => `${method} ${path}`)
+  return completed(start, { ...learned, assumes: [...learned.assumes, ...leftOut(names, why)] })
 }
 
 /** A program that reads no topic, and has no input from the user, gets the requests of its OpenAPI file. */
-function withProjectRoutes({ found }: CommandStart, given: GivenInput): GivenInput {
-  if (found.isConsumer || given.routes.length + given.records.length > 0) return given
-  const { project, folder } = found
+function withProjectRoutes(start: CommandStart, given: GivenInput): GivenInput {
+  const hasInput = start.found.isConsumer || given.routes.length + given.records.length > 0
+  return hasInput ? given : { ...given, routes: projectRoutes(start) }
+}
+
+function projectRoutes({ found: { project, folder } }: CommandStart): readonly GivenRoute[] {
   const [file] = filesIn(project, folder, API_FILE)
-  return { ...given, routes: (file && openApiRoutes(project.text(file) ?? '', file)) || [] }
+  return (file && openApiRoutes(project.text(file) ?? '', file)) || []
 }
 
 function guessesOf({ found, surroundings }: CommandStart): RecordGuesses {

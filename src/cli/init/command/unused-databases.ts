@@ -36,6 +36,6 @@ export function withoutUnusedDatabases(learned: Learned): Learned {
       stores: Object.fromEntries(Object.entries(stores).filter(([name]) => !unused.includes(name))),
     },
     observed: { ...observed, process: { ...survey, warnings } },
-    assumes: [...assumes, `left out  ${unused.join(', ')}: no process connected to it`],
+    assumes: [...assumes, `not used  ${unused.join(', ')}: no process connected to it`],
   }
 }

@@ -14,6 +14,7 @@ import {
   typesIn,
 } from './related-samples.ts'
 import { fieldsIn, MAX_SAMPLES, samplePlans } from './sample-plans.ts'
+import { leftOut } from '../left-out.ts'
 
 /** A topic may have this many samples if fewer would leave out a type of event. */
 const MAX_STEPS = 2 * MAX_SAMPLES
@@ -59,13 +60,14 @@ function relatedRecords(sources: readonly SampleSource[]): readonly (readonly [S
       ...(samples.length < source.samples.length
         ? [`samples   ${samples.length} of ${source.samples.length} for ${topic ?? file} (each lifecycle once)`]
         : []),
-      ...(missed.length > 0
-        ? [`unchecked sample ${named([...new Set(missed)])} of ${file}: add a short, whole entity with such an event`]
-        : []),
+      ...samplesLeftOut(missed, file, 'add a short, whole entity with such an event'),
     ]
     return [source, { topic, plans, assumes }]
   })
 }
+
+const samplesLeftOut = (numbers: readonly string[], file: string, why: string): readonly string[] =>
+  leftOut(numbers.length === 0 ? [] : [`sample ${named([...new Set(numbers)])} of ${file}`], why)
 
 /** Returns the fields that tell the type of each event. Unlike the id of an event, a type recurs in other entities. */
 function typeFields(groups: readonly Events[], typeOf: TypeOf): readonly string[] {

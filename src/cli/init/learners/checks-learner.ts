@@ -14,6 +14,7 @@ import { isForFailures } from '../records/outcome.ts'
 import { hasLooped, recordsFor, type Repetitions, repetitionsIn, timeOfRecord } from '../repetitions.ts'
 import { checked } from '../try-draft.ts'
 import type { GivenRecords } from '../given/given-input.ts'
+import { topicsLeftOut } from '../left-out.ts'
 
 /** A trial waits this long for late side effects. */
 const PATIENT_MS = 200_000
@@ -173,12 +174,11 @@ export class ChecksLearner implements Learner {
 
   tell(_: Draft, observed: Observed) {
     const logged = this.loggedError === undefined ? '' : ` (it logged "${masked(this.loggedError)}")`
-    const line = (names: readonly string[], text: string) =>
-      names.length > 0 ? [`unchecked ${names.join(', ')}: ${text}`] : []
     return {
       assumes: [
-        ...line(
+        ...topicsLeftOut(
           this.failingTopics,
+          observed,
           `gets no records, since the service fails on those that were tried${logged}. ` +
             'Give it a sample with --record TOPIC=FILE',
         ),

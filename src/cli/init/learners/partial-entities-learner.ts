@@ -7,6 +7,7 @@ import { hasSideEffects, isReading, named } from '../progress.ts'
 import type { SampledEntity } from '../records/draft-entities.ts'
 import { type RecordPlan, withPlans } from '../records/record-plan.ts'
 import { missingNames } from './tables-learner.ts'
+import { leftOut } from '../left-out.ts'
 
 /** The service may fail for another reason, and other learners need the remaining tries. */
 const MAX_GUESSES = 2
@@ -44,7 +45,7 @@ export class PartialEntitiesLearner implements Learner {
   tell(draft: Draft) {
     const dropped = [...this.dropped].filter(text => !entitiesIn(draft).map(textOf).includes(text))
     return {
-      assumes: dropped.map(text => `unchecked samples ${text}: add the earlier events, which the service needs`),
+      assumes: dropped.flatMap(text => leftOut([`samples ${text}`], 'add the earlier events, which the service needs')),
     }
   }
 }

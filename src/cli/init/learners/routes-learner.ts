@@ -11,6 +11,7 @@ import { FeedCode } from '../records/feed-code.ts'
 import { type RecordPlan, samplesCode } from '../records/record-plan.ts'
 import { changed, constant, ID, text } from '../records/shape.ts'
 import { MAX_ROUTES } from '../try-draft.ts'
+import { leftOut } from '../left-out.ts'
 
 interface SentRoute {
   readonly route: GivenRoute
@@ -63,7 +64,7 @@ export class RoutesLearner implements Learner {
     return {
       assumes: [
         ...(this.sent.length > 0 ? [`requests  ${this.namesSent}, from ${this.sent[0]!.plan.from}`] : []),
-        ...(unsent.length > 0 ? [`unchecked ${named(unsent)}: ${why}`] : []),
+        ...leftOut(unsent, why),
       ],
     }
   }

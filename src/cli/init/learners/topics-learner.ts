@@ -13,6 +13,7 @@ import { topicsIn } from '../source-topics.ts'
 import { codeOf, type FoundService, ownFiles } from '../survey.ts'
 import { NO_TOPIC } from '../try-draft.ts'
 import { lateTopicOffer, nameFor, topicPatterns } from './topic-patterns.ts'
+import { topicsLeftOut } from '../left-out.ts'
 
 /** Matches a legal topic name. */
 const TOPIC = /^[\w.-]{1,249}$/
@@ -104,10 +105,9 @@ export class TopicsLearner implements Learner {
         }
   }
 
-  tell() {
-    if (this.spare.length === 0) return {}
+  tell(_: Draft, observed: Observed) {
     const why = 'get no records, since it reads too many topics. To check one, move it from `writes` to `feeds`'
-    return { assumes: [`unchecked ${named(this.spare)}: ${why}`] }
+    return { assumes: topicsLeftOut(this.spare, observed, why) }
   }
 
   /** Finds missing topics in the service's output. A request for all topics does not show which ones a client needs. */

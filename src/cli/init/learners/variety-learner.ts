@@ -11,6 +11,7 @@ import { leavesOf, type RecordPlan, withPlans } from '../records/record-plan.ts'
 import { isBelow, type Path, shownPath } from '../records/shape.ts'
 import { repetitionsIn } from '../repetitions.ts'
 import { workingKinds } from './candidates-learner.ts'
+import { leftOut } from '../left-out.ts'
 
 export class VarietyLearner implements Learner {
   private readonly tried = new Set<string>()
@@ -70,7 +71,10 @@ export class VarietyLearner implements Learner {
       ]
       return [
         ...(parts.length > 0 ? [`varies    ${topic}: ${parts.join('; ')}`] : []),
-        ...(untried.length > 0 ? [`unchecked ${topic}: other kinds of event did not work beside the first`] : []),
+        ...leftOut(
+          untried.length > 0 ? [`other kinds of event in ${topic}`] : [],
+          'they did not work beside the first. Give samples with --record',
+        ),
       ]
     })
     return { assumes: lines }

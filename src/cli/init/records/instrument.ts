@@ -81,6 +81,9 @@ class Instrumenter {
         return this.binary(node)
       case 'LogicalExpression':
         return this.wrap(node['right'], 'reached', this.base + node.end)
+      case 'ConditionalExpression':
+        for (const one of [node['consequent'], node['alternate']]) this.wrap(one, 'reached', this.base + one.start)
+        return
       case 'CallExpression':
       case 'NewExpression':
         return this.call(node)
@@ -104,8 +107,7 @@ class Instrumenter {
     // Directives and `super()` must come first.
     if (block['body'][0]?.directive || (this.textOf(block).includes('super') && callsSuper(block))) return
     const calls = [`ran(${this.base + block.start})`]
-    if (parent.type === 'CatchClause')
-      calls.push(`caught(${parent['param']?.type === 'Identifier' ? parent['param'].name : ''})`)
+    if (parent.type === 'CatchClause') calls.push(`caught(${this.caughtIn(parent)})`)
     if (parent.type.startsWith('Function') && parent['params'][0]?.name !== 'this')
       for (const [index, given] of (parent['params'] as Node[]).entries())
         if (given.type === 'ObjectPattern') calls.push(`read(arguments[${index}],${keysOf(given)})`)
@@ -117,6 +119,13 @@ class Instrumenter {
       calls.map(call => `${WATCHER}.${call};`).join('') + (isBody ? 'try{' : ''),
       isBody ? `}catch($trialError){${WATCHER}.caught($trialError);throw $trialError}` : '',
     )
+  }
+
+  /** Returns the name of the error. A `catch` without one gets one, since the error may be that of a validator. */
+  private caughtIn({ param, body }: Node): string {
+    if (param) return param.type === 'Identifier' ? param.name : ''
+    this.insertions.surround(body, '($trialError)', '')
+    return '$trialError'
   }
 
   private member(node: Node, parent: Node): void {

@@ -162,7 +162,7 @@ export class RecordsLearner implements Learner {
       const error = this.learned.get(topic)?.outcome.error
       return error === undefined ? [] : `records   ${topic}: they have side effects, but also lead to: ${error}`
     })
-    if (this.queries.length > 0) assumes.push(`unchecked ${named(this.queries)}: gets no records, since it only reads`)
+    if (this.queries.length > 0) assumes.push(`not used  ${named(this.queries)}: gets no records, since it only reads`)
     const withoutIds = this.withoutIds(draft, observed)
     if (withoutIds.length > 0)
       assumes.push(`records   ${named(withoutIds)}: no side effect has their ids, so only the final state is compared`)

@@ -1,8 +1,9 @@
 /**
- * Learns the HTTP requests that a trial sends to a simulated service, as the last stage of `trial init`. It keeps only
- * routes whose requests lead to a Kafka record. If input records already work, requests are only added if those records
- * go on working.
+ * Learns the HTTP requests that a trial sends to a simulated service, as the last stage of `trial init`. It keeps the
+ * routes whose requests have a result, and names the others that may write. If input records already work, requests are
+ * only added if those records go on working. Otherwise some request must lead to a Kafka record.
  */
+import { without } from '../../../base/without.ts'
 import { SERVICE_PROBE } from '../../../service/probe.ts'
 import { LOAD_BALANCER } from '../../../service/requests/load-balancer.ts'
 import { SENT_REQUESTS } from '../../../service/requests/sent-requests.ts'
@@ -12,21 +13,21 @@ import type { LearnedService } from '../learn-service.ts'
 import { workingTopics } from '../progress.ts'
 import { hintsOf } from '../records/hints.ts'
 import { regularPlaces } from '../records/outcome.ts'
-import { MAX_PROBE_MS } from '../records/probe.ts'
+import { type Learned, MAX_PROBE_MS } from '../records/probe.ts'
 import { repetitionsIn } from '../repetitions.ts'
 import { codeOf } from '../survey.ts'
 import { NO_TOPIC } from '../try-draft.ts'
 import { withRelay } from './relay.ts'
 import { type FoundRoute, withRoutes } from './request-code.ts'
-import { nameOf, needsLogin, outcomeText, type ProbedRoute, RequestProbe } from './request-probe.ts'
-import { hasPlainRoute, hasRoute, type Route, routesIn } from './routers.ts'
+import { nameOf, needsLogin, outcomeText, PARAMETER, type ProbedRoute, RequestProbe } from './request-probe.ts'
+import { hasRoute, type Route, routesIn } from './routers.ts'
+import { leftOut, topicsLeftOut } from '../left-out.ts'
+import { isAccepted } from '../../../service/requests/http-messages.ts'
 
 const MAX_PROBES = 5
 /** A route may refuse this many requests in a row. The search gives up sooner if input records already work. */
 const MAX_REFUSED = 100
 const MAX_REFUSED_BESIDE_RECORDS = 12
-/** Only a few routes are kept, because they share the requests of a trial. */
-const MAX_KEPT = 3
 const MAX_REPORTED = 4
 /** These headers get the id. A service may refuse a request without them, or drop a request with a repeated value. */
 const ID_HEADER = /^(?:x-)?idempotency-key$/
@@ -37,6 +38,8 @@ export interface RequestLearning {
   readonly learners: readonly Learner[]
   readonly run: Run
   readonly tries: ((because: string) => void) | undefined
+  /** The routes for which the user has given samples. With any of them, the other routes are only named. */
+  readonly given: readonly Route[]
 }
 
 /** @returns `known` with requests, or with the reason why it has none */
@@ -44,18 +47,26 @@ export async function learnRequests(known: LearnedService, learning: RequestLear
   const { service, observed, hasSideEffects } = known
   const code = codeOf(service)
   const ports = observed && LOAD_BALANCER.in(observed.outside).ports.get(service.name)
-  const produces =
-    code.callsOf('producer', 'Producer').length > 0 || code.mentions('ClientKafka', 'ClientKafkaProxy', 'ClientProxy')
-  if (ports === undefined || (service.isConsumer && !(hasRoute(code) && produces))) return known
-  if (hasSideEffects && !hasPlainRoute(code)) return known
+  if (ports === undefined || (service.isConsumer && !hasRoute(code))) return known
   const idHeaders = [...new Set(code.words.map(word => word.toLowerCase()))].filter(word => ID_HEADER.test(word))
-  const { draft, routes, found } = await search(known, learning, { candidates: routesIn(code), idHeaders })
+  const { draft, routes, found, writing } = await search(known, learning, { candidates: routesIn(code), idHeaders })
+  const others = (kept: readonly FoundRoute[]): readonly string[] =>
+    writing
+      .filter(route => !kept.some(one => one.route === route))
+      .flatMap(route =>
+        leftOut(
+          [nameOf(route)],
+          `${whyLeftOut(route, found)} Give a sample with --request '${nameOf(route).replace(PARAMETER, '{id}')}=FILE'`,
+        ),
+      )
+  const withoutRequests = { ...known, assumes: [...known.assumes, ...others([])] }
+  if (learning.given.length > 0) return withoutRequests
   const hasPorts = ports.size > 1
   const tried = await confirm(known, draft, found, learning, (base, kept) =>
     withRoutes(base, kept, idHeaders, hasPorts),
   )
   if (tried === undefined)
-    return hasSideEffects ? known : { ...known, lacks: [...whyNone(routes, found), ...known.lacks] }
+    return hasSideEffects ? withoutRequests : { ...known, lacks: [...whyNone(routes, found), ...known.lacks] }
   const unfed = hasSideEffects ? [] : known.draft.feeds.map(({ topic }) => topic)
   return {
     ...known,
@@ -68,9 +79,12 @@ export async function learnRequests(known: LearnedService, learning: RequestLear
     assumes: [
       `requests  ${tried.kept.map(({ route }) => `${nameOf(route)} at port ${route.port}`).join(', ')}`,
       ...known.assumes,
-      ...(unfed.length > 0
-        ? [`unchecked ${unfed.join(', ')}: gets no records, since none with a side effect was found`]
-        : []),
+      ...others(tried.kept),
+      ...topicsLeftOut(
+        unfed,
+        tried.observed,
+        'gets no records, since none with a side effect was found. Give a sample with --record TOPIC=FILE',
+      ),
     ],
     lacks: hasSideEffects ? known.lacks : [],
   }
@@ -83,6 +97,9 @@ const withoutFeeds = (draft: Draft): Draft => ({
   writes: [...new Set([...draft.writes, ...draft.feeds.map(({ topic }) => topic)])],
 })
 
+/** The probe sends its own requests. */
+const withoutInput = (draft: Draft): Draft => ({ ...withoutFeeds(draft), fields: without(draft.fields, ['requests']) })
+
 /** Adds the output topics. Topics that were only looked up count too, as a client cannot write to a missing topic. */
 function withTopics(draft: Draft, { topics }: Observed): Draft {
   const asked = [...topics.lookedUp].filter(topic => !topics.reads.has(topic))
@@ -94,24 +111,24 @@ function withTopics(draft: Draft, { topics }: Observed): Draft {
 
 async function search(
   { service, draft: first, hasSideEffects }: LearnedService,
-  { learners, run, tries }: RequestLearning,
+  { learners, run, tries, given: sampled }: RequestLearning,
   options: { readonly candidates: readonly Route[]; readonly idHeaders: readonly string[] },
 ) {
   const hints = hintsOf(service.sources.project, service.files)
   const maxRefused = hasSideEffects ? MAX_REFUSED_BESIDE_RECORDS : MAX_REFUSED
   let draft = hasSideEffects ? first : withoutFeeds(first)
   for (let round = 1; ; round++) {
-    tries?.('looking for routes that write to Kafka')
+    tries?.('looking for routes that write')
     const probe = new RequestProbe({
       ...options,
       program: service.name,
       hints,
       maxRefused,
-      isPlainOnly: hasSideEffects,
+      given: sampled,
     })
     const given = SERVICE_PROBE.given(probe)
     let learned!: ReturnType<RequestProbe['close']>
-    const seen = await run(withoutFeeds(draft), { given, settleMs: MAX_PROBE_MS, restarts: true }).finally(
+    const seen = await run(withoutInput(draft), { given, settleMs: MAX_PROBE_MS, restarts: true }).finally(
       () => void (learned = probe.close()),
     )
     const routes = probe.routes ?? []
@@ -120,17 +137,34 @@ async function search(
       return best?.hasEffect === true ? [{ route, ...best }] : []
     })
     let next = withTopics(draft, seen)
-    const isLast = hasSideEffects || round === MAX_PROBES || routes.every(needsLogin)
-    if (found.some(reachesKafka) || isLast) return { draft: next, routes, found }
-    if (next.writes.length === draft.writes.length) {
+    const writing = routes.filter(route => mayWrite(route, learned.get(nameOf(route))))
+    const hasNewTopics = next.writes.length > draft.writes.length
+    // A route may have failed only because its topic did not exist.
+    const isDone = (hasSideEffects || found.some(reachesKafka)) && !(hasNewTopics && found.length < writing.length)
+    if (isDone || round === MAX_PROBES || routes.every(needsLogin)) return { draft: next, routes, found, writing }
+    if (!hasNewTopics) {
       let proposal
       for (const learner of learners) proposal ??= await learner.propose(draft, seen, run)
-      if (proposal === undefined) return { draft, routes, found }
+      if (proposal === undefined) return { draft, routes, found, writing }
       next = proposal.draft
     }
     draft = next
   }
 }
+
+/** Only a route that has accepted a request, and has written nothing for it, is known to be a query. */
+function mayWrite({ path, outcome }: ProbedRoute, learned: Learned | undefined): boolean {
+  if (typeof outcome === 'string') return true
+  // `POST /` is tried on every server without a known router.
+  if (path === '/' && outcome.status === 404) return false
+  const { writes = 1, sideEffects = [] } = learned?.outcome ?? {}
+  return !isAccepted(outcome.status) || writes + sideEffects.length > 0
+}
+
+const whyLeftOut = (route: ProbedRoute, found: readonly FoundRoute[]): string =>
+  found.some(one => one.route === route) || (typeof route.outcome !== 'string' && isAccepted(route.outcome.status))
+    ? 'gets no requests.'
+    : `gets no requests, since the last try got ${outcomeText(route.outcome)}.`
 
 const reachesKafka = ({ route, outcome }: FoundRoute): boolean =>
   regularPlaces(nameOf(route), outcome).some(place => REACHES_KAFKA.test(place))
@@ -144,8 +178,7 @@ async function confirm(
   written: (draft: Draft, routes: readonly FoundRoute[]) => Draft,
 ) {
   let draft = first
-  // If no route seems to reach Kafka, all are tried: an outbox table with another name only shows once its relay runs.
-  let kept = (found.some(reachesKafka) || known.hasSideEffects ? found.filter(reachesKafka) : found).slice(0, MAX_KEPT)
+  let kept = found
   for (let round = 0; round < MAX_PROBES && kept.length > 0; round++) {
     tries?.(`with requests to ${kept.map(({ route }) => nameOf(route)).join(', ')}`)
     const observed = await run(written(draft, kept))
@@ -157,10 +190,16 @@ async function confirm(
     )
     // Routes take turns, in the order of the definition.
     const names = [...new Set(sent.map(({ route }) => route))]
+    const isPublished = (_: FoundRoute, at: number): boolean =>
+      sent.every(({ id, route }) => route !== names[at] || inKafka.has(id))
+    // An outbox table with another name only shows once its relay runs.
+    const publishes = kept.some((one, at) => working.includes(names[at]!) && isPublished(one, at))
     const good = kept.filter(
-      (_, at) => working.includes(names[at]!) && sent.every(({ id, route }) => route !== names[at] || inKafka.has(id)),
+      (one, at) =>
+        working.includes(names[at]!) &&
+        (isPublished(one, at) || (!reachesKafka(one) && (publishes || known.hasSideEffects))),
     )
-    const relayed = good.length === 0 ? withRelay(draft, known.service) : undefined
+    const relayed = publishes ? undefined : withRelay(draft, known.service)
     if (next.writes.length > draft.writes.length) draft = next
     else if (relayed !== undefined) draft = relayed
     else if (good.length < kept.length) kept = good

@@ -13,7 +13,7 @@ import type { SideEffect } from '../../../service/side-effects.ts'
 import type { Hints } from '../records/hints.ts'
 import { type Handler, LIBRARIES, type Libraries, rewriterOf } from '../records/libraries.ts'
 import { type Learned, Probe } from '../records/probe.ts'
-import { type Route, routerRewriterOf, ROUTERS, Routers } from './routers.ts'
+import { isSameRoute, type Route, routerRewriterOf, ROUTERS, Routers } from './routers.ts'
 
 const MAX_ROUTES = 6
 const MAX_CANDIDATES = 40
@@ -47,8 +47,8 @@ export interface ProbeOptions {
   readonly idHeaders: readonly string[]
   /** A route that refuses so many requests in a row gets no more. */
   readonly maxRefused: number
-  /** If true, routes with path parameters are left out. */
-  readonly isPlainOnly: boolean
+  /** The user has given samples for these routes, so they are not searched. */
+  readonly given: readonly Route[]
 }
 
 export const nameOf = ({ method, path }: Route): string => `${method} ${path}`
@@ -103,8 +103,7 @@ export class RequestProbe implements ServiceProbe {
   }
 
   private get searched(): readonly ProbedRoute[] {
-    const isLeftOut = ({ path }: Route): boolean => this.options.isPlainOnly && path.includes(':')
-    return this.routes!.filter(route => !needsLogin(route) && !isLeftOut(route)).slice(0, MAX_ROUTES)
+    return this.routes!.filter(route => !needsLogin(route)).slice(0, MAX_ROUTES)
   }
 
   private *findRoutes({ env, outside }: ProbedProcess, routers: Routers): Task<readonly ProbedRoute[]> {
@@ -114,7 +113,8 @@ export class RequestProbe implements ServiceProbe {
     const seen = likely(routers.routes)
     const found: ProbedRoute[] = []
     // Each route is tested, because Hono also lists the routes of a mounted application without their prefix.
-    for (const route of seen.length > 0 ? seen : likely(this.options.candidates))
+    const all = seen.length > 0 ? seen : likely(this.options.candidates)
+    for (const route of all.filter(one => !this.options.given.some(other => isSameRoute(one, other))))
       for (const port of ports()) {
         const message = messageOf(route, ANY_PARAMETER, {}, Buffer.from('{}'))
         const outcome = yield* exchange(env, { program: '', env, port }, message).outcome.wait()

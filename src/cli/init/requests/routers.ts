@@ -105,13 +105,13 @@ const declaredPaths = (code: ProgramCode, ...methods: readonly string[]): readon
   ).filter(path => path.startsWith('/'))
 
 export const hasRoute = (code: ProgramCode): boolean =>
-  declaredPaths(code, 'post', 'put', 'patch').length + code.callsOf('Post', 'Put', 'Patch').length > 0 ||
-  code.strings.includes('POST')
+  declaredPaths(code, 'post', 'put', 'patch', 'delete').length + code.callsOf('Post', 'Put', 'Patch', 'Delete').length >
+    0 || code.strings.includes('POST')
 
-/**
- * Tells whether the code has a POST route without parameters. Other routes need rows, which are costly to search for.
- */
-export const hasPlainRoute = (code: ProgramCode): boolean =>
-  declaredPaths(code, 'post').some(path => !path.includes(':')) ||
-  code.callsOf('Post').some(({ items: [path] }) => !path?.text.includes(':')) ||
-  code.expressions.some(one => isOperation(one, '==', '===') && stringsAmong(one.items).includes('POST'))
+/** A parameter, written as `:name` or `{id}`, matches any segment. */
+export function isSameRoute(one: Route, other: Route): boolean {
+  const segmentsOf = ({ path }: Route): readonly string[] => path.split('?')[0]!.split('/').filter(Boolean)
+  const [own, others] = [segmentsOf(one), segmentsOf(other)]
+  const matches = (segment: string, at: number): boolean => segment === others[at] || /[:{]/.test(segment + others[at])
+  return one.method === other.method && own.length === others.length && own.every(matches)
+}

@@ -101,7 +101,7 @@ it('learns headers, responses and late batches, and leaves a topic unchecked tha
   expect(config).toContain("responses: { 'GET users.test/users/*': { user: { role: 'buyer' } } }")
   expect(config).toContain("{ name: 'batches', value: id => ({ kind: 'big', parcelId: `parcel-${id}` }), vary: true")
   expect(config).not.toContain("name: 'signed',")
-  expect(stdout).toMatch(/\n +unchecked .*\bsigned\b/)
+  expect(stdout).toMatch(/\n +left out .*\bsigned\b/)
   expect(stdout).toContain('topic signed.failed')
 })
 

@@ -1,0 +1,19 @@
+/** Names the input that a config of `trial init` lacks. A trial would pass without testing it, so `init` exits with 2. */
+import { namesDeadLetters } from './dead-letters.ts'
+import type { Observed } from './draft.ts'
+
+const LABEL = 'left out  '
+const RETRIES = /retr(?:y|ies)/i
+
+/** Returns the fact about these topics, routes or samples, or no fact if there are none. */
+export const leftOut = (names: readonly string[], why: string): readonly string[] =>
+  names.length === 0 ? [] : [`${LABEL}${names.join(', ')}: ${why}`]
+
+/** The service fills some of the topics that it reads by itself, if only after an error, so they are no input. */
+export const topicsLeftOut = (topics: readonly string[], observed: Observed | undefined, why: string) =>
+  leftOut(
+    topics.filter(topic => !observed?.topics.writes.has(topic) && !namesDeadLetters(topic) && !RETRIES.test(topic)),
+    why,
+  )
+
+export const isLeftOut = (fact: string): boolean => fact.startsWith(LABEL)
