@@ -126,6 +126,22 @@ export interface ReproduceSection {
   readonly config?: string
   /** Set if the test names a request of the service instead of the token. */
   readonly point?: RegressionPoint
+  /** The test that defines the workload; absent when a config file or this package does. */
+  readonly test?: TestCase
+}
+
+/** What a test runner needs to run one test again. Paths are relative to the working folder of the test. */
+export interface TestCase {
+  /** `node` runs a file of `node:test`, or any other program. */
+  readonly runner: 'vitest' | 'jest' | 'node'
+  readonly file: string
+  /** A regular expression for the name of the test; absent: the whole file runs. */
+  readonly pattern?: string
+  /** The runner's own config file, if it was named. */
+  readonly config?: string
+  readonly nodeFlags?: readonly string[]
+  /** The arguments of a program. */
+  readonly args?: readonly string[]
 }
 
 /** The options of `runTrials` that reproduced the failure by injecting a fault at a named request. */

@@ -35,7 +35,8 @@ export class Announcer {
     const { failure, early } = summary
     if (failure === undefined) return
     const { workload, home } = this.definitionOf(failure)
-    const command = shortCommand(failure, home)
+    const isBySeed = this.request.announcesSeeds === true
+    const command = isBySeed ? undefined : shortCommand(failure, home)
     // An experiment that replaces a random trial is announced only if it adds a cause.
     const reason = reasonOf(workload.name, failure.finding, early?.causes[0]?.code)
     if (!this.reasons.has(reason)) {
@@ -93,7 +94,7 @@ export class Announcer {
 
   private definitionOf({ plan }: SeededFailure): { readonly workload: Workload; readonly home: Home } {
     const workload = this.request.workloads.find(({ name }) => name === plan.workload)!
-    return { workload, home: homeOf(workload, this.request.configFile) }
+    return { workload, home: homeOf(workload, this.request.configFile, this.request.test) }
   }
 }
 

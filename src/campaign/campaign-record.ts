@@ -62,7 +62,7 @@ const CUT_SHORT: Readonly<Record<Ending, NonNullable<Sweep['cutShort']>>> = {
 export class CampaignRecord {
   /** Only for a campaign that ends with its schedules. */
   readonly length: CampaignLength | undefined
-  private request: CampaignRequest
+  private readonly request: CampaignRequest
   private readonly reporters: readonly TrialListener[]
   private readonly output: CampaignOutput
   private readonly printUnknown: ReturnType<typeof unknownPrinter>
@@ -293,7 +293,7 @@ export class CampaignRecord {
 
   private named(name: string): { readonly workload: Workload; readonly home: Home } {
     const workload = this.request.workloads.find(one => one.name === name)!
-    return { workload, home: homeOf(workload, this.request.configFile) }
+    return { workload, home: homeOf(workload, this.request.configFile, this.request.test) }
   }
 
   /**
@@ -311,8 +311,6 @@ export class CampaignRecord {
     workloadName: string,
     skipsWhatIf: boolean,
   ): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'>> {
-    if (this.request.configFile === undefined && this.request.findConfig !== undefined)
-      this.request = { ...this.request, configFile: await this.request.findConfig() }
     const { out, checkers, writesReports, keepsTraces } = this.request
     const { workload, home } = this.named(workloadName)
     let error: ExitCode | undefined

@@ -1,5 +1,6 @@
 /** What a user has asked of a campaign, checked, and what follows from it. */
 import { createHash } from 'node:crypto'
+import type { TestCase } from '../../reports/report-model.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
@@ -22,8 +23,10 @@ export interface CampaignRequest {
   /** Folder of reports. */
   readonly out: string
   readonly configFile: string | undefined
-  /** Finds `configFile` for a report. A suite that passes does not run a config file that it has not named. */
-  readonly findConfig?: () => Promise<string | undefined>
+  /** The test that defines the workloads. */
+  readonly test?: TestCase | undefined
+  /** True: a failure is announced by its seed alone, because the caller prints its commands at the end. */
+  readonly announcesSeeds?: boolean
   readonly workloads: readonly Workload[]
   readonly generate: GenerateOptions
   /** Infinity: until the campaign is stopped. */

@@ -18,7 +18,7 @@ export function withOrigin(trial: TrialRecord, request: CampaignRequest): TrialR
   const isDerivable = found === undefined && (trial.digest !== '' || !hasSweep(request, workload))
   const origin = found?.origin ?? trial.origin ?? (isDerivable ? originOf(trial, request, workload) : undefined)
   if (origin === undefined) return trial
-  const command = seedCommand(origin, homeOf(workload, request.configFile), trial.isUntested)
+  const command = seedCommand(origin, homeOf(workload, request.configFile, request.test), trial.isUntested)
   return { ...trial, origin, ...(command !== undefined && { command }) }
 }
 

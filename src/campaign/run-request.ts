@@ -179,8 +179,8 @@ function simulatedSubject(
   })
 }
 
-function unreported(summary: TrialSummary, { workloads, configFile }: CampaignRequest): TrialSummary {
+function unreported(summary: TrialSummary, { workloads, configFile, test }: CampaignRequest): TrialSummary {
   if (summary.failure === undefined) return summary
   const workload = workloads.find(({ name }) => name === summary.workload)!
-  return { reported: withoutReport(summary.failure, workload, homeOf(workload, configFile)), ...summary }
+  return { reported: withoutReport(summary.failure, workload, homeOf(workload, configFile, test)), ...summary }
 }

@@ -48,7 +48,7 @@ async function writeReport(trial: UnknownTrial, request: CampaignRequest, keepsL
   const { seed, workload, origin, token, reason, reasonCode = 'trial-error' } = trial
   const found = { seed, workload, origin, token, build: buildId(), hasPassed: false }
   const reproduction = await reproductionOfSeed(found, request.workloads, () => {})
-  const home = homeOf(reproduction.workload, request.configFile)
+  const home = homeOf(reproduction.workload, request.configFile, request.test)
   const run = await replayUnknown(reproduction, { home }, coded(reasonCode, reason))
   if (run.result.digests.events !== trial.digest) throw new Error('a second run of its plan went differently')
   const prepared = prepareReport(run, request.out, { trace: request.keepsTraces, keepsLatest })

@@ -37,7 +37,7 @@ import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { withControls } from './cause-controls.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
-import { confirmLines, type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
+import { configOf, confirmLines, type Home, homeOf, pinned, reproduceLines, testOf } from './reproduce-lines.ts'
 import { notesOf, noteTexts, warningTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from './seed-origin.ts'
 import { userCodeOf } from './user-code.ts'
@@ -339,6 +339,8 @@ export function reportIn(folder: string, { model, token, home, file, origin, rep
     verdict: { anomaly },
     reproduce,
   } = model
+  const config = configOf(home)
+  const test = testOf(home)
   const lines = reproduceLines({
     home,
     origin,
@@ -354,7 +356,8 @@ export function reportIn(folder: string, { model, token, home, file, origin, rep
       ...reproduce,
       ...(repeated === undefined &&
         (model.realKafka === undefined ? lines : confirmLines(folder, home, model.realKafka.address !== undefined))),
-      ...(typeof home === 'string' ? {} : { config: relative(folder, home.config) }),
+      ...(config !== undefined && { config: relative(folder, config) }),
+      ...(test && { test }),
     },
   }
 }

@@ -4,23 +4,27 @@
  */
 import { join, resolve, sep } from 'node:path'
 import type { Finding } from '../../checkers/contract.ts'
-import type { RegressionPoint, ReproduceSection } from '../../reports/report-model.ts'
+import type { RegressionPoint, ReproduceSection, TestCase } from '../../reports/report-model.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import type { Plan } from '../plan/plan.ts'
 import { isExperimentToken, isToken } from '../base/token-form.ts'
-import { findConfigFile, loadConfig } from '../trial/input/load-config.ts'
+import { findConfigFile } from '../trial/input/load-config.ts'
 import { seedArguments } from './seed-arguments.ts'
 import type { SeedOrigin } from './seed-origin.ts'
 import { pathHere, trialCommand } from './shell-command.ts'
+import { testCommand } from './test-command.ts'
 import { portableSeedOf } from './portable-seed.ts'
 
 /** Windows allows 8 191 characters in a command line, and Linux 131 071 in an argument. */
 const FITS_ANYWHERE = 8_000
 const FITS_HERE = process.platform === 'win32' ? FITS_ANYWHERE : 100_000
 
-/** Where the workload of a run is defined: in this package, in a config file, or only in the test that ran it. */
-export type Home = 'package' | 'test' | { readonly config: string }
+/**
+ * Where the workload of a run is defined: in this package, in a config file, or in a test. With `'test'`, the file that
+ * defines it is not known.
+ */
+export type Home = 'package' | 'test' | { readonly config: string } | { readonly test: TestCase }
 
 export interface Reproducible {
   readonly home: Home
@@ -39,19 +43,18 @@ export interface Reproducible {
   readonly point?: RegressionPoint | undefined
 }
 
-/** @param config the config file that was loaded, if any */
-export function homeOf(workload: Workload, config: string | undefined): Home {
+/** `config` is the config file that was loaded, and `test` the test that has passed the workload as an object. */
+export function homeOf(workload: Workload, config: string | undefined, test?: TestCase): Home {
   if (isShipped(workload) || workload.testsLibrary === true) return 'package'
+  if (test !== undefined) return { test }
   return config === undefined ? 'test' : { config }
 }
 
-/** Where the command line finds a workload that a test runs: a config file in the current folder may define it, too. */
-export async function homeOutsideTests(workload: Workload): Promise<Home> {
-  const file = findConfigFile(process.cwd())
-  if (isShipped(workload) || file === undefined) return homeOf(workload, undefined)
-  const { workloads = [] } = await loadConfig(file).catch(() => ({ workloads: [] }))
-  return homeOf(workload, workloads.some(({ name }) => name === workload.name) ? file : undefined)
-}
+export const configOf = (home: Home): string | undefined =>
+  typeof home === 'object' && 'config' in home ? home.config : undefined
+
+export const testOf = (home: Home): TestCase | undefined =>
+  typeof home === 'object' && 'test' in home ? home.test : undefined
 
 /**
  * The verdict that a test of this run expects: `valid` if the run has no finding, or if users can fix the failure
@@ -73,26 +76,31 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
   if (target === undefined)
     return { command: bySeed ?? 'repeat this run with a report, whose folder gets the plan as a file', vitest: '' }
   const name = isToken(target) || isExperimentToken(target) ? target : pathHere(target)
-  if (home === 'test') {
-    const option = `regressions: [${inCode(name)}]`
-    return {
-      command: `${option} among the options of runTrials`,
-      vitest:
-        point === undefined
-          ? `// Among the options of the runTrials that found it:\n${option},`
-          : `// In a further test of that workload:\nawait runTrials({ workload, ${optionsOf(point)} })`,
-    }
-  }
   const argument = name.length > FITS_HERE && file !== undefined ? pathHere(file) : name
-  return { command: bySeed ?? trialCommand('replay', argument, ...configFlags(home)), vitest: testOf(run, name) }
+  const test = testOf(home)
+  if (home !== 'test' && test === undefined)
+    return { command: bySeed ?? trialCommand('replay', argument, ...configFlags(home)), vitest: newTest(run, name) }
+  const option = regressionsOption(name)
+  return {
+    command: test === undefined ? `${option} among the options of runTrials` : (bySeed ?? testCommand(test, argument)),
+    vitest:
+      point === undefined
+        ? `// Among the options of the runTrials that found it:\n${option},`
+        : `// In a further test of that workload:\nawait runTrials({ workload, ${optionsOf(point)} })`,
+  }
 }
 
+/** @param name a token or a path */
+export const regressionsOption = (name: string): string => `regressions: [${inCode(name)}]`
+
 /**
- * The command that replays a seed on any machine; undefined if only a test defines the workload.
+ * The command that replays a seed on any machine; undefined if the file that defines the workload is not known.
  * @param isUntested the trial lacked a fault or condition that the user required, which no flag of a replay can say
  */
 export function seedCommand(origin: SeedOrigin, home: Home, isUntested = false): string | undefined {
   if (home === 'test') return undefined
+  const test = testOf(home)
+  if (test !== undefined) return testCommand(test, portableSeedOf(origin))
   return trialCommand(
     'replay',
     ...(isUntested ? [portableSeedOf(origin)] : seedArguments(origin)),
@@ -109,15 +117,16 @@ export function confirmLines(folder: string, home: Home, isOfRunningCluster: boo
   return { command: trialCommand(...(words ?? ['confirm', pathHere(folder), ...configFlags(home)])), vitest: '' }
 }
 
-export const configFlags = (home: Home): string[] =>
-  typeof home === 'string' || resolve(home.config) === findConfigFile(process.cwd())
-    ? []
-    : ['--config', pathHere(home.config)]
+export function configFlags(home: Home): string[] {
+  const config = configOf(home)
+  return config === undefined || resolve(config) === findConfigFile(process.cwd()) ? [] : ['--config', pathHere(config)]
+}
 
-function testOf({ home, anomaly, expect, isolate, point }: Reproducible, target: string): string {
+function newTest({ home, anomaly, expect, isolate, point }: Reproducible, target: string): string {
   const title =
     anomaly === 'valid' ? 'stays valid' : expect === 'valid' ? `${anomaly} does not come back` : `${anomaly} is seen`
-  const config = typeof home === 'string' ? '' : `, config: ${inCode(pathHere(home.config))}`
+  const file = configOf(home)
+  const config = file === undefined ? '' : `, config: ${inCode(pathHere(file))}`
   const [name, args, timeoutMs] =
     point === undefined
       ? [

@@ -33,6 +33,8 @@ export interface Reproduction {
   readonly checkers?: readonly string[] | undefined
   /** The plan was not stored, but generated from its seed. */
   readonly isGenerated?: true
+  /** This build has printed the seed, but the definition has changed, so that it now generates another plan. */
+  readonly isOtherTrial?: boolean
   /** As in `PlanFile`. */
   readonly unfired?: readonly number[] | undefined
   readonly anomalyBits?: number | undefined
@@ -59,14 +61,17 @@ export interface Reproduction {
 export const reportedViolation = ({ isReported }: Reproduction, findings: readonly Finding[]): Finding | undefined =>
   findings.find(({ anomaly, status }) => status === 'bad' && isReported?.(anomaly) === true)
 
-/** @throws TrialError('config') */
+/** The run can be read, but belongs to none of the given workloads. */
+export class UnknownWorkload extends TrialError {}
+
+/** @throws UnknownWorkload */
 export function workloadNamed(name: string, workloads: readonly Workload[]): Workload {
   const workload = workloads.find(one => one.name === name)
   if (workload === undefined)
-    throw new TrialError(
+    throw new UnknownWorkload(
       'config',
       `workload '${name}' is not known here`,
-      'give --config the file that defines it; if only a test defines it, use `regressions` or `replayToken` there',
+      'give --config the file that defines it; if a test defines it, run that test with TRIAL_REPLAY=TOKEN',
     )
   return workload
 }

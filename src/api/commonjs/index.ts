@@ -5,6 +5,8 @@
  */
 import * as library from '../../index.ts'
 import * as testEntry from '../vitest/index.ts'
+import { replayTokenIn } from '../vitest/replay-token.ts'
+import { runTrialsIn } from '../vitest/run-trials.ts'
 import { copyInto, type Realm } from './copy-into.ts'
 import { withTestEnvironment } from './test-environment.ts'
 
@@ -37,7 +39,7 @@ export function testEntryFor(realm: Realm): typeof testEntry {
   if (realm === globalThis) return testEntry
   const forTest = async <T>(run: () => Promise<T>): Promise<T> => copyInto(realm, await withTestEnvironment(realm, run))
   return {
-    runTrials: options => forTest(() => testEntry.runTrials(options)),
-    replayToken: (token, options) => forTest(() => testEntry.replayToken(token, options)),
+    runTrials: options => forTest(() => runTrialsIn(realm, options)),
+    replayToken: (token, options) => forTest(() => replayTokenIn(realm, token, options)),
   }
 }

@@ -9,6 +9,14 @@ type Import = readonly [specifier: string, kind: 'import' | 'require']
 
 export const isScript = (file: string): boolean => /\.[cm]?[jt]sx?$/.test(file)
 
+/** Vite transforms each import, and gives up at one that it cannot parse, such as a `tsconfig.json` with comments. */
+export function isImportable(file: string): boolean {
+  if (!isScript(file) && !file.endsWith('.json')) return false
+  const parses = (text: string): boolean =>
+    isScript(file) ? parseSync(file, text).errors.length === 0 : JSON.parse(text) !== undefined
+  return orNone(() => [parses(readFileSync(file, 'utf8'))])[0] === true
+}
+
 /** Only such a module can define a workload or run trials. */
 export const importsPackage = (code: string): boolean => /['"]kafka-trial(?:\/vitest)?['"]/.test(code)
 

@@ -3,7 +3,8 @@
  * plugin neither `vitest related` nor watch mode knows that a test depends on them.
  */
 import { isInPackages } from '../../base/native-path.ts'
-import { filesNamedBy, importsPackage, isScript } from './named-files.ts'
+import { filesNamedBy, importsPackage, isImportable, isScript } from './named-files.ts'
+import { VITEST_ARGUMENTS } from './plugin-variable.ts'
 
 /** The part of Vite's `Plugin` that is used here, so that these types need no particular version of Vite. */
 export interface VitestPlugin {
@@ -28,6 +29,8 @@ export function kafkaTrial(): VitestPlugin {
       // Vite would append a returned list to that of the user, whose setup files must come second.
       const test = (config.test ??= {})
       test.setupFiles = [...new Set(['kafka-trial/register', test.setupFiles ?? []].flat())]
+      // The command that replays a failure must repeat `--config`.
+      process.env[VITEST_ARGUMENTS] = JSON.stringify(process.argv.slice(2))
       return {}
     },
     transform(code, id) {
@@ -36,7 +39,7 @@ export function kafkaTrial(): VitestPlugin {
       for (const file of files) this.addWatchFile(file)
       // `vitest related` follows only imports. These never run, and they come last, so the source map stays valid.
       const imports = files
-        .filter(file => isScript(file) || file.endsWith('.json'))
+        .filter(isImportable)
         .map(file => `;() => import(${JSON.stringify(file.replaceAll('\\', '/'))})`)
       return { code: [code, ...imports].join('\n'), map: null }
     },

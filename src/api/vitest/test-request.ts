@@ -1,7 +1,7 @@
 /** Makes the request of a campaign from the options of `runTrials`. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { isShipped, BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
-import { homeOutsideTests } from '../../replay/reproduce-lines.ts'
+import type { TestCase } from '../../../reports/report-model.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { oneOf } from '../../base/setting-values.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -15,7 +15,7 @@ import { readSwitches } from '../../campaign/request/switches.ts'
 import { loadConfig, type TrialConfig } from '../../trial/input/load-config.ts'
 import { inOptionNames, type OptionSettings, settingsOf, withOptionNames } from './option-settings.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
-import { configForProcesses } from './test-config.ts'
+import { configDefining, configForProcesses } from './test-config.ts'
 
 const DEFAULTS = {
   seeds: '100',
@@ -28,12 +28,16 @@ const DEFAULTS = {
 }
 
 /** @throws TrialError */
-export async function testRequestOf(options: RunTrialsOptions, output: CampaignOutput): Promise<CampaignRequest> {
+export async function testRequestOf(
+  options: RunTrialsOptions,
+  output: CampaignOutput,
+  test?: TestCase,
+): Promise<CampaignRequest> {
   const given = settingsOf(options, sentence => output.warn(sentence))
   try {
     const request = await requestOf(options, given)
     for (const warning of unusedOptions(request, options, given)) output.warn(inOptionNames(warning))
-    return request
+    return { ...request, announcesSeeds: true, ...(typeof options.workload !== 'string' && { test }) }
   } catch (error) {
     throw error instanceof TrialError ? withOptionNames(error) : error
   }
@@ -45,10 +49,6 @@ async function requestOf(options: RunTrialsOptions, { settings, names }: OptionS
   const hasProcesses = supports(workload, 'real-processes')
   const config = hasProcesses ? await configForProcesses(options.config) : named
   const workloads = [workload]
-  const findConfig = async (): Promise<string | undefined> => {
-    const home = await homeOutsideTests(workload)
-    return typeof home === 'string' ? undefined : home.config
-  }
   const request = campaignRequestOf(
     {
       ...DEFAULTS,
@@ -61,13 +61,12 @@ async function requestOf(options: RunTrialsOptions, { settings, names }: OptionS
     {
       workloads,
       areNamed: true,
-      configFile: options.config || (hasProcesses ? await findConfig() : undefined),
+      configFile: options.config || (hasProcesses ? await configDefining(workload) : undefined),
       hasDefaultSeeds: !names.has('seeds'),
     },
   )
   return {
     ...request,
-    findConfig,
     hasDefaultLength: !names.has('seeds'),
     ...(typeof options.requireMarks === 'object' && { thresholds: { ...options.requireMarks } }),
   }

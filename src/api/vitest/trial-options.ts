@@ -58,7 +58,8 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly requireMarks?: { readonly [mark: string]: number } | string
   /**
-   * Seeds, tokens and plan files of fixed failures. They run first and must be valid.
+   * Tokens and plan files of fixed failures, as in their line `keep`. They run first and must be valid. A path is
+   * relative to the working folder. A seed also works, as long as it generates the same trial.
    * @default []
    */
   readonly regressions?: readonly string[]
@@ -67,7 +68,10 @@ export interface RunTrialsOptions extends Partial<
    * @default false
    */
   readonly failOnClusterBug?: boolean
-  /** Stops the campaign and its real processes. `runTrials` then throws the failure so far, or the signal's reason. */
+  /**
+   * Stops the campaign and its real processes. `runTrials` then throws the failure so far, or the signal's reason.
+   * In Vitest, the end of the test does the same.
+   */
   readonly signal?: AbortSignal | undefined
   /** Path of a config file that defines the workload. Its trials then run on worker threads. */
   readonly config?: string

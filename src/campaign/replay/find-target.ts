@@ -2,11 +2,10 @@
 import { existsSync } from 'node:fs'
 import type { Workload } from '../../../workloads/contract.ts'
 import { isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../../base/token-form.ts'
-import { TrialError } from '../../base/trial-error.ts'
 import { findPortableSeed, findSeed, type FoundSeed, reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
 import { findShortId } from '../../replay/run-store/short-ids.ts'
 import { storedRun, tokenIn } from '../../replay/run-store/stored-runs.ts'
-import { findReproduction, type Reproduction } from '../../replay/reproduction.ts'
+import { findReproduction, type Reproduction, UnknownWorkload } from '../../replay/reproduction.ts'
 import { supports } from '../../config/service-runtimes.ts'
 
 export interface RunSource {
@@ -55,7 +54,11 @@ export async function findTarget(run: RunSource, warn: Warn, prefers?: 'code' | 
   if (processes !== undefined) {
     if (typeof source === 'string') return processes
     if (!workloads.some(({ name }) => name === source.workload))
-      throw new TrialError('config', `no config file here defines the service '${source.workload}'`, source.command)
+      throw new UnknownWorkload(
+        'config',
+        `no config file here defines the service '${source.workload}'`,
+        source.command,
+      )
     if (prefers !== 'recording' || source.run === undefined) return processes
   }
   const reproduction = await reproductionOf(run, warn)

@@ -11,7 +11,7 @@ import { writeReport } from '../subjects/process/campaign/sweep-reports.ts'
 import { readExperimentToken } from '../subjects/process/experiment-token.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { warningsOn } from '../../trial/users/notes.ts'
-import { homeOf, homeOutsideTests } from '../../replay/reproduce-lines.ts'
+import { homeOf } from '../../replay/reproduce-lines.ts'
 import { type Replayed, type ReplaySettings, writesReport } from './replayed.ts'
 import { damageLines } from '../../trial/users/damage-risks.ts'
 
@@ -21,7 +21,7 @@ export async function replayService(
   settings: ReplaySettings,
   output: CampaignOutput,
 ): Promise<Replayed> {
-  const { ownService, configFile, switches } = settings
+  const { ownService, configFile, test, switches } = settings
   const only = readExperimentToken(token)
   const workload = ownService?.workload ?? settings.workloads.find(({ name }) => name === only.workload)
   if (workload?.command === undefined)
@@ -30,7 +30,7 @@ export async function replayService(
       `no service '${only.workload}' with a \`command\` is known here`,
       'give --config the file that defines it, or add its flags and -- COMMAND',
     )
-  const home = configFile === undefined && !ownService ? await homeOutsideTests(workload) : homeOf(workload, configFile)
+  const home = homeOf(workload, configFile, test)
   let result: TrialResult | undefined
   const run = {
     ...prepareRun(settings),
@@ -38,7 +38,8 @@ export async function replayService(
     faults: [],
     only,
     switches,
-    configFile: typeof home === 'string' ? undefined : home.config,
+    configFile,
+    test,
     words: ownService?.words,
     onResult: (deciding: TrialResult) => (result = deciding),
   }

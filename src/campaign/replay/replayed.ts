@@ -1,5 +1,6 @@
 /** The settings and the result of a replay, which are the same for every kind of run. */
 import type { SinkCounts, Verdict } from '../../../checkers/contract.ts'
+import type { TestCase } from '../../../reports/report-model.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
@@ -10,6 +11,8 @@ import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 export interface ReplaySettings extends Pick<ReplayRequest, 'fixes' | 'isExact' | 'signal'> {
   readonly workloads: readonly Workload[]
   readonly configFile?: string | undefined
+  /** The test that defines the workloads. */
+  readonly test?: TestCase | undefined
   readonly out: string
   /** How much to produce. `verdict` runs a plan as written and without a trace, and `story` writes no file. */
   readonly detail: 'verdict' | 'story' | 'report' | 'report and trace'

@@ -10,7 +10,7 @@ import { compareRun, type Likeness, whereToLook } from '../../replay/compare-run
 import type { TracedRun } from '../../replay/failure-report.ts'
 import { findRegressionPoint } from '../../replay/regression-point.ts'
 import { replayPin } from '../../replay/replay-pin.ts'
-import { homeOf, homeOutsideTests } from '../../replay/reproduce-lines.ts'
+import { homeOf } from '../../replay/reproduce-lines.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import { versionNoteOf } from '../../replay/version-note.ts'
 import { runWhatIf } from '../../replay/what-if.ts'
@@ -31,14 +31,15 @@ export async function simulate(
   const isTest = expect !== undefined
   if (isTest && (failures.length === 0 || shows(replayed, expect) || excusesClusterBug)) return replayed
   prepareOut(out)
-  const home = isTest && run.home === 'test' ? await homeOutsideTests(workload) : run.home
   const options = { trace: settings.detail === 'report and trace', isReplay: true, isRenewed: runs !== undefined }
-  const prepared = prepareReport({ ...run, home }, out, options)
+  const prepared = prepareReport(run, out, options)
   const write = async (): Promise<void> => {
     // A number that the user gives is not cut short for long runs.
     const budget = runs === undefined ? undefined : { runs, events: Number.POSITIVE_INFINITY }
-    const whatIf = prepared.isKept ? undefined : await runWhatIf(run, workload, budget)
-    const point = prepared.isKept ? undefined : await findRegressionPoint(run, workload)
+    // A test shows its failure only afterwards, and further runs would stop at the user's breakpoints.
+    const runsFurther = !prepared.isKept && !isTest
+    const whatIf = runsFurther ? await runWhatIf(run, workload, budget) : undefined
+    const point = runsFurther ? await findRegressionPoint(run, workload) : undefined
     output.attempt(() => prepared.write(whatIf, point))
   }
   const [shown, path] = [{ ...run, model: prepared.model }, prepared.report]
@@ -48,7 +49,11 @@ export async function simulate(
 async function runPlan(reproduction: Reproduction, settings: ReplaySettings): Promise<Replayed> {
   const { plan, workload, isWitness } = reproduction
   const { expect, fixes = [] } = settings
-  const request = { ...settings, home: homeOf(workload, settings.configFile), ...(expect && { anomaly: expect }) }
+  const request = {
+    ...settings,
+    home: homeOf(workload, settings.configFile, settings.test),
+    ...(expect && { anomaly: expect }),
+  }
   const traced = settings.detail === 'verdict' ? undefined : await replayPin(reproduction, request)
   const result = traced?.run.result ?? (await runAttributed(plan, workload, {}))
   const likeness = traced?.likeness ?? (await compareRun(reproduction, result))

@@ -23,6 +23,7 @@ import { ISOLATION_FLAGS } from '../isolation-flags.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { findRun, foldersOfRuns, type NamedRun } from '../named-run.ts'
 import type { CliOutput } from '../output.ts'
+import { findRunOfTest, runInTest, unusedInTest } from '../replay/run-in-test.ts'
 import { isLook, type ReplayFlags, showReplay } from '../replay/show-replay.ts'
 import { withReporters } from '../reporters/reporter-option.ts'
 import { originOfFlags, type SeedFlags, withoutWorkload, withSeedFlags } from '../seed-flags.ts'
@@ -85,6 +86,11 @@ export function defineReplay(command: Command): void {
       const flags = { ...typed, ownService: await typedService(typed, words) }
       const isGenerated = flags.workload !== undefined
       checkFlags(command, output, [!isGenerated && withoutWorkload(command), ...conflicts(flags)])
+      const ofTest = isGenerated ? undefined : await findRunOfTest(input, flags)
+      if (ofTest !== undefined) {
+        checkFlags(command, output, [unusedInTest(command, ['--exact', '--inspect-brk'])])
+        return runInTest(ofTest, { isExact: flags.exact === true, inspectBrk: flags.inspectBrk }, output)
+      }
       const named = await (isGenerated ? findGenerated : findRun)(input, flags, output)
       const target = await findTarget(named, text => output.warn(text))
       checkFlags(command, output, unusedBy(target, named, flags))

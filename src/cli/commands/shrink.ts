@@ -13,17 +13,17 @@ import { checkWritable, writeWhole } from '../../replay/run-store/write-file.ts'
 import { backendOf } from '../../backend/backend.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
-import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { boundsOf, followViolations, violationsOf } from '../../trial/follow/follow-violation.ts'
 import { shrinkWithConditions } from '../../trial/shrink-conditions.ts'
 import type { FailedTrial, ShrunkFailure } from '../../trial/shrink-failure.ts'
-import { firstBad } from '../../trial/trial-result.ts'
 import { takesRuns } from '../takes-runs.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { openRun } from '../named-run.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
-import { reportedViolation } from '../../replay/reproduction.ts'
+import { replayedFailure } from '../../campaign/replay/failing-trial.ts'
+import { checkFlags } from '../given-flags.ts'
+import { findRunOfTest, runInTest, unusedInTest } from '../replay/run-in-test.ts'
 import { wholeNumber } from '../suggest.ts'
 import { count } from '../../base/words.ts'
 import { printVerdict } from '../print-failure.ts'
@@ -43,7 +43,9 @@ export function defineShrink(command: Command): void {
     .option('--follow', 'if only monitors fail: look for a plan that fails for clients, and shrink that')
     .option('--out <DIR>', 'where the report goes', DEFAULT_OUT)
     .option('--write <FILE>', 'write the shrunk plan as a .trial.json file')
-    .action((input: string, flags: ShrinkFlags) => runAction(flags, output => shrinkPlan(input, flags, output)))
+    .action((input: string, flags: ShrinkFlags) =>
+      runAction(flags, output => shrinkPlan(input, flags, command, output)),
+    )
 }
 
 /** A follow-up that fails for clients, or else the trial itself. Plans do not keep `--faults`, so all are allowed. */
@@ -70,8 +72,13 @@ function summaryOf({ before, after, executions, cutShort }: ShrunkFailure): stri
   return `${count(executions, 'execution')}: ${outcome}${advice}`
 }
 
-async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput): Promise<ExitCode> {
+async function shrinkPlan(input: string, flags: ShrinkFlags, command: Command, output: CliOutput): Promise<ExitCode> {
   const shrinkBudget = wholeNumber('--shrink-budget', flags.shrinkBudget, 1, 1_000_000)
+  const ofTest = await findRunOfTest(input, flags)
+  if (ofTest !== undefined) {
+    checkFlags(command, output, [unusedInTest(command, ['--shrink-budget'])])
+    return runInTest(ofTest, { shrinkBudget }, output)
+  }
   const { reproduction, file: configFile } = await openRun(input, flags, output)
   const { plan, workload } = reproduction
   if (backendOf(plan).hasRealClients)
@@ -82,12 +89,8 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput):
     )
   const file = flags.write
   if (file !== undefined) checkWritable(file)
-  const first = await runAttributed(plan, workload, {})
-  const finding =
-    flags.anomaly === undefined
-      ? (reportedViolation(reproduction, first.findings) ?? firstBad(first))
-      : first.findings.find(({ anomaly }) => anomaly === flags.anomaly)
-  if (finding === undefined) {
+  const found = await replayedFailure(reproduction, flags.anomaly)
+  if (found === undefined) {
     output.line(
       flags.anomaly === undefined
         ? 'nothing fails here, so there is nothing to shrink'
@@ -97,7 +100,6 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput):
   }
   prepareOut(flags.out)
   let left = ''
-  const found = { plan, workload, result: first, finding }
   const failure = await shrinkWithConditions(flags.follow === true ? await followed(found, output) : found, {
     shrinkBudget,
     onProgress: kept => {
@@ -122,5 +124,5 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput):
   const point = isKept ? undefined : await findRegressionPoint(run, workload)
   // A terminal has shown only the id of the run, which names nothing without its folder.
   if (!output.attempt(() => write(whatIf, point)) && output.columns !== undefined) output.row(model.reproduce.command)
-  return finding.status === 'bad' ? ExitCode.Invalid : ExitCode.Valid
+  return found.finding.status === 'bad' ? ExitCode.Invalid : ExitCode.Valid
 }

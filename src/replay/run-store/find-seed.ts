@@ -13,7 +13,7 @@ import { seedArguments } from '../seed-arguments.ts'
 import { type LoggedSeed, loggedSeeds, orNone } from './seed-log.ts'
 import { planOfOrigin, type SeedOrigin } from '../seed-origin.ts'
 import { readPortableSeed } from '../portable-seed.ts'
-import { buildBitsOf } from '../../trial/released/releases.ts'
+import { buildBitsOf, releaseOfBuildBits } from '../../trial/released/releases.ts'
 
 /** Its `run` and `config` are paths from the current folder, and they exist. */
 export type FoundSeed = LoggedSeed
@@ -87,14 +87,20 @@ export async function reproductionOfSeed(
       `seed ${seed} of ${name} ran on real processes or ended before it had a plan, and no recording is kept`,
       'repeat its `trial run` with the same --seed',
     )
-  if (build !== buildId()) warn(`another version printed seed ${seed}, which may generate another trial now`)
+  // The hash of the plan tells for certain. The faults of a release may act differently all the same.
+  const mayDiffer =
+    build !== buildId() && (!origin.planBits || releaseOfBuildBits(origin.buildBits ?? -1) !== undefined)
+  if (mayDiffer) warn(`another version printed seed ${seed}, which may generate another trial now`)
   const workload = workloadNamed(name, workloads)
+  let isOtherPlan = false
+  const plan = await planOfOrigin(origin, workload, () => (isOtherPlan = true))
+  if (isOtherPlan)
+    warn(`warning: seed ${seed} now generates another trial than when it was printed; its token keeps the old plan`)
   return {
     ...known,
     name: seed,
-    plan: await planOfOrigin(origin, workload, () =>
-      warn(`warning: seed ${seed} now generates another trial than when it was printed; its token keeps the old plan`),
-    ),
+    plan,
+    isOtherTrial: isOtherPlan && build === buildId(),
     workload,
     isGenerated: true,
     ...(origin.anomaly !== undefined && { isReported: anomaly => anomaly === origin.anomaly }),

@@ -29,7 +29,7 @@ import { isSystemError, reasonOf, writeWhole } from './write-file.ts'
 
 export const DEFAULT_OUT = 'reports/runs'
 export const PAGE_FILE = 'report.html'
-const MODEL_FILE = 'report.json'
+export const MODEL_FILE = 'report.json'
 const TRACE_FILE = 'trace.jsonl.gz'
 /** Characters to compress at a time: a long trace exceeds the longest string of Node. */
 const GZIP_PART = 1 << 24

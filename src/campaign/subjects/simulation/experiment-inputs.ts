@@ -203,7 +203,7 @@ class ExperimentRuns {
     const { token, origin } = failure ?? summaryOfOutcome(outcomeOf(run), this.context)
     const { anomaly, title } = loss ?? failure!.finding
     const cause = failure && (await earlyFindings(run, this.scheduled, this.context)).cause
-    const home = homeOf(workload, options.configFile)
+    const home = homeOf(workload, options.configFile, options.test)
     return {
       conditions: {},
       variant: run.choice.variant!,

@@ -1,5 +1,6 @@
 /** The options of simulated trials: what their subject needs, and the part that its workers get. */
 import { availableParallelism } from 'node:os'
+import type { TestCase } from '../../../../reports/report-model.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import type { ReportOptions } from '../../../replay/run-store/report-failure.ts'
 import type { GenerateOptions } from '../../../plan/generate-options.ts'
@@ -41,6 +42,8 @@ export interface WorkerOptions {
   readonly verifyEvery: number
   /** Module that registers more workloads (a user's config file). */
   readonly configFile?: string | undefined
+  /** The test that defines the workloads. */
+  readonly test?: TestCase | undefined
   /** Allowed anomalies that count as failures, and known issues whose anomalies among them do (`trial guarantees`). */
   readonly witnesses?: readonly string[]
   /** A search technique that all plans do without, to measure its value (leave-out.ts). */
@@ -146,6 +149,7 @@ export function workerOptionsOf(options: SimulatedOptions, maxFailures: number):
     ...(search === undefined ? {} : { search }),
     ...(checkers === undefined ? {} : { checkers }),
     ...(configFile === undefined ? {} : { configFile }),
+    ...(options.test && { test: options.test }),
     ...(witnesses === undefined ? {} : { witnesses }),
     ...(without === undefined ? {} : { without }),
     ...(options.endsWithSchedule === true && { endsWithSchedule: true }),

@@ -6,7 +6,7 @@ import { conditionsText } from '../../../plan/conditions/named-conditions.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { trialSeed } from '../../../plan/seed-random.ts'
 import { experimentText } from '../../../plan/sweep/experiment.ts'
-import { homeOf, seedCommand } from '../../../replay/reproduce-lines.ts'
+import { homeOf, reproduceLines, seedCommand } from '../../../replay/reproduce-lines.ts'
 import { originOf } from '../../../replay/seed-origin.ts'
 import { explainFailure } from '../../../replay/run-store/report-failure.ts'
 import type { Risk } from '../../../plan/conditions/condition-results.ts'
@@ -187,22 +187,10 @@ export class ProbeRuns {
   }
 
   private commandOf(run: ProbeRun, token?: string): string {
-    const { options, workload, seed } = this
-    const choice = this.choiceOf(run)
-    const origin = originOf({ seed: this.seedOf(run), choice }, options, workload)
-    const { conditions = {}, variant, scenario = [], operations } = choice
-    const home = homeOf(workload, options.configFile)
-    // `runTrials` has no option for a shared input.
-    if (home === 'test' && run.choice.inputSeed !== undefined && token !== undefined) return `replayToken('${token}')`
-    const named = {
-      seed,
-      seeds: 1,
-      scenario: experimentText(scenario),
-      conditions: conditionsText(conditions),
-      variant,
-      operations,
-    }
-    const fields = Object.entries(named).flatMap(([name, value]) => (value ? `${name}: ${JSON.stringify(value)}` : []))
-    return seedCommand(origin, home) ?? `${fields.join(', ')} among the options of runTrials`
+    const { options, workload } = this
+    const origin = originOf({ seed: this.seedOf(run), choice: this.choiceOf(run) }, options, workload)
+    const home = homeOf(workload, options.configFile, options.test)
+    const unknownHome = { home, origin, target: token, anomaly: 'valid', expect: 'valid' }
+    return seedCommand(origin, home) ?? reproduceLines(unknownHome).command
   }
 }

@@ -145,7 +145,7 @@ export class TrialStages {
     const alive = setInterval(() => host.onProgress?.(), PROGRESS_EVERY_MS)
     let reported: ReportedFailure | undefined
     try {
-      const home = homeOf(workload, options.configFile)
+      const home = homeOf(workload, options.configFile, options.test)
       const report = await reportFailure(summary.failure, workload, { ...reports, home, checkers: options.checkers })
       report.write()
       reported = report.failure
@@ -185,7 +185,7 @@ export class TrialStages {
     const { options, workload } = this.context
     const damage = damageIn(result.results)
     if (damage.length === 0) return {}
-    const [token, home] = [tokenOf(plan, result.digests, undefined), homeOf(workload, options.configFile)]
+    const [token, home] = [tokenOf(plan, result.digests, undefined), homeOf(workload, options.configFile, options.test)]
     const command =
       seedCommand(origin, home) ??
       reproduceLines({ home, target: token, anomaly: 'limit-exceeded', expect: 'valid' }).command

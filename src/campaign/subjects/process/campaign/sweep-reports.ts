@@ -3,6 +3,7 @@
  * the run's recording with tracing on, which gives the same verdict again.
  */
 import { dirname, resolve } from 'node:path'
+import type { TestCase } from '../../../../../reports/report-model.ts'
 import type { Workload } from '../../../../../workloads/contract.ts'
 import { earlyLines } from '../../../../replay/early-lines.ts'
 import { type ReportRequest, traceRun } from '../../../../replay/failure-report.ts'
@@ -35,6 +36,8 @@ export interface SweepReports {
   readonly writesReports: boolean
   readonly keepsTraces: boolean
   readonly configFile: string | undefined
+  /** The test that defines the service. */
+  readonly test?: TestCase | undefined
   readonly switches: Switches
   /** The command-line arguments that define the service, if no config file does. */
   readonly words?: readonly string[] | undefined
@@ -121,7 +124,7 @@ export async function reportConfirmed(
     `With ${count(instances, 'real process', 'real processes')}, ` + `${describeRepetitions(confirmed, stage)}.`
   const repeated = reproductionOf(confirmed, finding.anomaly, howOften, workload, options)
   const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
-  const home = homeOf(workload, options.configFile)
+  const home = homeOf(workload, options.configFile, options.test)
   const isRenewed = stage === 'renewed' || firstReport !== undefined
   let folderChoice: ReportOptions['folderChoice']
   if (stage === 'unconfirmed') folderChoice = 'new'
@@ -179,7 +182,7 @@ export async function reportStall(
   let report: string | null = null
   if (options.writesReports) {
     const { finding: _, ...request } = unshrunk({ plan: run.plan, result: run.result, finding: subject, workload })
-    const home = homeOf(workload, options.configFile)
+    const home = homeOf(workload, options.configFile, options.test)
     const traced = await traceRun({ ...request, subject, home, repeated }, workload)
     const prepared = prepareReport(traced, options.out, { trace: options.keepsTraces })
     if (output.attempt(() => prepared.write(undefined))) report = prepared.report
@@ -195,7 +198,7 @@ export function replayOf(
   { experiments, instances, input, metadata, conditions, variant }: Candidate,
   anomaly: string,
   workload: Workload,
-  { configFile, words, switches: { isolate = false } }: SweepReports,
+  { configFile, test, words, switches: { isolate = false } }: SweepReports,
 ): { readonly token: string; readonly command: string } {
   const token = experimentToken({
     workload: workload.name,
@@ -208,10 +211,10 @@ export function replayOf(
     variant,
   })
   const isDefaultConfig = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
-  const home = homeOf(workload, configFile)
+  const home = homeOf(workload, configFile, test)
   const definitionArguments = masked(words) ?? (isDefaultConfig ? [] : ['--config', pathHere(configFile)])
   const command =
-    home === 'test' && words === undefined
+    (home === 'test' || test !== undefined) && words === undefined
       ? reproduceLines({ home, target: token, anomaly, expect: 'valid' }).command
       : trialCommand('replay', token, ...(isolate ? ['--isolate'] : []), ...definitionArguments)
   return { token, command }

@@ -1,0 +1,22 @@
+/** The line of a failure that a user copies into the options of `runTrials`. */
+import { dirname, join, relative } from 'node:path'
+import { field } from '../../../reports/text/cause-lines.ts'
+import { PLAN_FILE } from '../../replay/failure-report.ts'
+import { regressionsOption } from '../../replay/reproduce-lines.ts'
+
+/** A longer token would fill the screen, and the test. */
+const LONGEST_KEPT_TOKEN = 2_000
+
+interface Kept {
+  readonly token?: string | null | undefined
+  /** The path of the HTML report. */
+  readonly report?: string | null | undefined
+}
+
+/** A seed is not offered, because it gives another trial once the definition has changed. */
+export function keepLine({ token, report }: Kept): string[] {
+  if (token && (token.length <= LONGEST_KEPT_TOKEN || !report)) return field('keep', regressionsOption(token))
+  if (!report) return []
+  const file = relative('', join(dirname(report), PLAN_FILE))
+  return field('keep', `${regressionsOption(file)} /* move this file to your tests, and commit it */`)
+}

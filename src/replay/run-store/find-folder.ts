@@ -1,0 +1,41 @@
+/** Finds the run folder that a name stands for, and reads its report. */
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { REPORT_SCHEMA, type ReportModel } from '../../../reports/report-model.ts'
+import { isPortableSeed, isToken } from '../../base/token-form.ts'
+import { PLAN_FILE } from '../failure-report.ts'
+import { findSeed, runOfPortableSeed } from './find-seed.ts'
+import { orNone } from './seed-log.ts'
+import { findShortId } from './short-ids.ts'
+import { storedRun, tokenIn } from './stored-runs.ts'
+import { folderOfToken, MODEL_FILE } from './write-artifacts.ts'
+
+export interface StoredReport {
+  readonly folder: string
+  readonly model: ReportModel
+}
+
+/**
+ * A seed stands for the folder of its shrunk trial.
+ * @returns undefined if no folder with a readable report is kept
+ * @throws TrialError('input') for `latest` when there is no run
+ */
+export function findStoredReport(name: string, outs: readonly string[]): StoredReport | undefined {
+  const folder = folderOf(name, outs)
+  if (folder === undefined) return undefined
+  const [model] = orNone(() => [JSON.parse(readFileSync(join(folder, MODEL_FILE), 'utf8')) as ReportModel | null])
+  return model?.schema === REPORT_SCHEMA ? { folder, model } : undefined
+}
+
+function folderOf(name: string, outs: readonly string[]): string | undefined {
+  if (isToken(name)) {
+    const folder = storedRun(folderOfToken(name), outs)
+    return folder !== undefined && tokenIn(folder) === name ? folder : undefined
+  }
+  const stored = storedRun(name, outs)
+  if (stored !== undefined) return stored
+  if (existsSync(name))
+    return statSync(name).isDirectory() ? name : name.endsWith(PLAN_FILE) ? dirname(name) : undefined
+  if (isPortableSeed(name)) return runOfPortableSeed(name, outs)
+  return findShortId(name, outs)?.folder ?? findSeed(name, outs, () => {})?.run
+}
