@@ -46,8 +46,12 @@ export function suite(test: Test, equal: Equal): void {
     process.env['TRIAL_SEED'] = 'night-7'
     const workload = payouts(isPaidOnce, 'new-key')
     const { message } = await failureOf(runTrials({ workload, seeds: 30, faults: ['crash'], shrinkBudget: 10 }))
+    const requireMarks = { 'raft-leader-change': 1_000_000 }
+    const missed = await failureOf(runTrials({ workload: payouts(isPaidOnce), seeds: 1, faults: 'none', requireMarks }))
+    assert.match(missed.message, /night-7/)
     delete process.env['TRIAL_SEED']
-    assert.match(message, /^FAIL [^]*cents[^]*night-7/)
+    assert.match(message, /^FAIL [^]*cents[^]*TRIAL_REPLAY=\w+ .*\.test\.[jt]s/)
+    assert.match(message, /TRIAL_REPLAY=.*a failed assertion is found with TRIAL_SEED/)
     const pin = /regressions: \['(.*?)'\]/.exec(message)![1]!
     assert.match((await failureOf(replayToken(pin, { expect: 'valid', workloads: [workload] }))).message, /FAIL /)
     equal((await replayToken(pin, { expect: 'valid', workloads: [payouts(isPaidOnce)] })).verdict, 'valid')

@@ -6,6 +6,8 @@ import type { Workload } from '../../workloads/contract.ts'
 import { earlyLines } from '../replay/early-lines.ts'
 import { type Home, homeOf, reproduceLines } from '../replay/reproduce-lines.ts'
 import { LONGEST_UNSHRUNK_TOKEN, type SeededFailure } from '../replay/run-store/report-failure.ts'
+import { DEFAULT_OUT } from '../replay/run-store/write-artifacts.ts'
+import { trialCommand } from '../replay/shell-command.ts'
 import type { CampaignOutput } from './subjects/core/output.ts'
 import { isMinor, MIN_TRIALS_BEFORE_MINOR } from './subjects/simulation/simulated-subject.ts'
 import type { TrialSummary } from './subjects/trial-summary.ts'
@@ -61,6 +63,14 @@ export class Announcer {
       `${isDuplicate ? 'a duplicate may hide a loss' : 'this anomaly may hide a worse one'}, so it counts towards ` +
         `the limit of failures only after trial ${last}; the campaign goes on to look for other anomalies`,
     )
+  }
+
+  timeIsUp(): void {
+    const out = this.request.out === DEFAULT_OUT ? [] : ['--out', this.request.out]
+    if (this.request.writesReports)
+      this.output.warn(
+        `the time was up while the failure was shrunk; to go on: ${trialCommand('shrink', 'latest', ...out)}`,
+      )
   }
 
   failsAlways(workload: string): void {

@@ -76,16 +76,23 @@ export async function runRequest(
   // A shard that gets no trial has nothing that a limit could keep from running.
   const trials = record.length === undefined ? request.trials : Infinity
   const hasTrials = planned.length > 0 && trialsOfShard(trials, request.search, shard ?? WHOLE) > 0
+  // A resumed campaign has only the rest of its time.
+  const leftMs = timeMs === 0 ? 0 : Math.max(1, timeMs - replayMs - (stored?.elapsedMs ?? 0))
+  // The workers of a fleet have clocks of their own, and outlive the process that has started the campaign.
+  const limit = leftMs > 0 && execution.executor === undefined && { shrinksUntil: Date.now() + leftMs }
   const announcer = new Announcer(request, output, signal)
   if (hasTrials || swept.length === 0)
     subjects.push(
-      simulatedSubject({ ...request, trials, workloads: planned }, record, announcer, { onCorpus, ...execution }),
+      simulatedSubject({ ...request, trials, workloads: planned }, record, announcer, {
+        onCorpus,
+        ...limit,
+        ...execution,
+      }),
     )
   if (swept.length === 0) record.printProgress()
   signal?.addEventListener('abort', announcer.printTokens)
   const results = await runSubjects(subjects, {
-    // A resumed campaign has only the rest of its time.
-    timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - replayMs - (stored?.elapsedMs ?? 0)),
+    timeMs: leftMs,
     maxFailures,
     shard,
     signal,
@@ -171,7 +178,9 @@ function simulatedSubject(
     onResult: summary => {
       announcer.finished(summary)
       const kept = stopsAtOnce && isInterrupted() ? unreported(summary, request) : summary
-      record.add(kept, skipsWhatIf || isInterrupted())
+      const isLate = Date.now() >= (more.shrinksUntil ?? Infinity)
+      if (isLate && summary.failure?.cutShort === true && summary.isRepeated !== true) announcer.timeIsUp()
+      record.add(kept, skipsWhatIf || isInterrupted() || isLate)
     },
     sumsMarks: false,
     // A campaign that accepts unknown trials would pass after them, with nothing checked.

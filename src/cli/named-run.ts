@@ -3,7 +3,10 @@ import { resolve } from 'node:path'
 import type { Reproduction } from '../replay/reproduction.ts'
 import { findSource, reproductionOf, type RunSource } from '../campaign/replay/find-target.ts'
 import { DEFAULT_OUT } from '../replay/run-store/write-artifacts.ts'
-import type { TrialConfig } from '../trial/input/load-config.ts'
+import { isPortableSeed } from '../base/token-form.ts'
+import { PLAN_FILE } from '../replay/failure-report.ts'
+import { findStoredReport, hasOwnPlan, type StoredReport } from '../replay/run-store/find-folder.ts'
+import { findConfigFile, loadConfig, type TrialConfig } from '../trial/input/load-config.ts'
 import type { CommonFlags } from './command-context.ts'
 import { type LoadedConfig, loadWorkloads } from './load-workloads.ts'
 import type { CliOutput } from './output.ts'
@@ -29,6 +32,22 @@ export async function openRun(
 ): Promise<LoadedConfig & { readonly reproduction: Reproduction }> {
   const run = await findRun(name, flags, output)
   return { ...run, reproduction: await reproductionOf(run, text => output.warn(text)) }
+}
+
+/**
+ * The folder that has recorded this very run. A whole seed has none, because it names the trial before shrinking, and
+ * neither has a plan file, which the user may have edited.
+ */
+export async function findStoredRun(name: string, flags: Flags): Promise<StoredReport | undefined> {
+  if (isPortableSeed(name) || name.endsWith(PLAN_FILE)) return undefined
+  const found = findStoredReport(name, foldersOfRuns(flags.out, await configForFolders(flags)))
+  // Real brokers give no events, so commands simulate their plan.
+  return found && found.model.realKafka === undefined && hasOwnPlan(found.folder) ? found : undefined
+}
+
+/** A stored run can be read even if the config file has a mistake. */
+export async function configForFolders({ config: file = findConfigFile(process.cwd()) }: Flags): Promise<TrialConfig> {
+  return file === undefined ? {} : loadConfig(file).catch(() => ({}))
 }
 
 /** The folder given by `--out`, then the folder that `trial run` uses here, then the default folder. */

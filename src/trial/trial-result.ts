@@ -26,6 +26,8 @@ export interface TrialResult {
   /** Ids of the guarantees that the configuration gives. */
   readonly owed: readonly string[]
   readonly history: readonly Operation[]
+  /** The `index` of each invocation of your generated and recorded operations. */
+  readonly ownInvocations?: readonly number[]
   /** The outcomes of your generated and recorded operations, by function. */
   readonly stats?: OperationStats
   readonly digests: Digests

@@ -1,6 +1,7 @@
 /** A failure is announced before it is shrunk, and neither an interrupt nor the what-if runs keep it from the user. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { isPortableSeed } from '../../src/base/token-form.ts'
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
 import { CampaignRecord } from '../../src/campaign/campaign-record.ts'
 import { runRequest } from '../../src/campaign/run-request.ts'
@@ -38,7 +39,8 @@ describe("a user's workload that fails in each trial", LONG, () => {
   it('is announced before the shrinker runs, and its text comes before the what-if runs', async () => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => void events.push('found'))
     const output = new TestOutput()
-    const request = await testRequestOf({ ...options, seeds: 1, out: emptyFolder() }, output)
+    const asked = await testRequestOf({ ...options, seeds: 1, out: emptyFolder() }, output)
+    const request = { ...asked, announcesSeeds: false }
     const record = new CampaignRecord(request, [{ onFailure: () => void events.push('text') }], output, false)
     const onShrinking = (): void => void events.push('shrinks')
     const { failures } = await runRequest(request, record, output, {
@@ -52,11 +54,11 @@ describe("a user's workload that fails in each trial", LONG, () => {
     expect(others.map(line => line.trim().split(' ')[0])).toEqual(['note', 'replay'])
   })
 
-  it('is announced once by runTrials, with a token that fails again', async () => {
+  it('is announced once by runTrials, with a seed that fails again', async () => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
     const out = emptyFolder()
     await expect(runTrials({ ...options, seeds: 2, maxFailures: 2, out })).rejects.toThrow(/^FAIL doom/)
-    const regressions = tokensIn(warn.mock.calls.join())
+    const regressions = warn.mock.calls.join().match(/\w+/g)!.filter(isPortableSeed)
     expect(regressions).toHaveLength(1)
     await expect(runTrials({ workload, seeds: 0, regressions, out })).rejects.toThrow(/FAIL doom/)
   })

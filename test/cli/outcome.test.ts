@@ -37,6 +37,18 @@ function expectToShow(code: number, { json, junit, github, markdown }: Reports):
 }
 
 describe('the reporters', () => {
+  it('keep annotations within the limits of GitHub, with the command whole', () => {
+    const replay = `  replay  npx trial replay ${'t'.repeat(900)}`
+    const details = ['FAIL lost', ...Array.from({ length: 99 }, (_, at) => `  ${at}. ${'step '.repeat(20)}`), replay]
+    const all = [...Array<'invalid'>(6).fill('invalid'), ...Array<'unknown'>(6).fill('unknown')]
+    const cases = casesOf(...all).map(one => ({ ...one, details: details.join('\n') }))
+    const lines = deliver({ cases }).reports.github.trimEnd().split('\n')
+    expect([lines.length, lines.at(-1)]).toEqual([10, '::error::and 3 more'])
+    const message = decodeURIComponent(lines[0]!.split('::')[2]!)
+    expect(message.length).toBeLessThanOrEqual(4_096)
+    expect(message).toMatch(new RegExp(`^FAIL lost\\n  0\\. step[^]*\\n${replay}$`))
+  })
+
   it('give each JUnit case a name of its own', () => {
     const { junit } = deliver({ cases: casesOf('invalid', 'invalid', 'skipped') }).reports
     expect(new Set(junit.match(/<testcase [^>]*>/g)).size).toBe(3)

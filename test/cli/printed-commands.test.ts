@@ -37,6 +37,7 @@ function project(): string {
     if (!name.startsWith('.')) symlinkSync(join(ROOT, 'node_modules', name), join(modules, name))
   chmodSync(main, 0o755)
   symlinkSync(main, join(modules, '.bin/trial'))
+  symlinkSync(join(modules, 'vitest/vitest.mjs'), join(modules, '.bin/vitest'))
   writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }')
   return cwd
 }
@@ -116,43 +117,68 @@ describe('in a project', LONG, () => {
   })
 })
 
-describe('in a test suite', LONG, () => {
-  let cwd: string
-  beforeAll(() => void (cwd = project()))
-  const suite = (options: string): string => `
-import { test } from 'vitest'
-import { runTrials } from 'kafka-trial/vitest'
-import { speaker } from './speaker.ts'
-
-test('the speaker is right', () => runTrials({ workload: speaker, seeds: 1, faults: [], shrinkBudget: 0, ${options} }), 60_000)
-`
-  const write = (word: string, options = ''): void => {
-    writeFileSync(join(cwd, 'speaker.ts'), speakerConfig(word, 'kafka-trial'))
-    writeFileSync(join(cwd, 'speaker.test.ts'), suite(options))
+describe.each([
+  ['Vitest', 'speaker.test.js', "import { test } from 'vitest'", 'npx vitest run'],
+  ['node:test', 'speaker.test.js', "import { test } from 'node:test'", 'node --test --test-reporter=spec'],
+])('in a suite of %s', LONG, (runner, file, imports, start) => {
+  const write = (cwd: string, word: string, options = ''): void => {
+    writeFileSync(join(cwd, 'speaker.js'), speakerConfig(word, 'kafka-trial'))
+    writeFileSync(
+      join(cwd, file),
+      `${imports}
+      import { runTrials } from 'kafka-trial/vitest'
+      import { speaker } from './speaker.js'
+      const options = { workload: speaker, seeds: 1, faults: [], brokers: 1, shrink: false, ${options} }
+      test("it's right (always)", { timeout: 600_000 }, () => runTrials(options))
+      test('another test', () => { throw new Error('the other test has run') })`,
+    )
   }
+  const run = async (cwd: string, line: string) => {
+    const { code, stdout, stderr } = await paste(cwd, `NO_COLOR=1 ${line}`)
+    return { code, text: stdout + stderr }
+  }
+  const lineOf = (label: string): string => new RegExp(`^ +${label} +(.*)$`, 'm').exec(log)?.[1] ?? 'false'
+  const FAILED = { code: 1, text: expect.stringMatching(/^(?![^]*the other test has run)[^]*FAIL wrong-word/) }
+  let cwd: string
+  let log: string
+  beforeAll(async () => {
+    cwd = project()
+    write(cwd, "'wrong'")
+    log = (await run(cwd, start)).text
+  })
 
-  it(
-    'a failure has a command where a config file knows the workload, and otherwise an option for that very test',
-    NIGHTLY,
-    async () => {
-      write("'wrong'")
-      const alone = await vitest(cwd)
-      const [option] = /regressions: \['t5\w{40,}'\]/.exec(alone.stderr) ?? []
-      expect(option, alone.stderr).toBeDefined()
-      write("'right'", option)
-      expect(await vitest(cwd)).toMatchObject({ code: 0 })
+  it('the log is enough to repeat the failure in a fresh clone, and to keep it', async () => {
+    const clone = project()
+    // With other trials, only the variable or the option can bring the failure back.
+    write(clone, "'wrong'", 'seeds: 0')
+    expect(await run(clone, lineOf('replay')), log).toMatchObject(FAILED)
+    write(clone, "'wrong'", `seeds: 0, ${lineOf('keep')}`)
+    expect(await run(clone, lineOf('replay').replace(/^\S+ /, ''))).toMatchObject(FAILED)
+    write(clone, "'right'")
+    expect(await run(clone, lineOf('replay'))).toMatchObject({ code: 0, text: expect.stringContaining('PASS speaker') })
+  })
 
-      write("'wrong'", option)
-      writeFileSync(join(cwd, 'trial.config.ts'), speakerConfig("'wrong'", 'kafka-trial'))
-      const known = await vitest(cwd)
-      expect(known.stderr).toMatch(/expected valid\s+FAIL wrong-word/)
-      const [line] = /npx trial replay t5\w{40,}/.exec(known.stderr) ?? [known.stderr]
-      expect(await paste(cwd, `${line} --no-report`)).toMatchObject({
-        code: 1,
-        stdout: expect.stringContaining('FAIL wrong-word'),
-      })
-    },
-  )
+  it('the commands for a run work after it', runner === 'Vitest' ? NIGHTLY : {}, async () => {
+    expect(await run(cwd, 'npx trial trace latest')).toMatchObject({ code: 0 })
+    expect(await run(cwd, 'npx trial replay latest --step')).toMatchObject({ code: 64 })
+    expect(await run(cwd, 'npx trial shrink latest --shrink-budget 2')).toMatchObject(FAILED)
+    expect(await run(cwd, 'npx trial replay latest')).toMatchObject(FAILED)
+    // A runner succeeds if no test has the name.
+    writeFileSync(join(cwd, file), `${imports}\ntest('renamed', () => {})`)
+    expect(await run(cwd, 'npx trial replay latest')).toMatchObject({ code: 64 })
+  })
+})
+
+it('the command that resumes a campaign names its folder', LONG, async () => {
+  const cwd = project()
+  writeFileSync(join(cwd, 'other.config.ts'), speakerConfig("'right'", 'kafka-trial'))
+  const start =
+    "node node_modules/.bin/trial run --config other.config.ts --out 'my runs' --seed 7 --seeds 9999 --jobs 1"
+  const signal = 'until [ -s lines ]; do sleep 0.1; done; kill $!; wait'
+  const { stdout, stderr } = await paste(cwd, `${start} --reporter pretty jsonl=lines & ${signal}`)
+  const [, resume = 'false'] = /to go on: (.*)/.exec(stdout + stderr) ?? []
+  const resumed = await paste(cwd, `${resume} --print-config`)
+  expect(resumed.stdout, stdout + stderr).toMatch(/speaker[^]*9999|9999[^]*speaker/)
 })
 
 describe('in a clone', () => {

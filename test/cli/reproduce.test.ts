@@ -16,6 +16,7 @@ const SMALL = '--seed d --jobs 1 --ops 4 --sim-time 2s --brokers 3'.split(' ')
 /** The first trial shows this defect. With only monitors as checkers, no follow-up plans run. */
 const BROKEN = '--defect KAFKA-13790 --faults crash --fault-rate high --checkers invariants'.split(' ')
 const ARTIFACTS = [
+  'events.jsonl.gz',
   'history.jsonl',
   'junit.xml',
   'kafka-trial.sha256',

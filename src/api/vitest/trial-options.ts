@@ -112,7 +112,7 @@ export interface RunTrialsOptions extends Partial<
    * @default false
    */
   readonly allowRealServers?: boolean
-  /** Start no new trial after this time, such as `'10m'`. */
+  /** Start no new trial, and shrink no further, after this time, such as `'10m'`. */
   readonly time?: string
   /**
    * Run until the first failure, or until `seeds` or `time` are spent.

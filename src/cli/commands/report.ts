@@ -15,7 +15,6 @@ import { reasonOf, writeWhole } from '../../replay/run-store/write-file.ts'
 import { findSeed, runOfPortableSeed } from '../../replay/run-store/find-seed.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { REPLAYED_WORKLOADS, BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
-import { findConfigFile, loadConfig } from '../../trial/input/load-config.ts'
 import { readPlanFile } from '../../trial/input/plan-file.ts'
 import { findShortId } from '../../replay/run-store/short-ids.ts'
 import { printFailure } from '../print-failure.ts'
@@ -23,7 +22,7 @@ import { printTokenHint } from '../replay-command.ts'
 import { takesRuns } from '../takes-runs.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import { foldersOfRuns } from '../named-run.ts'
+import { configForFolders, foldersOfRuns } from '../named-run.ts'
 import { openPage } from '../open-page.ts'
 import type { CliOutput } from '../output.ts'
 import { isPortableSeed, isToken } from '../../base/token-form.ts'
@@ -99,14 +98,8 @@ async function showPage(path: string, output: CliOutput): Promise<ExitCode> {
 }
 
 /** Finds the stored report of a token, a path or `latest`. @throws TrialError('input') */
-async function findReport(
-  name: string,
-  { config: file = findConfigFile(process.cwd()), out }: ReportFlags,
-  output: CliOutput,
-): Promise<string> {
-  // A stored report can be printed even if the config file has a mistake.
-  const config = file === undefined ? {} : await loadConfig(file).catch(() => ({}))
-  const folders = foldersOfRuns(out, config)
+async function findReport(name: string, flags: ReportFlags, output: CliOutput): Promise<string> {
+  const folders = foldersOfRuns(flags.out, await configForFolders(flags))
   const found = storedRun(isToken(name) ? folderOfToken(name) : name, folders) ?? findShortId(name, folders)?.folder
   if (found !== undefined) return found
   if (!isToken(name)) {

@@ -113,7 +113,10 @@ export function defineRun(command: Command): void {
     )
     .option('--seeds <N>', 'number of simulated trials; without it, a service gets its whole schedule', '100')
     .option('--seed <SEED>', 'base seed: any text, or @git for the commit of this folder; default: random, and printed')
-    .option('--time <TIME>', 'start no more trials or experiments after this time, such as 10m; running ones finish')
+    .option(
+      '--time <TIME>',
+      'start no more trials, experiments or shrinking after this time, such as 10m; running ones finish',
+    )
     .option('--until-failure', 'run until the first failure, or until --seeds or --time are spent')
     .option(
       '-x, --max-failures <N>',
@@ -242,7 +245,10 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
   ) {
     const config = flags.config === undefined ? [] : ['--config', flags.config]
     const place = starter === undefined ? [] : ['--redis', starter.shown, '--seed', request.baseSeed, ...config]
-    output.note(`to go on: ${trialCommand('run', ...place, '--resume')}`)
+    const out = flags.out === DEFAULT_OUT ? [] : ['--out', flags.out]
+    // Shards may share that folder.
+    const shard = flags.shard === undefined ? [] : ['--shard', flags.shard]
+    output.note(`to go on: ${trialCommand('run', ...place, ...out, ...shard, '--resume')}`)
   }
   if (interrupt.code === undefined) await diagnoseFailures(request, outcome, record.hopelessWorkloads, surveys, output)
   const code = interrupt.code ?? record.exitCode()

@@ -1,14 +1,17 @@
-/** `trial trace TOKEN|FILE|RUN`: runs a plan once more, and prints what happened in it, one event on each line. */
+/** `trial trace TOKEN|FILE|RUN`: prints what happened in a run, one event on each line. */
+import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { Command } from 'commander'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { formatTime } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { ColumnarTrace, TraceEvent } from '../../simulator/trace/columnar-trace.ts'
-import { describeEvent, hostOf } from '../../../reports/trace/words/describe-event.ts'
-import { EVENT_KINDS, type EventKind, type Names } from '../../../reports/trace/words/event-words.ts'
-import { namesOf } from '../../../reports/trace/words/known-names.ts'
+import { describedEvents } from '../../../reports/trace/words/described-events.ts'
+import { EVENT_KINDS, type EventKind } from '../../../reports/trace/words/event-words.ts'
+import { without } from '../../base/without.ts'
+import { PLAN_FILE } from '../../replay/failure-report.ts'
+import { EVENTS_FILE, storedEvents } from '../../replay/run-store/stored-events.ts'
+import { findStoredRun } from '../named-run.ts'
 import { takesRuns } from '../takes-runs.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
@@ -54,7 +57,7 @@ export function defineTrace(command: Command): void {
     .addHelpText(
       'after',
       `
-Without options, only the key events are printed: those that may explain a failure.
+A run that has no run folder is repeated. Without options, only the key events are printed: those that may explain a failure.
 
 Examples:
   ${trialCommand('trace', 'latest')}
@@ -70,13 +73,11 @@ Exit code 0: the events are printed, whatever the verdict of the run is.
 async function printTrace(input: string, flags: TraceFlags, output: CliOutput): Promise<ExitCode> {
   const wanted = wantedBy(flags)
   const formats = reporterSpecs(flags.reporter, FORMATS)
-  const [run] = await traceRuns([input], flags, output)
-  const { trace, result, files } = run!
+  const { events, files } = await eventsOf(input, wanted, flags, output)
   protectFiles(formats, files)
-  const names = namesOf(trace, result.faults)
-  const selection = selectEvents(trace, names, wanted)
+  const selection = selectEvents(events, wanted)
   for (const { name, path } of formats) {
-    const parts = inParts((name === 'jsonl' ? jsonLines : textLines)(trace, names, selection))
+    const parts = inParts((name === 'jsonl' ? jsonLines : textLines)(selection))
     if (path !== undefined) {
       writeWhole(path, parts)
       continue
@@ -93,6 +94,16 @@ async function printTrace(input: string, flags: TraceFlags, output: CliOutput): 
   return ExitCode.Valid
 }
 
+/** A run is repeated only if no folder has its events. `files` are those that the command needs. */
+async function eventsOf(input: string, { messages }: EventSelection, flags: TraceFlags, output: CliOutput) {
+  const { folder } = (await findStoredRun(input, flags)) ?? {}
+  const stored = folder && storedEvents(folder)
+  if (stored)
+    return { events: stored, files: [input, flags.config, join(folder, EVENTS_FILE), join(folder, PLAN_FILE)] }
+  const { trace, result, files } = (await traceRuns([input], flags, output))[0]!
+  return { events: describedEvents(trace, result.faults, messages), files }
+}
+
 /** @throws TrialError('usage') */
 function wantedBy({ host, from, to, about, kind, messages = false, all = false }: TraceFlags): EventSelection {
   const kinds = (kind ?? [])
@@ -107,28 +118,14 @@ function wantedBy({ host, from, to, about, kind, messages = false, all = false }
   return { host, from: start, to: end, about, kinds, messages, leastWeight: all ? 0 : isFiltered ? 1 : 2 }
 }
 
-function* textLines(trace: ColumnarTrace, names: Names, { rows }: Selection): Generator<string> {
-  const hosts = new Set(rows.map(row => hostOf(trace.at(row))))
-  const width = Math.max(0, ...[...hosts].map(host => host.length))
-  for (const row of rows) {
-    const event = trace.at(row)
-    const source = lineOf(event)
-    const text = `${describeEvent(event, names)!.text}${source === null ? '' : ` (${source})`}`
-    yield `${formatTime(event.time).padStart(10)}  ${hostOf(event).padEnd(width)}  ${text}`
-  }
+function* textLines({ events }: Selection): Generator<string> {
+  const width = events.reduce((most, { host }) => Math.max(most, host.length), 0)
+  for (const { time, host, text, source } of events)
+    yield `${formatTime(time).padStart(10)}  ${host.padEnd(width)}  ${text}${source ? ` (${source})` : ''}`
 }
 
-/** Line of the user's code; null: the event names none. */
-const lineOf = (event: TraceEvent): string | null =>
-  event.type === 'observation' && 'source' in event.event ? (event.event.source ?? null) : null
-
-function* jsonLines(trace: ColumnarTrace, names: Names, { rows }: Selection): Generator<string> {
-  for (const row of rows) {
-    const event = trace.at(row)
-    const source = lineOf(event)
-    const line = source === null ? {} : { source }
-    yield JSON.stringify({ time: event.time, host: hostOf(event), ...describeEvent(event, names)!, ...line, row })
-  }
+function* jsonLines({ events }: Selection): Generator<string> {
+  for (const event of events) yield JSON.stringify(without(event, ['hosts', 'isMessage']))
 }
 
 function* inParts(lines: Iterable<string>): Generator<string> {
@@ -138,16 +135,16 @@ function* inParts(lines: Iterable<string>): Generator<string> {
 }
 
 function tellWhatIsLeftOut(
-  { rows, total, end }: Selection,
+  { events, total, end }: Selection,
   { leastWeight, messages, from }: EventSelection,
   output: CliOutput,
 ): void {
   if (leastWeight === 2)
     output.warn(
-      `${count(rows.length, 'key event')} of ${total}; --all prints all, --help shows how to choose among them`,
+      `${count(events.length, 'key event')} of ${total}; --all prints all, --help shows how to choose among them`,
     )
-  else if (rows.length === 0 && from > end) output.warn(`the run ended at ${formatTime(end)}`)
-  else if (rows.length === 0)
+  else if (events.length === 0 && from > end) output.warn(`the run ended at ${formatTime(end)}`)
+  else if (events.length === 0)
     output.warn(
       `no event matches${leastWeight === 0 ? '' : '; --all adds routine events'}${messages ? '' : '; --messages adds messages'}`,
     )

@@ -8,6 +8,7 @@ import { firstDifference } from '../../campaign/subjects/simulation/nondetermini
 import type { TracedRun } from '../../replay/failure-report.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
 import type { Replayed } from '../../campaign/replay/replayed.ts'
+import { trialCommand } from '../../replay/shell-command.ts'
 import { CHECKPOINT_EVERY } from '../../simulator/kernel/digest.ts'
 import type { PinCheck } from '../../trial/pins/check-pin.ts'
 import { notesOf, noteTexts } from '../../trial/users/notes.ts'
@@ -87,7 +88,7 @@ function printRun({ plan, result, finding }: TracedRun, output: CliOutput): void
   }
   if (result.violationWithFix !== undefined) {
     const { anomaly, fixes, token } = result.violationWithFix
-    const replay = token === undefined ? '' : `: trial replay ${token}`
+    const replay = token === undefined ? '' : `: ${trialCommand('replay', token)}`
     output.warn(`with the fix of ${fixes.map(({ id }) => id).join(' and ')}, the run fails with ${anomaly}${replay}`)
   }
   if (finding === undefined)

@@ -3,12 +3,10 @@ import { type JunitCase, junitXml } from '../../../reports/ci/junit.ts'
 import { markdownCode, markdownText } from '../../../reports/text/markdown.ts'
 import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
 import { exitCodeOfOutcome, isFailing, type Outcome, type OutcomeCase } from '../../base/outcome.ts'
-import { plainText, showInvisible } from '../../base/plain-text.ts'
+import { plainText } from '../../base/plain-text.ts'
 import { masked } from '../../base/secrets/secrets.ts'
+import { type Annotation, annotationLines } from './annotations.ts'
 import { fileReporter, type ReporterDefinition, textReporter } from './reporter.ts'
-
-/** GitHub shows only a few annotations of a step. */
-const MAX_ANNOTATIONS = 5
 
 /** A command prints its own text for the terminal, so this reporter only has to write files. */
 const PRETTY: ReporterDefinition = {
@@ -92,27 +90,19 @@ function junitCase(one: OutcomeCase): JunitCase {
 
 function githubOf(outcome: Outcome): string {
   const { cases, warnings } = contentOf(outcome)
-  const annotations = (status: OutcomeCase['status'], level: string): string[] => {
-    const all = cases.filter(one => one.status === status)
-    const lines = all.slice(0, MAX_ANNOTATIONS).map(one => {
-      const text = joined('\n', one.details?.includes(one.message ?? '') ? '' : one.message, detailsOf(one))
-      return annotation(level, one.anomaly ?? one.name, text || status)
-    })
-    return all.length > lines.length ? [...lines, `::${level}::and ${all.length - lines.length} more`] : lines
-  }
+  const annotations = (status: OutcomeCase['status']): Annotation[] =>
+    cases
+      .filter(one => one.status === status)
+      .map(one => {
+        const text = joined('\n', one.details?.includes(one.message ?? '') ? '' : one.message, detailsOf(one))
+        return { title: one.anomaly ?? one.name, text: text || status }
+      })
+  const general = warnings.length === 0 ? [] : [{ title: 'Kafka Trial', text: warnings.join('\n') }]
   const lines = [
-    ...annotations('invalid', 'error'),
-    ...annotations('unknown', 'error'),
-    ...(warnings.length === 0 ? [] : [annotation('warning', 'Kafka Trial', warnings.join('\n'))]),
-    ...annotations('warning', 'warning'),
+    ...annotationLines('error', [...annotations('invalid'), ...annotations('unknown')]),
+    ...annotationLines('warning', [...general, ...annotations('warning')]),
   ]
   return `${lines.join('\n')}\n`
-}
-
-/** In the title, `:` would end it and `,` begin the next property. */
-function annotation(level: string, title: string, text: string): string {
-  const escape = (part: string, special: RegExp): string => showInvisible(part).replace(special, encodeURIComponent)
-  return `::${level} title=${escape(title, /[%\r\n:,]/g)}::${escape(text, /[%\r\n]/g)}`
 }
 
 export function markdownOf(outcome: Outcome): string {

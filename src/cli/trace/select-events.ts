@@ -1,9 +1,8 @@
 /** Selects the events that `trial trace` prints. */
 import { closest } from '../../base/closest.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { ColumnarTrace, TraceEvent } from '../../simulator/trace/columnar-trace.ts'
-import { describeEvent, hostsOf } from '../../../reports/trace/words/describe-event.ts'
-import type { EventKind, EventWords, Names, Weight } from '../../../reports/trace/words/event-words.ts'
+import type { DescribedEvent } from '../../../reports/trace/words/described-events.ts'
+import type { EventKind, Weight } from '../../../reports/trace/words/event-words.ts'
 
 export interface EventSelection {
   readonly host?: string | undefined
@@ -20,8 +19,7 @@ export interface EventSelection {
 }
 
 export interface Selection {
-  /** Rows of the trace. */
-  readonly rows: readonly number[]
+  readonly events: readonly DescribedEvent[]
   /** Number of the events that the command could print, chosen or not; requests and responses are not counted. */
   readonly total: number
   /** Time of the last event. */
@@ -29,38 +27,36 @@ export interface Selection {
 }
 
 /** @throws TrialError('usage') when nothing in the run has the name of the wanted host or subject */
-export function selectEvents(trace: ColumnarTrace, names: Names, wanted: EventSelection): Selection {
-  const rows: number[] = []
+export function selectEvents(all: Iterable<DescribedEvent>, wanted: EventSelection): Selection {
+  const events: DescribedEvent[] = []
   const seen = { hosts: new Set<string>(), subjects: new Set<string>() }
   let total = 0
-  for (let row = 0; row < trace.length; row++) {
-    const event = trace.at(row)
-    if (event.type === 'frame' && !wanted.messages) continue
-    const words = describeEvent(event, names)
-    if (words === undefined) continue
-    if (event.type !== 'frame') total++
-    const hosts = hostsOf(event, names)
-    if (wanted.host !== undefined) for (const host of hosts) seen.hosts.add(host)
-    if (wanted.about !== undefined) for (const subject of words.about) seen.subjects.add(subject)
-    if (isWanted(event, words, hosts, wanted)) rows.push(row)
+  let end = 0
+  for (const event of all) {
+    if (event.isMessage && !wanted.messages) continue
+    end = event.time
+    if (!event.isMessage) total++
+    if (wanted.host !== undefined) for (const host of event.hosts) seen.hosts.add(host)
+    if (wanted.about !== undefined) for (const subject of event.about) seen.subjects.add(subject)
+    if (isWanted(event, wanted)) events.push(event)
   }
   if (wanted.host !== undefined) mustBeKnown('no host of this run is called', wanted.host, seen.hosts)
   if (wanted.about !== undefined) {
     const topics = [...seen.subjects].map(subject => topicOf(subject))
     mustBeKnown('no event of this run is about', wanted.about, new Set([...seen.subjects, ...topics]))
   }
-  return { rows, total, end: trace.length === 0 ? 0 : trace.at(trace.length - 1).time }
+  return { events, total, end }
 }
 
-function isWanted(event: TraceEvent, words: EventWords, hosts: readonly string[], wanted: EventSelection): boolean {
+function isWanted(event: DescribedEvent, wanted: EventSelection): boolean {
   const { host, about, kinds } = wanted
   return (
-    words.weight >= wanted.leastWeight &&
+    event.weight >= wanted.leastWeight &&
     event.time >= wanted.from &&
     event.time <= wanted.to &&
-    (kinds.length === 0 || kinds.includes(words.kind)) &&
-    (host === undefined || hosts.includes(host)) &&
-    (about === undefined || words.about.some(subject => subject === about || topicOf(subject) === about))
+    (kinds.length === 0 || kinds.includes(event.kind)) &&
+    (host === undefined || event.hosts.includes(host)) &&
+    (about === undefined || event.about.some(subject => subject === about || topicOf(subject) === about))
   )
 }
 

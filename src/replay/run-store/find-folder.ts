@@ -5,6 +5,8 @@ import { REPORT_SCHEMA, type ReportModel } from '../../../reports/report-model.t
 import { isPortableSeed, isToken } from '../../base/token-form.ts'
 import { PLAN_FILE } from '../failure-report.ts'
 import { findSeed, runOfPortableSeed } from './find-seed.ts'
+import { partsOf } from './descriptors.ts'
+import { checksumOf, readMark } from './run-folder.ts'
 import { orNone } from './seed-log.ts'
 import { findShortId } from './short-ids.ts'
 import { storedRun, tokenIn } from './stored-runs.ts'
@@ -25,6 +27,12 @@ export function findStoredReport(name: string, outs: readonly string[]): StoredR
   if (folder === undefined) return undefined
   const [model] = orNone(() => [JSON.parse(readFileSync(join(folder, MODEL_FILE), 'utf8')) as ReportModel | null])
   return model?.schema === REPORT_SCHEMA ? { folder, model } : undefined
+}
+
+/** False if the user has edited the plan of the folder, so that its other files describe another run. */
+export function hasOwnPlan(folder: string): boolean {
+  const written = readMark(folder)?.files.get(PLAN_FILE)
+  return written === undefined || orNone(() => [checksumOf(partsOf(join(folder, PLAN_FILE)))])[0] === written
 }
 
 function folderOf(name: string, outs: readonly string[]): string | undefined {

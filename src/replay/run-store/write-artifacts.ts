@@ -21,6 +21,8 @@ import { SESSION_FILE } from '../../backend/served/stored-session.ts'
 import { failurePage } from './failure-page.ts'
 import { PLAN_FILE, reportIn, type TracedRun } from '../failure-report.ts'
 import type { Content } from './descriptors.ts'
+import { HISTORY_FILE, historyFiles } from './history-files.ts'
+import { EVENTS_FILE, eventLines } from './stored-events.ts'
 import { jsonParts } from './json-parts.ts'
 import { type ReportCandidate, type ReportLocation, placeFor } from './report-place.ts'
 import { checksumOf, type NewRun, writeRun } from './run-folder.ts'
@@ -134,7 +136,7 @@ export function prepareReport(run: TracedRun, out: string, options: ArtifactOpti
   const plan = comparable(withSessionFile(run.plan) as Plan)
   const file = { format: PLAN_FORMAT, build: buildId(), plan, digests, checkpoints }
   const sum = checksumOf(jsonFile([file, run.result.verdict, run.result.findings]))
-  const files = trace ? [TRACE_FILE] : []
+  const files = trace ? [TRACE_FILE, EVENTS_FILE] : []
   const candidate = { name: runName(run), run: sum, isReplay, isRenewed, tested: ownTests, files }
   const place = placeFor(out, { ...candidate, folderChoice: options.folderChoice })
   const report = join(place.folder, PAGE_FILE)
@@ -254,14 +256,17 @@ function filesOf(run: TracedRun, { report, withTrace, whatIf }: Written): Readon
   return {
     [PAGE_FILE]: failurePage(run, whatIf),
     'verdict.json': jsonFile({ ...found, findings, owed, digests, marks, faults }),
-    'history.jsonl': formatHistory(result.history),
+    // On a running cluster, the history says itself how all of it is checked.
+    ...(run.realKafka?.address === undefined
+      ? historyFiles(result)
+      : { [HISTORY_FILE]: formatHistory(result.history) }),
     'plan.json': jsonFile(planHere),
     [PLAN_FILE]: jsonFile(planFile),
     [MODEL_FILE]: jsonFile(model),
     'summary.md': summaryMarkdown(model),
     'junit.xml': junitXml('kafka-trial', [{ name: `${plan.workload} seed ${plan.seed}`, ...outcome }]),
     ...(plan.served === undefined ? {} : { [SESSION_FILE]: gzipped(sessionLines(plan.served)) }),
-    ...(withTrace ? { [TRACE_FILE]: gzipped(traceLines(run.trace)) } : {}),
+    ...(withTrace ? { [TRACE_FILE]: gzipped(traceLines(run.trace)), [EVENTS_FILE]: gzipped(eventLines(run)) } : {}),
     ...Object.fromEntries(logs),
   }
 }

@@ -77,7 +77,10 @@ export function isSameFile(one: string, other: string): boolean {
   return a !== undefined && a === b
 }
 
-/** A file, device or pipe that is written line by line. Earlier content of a file is removed at once. */
+/**
+ * A file, device or pipe that is written line by line. Earlier content of a file is removed at once. If two writers
+ * name one file, the later has it alone, and the earlier gets an error.
+ */
 export class LineFile {
   private readonly path: string
   private readonly descriptor: number
@@ -91,7 +94,8 @@ export class LineFile {
     try {
       const target = targetOf(path)
       this.kind = target.kind
-      this.descriptor = target.kind === 'descriptor' ? target.descriptor : openSync(target.path, 'w')
+      if (target.kind === 'file') this.descriptor = openAnew(target.path, target.before)
+      else this.descriptor = target.kind === 'stream' ? openSync(target.path, 'w') : target.descriptor
     } catch (error) {
       throw unwritable(path, error)
     }
@@ -100,6 +104,7 @@ export class LineFile {
   /** Writes a line. If this fails, a regular file keeps no part of the line. @throws TrialError as `writeWhole` */
   write(line: string): void {
     const bytes = Buffer.from(`${line}\n`)
+    this.checkOwn()
     try {
       writeTo(this.descriptor, bytes)
       this.length += bytes.length
@@ -109,10 +114,41 @@ export class LineFile {
     }
   }
 
+  /** @throws TrialError('output') if the lines are no longer in the file */
   close(): void {
-    if (this.kind !== 'descriptor') closeSync(this.descriptor)
+    try {
+      this.checkOwn()
+    } finally {
+      if (this.kind !== 'descriptor') closeSync(this.descriptor)
+    }
+  }
+
+  private checkOwn(): void {
+    if (this.kind !== 'file') return
+    const { nlink, size } = fstatSync(this.descriptor)
+    if (nlink > 0 && size === this.length) return
+    const sentence = `cannot write '${this.path}': another program has replaced or changed it`
+    throw new TrialError('output', sentence, 'give each campaign a file of its own')
   }
 }
+
+/** Opens an empty file that takes the place of the old one, which another writer may still have open. */
+function openAnew(path: string, before: Stats | undefined): number {
+  if (before !== undefined) accessSync(path, constants.W_OK)
+  if (before !== undefined && !isWritable(dirname(path))) return openOld(path)
+  const draft = draftIn(dirname(path))
+  const descriptor = openSync(draft, 'wx')
+  try {
+    if (before === undefined) renameSync(draft, path)
+    if (before === undefined || replaceBy(draft, path, before)) return descriptor
+  } finally {
+    rmSync(draft, { force: true })
+  }
+  closeSync(descriptor)
+  return openOld(path)
+}
+
+const draftIn = (folder: string): string => join(folder, `.trial-${randomBytes(6).toString('hex')}.tmp`)
 
 /** The reason as the system gives it: "ENOSPC: no space left on device". */
 export function reasonOf(error: unknown): string {
@@ -166,7 +202,7 @@ function writeFile(path: string, before: Stats | undefined, content: Content): v
   if (before !== undefined) accessSync(path, constants.W_OK)
   // A file may be writable in a folder that accepts no new files. The draft is then written elsewhere and copied.
   const folder = before === undefined || isWritable(dirname(path)) ? dirname(path) : tmpdir()
-  const draft = join(folder, `.trial-${randomBytes(6).toString('hex')}.tmp`)
+  const draft = draftIn(folder)
   try {
     writeNew(draft, content)
     if (before === undefined) renameSync(draft, path)

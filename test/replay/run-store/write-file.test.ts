@@ -111,6 +111,20 @@ describe('writeWhole', () => {
 })
 
 describe('LineFile', () => {
+  it.each(['a new file', 'a file with a hard link'])('leaves %s to the later of two writers', kind => {
+    if (kind !== 'a new file') writeFileSync(at('other'), '')
+    if (kind !== 'a new file') linkSync(at('other'), at('file'))
+    const first = new LineFile(at('file'))
+    first.write('a long line of the first')
+    const second = new LineFile(at('file'))
+    second.write('one')
+    expect(() => first.write('lost')).toThrow('another program has replaced or changed it')
+    second.write('two')
+    second.close()
+    expect(() => first.close()).toThrow('another program')
+    expect(readFileSync(at('file'), 'utf8')).toBe('one\ntwo\n')
+  })
+
   it('empties the file behind a link and writes line by line', () => {
     writeFileSync(at('file'), 'old and long')
     symlinkSync('file', at('link'))

@@ -24,6 +24,7 @@ const FILES = {
   'lib/store.cjs': `require('./count')`,
   'lib/count.js': '',
   'migrations/1.sql': 'CREATE TABLE ids (n integer)',
+  'migrations/tsconfig.json': '{ /* Vite cannot import this */ }',
   'trial.config.ts': `import 'kafka-trial'\nexport default { entry: new URL('worker.mjs', import.meta.url) }`,
   'worker.mjs': '',
   'unused.ts': '',
@@ -46,6 +47,7 @@ it('a test depends on the files that it names, and on their imports outside pack
     'lib/ids.ts',
     'lib/store.cjs',
     'migrations/1.sql',
+    'migrations/tsconfig.json',
     'trial.config.ts',
     'worker.mjs',
   ])

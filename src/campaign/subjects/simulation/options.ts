@@ -38,6 +38,8 @@ export interface WorkerOptions {
   readonly checkers?: readonly string[] | undefined
   /** Limit of executions for shrinking one failure. */
   readonly shrinkBudget: number
+  /** Shrinking, and the further runs for a report, end at this time of the wall clock. */
+  readonly shrinksUntil?: number
   /** Run every k-th trial twice and compare digests; 0: never. */
   readonly verifyEvery: number
   /** Module that registers more workloads (a user's config file). */
@@ -149,6 +151,7 @@ export function workerOptionsOf(options: SimulatedOptions, maxFailures: number):
     ...(search === undefined ? {} : { search }),
     ...(checkers === undefined ? {} : { checkers }),
     ...(configFile === undefined ? {} : { configFile }),
+    ...(options.shrinksUntil !== undefined && { shrinksUntil: options.shrinksUntil }),
     ...(options.test && { test: options.test }),
     ...(witnesses === undefined ? {} : { witnesses }),
     ...(without === undefined ? {} : { without }),

@@ -126,7 +126,10 @@ export class TrialStages {
 
   async shrink(found: InvalidOutcome): Promise<InvalidOutcome> {
     const { result, failed, summary } = found.run
-    const { failure, followUps } = await followAndShrink(result, failed!, this.checkOptions)
+    const { failure, followUps } = await followAndShrink(result, failed!, {
+      ...this.checkOptions,
+      isInterrupted: this.mustEnd,
+    })
     // Only shrinking tells which conditions a failure needs.
     if (result.verdict !== 'valid' && failure.executions > 0) this.listConditions(failure.plan, 'invalid')
     return { ...found, failure, run: { ...found.run, summary: { ...summary, ...followUpFields(summary, followUps) } } }
@@ -150,7 +153,7 @@ export class TrialStages {
       report.write()
       reported = report.failure
       host.onShrunk?.({ ...summary, reported })
-      const renew = await report.runFurther({ skipsWhatIf, isInterrupted: host.isInterrupted })
+      const renew = await report.runFurther({ skipsWhatIf, isInterrupted: this.mustEnd })
       renew?.()
     } catch {
       // If the report is missing, the campaign meets the same error, prints it and sets the exit code.
@@ -159,6 +162,10 @@ export class TrialStages {
     }
     return reported
   }
+
+  /** A trial that has begun in time gets its verdict, but what only improves its report does not wait. */
+  private readonly mustEnd = (): boolean =>
+    this.context.host.isInterrupted?.() === true || Date.now() >= (this.context.options.shrinksUntil ?? Infinity)
 
   private originOf({ seed, choice, experiment }: TrialRun): SeedOrigin {
     const { job, options, workload } = this.context
