@@ -49,7 +49,7 @@ export async function replayIfAsked(replaying: ReplayInTest): Promise<TrialResul
     const replayed = await replayTarget(target, { ...replaying, exact })
     const verdicts = { valid: ExitCode.Valid, invalid: ExitCode.Invalid, unknown: ExitCode.Unknown }
     code = replayed.divergence === undefined ? verdicts[replayed.verdict] : ExitCode.Determinism
-    const result = await checkReplay(target, name, replayed, { ...replaying, isKept: false })
+    const result = await checkReplay(target, name, replayed, { ...replaying, isAsked: true })
     const token = target.kind === 'plan' ? target.reproduction.token : target.token
     const advice = `One trial proves little: run the test again without ${REPLAY_VARIABLE}.`
     output.print([`PASS ${replayed.workload}  ${advice}`, ...keepLine({ token })].join('\n'))

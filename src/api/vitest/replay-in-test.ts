@@ -75,12 +75,15 @@ export async function replayTarget(target: ReplayTarget, replaying: ReplayInTest
   return replayed
 }
 
-/** `isKept`: the test has the token or the file of this run. @throws Error unless the replay shows what is expected */
+/**
+ * `isKept`: the test has the token or the file of this run. `isAsked`: the user has named the run, and not the test.
+ * @throws Error unless the replay shows what is expected
+ */
 export async function checkReplay(
   target: ReplayTarget,
   given: string,
   replayed: Replayed,
-  { expect, output, scope, isKept }: ReplayInTest & { readonly isKept: boolean },
+  { expect, output, scope, isKept, isAsked }: ReplayInTest & { readonly isKept?: boolean; readonly isAsked?: boolean },
 ): Promise<TrialResult> {
   const { verdict, result, run, pin, likeness, divergence, excusesClusterBug, failures } = replayed
   const name = target.kind !== 'plan' ? target.token : isToken(given) ? shortened(given) : target.reproduction.name
@@ -97,7 +100,7 @@ export async function checkReplay(
   if (failures.length > 0 && !excusesClusterBug) {
     await scope.attach(failures[0]!.report)
     const texts = failures.flatMap(failure => [failure.text, ...(isKept ? [] : keepLine(failure))])
-    throw error(...(isKept || expect !== 'valid' ? [`expected ${expect}`] : []), ...texts, ...pinLines)
+    throw error(...(isAsked ? [] : [`expected ${expect}`]), ...texts, ...pinLines)
   }
   const reason = verdict === 'unknown' ? replayed.reason : replayed.versionNote
   throw error([`'${name}' is ${verdict}, not ${expect}`, reason].filter(Boolean).join(': '), ...output.lines)

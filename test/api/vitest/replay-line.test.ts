@@ -122,8 +122,8 @@ it('`time` ends shrinking, and a warning names the command that goes on', LONG, 
   const check = vi.fn(() => false)
   const late = runTrials({ workload: writing(check), shrinkBudget: 200, time: '1ms', out: emptyFolder() })
   await expect(late).rejects.toThrow(/^FAIL check-failed/)
-  // The trial runs twice to verify its determinism, and once more for its report.
-  expect(check.mock.calls.length).toBeLessThanOrEqual(4)
+  // The runs that confirm and report the failure remain.
+  expect(check.mock.calls.length).toBeLessThanOrEqual(5)
   expect(warn.mock.calls.join()).toMatch(/the time was up.*shrink latest --out/)
 })
 

@@ -55,7 +55,7 @@ it('passes the correct leader, and draws and replays the ticket that the other i
   expect(again.verdict).toBe('invalid')
 })
 
-it('tells the sends with which the wallet counts a deposit twice, for the seed of the quick start', LONG, () => {
+it('tells the sends with which the wallet counts a deposit twice, for the token of the quick start', LONG, () => {
   const [regressions] = /regressions: \['\w+']/.exec(readFileSync(join(ROOT, 'docs/start/property-suite.md'), 'utf8'))!
   const runs = join(runSuite('wallet', 'wallet.test.ts', regressions, 1), 'reports/runs')
   const summary = readFileSync(join(runs, readFileSync(join(runs, 'latest'), 'utf8').trim(), 'summary.md'), 'utf8')
