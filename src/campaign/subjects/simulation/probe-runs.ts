@@ -2,7 +2,6 @@
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { isError } from '../../../base/kinds.ts'
-import { conditionsText } from '../../../plan/conditions/named-conditions.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { trialSeed } from '../../../plan/seed-random.ts'
 import { experimentText } from '../../../plan/sweep/experiment.ts'
