@@ -316,6 +316,8 @@ export interface Workload extends InModes {
   runUserCheck?(history: History, outside: Outside): Promise<void>
   /** The workload's own check beside the checkers, run once after the trial. */
   check?(history: History, context: CheckContext & Pick<RunToCheck, 'facts'>, outside: ReadonlyOutside): CheckResult
+  /** Only with `isAsync`. Makes the control runs that decide how each trial begins. It is called before `prepare`. */
+  beforeTrial?(runs: ControlRuns): Promise<void>
   /**
    * Only with `isAsync`. Called before `check` if the trial has faults or tests a service; leaves what it finds in
    * `outside`. Control runs reset what trials share, such as a database, so `check` must not read that.

@@ -134,6 +134,22 @@ export function withGaps(order: Order, all: readonly ObservedStep[]): Order {
   return order.map(step => (gaps.get(step.id) ? { ...step, gap: gaps.get(step.id)! } : step))
 }
 
+/**
+ * Gives each record the timestamp that it has in the trial. Those of one key still rise, or a service that drops a
+ * record of the same millisecond would do so in the reference run too.
+ */
+export function withTimestamps(order: Order, all: readonly ObservedStep[]): Order {
+  const byId = new Map(all.map(step => [step.id, step]))
+  const latest = new Map<string, number>()
+  return order.map(step => {
+    const { source, key, timestamp } = byId.get(step.id)!
+    if (timestamp === undefined) return step
+    const name = `${source} ${key}`
+    latest.set(name, Math.max(timestamp, (latest.get(name) ?? -Infinity) + 1))
+    return { ...step, timestamp: latest.get(name) }
+  })
+}
+
 /** @param waits tells whether a step stays after the earlier steps of its entity, even if it may have overtaken them */
 function inOrder(
   steps: readonly ObservedStep[],

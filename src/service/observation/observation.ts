@@ -39,6 +39,7 @@ export interface ObservedStep extends StepOrigin {
   /** The key of the record, as text. */
   readonly key?: string | null | undefined
   readonly headers?: Readonly<Record<string, string | null>> | undefined
+  readonly timestamp?: Millis | undefined
   readonly request?: SentRequest | undefined
   /** Kafka has acknowledged the record, or the request got a 2xx. */
   readonly isAcknowledged: boolean
@@ -135,6 +136,8 @@ export interface RunObservation {
   readonly subscribedTopics?: readonly string[]
   /** The topics that simulated programs have read beside their other work, and not only at their start. */
   readonly followedTopics?: readonly ReadTopic[] | undefined
+  /** The topics that simulated programs have read only at their start. */
+  readonly leftTopics?: readonly string[]
   readonly expiredSegments?: readonly ExpiredSegment[]
   readonly gotInput: boolean
   /** A consumer group of the services has committed an offset. */

@@ -29,6 +29,7 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
   const { outsideOrigins, responses } = DEPENDENCIES.in(outside)
   const groups = [...OPERATIONS.in(outside).groups]
   const isStuck = !isDrained || neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
+  const { left = [], followed } = traffic?.loadedTopics?.outcome ?? {}
   const intervals = STEP_INTERVALS.in(outside)
   const intermediate = intermediateTopics(definition, readTopics)
   return withEntityKeys({
@@ -49,7 +50,8 @@ export function observeRun(definition: ResolvedService, run: RunToCheck & { isDr
     groups,
     groupOffsets: OPERATIONS.in(outside).groupOffsets,
     subscribedTopics: OPERATIONS.in(outside).subscribedTopics,
-    followedTopics: traffic?.loadedTopics?.outcome.followed,
+    followedTopics: followed,
+    leftTopics: left.flatMap(({ topic }) => (followed?.some(one => one.topic === topic) ? [] : topic)),
     expiredSegments: EXPIRED_SEGMENTS.in(outside),
     gotInput: reads > 0,
     hasCommits: traffic !== undefined && traffic.groupIds.length > 0,

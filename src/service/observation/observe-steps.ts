@@ -103,7 +103,7 @@ function recordSteps(
   const mayReadAborted = facts.usesTransactions && facts.conditions.abortedRecords === undefined
   const logged = loggedInput(log, new Set(feeds.map(({ name }) => name)))
   return [...new Set([...logged.keys(), ...sent.keys()])].map((id): ObservedStep => {
-    const { record, key, headers } = logged.get(id) ?? {}
+    const { record, key, headers, timestamp } = logged.get(id) ?? {}
     const source = record?.topic ?? sent.get(id)!
     const feed: Partial<FedTopicDefinition> = feeds.find(({ name }) => name === source) ?? {}
     const { checked = true, times = {} } = feed
@@ -128,6 +128,7 @@ function recordSteps(
       record,
       key,
       headers,
+      timestamp,
       deliveries,
       committedAt: OPERATIONS.in(outside).committedAt(partition, record.offset),
       resetTo: !isDone && record.offset < (resets.get(partition) ?? 0) ? resets.get(partition) : undefined,
@@ -163,13 +164,18 @@ function requestSteps(
 }
 
 function loggedInput(log: Log, fed: ReadonlySet<string>) {
-  const records = new Map<number, Pick<ObservedStep, 'record' | 'key' | 'headers'>>()
+  const records = new Map<number, Pick<ObservedStep, 'record' | 'key' | 'headers' | 'timestamp'>>()
   for (const [name, content] of Object.entries(log)) {
     const dash = name.lastIndexOf('-')
     const [topic, partition] = [name.slice(0, dash), Number(name.slice(dash + 1))]
-    for (const { id, offset, key, value = null, headers } of fed.has(topic) ? content : [])
+    for (const { id, offset, key, value = null, headers, record } of fed.has(topic) ? content : [])
       if (typeof id === 'number' && !records.has(FIRST_ID + id))
-        records.set(FIRST_ID + id, { record: { topic, partition, offset, value }, key, headers })
+        records.set(FIRST_ID + id, {
+          record: { topic, partition, offset, value },
+          key,
+          headers,
+          timestamp: record?.timestamp,
+        })
   }
   return records
 }

@@ -126,7 +126,7 @@ export class TrialReferences {
 
   /** Sends the steps one at a time, at the given pace. Each run is made once, and then reused. */
   serial(pace: ReferencePace, order = this.order): Promise<RunObservation> {
-    const key = `${pace} ${order.map(({ id, gap = 0 }) => `${id}+${gap}`)}`
+    const key = `${pace} ${order.map(({ id, gap = 0, timestamp }) => `${id}+${gap}@${timestamp}`)}`
     if (!this.serialRuns.has(key)) this.serialRuns.set(key, this.runs.serial(order, pace))
     return this.serialRuns.get(key)!
   }

@@ -11,7 +11,7 @@
 import { differenceKey } from './state-uncertainty.ts'
 import { invariant } from '../../../base/assert.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
-import { areWritesAttributed, oppositeOrders, ordersFor } from '../../baseline/commit-order.ts'
+import { areWritesAttributed, oppositeOrders, ordersFor, withTimestamps } from '../../baseline/commit-order.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
@@ -118,6 +118,7 @@ class StateComparison implements ComparedState {
       this.tryWithoutMissingWriters,
       this.tryBatches,
       this.tryOrders,
+      this.tryTimestamps,
       // These two take as long as the trial. Late work may remove the difference, and then no column need be left out.
       this.waitLonger,
       this.useTrialTiming,
@@ -213,6 +214,17 @@ class StateComparison implements ComparedState {
     for (const sink of suspects.keys())
       for (const order of ordersFor(sink, this.references.selection.effective, this.actual.writes))
         if (this.unexplained(sink).length > 0) this.addOrder(await this.references.quick(order))
+  }
+
+  /**
+   * The timestamps of the records may decide a result, as when the newest one wins. The run is quick and in virtual
+   * time, so that no record is as old as a fault has made it: a service that drops old records must not be excused.
+   */
+  private async tryTimestamps(suspects: Suspects): Promise<void> {
+    const { order, trial } = this.references
+    if (trial.realTime !== undefined || !trial.steps.some(({ timestamp }) => timestamp)) return
+    const run = await this.references.quick(withTimestamps(order, trial.steps))
+    if ([...suspects.keys()].some(sink => this.differencesFrom(run, sink).length === 0)) this.addOrder(run)
   }
 
   /** Replaces the trial with a repetition that waits longer, so that late work is not taken for a loss. */

@@ -92,6 +92,8 @@ async function differingSinks(run: RunObservation, other: RunObservation, compar
 
 type Rows = readonly StateRow[]
 
+const DIGEST = /^(?=.*[a-z])[\w+/=-]{16,}$/i
+
 /** Lets texts sort by the values of their numbers. */
 const padded = (text: string): string => text.replace(/\d+/g, digits => digits.padStart(20, '0'))
 
@@ -105,6 +107,10 @@ function changesOnlyOffsets(plain: Rows, gapped: Rows, moved: Rows, gaps: number
       const values = rows.map(({ cells }) => padded(cells.get(column) ?? ''))
       return values.sort().flatMap(value => value.split(/(\d+)/))
     }
+    const [valuesBefore, valuesMoved] = [plain, moved].map(rows => rows.map(({ cells }) => cells.get(column) ?? ''))
+    // A digest of the position, such as a name-based UUID, changes in every row when the log starts later.
+    if (plain.length === gapped.length && valuesBefore!.every(one => DIGEST.test(one) && !valuesMoved!.includes(one)))
+      return true
     const [before, after] = [textAndNumbersIn(plain), textAndNumbersIn(gapped)]
     if (before.length !== after.length) return false
     const rises = before.flatMap((part, index) => (part === after[index] ? [] : Number(after[index]) - Number(part)))
