@@ -152,7 +152,7 @@ export const STEP_EXEMPTIONS = {
   'idempotent-repeat': {
     label: 'repeated idempotently',
     evidence: 'The call is a `PUT` or `DELETE`, or has an idempotency key.',
-    limit: 'The URL and body, or the key, are the same in each attempt.',
+    limit: 'The URL, or the key, is the same in each attempt. The last body that a URL got is compared.',
     beyond: '`handled-twice`',
   },
 } as const satisfies Record<string, VerdictExemption>
@@ -188,7 +188,7 @@ export const VALUE_EXEMPTIONS = {
   batched: {
     label: 'depends on batching',
     evidence: 'The sink differs without faults when all steps are sent at once.',
-    limit: 'The items of its lists, its sums, or its latest record of each key are equal.',
+    limit: 'The items of its lists, the lines of its texts, its sums, or its latest record of each key are equal.',
     beyond: '`wrong-state`, or unknown if none of these can be compared',
   },
   idle: {

@@ -54,6 +54,8 @@ export interface SideEffect {
    * A later side effect with the same value replaces this one. It is the URL of a PUT, or a key in a compacted topic.
    */
   readonly replaces?: string
+  /** Set only among the results of a step: a later call has replaced this one. */
+  readonly isReplaced?: true
   /** The `topic-partition` and offset of a record. */
   readonly position?: { readonly partition: string; readonly offset: number }
   /** When a host accepted the call. */

@@ -19,10 +19,17 @@ interface CalledPath {
   readonly run: number
 }
 
+/** The last segment of a `PUT` names an object if it has a digit, however few objects the runs have written. */
+const OBJECT_NAME = /(?<=^PUT \w+:\/\/.+\/)[^/]*\d[^/]*$/
+
 /** @param runs if they include a trial and its reference run, every path that is not random occurs in two runs */
-export function learnEndpoints(runs: readonly Pick<RunObservation, 'state'>[]): readonly string[] {
-  const paths = [...new Set(runs)].flatMap(({ state }, run) =>
-    state.flatMap(({ sink }) => (parseSink(sink).kind === 'call' ? { segments: sink.split('/'), run } : [])),
+export const learnEndpoints = (runs: readonly Pick<RunObservation, 'state'>[]): readonly string[] =>
+  groupCalls([...new Set(runs)].map(({ state }) => state.map(({ sink }) => sink.replace(OBJECT_NAME, '*'))))
+
+/** @param sinksByRun the sink of each side effect of each run */
+export function groupCalls(sinksByRun: readonly (readonly string[])[]): readonly string[] {
+  const paths = sinksByRun.flatMap((sinks, run) =>
+    sinks.flatMap(sink => (parseSink(sink).kind === 'call' ? { segments: sink.split('/'), run } : [])),
   )
   const byHost = groupBy(paths, ({ segments }) => `${segments.length} ${segments.slice(0, HOST_SEGMENTS)}`)
   return [...byHost.values()].flatMap(same => endpointsOf(same, same[0]!.segments.slice(0, HOST_SEGMENTS)))

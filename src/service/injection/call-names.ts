@@ -2,7 +2,7 @@
  * Names the injection points of a service's HTTP calls. Calls whose paths differ only in data, such as a UUID, get the
  * same name, so that a fault aimed at that name hits all of them.
  */
-import { learnEndpoints } from '../baseline/endpoints.ts'
+import { groupCalls } from '../baseline/endpoints.ts'
 import { Sinks } from '../definition/sinks.ts'
 
 /** A dummy origin. The code that learns endpoints expects a host, which the names of injection points lack. */
@@ -10,8 +10,7 @@ const ORIGIN = 'http://host'
 const asSink = (call: string): string => call.replace(' /', ` ${ORIGIN}/`)
 
 /** @param calls one name, such as `POST /charges/7f3a`, for each call of the baseline */
-export const endpointsOf = (calls: readonly string[]): readonly string[] =>
-  learnEndpoints([{ state: calls.map(call => ({ sink: asSink(call), text: '' })) }])
+export const endpointsOf = (calls: readonly string[]): readonly string[] => groupCalls([calls.map(asSink)])
 
 /** Writes `*` for the data in the path of a call. Any other name is returned as it is. */
 export const withEndpoint = (name: string, endpoints: readonly string[]): string =>

@@ -2,6 +2,7 @@
  * Filters a service's side effects before they are counted. An accepted HTTP call does not always show that a
  * record was handled, and a repeated call does not always show that it was handled twice.
  */
+import { parseSink } from '../../base/sink-name.ts'
 import { idsIn, type SideEffect } from '../side-effects.ts'
 
 /**
@@ -15,8 +16,16 @@ export function withoutFruitlessCalls(traces: readonly SideEffect[]): readonly S
   return traces.filter(trace => !passing.has(trace.sink) || hasOthers(trace))
 }
 
+/** Returns the calls that a later one has replaced. A PUT and a DELETE of one URL replace each other too. */
+export function replacedCalls(effects: readonly SideEffect[]): ReadonlySet<SideEffect> {
+  const calls = effects.filter(({ sink, replaces }) => replaces !== undefined && parseSink(sink).kind === 'call')
+  const latest = new Map(calls.map(call => [call.replaces, call]))
+  return new Set(calls.filter(call => latest.get(call.replaces) !== call))
+}
+
 /**
- * Drops the harmless repetitions, such as calls with one idempotency key, from a record's side effects in one sink.
+ * Drops the harmless repetitions, which are replaced objects and calls with one idempotency key, from a record's side
+ * effects in one sink.
  * @param all the side effects of that record in every sink
  */
 export function withoutHarmlessRepeats(
@@ -25,8 +34,10 @@ export function withoutHarmlessRepeats(
 ): readonly SideEffect[] {
   // A program under test may deduplicate the calls that it gets. Its other side effects show whether it does.
   if (same[0]?.isInternal === true && [...all].some(([first]) => first?.isInternal !== true)) return same.slice(0, 1)
-  return same.filter(
+  const lasting = same.filter(({ isReplaced }) => !isReplaced)
+  if (lasting.length === 0) return same.slice(-1)
+  return lasting.filter(
     ({ idempotencyKey: key }, index) =>
-      key === undefined || same.findIndex(one => one.idempotencyKey === key) === index,
+      key === undefined || lasting.findIndex(one => one.idempotencyKey === key) === index,
   )
 }

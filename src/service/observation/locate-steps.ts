@@ -5,7 +5,7 @@
 import { parseSink } from '../../base/sink-name.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { idsIn, isStored, type SideEffect } from '../side-effects.ts'
-import { withoutFruitlessCalls } from './call-effects.ts'
+import { replacedCalls, withoutFruitlessCalls } from './call-effects.ts'
 import type { ObservedStep, RunObservation } from './observation.ts'
 import { withStepIds } from './unnamed-dead-letters.ts'
 
@@ -30,11 +30,16 @@ export function locateSteps(run: RunObservation, sinks: Sinks): readonly Located
   const hasId = ({ text }: SideEffect): boolean => [...idsIn(text)].some(id => sent.has(id))
   const effects = [...run.effects, ...(run.forwarded ?? [])]
   const letters = effects.filter(effect => sinkOf(effect).role === 'dead-letter' && !hasId(effect))
+  const replaced = replacedCalls(effects)
   const named = [...effects, ...withStepIds(letters, run)].flatMap(effect => {
     const { role, ignore } = sinkOf(effect)
     const isIgnored = role === 'bookkeeping' || ignore.includes(effect.seeded?.column ?? '')
     if (isIgnored || !hasId(effect)) return []
-    return { ...effect, sink: sinks.endpointOf(effect.sink) }
+    return {
+      ...effect,
+      sink: sinks.endpointOf(effect.sink),
+      ...(replaced.has(effect) && { isReplaced: true as const }),
+    }
   })
   const topics = new Set([...run.intermediate].filter(topic => !sinks.isFinal(topic)))
   const [all, ends] = [byId(named), byId(withoutFruitlessCalls(named.filter(({ sink }) => !topics.has(sink))))]

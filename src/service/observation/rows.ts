@@ -2,10 +2,10 @@
  * Converts the final state of a run to rows of text, so that the comparison with a run without faults can treat tables,
  * documents, Redis keys, records and HTTP calls in one way.
  */
+import { replacedCalls } from './call-effects.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { parseSink } from '../../base/sink-name.ts'
 import { isWithin, type Sink, type Sinks } from '../definition/sinks.ts'
-import { idsIn, type SideEffect } from '../side-effects.ts'
+import { idsIn, type SideEffect, withoutIds } from '../side-effects.ts'
 import type { RunObservation, ObservedStep } from './observation.ts'
 import { entityStepsIn } from './entity-effects.ts'
 
@@ -82,7 +82,10 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Splits the lists in a row into one row per item. An item must name a step or its entity, and have further fields. */
+/**
+ * Splits a row into one row for each item of its lists, or else for each line of a text, as in a file of JSON Lines or
+ * CSV. An item must name a step or its entity, and have further fields.
+ */
 export function itemsOf({ source, ids, unnamed = [] }: StateRow): readonly StateRow[] {
   const unnamedIn = entityStepsIn(unnamed)
   const search = (column: string, given: unknown, isItem: boolean): readonly StateRow[] => {
@@ -96,7 +99,21 @@ export function itemsOf({ source, ids, unnamed = [] }: StateRow): readonly State
     const isOfStep = named.length > 0 || unnamedIn({ text }).length > 0
     return isOfStep && cells.size > 1 ? [{ cells, ids: named, source: { ...source, key: [] } }] : []
   }
-  return Object.entries(source.row ?? source.fields ?? {}).flatMap(([column, value]) => search(column, value, false))
+  const columns = Object.entries(source.row ?? source.fields ?? {})
+  const items = columns.flatMap(([column, value]) => search(column, value, false))
+  if (items.length > 0) return items
+  // The name of a file may have an id too, but its content has at least as many, and is longer.
+  const [[column, text] = ['', '']] = columns
+    .flatMap(([name, value]) => (typeof value === 'string' && name !== 'path' ? [[name, value] as const] : []))
+    .sort(([, a], [, b]) => idsIn(b).size - idsIn(a).size || b.length - a.length)
+  const lines = text.split(/\r?\n/).flatMap((line): readonly StateRow[] => {
+    if (parsed(line) !== line) return search(`${column}[]`, line, true)
+    const named = ids.filter(id => idsIn(line).has(id))
+    if (named.length === 0 || withoutIds(line) === '{id}') return []
+    return [{ cells: new Map([[`${column}[]`, line]]), ids: named, source: { ...source, key: [] } }]
+  })
+  // A line with several ids is itself a batch.
+  return lines.some(line => line.ids.length > 1) ? [] : lines
 }
 
 export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'>, sinks: Sinks): RunState {
@@ -106,12 +123,9 @@ export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'
     const ids = [...idsIn(source.text)].filter(id => sent.has(id)).sort((a, b) => a - b)
     return { cells: cellsOf(source), ids, unnamed: unnamedIn(source), source }
   }
-  // A PUT and a DELETE of one URL are two sinks, and the later call replaces the other.
-  const latest = new Map(state.map(effect => [effect.replaces, effect]))
-  const isReplaced = (effect: SideEffect): boolean =>
-    effect.replaces !== undefined && parseSink(effect.sink).kind === 'call' && latest.get(effect.replaces) !== effect
+  const replaced = replacedCalls(state)
   const bySink = groupBy(
-    state.filter(effect => !isReplaced(effect)),
+    state.filter(effect => !replaced.has(effect)),
     ({ sink }) => sinks.endpointOf(sink),
   )
   return new Map([...bySink].map(([sink, all]) => [sink, withoutCopies(lasting(all).map(rowOf), sinks.of(sink))]))

@@ -123,7 +123,12 @@ export class World {
   }
 
   call(url: string, body: unknown, headers: Record<string, string> = {}, method = 'POST'): void {
-    const call = sideEffectOfCall({ method, url, headers, body: JSON.stringify(body) })
+    const call = sideEffectOfCall({
+      method,
+      url,
+      headers,
+      body: typeof body === 'string' ? body : JSON.stringify(body),
+    })
     this.sent.push({ ...call, time: this.now, process: `${this.process}` })
     this.wrote(this.sent.at(-1)!.sink, body)
   }
