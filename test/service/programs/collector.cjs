@@ -6,6 +6,7 @@ const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.
 const post = (url, body, headers) =>
   fetch(url, { method: 'POST', body: JSON.stringify(body), headers, signal: AbortSignal.timeout(10_000) })
 let token = API_KEY
+let loaded = 0
 
 async function login() {
   const response = await post('https://login.test/token', { client: 'collector' })
@@ -23,7 +24,11 @@ async function forward(event) {
   }
   token ??= await login()
   const headers = { authorization: `Bearer ${token}`, 'idempotency-key': `${event.id}` }
-  const response = await post('https://api.test/events', { id: event.id, note }, headers)
+  const response = await post(
+    'https://api.test/events',
+    { id: event.id, note, ...(process.env.COUNTS && { loaded }) },
+    headers,
+  )
   if (response.status === 401 && MISTAKE !== 'keeps-token') token = API_KEY
   if (!response.ok) throw new Error(`api: ${response.status}`)
 }
@@ -44,11 +49,13 @@ async function load(topic) {
     if (high !== low) ends.set(partition, Number(high))
   await admin.disconnect()
   if (ends.size === 0 || MISTAKE === 'skips-the-load') return
+  const keepsTable = MISTAKE !== 'drops-table-at-restart' || !(await hasCommitted())
   const loader = kafka.consumer({ groupId: `loader-${Math.random()}`, maxWaitTimeInMs: 100 })
   await loader.connect()
   await loader.subscribe({ topic, fromBeginning: true })
   await new Promise(resolve => {
     const eachMessage = async ({ partition, message }) => {
+      if (keepsTable) loaded++
       if (Number(message.offset) + 1 >= ends.get(partition)) ends.delete(partition)
       if (ends.size === 0) resolve()
     }

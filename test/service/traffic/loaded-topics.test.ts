@@ -84,3 +84,16 @@ it.each([
   })
   expect(outcome(await runUnder(workload, {}, [{ fault: 'kill', point: 'after OffsetCommit' }]))).toBe(result)
 })
+
+it.each([
+  ['none', 'valid'],
+  ['drops-table-at-restart', 'wrong-state'],
+])(
+  'each process loads the same feed, so results may depend on it, with the mistake %s: %s',
+  LONG,
+  async (one, result) => {
+    const feeds = [EVENTS, { name: 'rates', checked: false }]
+    const workload = collector(one, { feeds, records: [24, 24], env: { TABLE: 'rates', COUNTS: '1' } })
+    expect(outcome(await runUnder(workload, {}, [{ fault: 'kill', point: 'after OffsetCommit' }]))).toBe(result)
+  },
+)

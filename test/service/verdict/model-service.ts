@@ -42,6 +42,8 @@ export type Delivery = number | readonly [n: number, fault: string]
 interface Delivered {
   /** Absent in control runs. */
   readonly offset?: number
+  /** Only set in a reference run that has the timestamps of the trial. */
+  readonly timestamp?: number | undefined
   readonly n: number
   readonly id: number
   readonly fault: string | undefined
@@ -319,10 +321,10 @@ export function runModel(model: Model, deliveries: readonly Delivery[]) {
   const serial = (steps: readonly ReferenceStep[], seed: number, fault?: string, start = 0) =>
     observe(
       model,
-      steps.map(({ id, at }, index) => {
+      steps.map(({ id, at, timestamp }, index) => {
         const ofPartition = steps.slice(0, index + 1).filter(step => step.id % 2 === id % 2)
         const offset = ofPartition.reduce((last, { gap = 0 }) => last + gap + 1, start - 1)
-        return { id, n: id - FIRST_ID, offset, fault, at: (seed % 2) * at }
+        return { id, n: id - FIRST_ID, offset, timestamp, fault, at: (seed % 2) * at }
       }),
       seed,
     )

@@ -3,6 +3,7 @@
  * must still give the other records the offsets that they had in the trial.
  */
 // @module-tag long
+import { hash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { type Delivery, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
@@ -18,6 +19,7 @@ const STORES: Readonly<Record<string, Store>> = {
     const total = Number(world.get('positions', `p${n % 2}`)?.['total'] ?? 0) + 5
     world.put('positions', { key: `p${n % 2}`, offset, total })
   },
+  'a digest': (world, { n, offset }) => world.put('ledger', { key: `${n}`, event: hash('md5', `${n % 2} ${offset}`) }),
   'an output record': (world, { n, offset }) => world.send('out', { partition: n % 2, offset }),
 }
 
