@@ -107,10 +107,10 @@ export function itemsOf({ source, ids, unnamed = [] }: StateRow): readonly State
     .flatMap(([name, value]) => (typeof value === 'string' && name !== 'path' ? [[name, value] as const] : []))
     .sort(([, a], [, b]) => idsIn(b).size - idsIn(a).size || b.length - a.length)
   const lines = text.split(/\r?\n/).flatMap((line): readonly StateRow[] => {
-    if (parsed(line) !== line) return search(`${column}[]`, line, true)
+    if (parsed(line) !== line) return search(column, line, true)
     const named = ids.filter(id => idsIn(line).has(id))
     if (named.length === 0 || withoutIds(line) === '{id}') return []
-    return [{ cells: new Map([[`${column}[]`, line]]), ids: named, source: { ...source, key: [] } }]
+    return [{ cells: new Map([[column, line]]), ids: named, source: { ...source, key: [] } }]
   })
   // A line with several ids is itself a batch.
   return lines.some(line => line.ids.length > 1) ? [] : lines

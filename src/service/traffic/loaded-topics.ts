@@ -3,7 +3,7 @@
  * have got all that the topic had when it asked, and have stopped fetching before it began its other work. A consumer
  * that stops halfway or later has stalled, and so has one that leaves a feed whose records need side effects.
  * A process that never asks for a topic may have the table from elsewhere, and the state shows whether it has. That is
- * not so for a feed, whose records need no side effects, so each process must load it.
+ * not so for a feed that has got further records, as it does if another program follows it.
  */
 import type { LogEnd } from '../../../workloads/contract.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'

@@ -82,7 +82,7 @@ async function begin(topic, paused = []) {
   await reader.subscribe({ topic, fromBeginning: true })
   reader.on(reader.events.GROUP_JOIN, () => paused.length > 0 && reader.pause([{ topic, partitions: paused }]))
   await new Promise(resolve => {
-    const eachMessage = async () => void (START === 'follows' && resolve())
+    const eachMessage = async () => void (++loaded && START === 'follows' && resolve())
     reader.run({ autoCommit: false, eachMessage }).then(() => setTimeout(resolve, 3_000))
   })
   const since = Date.now()

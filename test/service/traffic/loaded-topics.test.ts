@@ -17,7 +17,7 @@ const beginning = (START: string, mistake: string) =>
   collector(mistake, {
     feeds: [EVENTS, { name: 'rates', checked: false, partitions: 2, key: id => `rate-${id}` }],
     records: [24, 24],
-    env: { TABLE: 'rates', START },
+    env: { TABLE: 'rates', START, ...(START === 'loads' && { COUNTS: '1' }) },
   })
 const outcome = ({ verdict, findings }: Awaited<ReturnType<typeof runUnder>>) => findings[0]?.anomaly ?? verdict
 
@@ -39,7 +39,7 @@ it('fails a service that leaves a table before it has reached the end that it as
 it('fails a service that loads a feed at its first start, and never asks for it after a restart', LONG, async () => {
   // The pause lets the first process work for so long that it counts as having left the topic.
   const faults = (['pause', 'kill'] as const).map(fault => ({ fault, point: 'after OffsetCommit' }))
-  expect(outcome(await runUnder(beginning('loads', 'loads-only-once'), {}, faults))).toBe('no-progress')
+  expect(outcome(await runUnder(beginning('loads', 'loads-only-once'), {}, faults))).toBe('wrong-state')
   expect(outcome(await runUnder(beginning('loads', 'none'), {}, faults))).toBe('valid')
 })
 
