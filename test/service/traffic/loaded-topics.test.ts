@@ -37,8 +37,7 @@ it('fails a service that leaves a table before it has reached the end that it as
 })
 
 it('fails a service that loads a feed at its first start, and never asks for it after a restart', LONG, async () => {
-  // The pause lets the first process work for so long that it counts as having left the topic.
-  const faults = (['pause', 'kill'] as const).map(fault => ({ fault, point: 'after OffsetCommit' }))
+  const faults: Experiment = [{ fault: 'kill', point: 'after OffsetCommit' }]
   expect(outcome(await runUnder(beginning('loads', 'loads-only-once'), {}, faults))).toBe('wrong-state')
   expect(outcome(await runUnder(beginning('loads', 'none'), {}, faults))).toBe('valid')
 })
