@@ -26,6 +26,7 @@ import type { Switches } from '../src/config/switches.ts'
 import type { Env } from '../src/simulator/api/env.ts'
 import type { History, Json, Operation } from '../src/history/operation.ts'
 import type { WorkloadDefinition } from './user/define-workload.ts'
+import type { GeneratedOperations } from './user/remote.ts'
 import type { Outside, ReadonlyOutside } from './outside.ts'
 import type { SurveyedPoints } from '../src/config/injection-point.ts'
 import type { WorkloadInput } from '../src/config/input.ts'
@@ -366,6 +367,8 @@ export interface Workload extends InModes {
   readonly isService?: boolean
   /** Only of a service: its entry performs generated operations. */
   readonly hasGenerator?: boolean
+  /** With `hasGenerator`: what worker threads may ask of that generator. */
+  readonly generated?: GeneratedOperations
   /** Only of `trial client`: its real clients never seek, so a broken rule for clients is a failure. */
   readonly testsLibrary?: boolean
   /** Absent for workloads that ship with Kafka Trial. */

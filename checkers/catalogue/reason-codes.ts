@@ -201,7 +201,7 @@ export const REASON_CODES = {
   'client-stuck': [
     'Your code never returned.',
     'Await only what the context provides, such as `context.sleep`, and leave loops when `context.isStopping` ' +
-      'is true. If virtual time does not advance, a loop awaits nothing: find it [in a ' +
+      'is true. A loop must await a timer or a response. If the reason names no line, find it [in a ' +
       'debugger](investigating.md#in-a-debugger).',
   ],
   'client-protocol': [
@@ -215,7 +215,7 @@ export const REASON_CODES = {
   ],
   'trial-error': [
     'The trial ended with an error, or its worker died.',
-    'If the reason names a mistake in your config, correct it. Otherwise replay the seed locally with ' +
+    'If the reason names a mistake or a limit, correct your code or config. Otherwise replay the seed locally with ' +
       '`--verbose`, and report the stack. Check the memory limit of ' +
       '[workers](ci.md#when-something-dies).',
   ],

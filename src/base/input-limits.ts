@@ -23,6 +23,7 @@ export const INPUT_LIMITS = {
   expansion: { max: 100_000, unit: 'values from aliases or references', hint: 'use fewer of them' },
   'variable-length': { max: MIB, unit: 'characters in an expanded variable', hint: 'use fewer variables in it' },
   'sample-fields': { max: 10_000, unit: 'fields', hint: 'give fewer samples, or shorten their lists' },
+  'generated-size': { max: 32 * MIB, unit: 'bytes', hint: 'generate smaller values, or fewer' },
   includes: { max: 500, unit: 'uses of include and extends', hint: 'pass the output of `docker compose config`' },
 } as const satisfies Record<string, InputLimit>
 
@@ -41,13 +42,16 @@ export function limitText(name: LimitName): string {
   return unit === 'bytes' ? `${max / MIB} MiB` : `${String(max).replace(/\B(?=(?:\d{3})+$)/g, ' ')} ${unit}`
 }
 
+export function limitHint(name: LimitName): string {
+  const { hint, isFixed }: InputLimit = INPUT_LIMITS[name]
+  return isFixed ? hint : `${hint}, or multiply the limits, as with ${FACTOR}=4`
+}
+
 export class LimitError extends TrialError {
   readonly limit: LimitName
 
   constructor(limit: LimitName, file: string) {
-    const { hint, isFixed }: InputLimit = INPUT_LIMITS[limit]
-    const raise = isFixed ? '' : `, or multiply the limits, as with ${FACTOR}=4`
-    super('input', `'${file}' exceeds the ${limit} limit of ${limitText(limit)}`, hint + raise)
+    super('input', `'${file}' exceeds the ${limit} limit of ${limitText(limit)}`, limitHint(limit))
     this.limit = limit
   }
 }

@@ -133,7 +133,7 @@ export class CampaignRecord {
     if (isHopeless === true) this.hopelessWorkloads.add(workload)
     if (isHopeless === true)
       this.hopeless ??= `stopped: ${workload} does not work even without faults, so further trials would show nothing`
-    const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless'])
+    const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless', 'endsCampaign'])
     if (summary.verdict === 'unknown') this.tellUnknown(withOrigin(record, this.request))
     if (nondeterminism !== undefined)
       this.output.line(describeDifference(workload, seedOf(withOrigin(record, this.request)), nondeterminism))
@@ -228,8 +228,9 @@ export class CampaignRecord {
   /** Prints the first error in the user's own workload. */
   printMistake(): void {
     const { mistake } = this.tally
-    if (mistake !== undefined)
-      this.output.error(new TrialError('config', mistake.message, mistake.hint), this.isVerbose)
+    if (mistake === undefined) return
+    const hint = [mistake.hint, mistake.code === undefined && `the trial has the seed ${mistake.seed}`].filter(Boolean)
+    this.output.error(new TrialError('config', mistake.message, hint.join('; ') || undefined), this.isVerbose)
   }
 
   exitCode(): ExitCode {

@@ -1,4 +1,5 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
+import { seedOf } from '../replay/portable-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { NO_WRITE } from '../trial/coverage/acknowledged-writes.ts'
 import { addToTotals, addWithoutMarks, type CampaignTotals, emptyTotals, provesNothing } from './subjects/totals.ts'
@@ -32,7 +33,7 @@ export class CampaignTally {
   readonly counts = emptyTotals()
   private readonly workloads = new Map<string, CampaignTotals>()
   /** The first error in the user's own workload. */
-  mistake: TrialRecord['mistake']
+  mistake: (NonNullable<TrialRecord['mistake']> & { readonly seed: string }) | undefined
   /** True if trials with the verdict `unknown` make the campaign fail (`--unknown fail`). */
   private readonly isUnknownFailing: boolean
   private readonly mayBeEmpty: boolean
@@ -91,7 +92,7 @@ export class CampaignTally {
     if (trial.choice?.scenario !== undefined && failure === undefined)
       this.atBounds.set(workload, (this.atBounds.get(workload) ?? 0) + 1)
     if (trial.pass !== undefined) this.passes.push({ workload, ...trial.pass })
-    this.mistake ??= trial.mistake
+    this.mistake ??= trial.mistake && { ...trial.mistake, seed: seedOf(trial) }
     this.harnessError = strongest(
       this.harnessError,
       crash === undefined ? ExitCode.Valid : ExitCode.Internal,

@@ -5,6 +5,9 @@ import { homeOf } from '../replay/reproduce-lines.ts'
 import { checkWritable } from '../replay/run-store/write-file.ts'
 import { startedAs } from '../replay/shell-command.ts'
 import { settingWarnings } from '../config/given-settings.ts'
+import { GeneratorError, OversizedInput } from '../../workloads/user/input/input-errors.ts'
+import { TrialError } from '../base/trial-error.ts'
+import type { GenerateOptions } from '../plan/generate-options.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { trialSeed } from '../plan/seed-random.ts'
 import type { SimulatedOptions } from './subjects/simulation/options.ts'
@@ -43,7 +46,7 @@ export function checkRequest(request: CampaignRequest, output: CampaignOutput): 
   for (const name of workloads.flatMap(({ checkers }) => checkers)) findChecker(name)
   // Generates one plan for each workload, so that rejected options are reported once, and not by every trial.
   for (const workload of workloads.filter(hasPlans))
-    generatePlan(trialSeed(baseSeed, 0), { ...generate, workload: workload.name }, workload)
+    tryPlan(baseSeed, { ...generate, workload: workload.name }, workload)
   for (const workload of workloads)
     for (const sentence of settingWarnings(workload.given, hasPlans(workload) ? generate.brokers : 0))
       output.warn(`warning: ${workload.name}: ${sentence}`)
@@ -51,6 +54,17 @@ export function checkRequest(request: CampaignRequest, output: CampaignOutput): 
     if (request.checkers?.includes(name) === true && !workloads.some(({ checkers }) => checkers.includes(name)))
       output.warn(`warning: the checker ${name} applies to none of these workloads, so it does not run`)
   if (saveCorpus !== undefined) checkWritable(saveCorpus)
+}
+
+function tryPlan(baseSeed: string, options: GenerateOptions, workload: Workload): void {
+  try {
+    generatePlan(trialSeed(baseSeed, 0), options, workload)
+  } catch (error) {
+    // The input of other trials may be smaller.
+    if (error instanceof OversizedInput) return
+    if (!(error instanceof GeneratorError)) throw error
+    throw new TrialError(error.code, error.message, `${error.hint}; the base seed is ${baseSeed}`)
+  }
 }
 
 export async function runRequest(
@@ -163,7 +177,7 @@ function simulatedSubject(
     ...(record.length && { length: record.length, endsWithSchedule: true }),
     ...more,
     ...(stored?.folded === undefined ? {} : { folded: stored.folded }),
-    // A workload that is given as an object runs in this thread, also if the config file has one of the same name.
+    // A workload that is given as an object is reported by this thread, also if the config file has one of the same name.
     ...(more.ownWorkloads === undefined ? { reports } : { configFile: undefined }),
     onShrinking: (job, executions) => {
       more.onShrinking?.(job, executions)

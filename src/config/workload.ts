@@ -357,3 +357,6 @@ export const SERVICE_OPERATOR_HOST = 'client-service-operator'
 
 /** What differs for the records of a reference run: their offsets, or their partitions too. */
 export type InputMove = 'offsets' | 'partitions'
+
+/** The most records, requests or operations that can be asked for in one trial. */
+export const MAX_OPERATIONS = 60_000

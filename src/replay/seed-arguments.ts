@@ -2,6 +2,7 @@
  * The arguments with which `trial replay` generates the trial of a seed on any machine. Options appear as the flags of
  * `trial run`. The value of `--derived` holds what no flag can say, such as the variations of the search.
  */
+import { MAX_OPERATIONS } from '../config/workload.ts'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { TrialError } from '../base/trial-error.ts'
 import { conditionsText } from '../plan/conditions/named-conditions.ts'
@@ -31,7 +32,7 @@ const FLAGS: Flags = {
   variant: name => ['--variant', name],
   faultRate: rate => ['--fault-rate', rate],
   chaosMs: ms => Number.isInteger(ms) && ms >= 100 && ms <= 3_600_000 && ['--sim-time', `${ms}ms`],
-  operations: operations => operations <= 60_000 && ['--ops', String(operations)],
+  operations: operations => operations <= MAX_OPERATIONS && ['--ops', String(operations)],
   profile: name => ['--configuration', name],
   givesRequired: () => ['--configuration', 'required'],
   defects: ids => ['--defect', ids.join()],

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
-import { isShortCampaign } from '../../src/cli/run/short-campaign.ts'
+import { isShortCampaign } from '../../src/campaign/short-campaign.ts'
 import { LONG } from '../long.ts'
 
 const TIMEOUT_MS = 600_000

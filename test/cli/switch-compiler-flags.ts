@@ -1,5 +1,5 @@
 /** A program that starts and ends short campaigns many times while V8 compiles in the background. */
-import { optimiseLess } from '../../src/cli/run/short-campaign.ts'
+import { optimiseLess } from '../../src/campaign/short-campaign.ts'
 
 const ROUNDS = 300
 const SWITCHES = 20

@@ -3,7 +3,7 @@
 /**
  * Tests run much code for a short time each, and with ever new types, so V8 optimizes the same functions again and
  * again. With these flags it starts later and inlines little. Later versions of Node have other compilers and flags.
- * Vitest sets them in a running process, so each must be only a budget, as in `src/cli/run/short-campaign.ts`.
+ * Vitest sets them in a running process, so each must be only a budget, as in `src/campaign/short-campaign.ts`.
  */
 const JAVASCRIPT_FLAGS = process.versions.node.startsWith('20.')
   ? ['--max-inlined-bytecode-size-cumulative=60', '--interrupt-budget=600000']

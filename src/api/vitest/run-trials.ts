@@ -1,5 +1,4 @@
 /** Runs a campaign inside a test, and throws unless `trial run` would end with exit code 0. */
-import { isShipped } from '../../../workloads/index.ts'
 import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { type CampaignTotals, emptyTotals } from '../../campaign/subjects/totals.ts'
@@ -17,6 +16,7 @@ import { workloadsOf } from './replay-token.ts'
 import { scenariosAt } from './sweep-at.ts'
 import { TestOutput } from './test-output.ts'
 import { testRequestOf } from './test-request.ts'
+import { threadsOf, whyInTestThread } from './test-threads.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
 import { pastedNames } from '../../replay/pasted-names.ts'
 import type { TestCase } from '../../../reports/report-model.ts'
@@ -56,7 +56,7 @@ async function runUntilFailure(
 ): Promise<CampaignTotals> {
   const output = new TestOutput()
   const asked = await testRequestOf(options, output, test)
-  const { workload, regressions = [] } = options
+  const { regressions = [] } = options
   const signal = scope.signalWith(options.signal)
   signal?.throwIfAborted()
   checkRequest(asked, output)
@@ -68,14 +68,14 @@ async function runUntilFailure(
   const scenarios = typeof options.at === 'string' ? await scenariosAt(options.at, asked) : undefined
   const request = scenarios === undefined ? asked : withScenarios(asked, scenarios, options)
   const record = new CampaignRecord(request, [], output, true)
+  output.showProgress(request.workloads[0]!.name, whyInTestThread(options))
   const outcome = await runRequest(request, record, output, {
     ...AT_LEAST_ONE_TRIAL,
     stopsAtOnce: true,
     skipsWhatIf: true,
     ...(signal && { signal }),
-    ...(typeof workload !== 'string' && !isShipped(workload) && { ownWorkloads: [workload] }),
-    // This thread has run the baseline already, and another would have to start the service again.
-    ...(scenarios && { scenarios, ownWorkloads: request.workloads }),
+    ...(scenarios && { scenarios }),
+    ...threadsOf(options, request),
   })
   for (const text of [...campaignWarnings(outcome.totals), ...outcome.clusterBugs.map(failureText)]) output.warn(text)
   for (const line of [...warningLines(outcome), ...riskLines(outcome)]) output.warn(line)

@@ -3,6 +3,7 @@ import { plainText } from '../../base/plain-text.ts'
 import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOutput } from '../../campaign/subjects/core/output.ts'
+import { progressPrinter } from './test-progress.ts'
 
 /** Enough for the last output of a process that did not start. */
 const MAX_LINES = 40
@@ -13,6 +14,7 @@ export class TestOutput implements CampaignOutput {
   /** The latest lines that the command line would have printed. */
   readonly lines: string[] = []
   readonly errors: string[] = []
+  private printProgress: ReturnType<typeof progressPrinter> | undefined
 
   line(text: string): void {
     if (this.lines.push(shown(text)) > MAX_LINES) this.lines.shift()
@@ -22,7 +24,14 @@ export class TestOutput implements CampaignOutput {
     this.line(text)
   }
 
-  progress(): void {}
+  progress(line: string | (() => string)): void {
+    this.printProgress?.(line)
+  }
+
+  /** The time until the first line of progress counts from this call. */
+  showProgress(workload: string, whyOneThread: string | undefined): void {
+    this.printProgress = progressPrinter(workload, whyOneThread, text => this.print(text))
+  }
 
   /** For what a test shows also when it passes. A program that calls `runTrials` may use stdout for its own result. */
   print(text: string): void {

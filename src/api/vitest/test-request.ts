@@ -1,6 +1,6 @@
 /** Makes the request of a campaign from the options of `runTrials`. */
 import type { Workload } from '../../../workloads/contract.ts'
-import { isShipped, BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
+import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import type { TestCase } from '../../../reports/report-model.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { oneOf } from '../../base/setting-values.ts'
@@ -14,6 +14,7 @@ import { flagOf, supports } from '../../config/service-runtimes.ts'
 import { readSwitches } from '../../campaign/request/switches.ts'
 import { loadConfig, type TrialConfig } from '../../trial/input/load-config.ts'
 import { inOptionNames, type OptionSettings, settingsOf, withOptionNames } from './option-settings.ts'
+import { whyInTestThread } from './test-threads.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
 import { configDefining, configForProcesses } from './test-config.ts'
 
@@ -75,14 +76,17 @@ async function requestOf(options: RunTrialsOptions, { settings, names }: OptionS
 /** @returns warnings. @throws TrialError('usage') for an option that is refused */
 function unusedOptions(
   request: CampaignRequest,
-  { workload }: RunTrialsOptions,
+  options: RunTrialsOptions,
   { settings, names }: OptionSettings,
 ): string[] {
   // False is the default of a switch. With 0, `seeds` and `shrinkBudget` switch their step off for every workload.
   const isOff = (name: string): boolean => Reflect.get(settings, name) === (name in DEFAULTS ? '0' : false)
-  const isInThisThread = typeof workload !== 'string' && !isShipped(workload)
+  const why = request.jobs > 1 && whyInTestThread(options)
   return checkOptions([...names].filter(name => !isOff(name)).map(flagOf), [
-    isInThisThread && request.jobs > 1 && { flags: ['--jobs'], why: 'is for a workload that is given by its name' },
+    typeof why === 'string' && {
+      flags: ['--jobs'],
+      why: `is for worker threads, which this workload cannot use, because ${why}`,
+    },
     ...unusedSettings(request, settings),
   ])
 }

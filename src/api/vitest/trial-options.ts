@@ -73,7 +73,7 @@ export interface RunTrialsOptions extends Partial<
    * In Vitest, the end of the test does the same.
    */
   readonly signal?: AbortSignal | undefined
-  /** Path of a config file that defines the workload. Its trials then run on worker threads. */
+  /** Path of a config file that defines the workload. */
   readonly config?: string
   /**
    * Families of faults. Your own workload or service also takes the faults of its sweep, such as `kill` and `pause`.
@@ -125,8 +125,8 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly maxFailures?: number
   /**
-   * Worker threads for a workload that is given by its name.
-   * @default one for each processor, or as many runs of real processes as fit on the machine
+   * Worker threads. An object with other functions than `generator` and `checkers` gets none.
+   * @default a share of the processors, and at most one for ten trials; or as many runs of real processes as fit on the machine
    */
   readonly jobs?: number | `${number}%`
   /** The part of the campaign to run, such as `'1/4'`. */

@@ -1,5 +1,6 @@
 /** Reads the settings that control how plans are generated. An invalid value gives one sentence with a suggestion. */
 import type { Workload } from '../../../workloads/contract.ts'
+import { MAX_OPERATIONS } from '../../config/workload.ts'
 import { conditionsOf } from '../../plan/conditions/named-conditions.ts'
 import { DEFECTS, type DefectId } from '../../config/defects.ts'
 import { KNOWN_ISSUES, type KnownIssueId } from '../../config/known-issues/known-issues.ts'
@@ -99,7 +100,7 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string, hasSer
     ...DEFAULT_GENERATE_OPTIONS,
     workload,
     ...(configuration === 'required' ? { givesRequired: true } : { profile: configuration }),
-    operations: flags.ops === undefined ? 0 : wholeNumber('--ops', flags.ops, 1, 60_000),
+    operations: flags.ops === undefined ? 0 : wholeNumber('--ops', flags.ops, 1, MAX_OPERATIONS),
     chaosMs:
       flags.simTime === undefined ? 0 : within('--sim-time', duration('--sim-time', flags.simTime), 100, 3_600_000),
     ...chosen,

@@ -116,6 +116,8 @@ export interface TrialSummary extends CampaignJob {
   readonly reported?: ReportedFailure
   /** As in `CheckResult`: the campaign stops. */
   readonly isHopeless?: true
+  /** The user's code has cost the trial its thread. Further trials would each take as long, and show no more. */
+  readonly endsCampaign?: true
   /** The trial is only unknown because the fault or the condition that the user has named did not happen. */
   readonly isUntested?: true
   /** An interrupt has ended the trial, which therefore does not count. */

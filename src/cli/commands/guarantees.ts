@@ -37,7 +37,7 @@ import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { CliOutput } from '../output.ts'
 import { replayCommand, runArguments } from '../replay-command.ts'
 import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
-import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
+import { isShortCampaign, optimiseLess } from '../../campaign/short-campaign.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 
 interface GuaranteesFlags extends ClusterFlags, ReporterFlags {

@@ -17,7 +17,7 @@ import {
 } from '../../campaign/subjects/simulation/executors/file-uses.ts'
 import { threadExecutor } from '../../campaign/subjects/simulation/executors/thread-executor.ts'
 import { WorkerPool } from '../../campaign/subjects/simulation/executors/worker-pool.ts'
-import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
+import { isShortCampaign, optimiseLess } from '../../campaign/short-campaign.ts'
 import { commandFiles } from './command-files.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import { supports } from '../../config/service-runtimes.ts'

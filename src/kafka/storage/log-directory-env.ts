@@ -58,6 +58,10 @@ export class LogDirectoryEnv implements Env {
     this.env.cause = cause
   }
 
+  peekNow(): Micros {
+    return this.env.peekNow()
+  }
+
   now(): Micros {
     return this.env.now()
   }

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { ControlRuns, Workload } from '../../../workloads/contract.ts'
 import { POINT_SURVEY, PointSurvey } from '../../../workloads/injection/point-survey.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
-import { singleInput } from '../../../workloads/user/input/store-input.ts'
+import { singleInput, withReplaced } from '../../../workloads/user/input/store-input.ts'
 import { checkCrashes, compareCrashes } from '../../../workloads/user/operations/crashes.ts'
 import type { GeneratedClients } from '../../../workloads/user/operations/definition.ts'
 import {
@@ -11,8 +11,10 @@ import {
   drawOperations,
   finalLinesOf,
   generateOperation,
+  storedOperation,
 } from '../../../workloads/user/operations/generate.ts'
 import { compareRecovery, recoveryVerdict } from '../../../workloads/user/operations/recovery.ts'
+import { type GeneratedOperations, REMOTE_GENERATORS } from '../../../workloads/user/remote.ts'
 import { needsClientEnds, trialCheckers } from '../../../workloads/user/scripts/history-checkers.ts'
 import { withRecheck } from '../../../workloads/user/scripts/recheck.ts'
 import { recordedStats, withoutRecorded } from '../../../workloads/user/scripts/run-checkers.ts'
@@ -55,12 +57,14 @@ export function withOperations(workload: Workload, module: Module): Workload {
   let baseline: Awaited<ReturnType<typeof runBaseline>> | undefined
   let adapted: AdaptedCheck | undefined
   const baselineOf = async (runs: ControlRuns) => (baseline ??= await runBaseline(module, runs))
+  const generated = REMOTE_GENERATORS.get(clients.generator) ?? operationsOf(module)
   return {
     ...workload,
     hasGenerator: true,
     draw: shape =>
       fc.tuple(workload.draw(shape), drawOperations(clients, shape)).map(drawn => withDrawn(clients, ...drawn)),
-    input: inputOf(module, workload.input!),
+    input: inputOf(clients, generated, workload.input!),
+    generated,
     checkers: [...new Set([...workload.checkers, ...trialCheckers(definition.checkers)])],
     kafkaHistory: withoutRecorded,
     userCode: withRecheck(workload.userCode!, definition),
@@ -110,9 +114,9 @@ function withDrawn({ hosts }: GeneratedClients, draft: WorkloadDraft, drawn: rea
   return { ...draft, operations: [...others, ...added].sort((a, b) => a.at - b.at) }
 }
 
-function inputOf(module: Module, others: WorkloadInput): WorkloadInput {
+function operationsOf(module: Module): GeneratedOperations {
   const { clients } = module
-  const own = singleInput(
+  const input = singleInput(
     clients.owner,
     (operation, seed) =>
       map(generateOperation(clients, sourceOf(operation), operation.id, seed), parts => {
@@ -121,13 +125,16 @@ function inputOf(module: Module, others: WorkloadInput): WorkloadInput {
       }),
     'an operation of',
   )
+  return { ...input, added: (name, id, seed) => storedOperation(clients, name, id, seed) }
+}
+
+function inputOf(clients: GeneratedClients, own: GeneratedOperations, others: WorkloadInput): WorkloadInput {
   return {
     ...others,
-    generate: (all, seed) =>
-      others.generate(
-        all.flatMap(one => (isModuleOperation(one) ? own.generate([one], seed) : one)),
-        seed,
-      ),
+    generate(all, seed) {
+      const ofModule = all.filter(isModuleOperation)
+      return others.generate(withReplaced(all, ofModule, own.generate(ofModule, seed)), seed)
+    },
     regenerate: group => (isModuleOperation(group[0]!) ? own : others).regenerate(group),
     describe: one => (isModuleOperation(one) ? describeOperation(one) : others.describe(one)),
     finalLines: finalLinesOf(clients),

@@ -68,6 +68,8 @@ export interface Env {
 
   /** Monotonic clock of this machine in microseconds; never steps back. */
   now(): Micros
+  /** The same for observers, which must not change a run. It does not count towards the limit of reads at one instant. */
+  peekNow(): Micros
   /** Wall clock of this machine in milliseconds since the epoch. The nemesis can add an offset, drift and steps. */
   wallClock(): Millis
   /** Calls back once after `delay` microseconds of this machine's monotonic clock. */

@@ -107,6 +107,10 @@ export class SimProcess implements Env {
     return this.machine.clock.now()
   }
 
+  peekNow(): Micros {
+    return this.machine.clock.now()
+  }
+
   wallClock(): Millis {
     this.kernel.clockRead()
     return this.machine.clock.wallClock()

@@ -84,7 +84,8 @@ it('get a warning with the nearest name if they are unknown', async () => {
 it.each<[object, string[]]>([
   [{ workload: command, seeds: 5 }, ['seeds', 'rounds']],
   [{ workload: command, seeds: 0, shrinkBudget: 0, jobs: 1 }, []],
-  [{ jobs: 2, isolate: false }, ['jobs']],
+  [{ jobs: 2, isolate: false }, []],
+  [{ jobs: 2, workload: { ...service } }, ['jobs']],
   [{ report: false, trace: 'off' }, ['trace']],
 ])('get a warning if they cannot act (%#)', async (options, named) => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})

@@ -55,6 +55,10 @@ export class FakeEnv implements Env {
     return absent('disks')
   }
 
+  peekNow(): number {
+    return this.now()
+  }
+
   now(): number {
     return this.time
   }

@@ -164,6 +164,10 @@ export class FakeEnv implements Env {
     disk.wallClock = () => this.wallClock()
   }
 
+  peekNow(): number {
+    return this.now()
+  }
+
   now(): number {
     return this.clock * 1000
   }

@@ -34,6 +34,8 @@ export type VirtualFunctions = Readonly<Record<Group, object>> & {
 
 export interface VirtualContext {
   readonly functions: VirtualFunctions
+  /** Virtual time. Unlike the functions, it does not move ahead when it is read often. */
+  now(): number
   /** The code has not handled an error. */
   fail(error: unknown): void
   /** The code creates an asynchronous resource, with this type in `node:async_hooks`. */

@@ -60,7 +60,7 @@ export class VirtualGlobals implements TimerOwner {
   constructor(host: Host) {
     this.env = host
     this.handles = { hold: host.hold ?? (() => () => {}) }
-    this.running = { functions: this.functions(), fail: host.fail, creates: host.creates }
+    this.running = { functions: this.functions(), now: () => host.now(), fail: host.fail, creates: host.creates }
     // Even if they are registered, a test may have put other functions in place.
     restores.push(replaceGlobals(globalThis))
     catchRejections(REJECTIONS)

@@ -1,11 +1,14 @@
 /** Stores generated values in the operations of a plan, and reads them for a run. */
+import { limitOf } from '../../../src/base/input-limits.ts'
 import { map, type Shrinkable } from '../../../src/base/shrinkable.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { type InputOperation, isInputOperation, storedInputOf, type WorkloadInput } from '../../../src/config/input.ts'
 import type { PlanOperation } from '../../../src/config/workload.ts'
 import { thrownAt } from '../scripts/thrown-at.ts'
+import { GeneratorError, OversizedInput } from './input-errors.ts'
 import type { RecordParts } from './record-parts.ts'
 import { loadData, storeData } from './stored-data.ts'
+import { generateInTime } from './time-limit.ts'
 
 /** Rejects a generated value that is no mistake of the definition. Another value is generated in its place. */
 export class UnusableValue extends Error {}
@@ -18,6 +21,10 @@ const MAX_ATTEMPTS = 50
  * @throws TrialError('config') for any error of the user's functions and arbitraries
  */
 export function generateUsable<T>(subject: string, seed: number, generate: (seed: number) => T): T {
+  return generateInTime([subject], String, () => firstUsable(subject, seed, generate))[0]!
+}
+
+function firstUsable<T>(subject: string, seed: number, generate: (seed: number) => T): T {
   for (let attempt = 0; ; attempt++) {
     try {
       return generate(seed + attempt)
@@ -26,9 +33,9 @@ export function generateUsable<T>(subject: string, seed: number, generate: (seed
       if (error instanceof TrialError) throw error
       const place = thrownAt(error)
       const message = (error as Error | undefined)?.message ?? String(error)
-      throw new TrialError(
-        'config',
-        `${subject} cannot be generated: ${message}${place === undefined ? '' : ` (${place})`}`,
+      throw new GeneratorError(
+        subject,
+        `${message}${place === undefined ? '' : ` (${place})`}`,
         'docs/guides/properties.md describes arbitraries and entities',
       )
     }
@@ -49,16 +56,40 @@ export function singleInput(
     map(generateParts(operation, `${seed}/${operation.id}`), parts => [
       Object.keys(parts).length === 0 ? operation : { ...operation, input: { data: storeData(parts), seed } },
     ])
+  const subjectOf = (operation: InputOperation): string =>
+    operation.f === 'send'
+      ? `a record of topic '${operation.topic}' for ${owner}`
+      : `${requestNoun} ${operation.route} for ${owner}`
   return {
-    generate: (operations, seed) =>
-      operations.flatMap((operation): readonly PlanOperation[] => {
-        if (!isInputOperation(operation) || operation.input !== undefined) return [operation]
-        const kind =
-          operation.f === 'send' ? `a record of topic '${operation.topic}'` : `${requestNoun} ${operation.route}`
-        return generateUsable(`${kind} for ${owner}`, seed, next => generateOne(operation, next).value)
-      }),
+    generate(operations, seed) {
+      const open = operations.filter(isInputOperation).filter(({ input }) => input === undefined)
+      const limit = limitOf('generated-size')
+      let characters = 0
+      const count = (operation: PlanOperation): void => {
+        characters += storedInputOf(operation)?.data.length ?? 0
+        if (characters > limit) throw new OversizedInput(owner)
+      }
+      // Entities, calls of an API and the operations of a module have their values already.
+      for (const operation of operations) count(operation)
+      const filled = generateInTime(open, subjectOf, operation => {
+        const [one] = generateUsable(subjectOf(operation), seed, next => generateOne(operation, next).value)
+        count(one!)
+        return one!
+      })
+      return withReplaced(operations, open, filled)
+    },
     regenerate: ([operation]) => generateOne(operation!, operation!.input!.seed),
   }
+}
+
+/** Puts each of `replacements` in the place of the operation with the same index in `old`. */
+export function withReplaced(
+  operations: readonly PlanOperation[],
+  old: readonly PlanOperation[],
+  replacements: readonly PlanOperation[],
+): PlanOperation[] {
+  const replaced = new Map(old.map((operation, index) => [operation, replacements[index]!]))
+  return operations.map(operation => replaced.get(operation) ?? operation)
 }
 
 export function storedParts<T extends RecordParts = RecordParts>(operation: PlanOperation): T {

@@ -65,9 +65,17 @@ export const storeData = (data: object): string => JSON.stringify(tagged(data))
 
 export const loadData = <T extends object>(text: string): T => untagged(JSON.parse(text)) as T
 
+const MAX_SHOWN_TEXT = 500
+
 /** Data on one line, as a user would write it in a test. */
 export const showData = (data: unknown): string =>
-  inspect(masked(untagged(tagged(data))), { depth: null, breakLength: Infinity, compact: true, colors: false })
+  inspect(masked(untagged(tagged(data))), {
+    depth: null,
+    maxStringLength: MAX_SHOWN_TEXT,
+    breakLength: Infinity,
+    compact: true,
+    colors: false,
+  })
 
 /** JSON has no large integers, and its form of bytes shows no text. */
 export const toJson = (data: unknown, shown: (bytes: Uint8Array) => unknown): string =>

@@ -9,6 +9,7 @@ import type { PlanOperation, WorkloadShape, OperationDraft } from '../../../src/
 import { operationCount } from '../../draft-parts.ts'
 import { generatePart } from '../input/record-parts.ts'
 import { generateUsable, storedParts } from '../input/store-input.ts'
+import { REMOTE_GENERATORS } from '../remote.ts'
 import { type GeneratedClients, type Invocation, isInvocation } from './definition.ts'
 import { loadData, refuseLostContent, showData, storeData } from '../input/stored-data.ts'
 
@@ -43,11 +44,16 @@ export function generateOperation({ generator, hosts }: GeneratedClients, name: 
   })
 }
 
-/** Generates an operation while the trial runs. Its client gets it in the same form as one from a plan. */
-export const addedOperation = (clients: GeneratedClients, name: string, id: number, seed: number): Invocation =>
+/** Generates an operation while the trial runs, in the form in which a plan stores it. */
+export const storedOperation = (clients: GeneratedClients, name: string, id: number, seed: number): string =>
+  REMOTE_GENERATORS.get(clients.generator)?.added(name, id, seed) ??
   generateUsable(`an operation of ${name} for ${clients.owner}`, seed, next =>
-    loadData(storeData(generateOperation(clients, name, id, `${next}/${id}`).value.value)),
+    storeData(generateOperation(clients, name, id, `${next}/${id}`).value.value),
   )
+
+/** Its client gets it in the same form as one from a plan. */
+export const addedOperation = (...given: Parameters<typeof storedOperation>): Invocation =>
+  loadData(storedOperation(...given))
 
 export const describeOperation = (operation: PlanOperation & { readonly route: string }): string =>
   `${operation.route}: ${showData(invocationOf(operation))}`

@@ -2,6 +2,7 @@
  * Rejects a user's workload that no cluster could run, before the trial begins, and names the wrong field. Names and
  * configurations of topics must follow Kafka's rules; other names and numbers have limits of their own.
  */
+import { MAX_OPERATIONS } from '../../../src/config/workload.ts'
 import { GUARANTEES } from '../../../checkers/guarantees.ts'
 import { shownValue as shown } from '../../../src/base/shown-value.ts'
 import { clientConfigProblem } from '../../../src/config/client-problems.ts'
@@ -97,10 +98,10 @@ export function checkName(name: unknown): void {
 
 export function checkRecordCount(records: unknown, refuse: Refuse): void {
   const [least, most]: readonly unknown[] = Array.isArray(records) ? records : []
-  if (!isCount(least, 0, 1e6) || !isCount(most, 0, 1e6) || (least as number) > (most as number))
+  if (!isCount(least, 0, MAX_OPERATIONS) || !isCount(most, 0, MAX_OPERATIONS) || (least as number) > (most as number))
     refuse(
       `has records ${Array.isArray(records) ? `[${records.join(', ')}]` : shown(records)}`,
-      'give the least and the most number of records, such as [20, 120]',
+      `give the least and the most number of records, such as [20, 120]; the limit is ${MAX_OPERATIONS}`,
     )
 }
 
@@ -202,8 +203,15 @@ export function checkOperations(
     wrong('finalOperations', "give a list such as [{ f: 'read', value: null }]")
   const lost = lostContentIn(finalOperations, 'finalOperations')
   if (lost !== undefined) refuse(`has an operation that cannot be recorded: ${lost}`, 'use a list or a plain object')
-  if (!Array.isArray(operations) || !isCount(operations[0], 1, 1e6) || !isCount(operations[1], operations[0], 1e6))
-    wrong('operations', 'give the least and the most number of operations, such as [30, 90]')
+  if (
+    !Array.isArray(operations) ||
+    !isCount(operations[0], 1, MAX_OPERATIONS) ||
+    !isCount(operations[1], operations[0], MAX_OPERATIONS)
+  )
+    wrong(
+      'operations',
+      `give the least and the most number of operations, such as [30, 90]; the limit is ${MAX_OPERATIONS}`,
+    )
   if (check === undefined && [checkers].flat().every(one => one === 'kafka-log'))
     refuse(
       'has nothing that checks its operations',

@@ -13,6 +13,7 @@ import type { UserHistory as History, UserOperation as Operation } from './user-
 import type { Refuse } from './definition-problems.ts'
 import type { UserCheckOutcome } from './finished-trial.ts'
 import { checkPipelineOptions, isPipelineChecker, type PipelineChecker } from './pipeline-checker.ts'
+import { REMOTE_CHECKERS } from '../remote.ts'
 import type { UserTopic } from '../fed-topics.ts'
 import { usesEvents } from '../../../checkers/linearizability/model-events.ts'
 import { settingsOf } from '../../../checkers/recorded/check-settings.ts'
@@ -109,6 +110,8 @@ export function builtInChecker(entry: NamedChecker): { readonly checker: Checker
 
 /** Whether the model of an entry needs to know of faults, and of the ends of processes. */
 export function needsEvents(entry: NamedChecker | HistoryChecker): boolean {
+  const remote = REMOTE_CHECKERS.get(entry)
+  if (remote !== undefined) return remote.needsEvents
   const { linearizability } = hasCheck(entry) ? (entry as Partial<Checker>) : builtInChecker(entry).checker
   return linearizability !== undefined && usesEvents(linearizability.model)
 }

@@ -10,6 +10,7 @@ import { type WrongResult, wrongResults } from '../../../checkers/wrong-results.
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { History } from '../../../src/history/operation.ts'
+import { REMOTE_CHECKERS } from '../remote.ts'
 import type { ExplainedFinding } from './finished-trial.ts'
 import { builtInChecker, checkNamed, hasCheck, type HistoryChecker, type NamedChecker } from './history-checkers.ts'
 
@@ -21,6 +22,8 @@ export interface ResultMistake extends WrongResult {
 
 /** @param operations those that concern the checker, without the nemesis */
 export function wrongResultsFor(entry: NamedChecker | HistoryChecker, operations: History): WrongResult[] {
+  const remote = REMOTE_CHECKERS.get(entry)
+  if (remote !== undefined) return remote.wrongResults(operations)
   const { checker, usesKeys } = hasCheck(entry)
     ? { checker: entry as Partial<Checker>, usesKeys: false }
     : builtInChecker(entry)

@@ -8,6 +8,7 @@ import { withinRealTime } from '../../../src/base/real-timeout.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { JudgedTrial, UserCheck, UserFinding } from './finished-trial.ts'
+import { ExitCall, withoutExit } from './refuse-exit.ts'
 import { thrownAt } from './thrown-at.ts'
 import { isInspected } from '../../../src/base/debugging.ts'
 
@@ -46,13 +47,14 @@ export async function findingsOfCall(
     // Only the timeout of `vm` can end synchronous code that never returns.
     const run = (): Promise<unknown> => collect(check(), findings)
     const limited = (): Promise<unknown> => runInNewContext('run()', { run }, { timeout: CHECKED_WITHIN_MS })
-    returned = await (isInspected() ? run() : withinRealTime(limited(), CHECKED_WITHIN_MS))
+    returned = await withoutExit(() => (isInspected() ? run() : withinRealTime(limited(), CHECKED_WITHIN_MS)))
   } catch (error) {
     if (isWorded(error)) throw error
     if (fieldOf(error, 'code') === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
       refuse(`has not returned after ${CHECKED_WITHIN_MS / 1_000} s`)
     const place = thrownAt(error)
-    if (!isFailedAssertion(error)) return refuse(`threw ${String(error)}${place === undefined ? '' : ` at ${place}`}`)
+    const what = error instanceof ExitCall ? `called ${error.message}` : `threw ${String(error)}`
+    if (!isFailedAssertion(error)) return refuse(`${what}${place === undefined ? '' : ` at ${place}`}`)
     findings.push(findingOfAssertion(error, place))
   }
   if (returned === false) return [RETURNED_FALSE]

@@ -36,6 +36,7 @@ import type { UserCode } from '../../contract.ts'
 import { INSTANT_FAULT } from '../../../checkers/linearizability/model-events.ts'
 import { CLIENT_ENDED } from '../../../src/history/history-recorder.ts'
 import { type ResultMistake, wrongResultsFor } from './result-mistakes.ts'
+import { REMOTE_CHECKERS } from '../remote.ts'
 import { lostContentIn } from '../input/stored-data.ts'
 
 /** The indices of the invocations that `context.record` added. The history does not mark them, to keep its digest. */
@@ -80,8 +81,6 @@ export async function runCheckers(
   for (const checker of operationCheckers(checkers).flatMap(one => withFinalOperations(one, outside))) {
     const subject = `the checker '${checker.name}' of workload '${workload}'`
     let operations: History = []
-    let result: CheckResult | undefined
-    const keepResult = (outcome: unknown): unknown => (isResult(outcome) ? void (result = outcome) : outcome)
     const check = (): unknown => {
       operations = operationsFor(checker, history, outside)
       if (operations.length === 0) return undefined
@@ -90,10 +89,11 @@ export async function runCheckers(
       if (wrong !== undefined) return void (mistake ??= { ...wrong, checker, subject })
       const shown = needsEvents(checker) ? withEvents(operations, history, hosts) : operations
       // A copy: the checker may sort or change it, and the report is made from the history.
-      const outcome = runChecker(checker, structuredClone(shown), subject)
-      return isPromise(outcome) ? outcome.then(keepResult) : keepResult(outcome)
+      return REMOTE_CHECKERS.get(checker)?.check(shown, subject) ?? runChecker(checker, structuredClone(shown), subject)
     }
-    const own = await findingsOfCall(subject, check, isMisfit)
+    const outcome = await outcomeOfCall(subject, check)
+    const result = isResult(outcome) ? outcome : undefined
+    const own = isResult(outcome) ? [] : outcome
     const findings = [
       ...own.map(found => withOperations(found, checker)),
       ...findingsOf(checker, result, operations, hosts),
@@ -107,6 +107,21 @@ export async function runCheckers(
     mistake,
   }
 }
+
+async function outcomeOfCall(subject: string, check: () => unknown): Promise<CheckResult | readonly UserFinding[]> {
+  let result: CheckResult | undefined
+  const keepResult = (outcome: unknown): unknown => (isResult(outcome) ? void (result = outcome) : outcome)
+  const call = (): unknown => {
+    const outcome = check()
+    return isPromise(outcome) ? outcome.then(keepResult) : keepResult(outcome)
+  }
+  const findings = await findingsOfCall(subject, call, isMisfit)
+  return result ?? findings
+}
+
+/** Whatever the checker returns, yields or asserts, as plain data. */
+export const outcomeOfChecker = (checker: HistoryChecker, operations: History, subject: string) =>
+  outcomeOfCall(subject, () => runChecker(checker, operations, subject))
 
 export function operationsFor(checker: NamedChecker | HistoryChecker, history: History, outside: ReadonlyOutside) {
   const recorded = RECORDED_INVOCATIONS.in(outside)

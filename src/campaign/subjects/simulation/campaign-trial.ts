@@ -1,6 +1,6 @@
 /**
  * One trial of a campaign, from job to summary. Runs in a worker thread. Trials run in the main thread instead if Kafka
- * Trial runs from source, or if the workload is an object, because its functions cannot be sent to a worker.
+ * Trial runs from source, or if the workload is an object whose functions run during a trial.
  */
 import { readFileSync } from 'node:fs'
 import type { Finding } from '../../../../checkers/contract.ts'
@@ -16,6 +16,7 @@ import type { CheckPlanOptions } from '../../../trial/check-plan.ts'
 import { loadConfiguredWorkloads } from '../../../trial/input/load-config.ts'
 import { firstBad, type TrialResult } from '../../../trial/trial-result.ts'
 import { RunList } from '../../../plan/conditions/run-list.ts'
+import { originOf } from '../../../replay/seed-origin.ts'
 import { setStartedAs } from '../../../replay/shell-command.ts'
 import { runScheduledTrial } from './run-trial.ts'
 import type { TrialContext, TrialHost } from './trial-context.ts'
@@ -90,6 +91,8 @@ async function runJob(given: TrialContext): Promise<TrialSummary> {
     host.onOrigin?.(origin)
   }
   const context = { ...given, host: { ...host, onOrigin } }
+  // The baseline comes before the trial's plan. If its thread is lost there, the seed stands for a random plan.
+  if (options.kafka === undefined) host.onOrigin?.(originOf(job, options, workload))
   const stages = new TrialStages(context)
   const withLength = (summary: TrialSummary): TrialSummary => ({ ...summary, ...stages.placeInSchedule })
   try {

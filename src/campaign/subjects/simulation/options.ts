@@ -77,7 +77,7 @@ export type CampaignOptions = SimulatedOptions & CampaignLimits
 
 export interface SimulatedOptions extends WorkerOptions {
   readonly baseSeed: string
-  /** Workloads that exist only in this thread: trials run here, one at a time. */
+  /** Workloads that exist only in this thread. Without an `executor`, trials run here, one at a time. */
   readonly ownWorkloads?: readonly Workload[]
   /** Trials alternate between these workloads; absent: the workload of `generate`. */
   readonly workloads?: readonly string[]

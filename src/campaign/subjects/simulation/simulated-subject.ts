@@ -244,6 +244,12 @@ export class SimulatedSubject implements Subject<number> {
       this.countsUnknown = false
       this.scheduler.giveUp()
     }
+    const { onHopeless } = this.options
+    if (result.endsCampaign === true && onHopeless !== undefined) {
+      this.countsUnknown = false
+      this.scheduler.giveUp()
+      onHopeless(`stopped: a trial of ${result.workload} cannot finish, and further ones may take as long`)
+    }
     const add = this.options.sumsMarks === false ? addWithoutMarks : addToTotals
     add(this.totals, result)
     this.options.onResult(result, this.totals)
@@ -267,8 +273,7 @@ export class SimulatedSubject implements Subject<number> {
 }
 
 function executorOf({ ownWorkloads, jobs, trials, pool }: SimulatedOptions): Executor {
-  // Code that runs from source (our own tests) has no compiled worker. Own workloads contain functions, which cannot be
-  // sent to a worker.
+  // Code that runs from source (our own tests) has no compiled worker, and no worker finds own workloads by name.
   if (ownWorkloads !== undefined || !IS_COMPILED) return inProcessExecutor(ownWorkloads)
   return threadExecutor(Math.min(Math.max(1, jobs), trials), pool)
 }

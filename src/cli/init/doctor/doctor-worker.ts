@@ -1,9 +1,9 @@
 /** This is the worker thread that `diagnoseInThread` starts. It examines one simulated service and posts the result. */
 import '../../../register.ts'
 import { parentPort, workerData } from 'node:worker_threads'
-import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../../../base/running-code.ts'
+import { allowSamples } from '../../../campaign/subjects/core/endless-loops.ts'
 import { loadConfiguredWorkloads } from '../../../trial/input/load-config.ts'
-import { type Diagnosed, diagnosed } from './diagnose.ts'
+import { diagnosed } from './diagnose.ts'
 import { examine } from './examine.ts'
 import type { Switches } from '../../../config/switches.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
@@ -15,12 +15,8 @@ export interface DoctorRequest {
   readonly metadata?: MetadataMode | undefined
 }
 
-export type FromDoctorWorker = Diagnosed | RunningCode
-
 const { configFile, name, ...options } = workerData as DoctorRequest
-const send = (message: FromDoctorWorker): void => parentPort!.postMessage(message)
-
-Object.assign(globalThis, { reportRunningCode: () => RUNNING_CODE.publish(send satisfies RunningCodeListener) })
+allowSamples()
 
 const workload = (await loadConfiguredWorkloads(configFile)).find(one => one.name === name)!
-send(diagnosed(name, await examine(workload, options)))
+parentPort!.postMessage(diagnosed(name, await examine(workload, options)))

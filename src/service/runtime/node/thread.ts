@@ -15,7 +15,7 @@ import { catchingPackage, isCalledByService, prepareStacks, type StackReader } f
 export interface Runner {
   readonly isOver: boolean
   readonly locale: string
-  readonly env: { now(): number }
+  readonly env: { peekNow(): number }
   readonly surroundings: Pick<Surroundings, 'trial' | 'threw'>
   /** The global object of the process. */
   readonly scope: Record<PropertyKey, unknown> | undefined

@@ -19,6 +19,8 @@ const DEEPEST = 100
 /** This many callers lead from a helper for HTTP or SQL, and from one for retries around it, to the handler. */
 const MAX_CALLERS = 3
 const IDLE_US = US_PER_SECOND
+/** A loop that waits for the clock creates far more promises at one instant, and their stacks show nothing new. */
+const MAX_STACKS_AT_ONCE = 20_000
 const SETS_TIMER = /\b(?:setTimeout|setInterval|sleep|delay|wait|debounce\w*)\(/
 
 const begun = new WeakMap<object, CodeLine>()
@@ -28,7 +30,16 @@ let hook: AsyncHook | undefined
 let latest: { readonly line: CodeLine; readonly process: Runner; readonly time: number } | undefined
 
 const isActive = (process: Runner | undefined): boolean =>
-  process !== undefined && process.env.now() - (activeAt.get(process) ?? Infinity) <= IDLE_US
+  process !== undefined && process.env.peekNow() - (activeAt.get(process) ?? Infinity) <= IDLE_US
+
+const stacksAtOnce = new WeakMap<Runner, { readonly time: Micros; count: number }>()
+
+function isSpinning(process: Runner | undefined): boolean {
+  if (process === undefined) return false
+  const time = process.env.peekNow()
+  if (stacksAtOnce.get(process)?.time !== time) stacksAtOnce.set(process, { time, count: 0 })
+  return ++stacksAtOnce.get(process)!.count > MAX_STACKS_AT_ONCE
+}
 
 /** Records the line that begins each asynchronous operation, until `unwatchLines` is called. */
 export function watchLines(): void {
@@ -38,9 +49,9 @@ export function watchLines(): void {
       // An idle client creates thousands of promises a second, and their stacks would take half of a replay's time. So
       // chained promises are skipped until an unchained one shows that the user's code runs again.
       const needsStack = type !== 'PROMISE' || trigger === executionAsyncId() || isActive(process)
-      const own = needsStack ? lineOnStack() : undefined
+      const own = needsStack && !isSpinning(process) ? lineOnStack() : undefined
       if (own !== undefined && process !== undefined) {
-        latest = { line: own, process, time: process.env.now() }
+        latest = { line: own, process, time: process.env.peekNow() }
         activeAt.set(process, latest.time)
       }
       const line = own ?? begun.get(executionAsyncResource())
@@ -63,7 +74,7 @@ export function unwatchLines(): void {
 export function recentLine(): CodeLine | undefined {
   const process = runningProcess()
   return (
-    lineOnStack() ?? (latest?.process === process && latest?.time === process?.env.now() ? latest?.line : undefined)
+    lineOnStack() ?? (latest?.process === process && latest?.time === process?.env.peekNow() ? latest?.line : undefined)
   )
 }
 
@@ -96,7 +107,8 @@ export function lineNaming(name: string): CodeLine | undefined {
 
 RUNNING_CODE.subscribe(message => {
   const [process, listener] = [runningProcess(), message as RunningCodeListener]
-  if (process !== undefined) listener({ progress: `${process.env.now()} ${loadedFileCount()}`, line: lineOnStack() })
+  if (process !== undefined)
+    listener({ progress: `${process.env.peekNow()} ${loadedFileCount()}`, line: lineOnStack() })
 })
 
 /**

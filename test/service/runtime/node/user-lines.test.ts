@@ -36,7 +36,7 @@ it('names the line of a callback that an idle library has called, also for promi
   const deep = (depth: number): Promise<unknown> =>
     depth > 0 ? deep(depth - 1) : Promise.resolve().then(() => lineOfOperation())
   const callback = runInThisContext('\n(deep) => deep(30)', { filename: path })
-  noteRunning({ env: { now: () => time } } as Runner)
+  noteRunning({ env: { peekNow: () => time } } as Runner)
   watchLines()
   later(() => {})
   time = 60_000_000

@@ -9,11 +9,27 @@ import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
 import { createTrialRunner } from '../campaign-trial.ts'
 import type { TrialHost } from '../trial-context.ts'
 import { reportFileUses, WATCHED_THREADS } from './file-uses.ts'
+import { callingStack, pathBelow, userPlace } from '../../../../../workloads/user/scripts/user-place.ts'
+import type { Workload } from '../../../../../workloads/contract.ts'
+import type { PortableService } from '../../../../service/workload/portable-service.ts'
+import { allowSamples } from '../../core/endless-loops.ts'
+import { callBlocking, type CallLine } from './blocking-calls.ts'
 import type { SeedOrigin } from '../../../../replay/seed-origin.ts'
+
+/** A service that a test has defined, and the line to its closures. */
+interface OwnService {
+  readonly service: PortableService
+  readonly line: CallLine
+}
 
 export type ToWorker =
   /** Shared, since a busy thread reads no messages: `interrupted` becomes 1, `progress` rises with virtual time. */
-  | { readonly options: WorkerOptions; readonly interrupted: Int32Array; readonly progress: Int32Array }
+  | {
+      readonly options: WorkerOptions
+      readonly interrupted: Int32Array
+      readonly progress: Int32Array
+      readonly own?: OwnService | undefined
+    }
   | { readonly job: CampaignJob }
   /** See `WorkerPool.probe`. It needs no options. */
   | { readonly probe: Plan }
@@ -33,11 +49,14 @@ export type FromWorker =
   | { readonly beforeProbe: TrialSummary }
   /** The origin of the plan that runs next. */
   | { readonly origin: SeedOrigin }
+  /** The worker ends, because the user's code has made this call. */
+  | { readonly exit: string }
   | { readonly result: TrialSummary }
 
 let run: ((job: CampaignJob) => Promise<TrialSummary>) | undefined
 /** A thread that is kept has one for each campaign. */
 let onProgress = (): void => {}
+let line: CallLine | undefined
 let decide: ((mayShrink: boolean) => void) | undefined
 
 const send = (message: FromWorker): void => parentPort?.postMessage(message)
@@ -54,6 +73,18 @@ const host: TrialHost = {
   onProbe: beforeProbe => send({ beforeProbe }),
 }
 
+async function workloadOf(own: OwnService): Promise<Workload> {
+  const { copyOfService } = await import('../../../../service/workload/portable-service.ts')
+  return copyOfService(own.service, call => callBlocking(own.line, call))
+}
+
+/** The listeners of `exit` run on the stack of the call. */
+function tellExit(code: number): void {
+  const place = userPlace(callingStack())
+  const where = place === undefined ? '' : ` at ${pathBelow(process.cwd(), place.path)}:${place.line}`
+  send({ exit: `process.exit(${code})${where}` })
+}
+
 async function handle(message: ToWorker): Promise<void> {
   if (message === 'reload') return reload()
   if ('mayShrink' in message) return decide?.(message.mayShrink)
@@ -64,8 +95,9 @@ async function handle(message: ToWorker): Promise<void> {
   }
   if ('job' in message) return send({ result: await run!(message.job) })
   onProgress = () => void Atomics.add(message.progress, 0, 1)
-  // `[]`: workloads that a caller passes as objects have functions, which cannot be sent to a worker.
-  run = await createTrialRunner(message.options, [], {
+  line?.port.close()
+  line = message.own?.line
+  run = await createTrialRunner(message.options, message.own ? [await workloadOf(message.own)] : [], {
     ...host,
     isInterrupted: () => Atomics.load(message.interrupted, 0) === 1,
     onProgress,
@@ -74,5 +106,7 @@ async function handle(message: ToWorker): Promise<void> {
 }
 
 if (getEnvironmentData(WATCHED_THREADS) === true) reportFileUses()
+allowSamples()
+process.on('exit', tellExit)
 SERVER_WAITS.subscribe(() => onProgress())
 parentPort?.on('message', (message: ToWorker) => void handle(message))

@@ -1,8 +1,14 @@
 /** Runs the trials of a campaign in this thread, one at a time. */
 import type { Workload } from '../../../../../workloads/contract.ts'
+import type { SeedOrigin } from '../../../../replay/seed-origin.ts'
+import type { CampaignJob } from '../../trial-summary.ts'
 import type { Executor } from './executor.ts'
 
-export function inProcessExecutor(ownWorkloads?: readonly Workload[]): Executor {
+/** @param onRun is called before each plan of a trial is generated */
+export function inProcessExecutor(
+  ownWorkloads?: readonly Workload[],
+  onRun?: (job: CampaignJob, origin: SeedOrigin) => void,
+): Executor {
   return async (options, host, signal) => {
     const { createTrialRunner } = await import('../campaign-trial.ts')
     let job = await host.nextJob()
@@ -10,6 +16,7 @@ export function inProcessExecutor(ownWorkloads?: readonly Workload[]): Executor 
       onFailure: host.onFailure,
       onExecution: executions => host.onShrinking(job!, executions),
       onShrunk: summary => host.onShrunk?.(summary),
+      onOrigin: origin => onRun?.(job!, origin),
       isInterrupted: () => signal?.aborted === true,
     })
     for (; job !== undefined; job = await host.nextJob()) {

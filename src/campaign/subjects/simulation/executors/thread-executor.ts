@@ -2,18 +2,26 @@
  * Keeps worker threads busy with the trials of a campaign. When a worker dies or hangs, its trial is given up and the
  * worker replaced; a failure is kept as the worker has last sent it.
  */
+import { setMaxListeners } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Worker } from 'node:worker_threads'
 import { isInspected } from '../../../../base/debugging.ts'
 import { sourceStack } from '../../../../base/source-stack.ts'
+import { TrialError } from '../../../../base/trial-error.ts'
 import type { WorkerOptions } from '../options.ts'
 import { type CampaignJob, type TrialSummary, withoutResult } from '../../trial-summary.ts'
 import type { FromWorker, ToWorker } from './campaign-worker.ts'
 import type { CampaignHost, Executor } from './executor.ts'
 import { WorkerPool } from './worker-pool.ts'
-import { coded, type UnknownReason } from '../../../../../checkers/verdict.ts'
+import { coded } from '../../../../../checkers/verdict.ts'
+import { findWorkload } from '../../../../../workloads/index.ts'
+import type { SharedService } from '../../../../service/workload/portable-service.ts'
+import { loopText, watchForLoop } from '../../core/endless-loops.ts'
+import { serveCalls } from './blocking-calls.ts'
+import { Progress } from './progress.ts'
 
-interface JobLoop {
+interface JobLoop extends ThreadOptions {
   readonly pool: WorkerPool
   /** Number of the worker's place in the pool. */
   readonly place: number
@@ -21,7 +29,12 @@ interface JobLoop {
   readonly host: CampaignHost
   /** Shared with the workers: see `ToWorker`. */
   readonly interrupted: Int32Array
+  /** Is aborted when one worker has got no further job. */
+  readonly ending: AbortSignal
 }
+
+/** What is known of a trial whose worker is lost. */
+type Loss = Pick<TrialSummary, 'reason' | 'reasonCode' | 'crash' | 'mistake' | 'endsCampaign'>
 
 /**
  * When virtual time has not advanced for this long, the trial hangs and is stopped together with its worker. The total
@@ -37,44 +50,40 @@ const INTERRUPTED_MS = 1_000
 /** After an interrupt a trial is stopped after this time even if virtual time advances. */
 const MAX_INTERRUPTED_MS = 5_000
 const LOOK_EVERY_MS = 250
+/** A worker that makes progress is never interrupted for a look at its stack. */
+const SAMPLED_AFTER_MS = 1_000
 
-/** Measures for how long the virtual time of a worker has stood still. */
-class Progress {
-  readonly steps = new Int32Array(new SharedArrayBuffer(4))
-  private seen = 0
-  private started = Date.now()
-  private since = Date.now()
+const OUT_OF_MEMORY =
+  'its thread ran out of memory: the tested code may keep more and more objects. If it needs that many, raise the ' +
+  'limit with NODE_OPTIONS=--max-old-space-size=MB'
 
-  begin(): void {
-    this.started = this.since = Date.now()
-  }
-
-  /** Wall time from `begin` to the last advance of virtual time. */
-  get ranMs(): number {
-    return this.since - this.started
-  }
-
-  /** Wall time since `begin` or the last advance of virtual time. */
-  stillMs(): number {
-    const steps = Atomics.load(this.steps, 0)
-    if (steps !== this.seen) this.since = Date.now()
-    this.seen = steps
-    return Date.now() - this.since
-  }
+export interface ThreadOptions {
+  /** A service that the workers cannot find by its name. */
+  readonly service?: SharedService | undefined
+  /** How many of the threads may run now, at least 1. */
+  readonly allowed?: () => number
+  /** After this much processor time at one virtual instant, a process of the user is in an endless loop. */
+  readonly maxBusySeconds?: number
 }
 
 /** `kept`: threads to use and to keep running; absent: the executor starts threads and ends them. */
-export function threadExecutor(threads: number, kept?: WorkerPool): Executor {
+export function threadExecutor(threads: number, kept?: WorkerPool, more: ThreadOptions = {}): Executor {
   return async (options, given, signal) => {
     const pool = kept ?? new WorkerPool()
     const interrupted = new Int32Array(new SharedArrayBuffer(4))
     const interrupt = (): void => void Atomics.store(interrupted, 0, 1)
     let hasFailed = false
     const host = { ...given, nextJob: () => (hasFailed ? Promise.resolve(undefined) : given.nextJob()) }
+    const ending = new AbortController()
+    setMaxListeners(threads, ending.signal)
     const runAt = (place: number): Promise<void> =>
-      new Promise((resolve, reject) =>
-        new WorkerLoop({ pool, place, options, host, interrupted }, resolve, reject).launch(),
-      )
+      new Promise<void>((resolve, reject) =>
+        new WorkerLoop(
+          { ...more, pool, place, options, host, interrupted, ending: ending.signal },
+          resolve,
+          reject,
+        ).launch(),
+      ).finally(() => ending.abort())
     signal?.addEventListener('abort', interrupt)
     if (signal?.aborted === true) interrupt()
     const loops = Array.from({ length: threads }, (_, place) => runAt(place))
@@ -104,8 +113,11 @@ class WorkerLoop {
   /** The result of the current job, while its probe runs. */
   private beforeProbe: TrialSummary | undefined
   private begun: Pick<TrialSummary, 'origin'> = {}
+  /** The call with which the worker is ending, and its place. */
+  private exitCall = 'process.exit()'
   private progress = new Progress()
   private watchdog: NodeJS.Timeout | undefined
+  private stopSampling: (() => void) | undefined
   private interruptedAt: number | undefined
   /** Wall time of the slowest trial, without the time for shrinking. */
   private slowestMs = 0
@@ -117,20 +129,40 @@ class WorkerLoop {
   }
 
   launch(): void {
-    const { pool, place, options, interrupted } = this.loop
+    const { pool, place, options, interrupted, service } = this.loop
+    if (this.isSurplus) return void this.pause().catch(this.reject)
     this.job = undefined
     this.progress = new Progress()
     this.watchdog = setInterval(this.look, LOOK_EVERY_MS)
     this.worker = pool.at(place)
     this.worker.on('message', this.onMessage)
     this.worker.on('error', this.onError)
-    this.send({ options, interrupted, progress: this.progress.steps })
+    this.worker.on('exit', this.onExit)
+    const own = service && { service: service.portable, line: serveCalls(service.respond) }
+    const message: ToWorker = { options, interrupted, progress: this.progress.steps, own }
+    this.worker.postMessage(message, own && [own.line.port])
+  }
+
+  /** At the end every worker stays until it gets no job, because its last trial may have postponed one. */
+  private get isSurplus(): boolean {
+    const { place, allowed, ending } = this.loop
+    return !ending.aborted && place >= (allowed?.() ?? Infinity)
+  }
+
+  /** Gives up the thread and its memory while other campaigns need the processor. */
+  private async pause(): Promise<void> {
+    const { ending } = this.loop
+    await this.discard()
+    while (this.isSurplus) await sleep(LOOK_EVERY_MS, undefined, { signal: ending }).catch(() => {})
+    if (ending.aborted) this.resolve()
+    else this.launch()
   }
 
   private readonly onMessage = (message: FromWorker): void => {
     const { host } = this.loop
     if (message === 'ready') return this.sendNextJob()
     if ('executions' in message) host.onShrinking(this.job!, message.executions)
+    else if ('exit' in message) this.exitCall = message.exit
     else if ('beforeProbe' in message) this.beforeProbe = message.beforeProbe
     else if ('origin' in message) this.begun = message
     else if ('shrunk' in message) {
@@ -158,10 +190,24 @@ class WorkerLoop {
   }
 
   private readonly onError = (error: Error): void => {
-    if (this.job !== undefined)
-      return this.giveUp(coded('trial-error', 'the worker died'), sourceStack(error, readFileSync))
     // Without a job, the set-up of the worker has failed. A new worker would fail, too.
-    this.fail(error)
+    if (this.job === undefined) return this.fail(error)
+    const isOfUser = this.loop.service !== undefined || findWorkload(this.job.workload) === undefined
+    if (isOfUser && (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY')
+      this.giveUp({ ...coded('trial-error', OUT_OF_MEMORY), endsCampaign: true })
+    else this.giveUp({ ...coded('trial-error', 'the worker died'), crash: sourceStack(error, readFileSync) })
+  }
+
+  private readonly onExit = (): void => {
+    const message = `your code called ${this.exitCall}`
+    const hint = 'throw an error instead'
+    if (this.job === undefined) this.fail(new TrialError('config', message, hint))
+    else this.giveUp({ ...coded('trial-error', message), mistake: { message, hint } })
+  }
+
+  private readonly onLoop = (place: string): void => {
+    const reason = `your code ${loopText(place, this.loop.maxBusySeconds)}`
+    this.giveUp({ ...coded('client-stuck', reason), endsCampaign: true })
   }
 
   private readonly fail = (error: unknown): void => {
@@ -171,17 +217,7 @@ class WorkerLoop {
 
   private readonly look = (): void => {
     const stillMs = this.progress.stillMs()
-    if (Atomics.load(this.loop.interrupted, 0) === 0) {
-      if (this.job !== undefined && stillMs >= Math.max(HANGS_AFTER_MS, this.progress.ranMs) && !isInspected())
-        this.giveUp(
-          coded(
-            'client-stuck',
-            `virtual time has not advanced for ${Math.floor(stillMs / 1000)} s: does a client run in a loop that ` +
-              'awaits nothing?',
-          ),
-        )
-      return
-    }
+    if (Atomics.load(this.loop.interrupted, 0) === 0) return this.lookForHang(stillMs)
     this.interruptedAt ??= Date.now()
     const extraMs = 4 * this.slowestMs
     const isSoonOver =
@@ -193,8 +229,20 @@ class WorkerLoop {
     void this.discard().then(this.resolve, this.reject)
   }
 
+  private lookForHang(stillMs: number): void {
+    if (this.job === undefined || stillMs < SAMPLED_AFTER_MS || isInspected()) return this.endSampling()
+    this.stopSampling ??= watchForLoop(this.worker.threadId, this.onLoop, this.loop.maxBusySeconds)
+    if (stillMs < Math.max(HANGS_AFTER_MS, this.progress.ranMs)) return
+    const reason = `virtual time has not advanced for ${Math.floor(stillMs / 1000)} s`
+    this.giveUp(coded('client-stuck', `${reason}: does a function of the definition never return?`))
+  }
+
   private sendNextJob(): void {
     this.failed = this.beforeProbe = this.job = undefined
+    if (this.isSurplus) {
+      this.leave()
+      return this.launch()
+    }
     this.loop.host.nextJob().then(job => this.begin(job), this.fail)
   }
 
@@ -210,10 +258,10 @@ class WorkerLoop {
     this.send({ job: this.job })
   }
 
-  private giveUp(why: UnknownReason, crash?: string): void {
+  private giveUp(loss: Loss): void {
     this.leave()
     this.loop.host.onResult(
-      this.beforeProbe ?? this.failed ?? { ...lostTrial(this.job!, why.reason, crash), ...this.begun, ...why },
+      this.beforeProbe ?? this.failed ?? { ...withoutResult(this.job!, 0), ...this.begun, ...loss },
     )
     this.failed = undefined
     void this.discard().then(() => this.launch(), this.reject)
@@ -223,6 +271,13 @@ class WorkerLoop {
     clearInterval(this.watchdog)
     this.worker.off('message', this.onMessage)
     this.worker.off('error', this.onError)
+    this.worker.off('exit', this.onExit)
+    this.endSampling()
+  }
+
+  private endSampling(): void {
+    this.stopSampling?.()
+    this.stopSampling = undefined
   }
 
   private discard(): Promise<void> {

@@ -19,8 +19,15 @@ export class WorkerPool {
 
   /** The thread of a place, started if there is none. */
   at(place: number): Worker {
+    return (this.places[place] ??= this.start(place))
+  }
+
+  private start(place: number): Worker {
     // With a copy of the environment, a thread could not change its time zone, as trials of services do.
-    return (this.places[place] ??= new Worker(SCRIPT, { env: SHARE_ENV, resourceLimits }))
+    const worker = new Worker(SCRIPT, { env: SHARE_ENV, resourceLimits })
+    // A thread that dies between two campaigns has nobody to tell, and is replaced.
+    const forget = (): void => void (this.places[place] === worker && (this.places[place] = undefined))
+    return worker.on('error', forget).on('exit', forget)
   }
 
   /** Runs a failure of a user's cluster on an idle thread. @returns null if the run has thrown an error */
@@ -32,6 +39,11 @@ export class WorkerPool {
   /** The next campaign sees the source files of services as they are then. */
   reload(): void {
     for (const worker of this.places) worker?.postMessage('reload' satisfies ToWorker)
+  }
+
+  /** Idle threads no longer keep the process alive. */
+  unref(): void {
+    for (const worker of this.places) worker?.unref()
   }
 
   /** Ends the thread of a place: it hangs, has died, or is no longer needed. */

@@ -52,7 +52,7 @@ export class OutputStream extends Writable {
       surroundings.wrote(plain)
       // A replay prints its lines after the run, which is too late for someone at a breakpoint.
       if (env.isTraced && isInspected())
-        inspector()!.console.log(`${formatTime(env.now())}  ${env.node}  ${masked(plain)}`)
+        inspector()!.console.log(`${formatTime(env.peekNow())}  ${env.node}  ${masked(plain)}`)
     }
   }
 }

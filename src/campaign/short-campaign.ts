@@ -3,7 +3,7 @@
  * about as long as its first 20 trials. With little inlining that costs much less, and the compiled code is slower.
  */
 import { setFlagsFromString } from 'node:v8'
-import type { CampaignRequest } from '../../campaign/campaign-request.ts'
+import type { CampaignRequest } from './campaign-request.ts'
 
 /** With more trials, the slower code costs more than the compiler saves. */
 const MAX_TRIALS_OF_A_WORKER = 50

@@ -1,0 +1,65 @@
+/**
+ * Divides the processors among the suites that run on this machine at the same time. A test runner gives each test
+ * file a process of its own, so every suite keeps touching a file in a common folder, and counts the files of others.
+ */
+import { randomUUID } from 'node:crypto'
+import { lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+const RENEW_EVERY_MS = 500
+/** An older file belongs to a process that was killed. */
+const EXPIRES_AFTER_MS = 10_000
+const SUITE_FILE = /^[\da-f-]{36}\.suite$/
+
+const commonFolder = (): string => join(tmpdir(), `kafka-trial-suites-${process.getuid?.() ?? 'own'}`)
+
+export class ProcessorShare {
+  /** The number of threads that this suite may use now. */
+  threads: number
+  private readonly folder: string
+  private readonly processors: number
+  private readonly name = `${randomUUID()}.suite`
+  private readonly timer = setInterval(() => this.renew(), RENEW_EVERY_MS).unref()
+
+  constructor(folder = commonFolder(), processors = availableParallelism()) {
+    this.folder = folder
+    this.threads = this.processors = processors
+    this.renew()
+  }
+
+  renew(): void {
+    try {
+      const suites = this.register()
+      const remainder = suites.indexOf(this.name) < this.processors % suites.length ? 1 : 0
+      this.threads = Math.max(1, Math.floor(this.processors / suites.length) + remainder)
+    } catch {
+      // The share decides only the speed, so a folder that cannot be used must not fail a test.
+    }
+  }
+
+  end(): void {
+    clearInterval(this.timer)
+    try {
+      rmSync(join(this.folder, this.name))
+    } catch {
+      // It was never written.
+    }
+  }
+
+  /** @returns the names of all running suites, in the same order for each of them */
+  private register(): string[] {
+    const { folder } = this
+    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    const stats = lstatSync(folder)
+    if (!stats.isDirectory() || stats.uid !== (process.getuid?.() ?? stats.uid)) return [this.name]
+    writeFileSync(join(folder, this.name), String(process.pid))
+    const running: string[] = []
+    for (const name of readdirSync(folder).filter(one => SUITE_FILE.test(one))) {
+      const touchedAt = lstatSync(join(folder, name), { throwIfNoEntry: false })?.mtimeMs ?? 0
+      if (name === this.name || Date.now() - touchedAt < EXPIRES_AFTER_MS) running.push(name)
+      else rmSync(join(folder, name), { force: true })
+    }
+    return running.sort()
+  }
+}

@@ -1,0 +1,50 @@
+/** Ends a generator that never gives a value, such as an arbitrary whose `filter` rejects everything. */
+import { createContext, Script } from 'node:vm'
+import { isInspected } from '../../../src/base/debugging.ts'
+import { GeneratorError } from './input-errors.ts'
+
+const GENERATED_WITHIN_MS = 5_000
+
+const RUN = new Script('run()')
+let context: { run?: () => void } | undefined
+let isLimited = false
+
+/** Only the timeout of `vm` can end synchronous code. @returns false if it has ended the code */
+function endsInTime(run: () => void): boolean {
+  context ??= createContext()
+  context.run = run
+  isLimited = true
+  try {
+    RUN.runInContext(context, { timeout: GENERATED_WITHIN_MS, displayErrors: false })
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException | undefined)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return false
+    throw error
+  } finally {
+    isLimited = false
+  }
+}
+
+/**
+ * Maps the items, with a time limit for each. A timeout costs a thread, so one covers as many items as it can.
+ * @param subjectOf such as `a record of topic 'orders' for service 'billing'`
+ */
+export function generateInTime<Item, T>(
+  items: readonly Item[],
+  subjectOf: (item: Item) => string,
+  generate: (item: Item) => T,
+): T[] {
+  if (isLimited || isInspected()) return items.map(item => generate(item))
+  const results: T[] = []
+  const generateRest = (): void => {
+    while (results.length < items.length) results.push(generate(items[results.length]!))
+  }
+  for (let done = 0; done < items.length && !endsInTime(generateRest); done = results.length)
+    if (results.length === done)
+      throw new GeneratorError(
+        subjectOf(items[done]!),
+        `its generator gives no value within ${GENERATED_WITHIN_MS / 1_000} s`,
+        'look for a `filter` that rejects every value, or for an endless loop',
+      )
+  return results
+}
