@@ -139,6 +139,8 @@ export interface SerialViolation {
   readonly samples?: readonly number[]
   /** The sink returns the service's access token. */
   readonly isLogin?: boolean
+  /** The record changes nothing at all, and the `filtered` of its feed does not name it. */
+  readonly isIgnored?: boolean
 }
 
 export interface ServiceComparison {

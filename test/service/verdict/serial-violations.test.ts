@@ -98,6 +98,10 @@ describe('a service that ignores some records', () => {
     expect(await outcomeOf({ ...sampled, feeds: [{ name: 'orders', filtered: [3, 6] }] }, SIX)).toBe('valid')
   })
 
+  it('is told without samples to select them with a function, which hides less than `optional`', async () => {
+    expect((await verdictOf(model, SIX)).findings[0]!.because).toContain('`filtered: ({ value }) => …`')
+  })
+
   it.each<[string, Partial<Model>]>([
     ['the printed line', { sinks: { 'table bills': { optional: true } } }],
     ['a function that selects them', { feeds: [{ name: 'orders', filtered: ({ value }) => value.isLarge }] }],

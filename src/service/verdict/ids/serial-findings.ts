@@ -10,6 +10,9 @@ import type { CheckedRun } from './id-findings.ts'
 import { repeatedRecord } from './record-findings.ts'
 import { repeatedRequest } from './request-findings.ts'
 
+const FILTER_INSTEAD =
+  'If the service should ignore such records, select them in their feed with `filtered: ({ value }) => …`. If their content does not tell,'
+
 export const subjectOf = ({ id, source, request }: CheckedStep): string =>
   request === undefined ? `Record ${id} of topic ${source}` : `Request ${id} (${source})`
 
@@ -24,9 +27,9 @@ export function missedWithoutFaults(
   if (own.length === 0) return undefined
   const missed = own.map(({ sink }) => withoutCredentials(sink)).join(' or ')
   const title = `${subjectOf(step)} does not change ${missed}, even without faults.`
-  const others = `Other ${step.request === undefined ? 'records' : 'requests'} of ${step.source} do.`
+  const others = `Other ${step.request === undefined ? 'records' : 'requests'} of ${step.source} change ${own.length > 1 ? 'them' : 'it'}.`
   const evidence = { ...serviceEvidence(loss), isWithoutFaults: true }
-  const { samples } = own[0]!
+  const { samples, isIgnored } = own[0]!
   if (samples !== undefined) {
     const acceptInFeed = `filtered: [${samples.join(', ')}]`
     const because =
@@ -37,7 +40,7 @@ export function missedWithoutFaults(
   const lines = own.map(({ sink, isLogin }) => sinks.line(sink, isLogin ? { role: 'bookkeeping' } : { optional: true }))
   const hidden = own.every(({ isLogin }) => isLogin)
     ? "If it is a login, the role 'bookkeeping' declares that, and hides every missing or repeated call."
-    : '`optional` declares that, and hides any input that the service drops there without faults.'
+    : `${isIgnored === true ? FILTER_INSTEAD : 'If only some should,'} \`optional\` declares that, and hides any input that the service drops there without faults.`
   return { ...loss, title, because: `${others} ${hidden}`, evidence: { ...evidence, accept: lines.join(', ') } }
 }
 

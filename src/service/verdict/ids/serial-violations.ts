@@ -102,7 +102,8 @@ async function findMissed(
     .map(({ step, sink }) => {
       const samples = ignoredSamples(step.source, all)
       const isLogin = baseline.tokenIssuers?.some(issuer => sinks.endpointOf(issuer) === sink) === true
-      return { id: step.id, sink, effects: 0, ...(samples.includes(step.sample!) && { samples }), isLogin }
+      const isIgnored = step.record !== undefined && step.changed.size === 0 && step.mayBeFiltered !== true
+      return { id: step.id, sink, effects: 0, ...(samples.includes(step.sample!) && { samples }), isLogin, isIgnored }
     })
 }
 
