@@ -10,7 +10,7 @@ type Duration = number | string
  * changes neither the verdict nor the exit code. `false` leaves a condition out of all trials.
  */
 export interface ConditionOptions {
-  /** The latency of calls and statements varies by a few milliseconds. */
+  /** The latency of calls and statements varies by a few milliseconds. Up to four inserts take a second to commit. */
   readonly jitter?: boolean
   /** Several records arrive in several partitions at once, so that a fault hits a batch and instances race. */
   readonly fullBatches?: boolean

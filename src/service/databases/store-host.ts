@@ -115,11 +115,11 @@ export class StoreHost {
   }
 
   /** Starts the store's simulated process, which runs until a fault or the end of the trial stops it. */
-  run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>, seeds: Seeds | undefined): void {
+  run({ env, outside, facts }: Pick<ClientContext, 'env' | 'outside' | 'facts'>, seeds: Seeds | undefined): void {
     const trials = STORE_TRIALS.of(outside)
     const isFirst = !trials.has(this.name)
     if (isFirst) trials.set(this.name, new StoreTrial(this, seeds))
-    this.serve(env, outside, isFirst)
+    this.serve(env, outside, isFirst, facts.conditions.jitter)
     if (isFirst) trials.get(this.name)!.insertSeeds(true)
   }
 
@@ -154,9 +154,9 @@ export class StoreHost {
     this.failure ??= error instanceof TrialError ? error : new TrialError('internal', what, stack)
   }
 
-  private serve(env: Env, outside: Outside, isFirst: boolean): void {
+  private serve(env: Env, outside: Outside, isFirst: boolean, jitterMs = 0): void {
     const { name: store, guarded } = this
-    guarded(() => this.server.serve(new StoreMachine({ store, env, outside, isFirst, guarded })))
+    guarded(() => this.server.serve(new StoreMachine({ store, env, outside, isFirst, jitterMs, guarded })))
   }
 
   private async migrate(runtime: ServiceRuntime): Promise<{ readonly snapshot: unknown }> {

@@ -7,7 +7,7 @@ import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../simulator/api/env.ts'
 import type { DependencyOperation } from '../../../simulator/api/injected-errors.ts'
 import { idsIn } from '../../side-effects.ts'
-import { commitDuration } from '../commit-duration.ts'
+import { commitDuration, insertStall } from '../commit-duration.ts'
 import type { StoreClient } from '../stores/store-machine.ts'
 import { pinning, unlessExists } from './databases.ts'
 import type { Statement } from './lock-waits.ts'
@@ -114,7 +114,9 @@ export class SessionStatements {
     if (error === 'conflict') this.endTransaction('rollback', command(COMMAND.query, 'rollback'))
     if (error !== undefined) return respond(errorOf(error))
     if (!commits) return this.start(request, code, respond)
-    const duration = commitDuration(this.process.machine.env, 'mysql')
+    const { env, options } = this.process.machine
+    const stall = statement.verb === 'INSERT' ? insertStall(env, options.jitterMs ?? 0) : 0
+    const duration = commitDuration(env, 'mysql') + stall
     // A procedure commits its statements itself, and would behave differently within a transaction.
     if (!isAlone || statement.verb === 'CALL' || LOOKS_BACK.test(code))
       return client.beginCommit(() => this.start(request, code, respond), duration)

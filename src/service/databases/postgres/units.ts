@@ -178,3 +178,6 @@ function withParameters(sql: string, { bytes }: Message): string {
   })
   return sql.replace(/\$(\d+)/g, (whole, number: string) => values[Number(number) - 1] ?? whole)
 }
+
+export const inserts = ({ statements }: Unit): boolean =>
+  statements.some(sql => classifyStatement(sql, 'postgres').verb === 'INSERT')

@@ -36,6 +36,8 @@ export interface MachineOptions {
   readonly env: Env
   readonly outside: Outside
   readonly isFirst: boolean
+  /** The trial's value of the condition `jitter`. */
+  readonly jitterMs?: number
   /** Runs code of the engine. An error in it ends the trial, and no more of it runs. */
   guarded(work: () => void): void
 }

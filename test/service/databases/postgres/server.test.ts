@@ -282,3 +282,23 @@ describe('two transactions', () => {
     expect(sessions.later).toEqual([])
   })
 })
+
+it('lets a relay that polls twice a second meet a single insert in its commit, under jitter', LONG, async () => {
+  const source = `
+    await pool.query('create table outbox (id serial primary key)')
+    const write = async () => {
+      for (let n = 0; n < 20; n++) await pool.query('insert into outbox default values').then(() => sleep(50))
+    }
+    void [write(), write()]
+    const ids = [0]
+    for (let poll = 0; poll < 16; poll++) {
+      await sleep(500)
+      const { rows } = await pool.query('select id from outbox where id > $1 order by id', [ids.at(-1)])
+      ids.push(...rows.map(({ id }) => id))
+    }
+    print(ids.length - 1)`
+  const relayedWith = async (jitterMs: number) =>
+    Number((await runWithDatabase(database, source, { jitterMs })).lines[0])
+  expect(await relayedWith(0)).toBe(40)
+  expect(await relayedWith(20)).toBeLessThan(40)
+})

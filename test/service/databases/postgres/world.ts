@@ -22,13 +22,22 @@ export interface WorldOptions {
   readonly seconds?: number
   readonly injected?: InjectedError
   readonly skipsEmptyPolls?: boolean
+  readonly jitterMs?: number
 }
 
 /** `source`: finds `pool`, and `print`, which writes a line. */
 export async function runWithDatabase(
   database: PostgresDatabase,
   source: string,
-  { crashAt, downUs = 1_000_000, losesPowerUs, seconds = 30, injected, skipsEmptyPolls = true }: WorldOptions = {},
+  {
+    crashAt,
+    downUs = 1_000_000,
+    losesPowerUs,
+    seconds = 30,
+    injected,
+    skipsEmptyPolls = true,
+    jitterMs = 0,
+  }: WorldOptions = {},
 ): Promise<Outcome> {
   let hasCrashed = false
   const observer: Observer = {
@@ -58,6 +67,7 @@ export async function runWithDatabase(
   machine.start(env => {
     const server = new PostgresServer(env, database, true)
     server.onExhausted = () => void (wasExhausted = true)
+    server.jitterMs = jitterMs
     if (skipsEmptyPolls) server.emptyPolls = new EmptyPolls(database)
   })
   if (losesPowerUs !== undefined) simulation.schedule(losesPowerUs, () => simulation.machine('client').crashMachine())
