@@ -267,6 +267,8 @@ export interface InputVariants {
   names?(survey: SurveyedPoints): readonly string[]
   /** The updates that the baseline suggests, which must have run. They are not among `names`. */
   updates?(): readonly UpdatesCandidate[]
+  /** The variants with pairs of records for one row that the baseline suggests. They are not among `names` either. */
+  collisions?(): readonly string[]
   /** Always the same object for a name. Undefined: the definition has no such variant. */
   workload(name: string | undefined): Workload | undefined
   /**

@@ -91,6 +91,8 @@ export interface ResolvedConditions {
   readonly ordered: boolean | readonly string[]
   /** The variants `updates` that the definition states. Any other updates are inferred, and give only risks. */
   readonly statedUpdates?: readonly string[]
+  /** The variants `collisions` that the definition requires. */
+  readonly statedCollisions?: readonly string[]
 }
 
 /** What conditions need to know about a service. */

@@ -10,6 +10,8 @@ export const VARIANT_KINDS = [
   'value',
   'updates',
   'sequences',
+  'upserts',
+  'collisions',
 ] as const
 
 /** Only probes have this variant, which invents further steps for the entities that are made of samples. */
@@ -17,18 +19,26 @@ export const SEQUENCES = 'sequences'
 
 type VariantKind = (typeof VARIANT_KINDS)[number]
 
-/** Written as `KIND`, `shared:FIELD`, `updates:FIELD` or `value:FIELD=JSON`. */
+/** Written as `KIND`, `shared:FIELD`, `updates:FIELD`, `value:FIELD=JSON`, `collisions:FIELDS` or `upserts:FIELDS@KINDS`. */
 export interface InputVariant {
   readonly kind: VariantKind
-  /** Such as `value.accountId`. */
+  /** Such as `value.accountId`. Commas join the fields of a key that has several. */
   readonly field?: string
   readonly value?: string | number
+  /** The kinds of record that upsert the row, by their positions from 1. */
+  readonly upserting?: readonly number[]
 }
 
-export const variantName = ({ kind, field, value }: InputVariant): string =>
-  `${kind}${field === undefined ? '' : `:${field}`}${value === undefined ? '' : `=${JSON.stringify(value)}`}`
+export const variantName = ({ kind, field, value, upserting }: InputVariant): string =>
+  `${kind}${field === undefined ? '' : `:${field}`}${value === undefined ? '' : `=${JSON.stringify(value)}`}` +
+  (upserting === undefined ? '' : `@${upserting.join()}`)
 
 export const isUpdates = (name: string): boolean => name.startsWith('updates:')
+
+export const isCollisions = (name: string): boolean => name.startsWith('collisions:')
+
+/** Whether the variant consists of pairs of records for one row. */
+export const hasPairs = (name: string): boolean => isCollisions(name) || name.startsWith('upserts:')
 
 /** A variant `updates` that may suit a service. Its baseline decides. */
 export interface UpdatesCandidate {
@@ -54,9 +64,14 @@ export const isRejection = (reason: string): boolean => !Object.values(NOT_APPLI
 export function parseVariant(name: string): InputVariant | undefined {
   if (name.startsWith('shared:')) return { kind: 'shared', field: name.slice('shared:'.length) }
   if (isUpdates(name)) return { kind: 'updates', field: name.slice('updates:'.length) }
+  if (isCollisions(name)) return { kind: 'collisions', field: name.slice('collisions:'.length) }
+  const [, key, kinds] = /^upserts:(.+)@(\d+(?:,\d+)*)$/.exec(name) ?? []
+  if (key !== undefined) return { kind: 'upserts', field: key, upserting: kinds!.split(',').map(Number) }
   const [, field, json] = /^value:([^=]+)=(-?(?:0|[1-9]\d*)(?:\.\d+)?|"[^"\\\p{Cc}]*")$/u.exec(name) ?? []
   if (field !== undefined) return { kind: 'value', field, value: JSON.parse(json!) }
-  const kind = VARIANT_KINDS.find(one => one === name && !['shared', 'value', 'updates'].includes(one))
+  const kind = VARIANT_KINDS.find(
+    one => one === name && !['shared', 'value', 'updates', 'upserts', 'collisions'].includes(one),
+  )
   return kind && { kind }
 }
 
@@ -82,7 +97,7 @@ export const sharesEntities = (name: string): boolean =>
 export function describeVariant(name: string): string {
   if (isMixed(name)) return listed(partsOfVariant(name).map(describeVariant))
   const { kind, field = '', value } = parseVariant(name) ?? {}
-  const shown = field.replace(/^value\./, '')
+  const shown = listed(field.split(',').map(one => one.replace(/^value\./, '')))
   switch (kind) {
     case 'distinct':
       return 'no two records share an entity'
@@ -90,6 +105,10 @@ export function describeVariant(name: string): string {
       return `records share ${shown}`
     case 'updates':
       return `several records update one ${shown}`
+    case 'upserts':
+      return `a second record changes the row of one ${shown}`
+    case 'collisions':
+      return `any two kinds of record meet in the row of one ${shown}`
     case 'entities':
       return 'the samples are steps of one entity'
     case 'sequences':
@@ -113,5 +132,5 @@ function variantLine(name: string, isOn: boolean): string {
 /** The line of a definition that switches the variant off, or each part of a mixed input. */
 export const variantOffLine = (name: string): string => variantLine(name, false)
 
-/** The line of a definition that states that production sends these updates. */
+/** The line of a definition that states that production sends these updates or collisions. */
 export const statedUpdatesLine = (name: string): string => variantLine(name, true)

@@ -1,6 +1,6 @@
 /** Puts into words what the trials of a service have left untested. Each text ends with the way to close that gap. */
 import { type CodeCounts, describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
-import { describeVariant, SEQUENCES, statedUpdatesLine, variantOffLine } from '../../config/variants.ts'
+import { describeVariant, isCollisions, SEQUENCES, statedUpdatesLine, variantOffLine } from '../../config/variants.ts'
 import type { ConditionTotals } from '../../plan/conditions/condition-totals.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
 import { quote } from '../../replay/shell-command.ts'
@@ -45,8 +45,8 @@ function inputOf([first, ...others]: readonly string[]): string {
 
 export function untriedInput(totals: Partial<ConditionTotals> = {}): string[] {
   const { unstatedUpdates = [], untriedVariants = [], droppedVariants = {}, gaps = [] } = totals
-  // A service is right to reject an invented sequence, so only --verbose lists that.
-  const dropped = Object.keys(droppedVariants).filter(name => name !== SEQUENCES)
+  // A service is right to reject an invented sequence or pair, so only --verbose lists that.
+  const dropped = Object.keys(droppedVariants).filter(name => name !== SEQUENCES && !isCollisions(name))
   const skipped = gaps.filter(({ kind, result }) => result === 'not-run' && kind !== 'variant' && kind !== 'conditions')
   return [
     ...[...groupBy(skipped, ({ reason }) => reason)].flatMap(([reason, all]) =>

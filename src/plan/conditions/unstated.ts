@@ -1,6 +1,6 @@
 /** Lists what a run needs that the definition of its service does not state, as the lines that would state it. */
 import { conditionEntries, type Conditions, onlyConditions, type ResolvedConditions } from '../../config/conditions.ts'
-import { isUpdates, SEQUENCES, statedUpdatesLine } from '../../config/variants.ts'
+import { isCollisions, isUpdates, SEQUENCES, statedUpdatesLine } from '../../config/variants.ts'
 import { conditionNamed } from './catalogue.ts'
 import { writtenAmount } from './units.ts'
 import type { ConditionsAndVariant } from './with-conditions.ts'
@@ -13,10 +13,11 @@ export function unstatedOf(stated: ResolvedConditions, { conditions = {}, varian
 export const givesOnlyRisks = (stated: ResolvedConditions, variant: string): boolean =>
   variantLines(stated, variant).length > 0
 
-function variantLines({ statedUpdates = [] }: ResolvedConditions, name: string) {
+function variantLines({ statedUpdates = [], statedCollisions = [] }: ResolvedConditions, name: string) {
   // An invented sequence may be impossible in production, so no setting requires all of them.
   if (name === SEQUENCES) return ['an entry in `entities` with the steps of the replay']
-  return isUpdates(name) && !statedUpdates.includes(name) ? [statedUpdatesLine(name)] : []
+  const isStated = [...statedUpdates, ...statedCollisions].includes(name)
+  return (isUpdates(name) || isCollisions(name)) && !isStated ? [statedUpdatesLine(name)] : []
 }
 
 /** Returns the one line that states these conditions, or no line if there are none. */

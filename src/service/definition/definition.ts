@@ -331,7 +331,8 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   readonly seed?: Seed
   /**
    * Switches input variants off: all of them, or some by their name or kind. `'updates:FIELD': true` states that
-   * production sends several records that update the row which this field selects.
+   * production sends several records that update the row which this field selects. `'collisions:FIELD': true` states that
+   * it sends the kinds of record for one such row in any order.
    * @example { 'shared:value.sku': false, 'large-amounts': false }
    */
   readonly variants?: boolean | Readonly<Record<string, boolean>>

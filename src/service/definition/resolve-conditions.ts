@@ -9,6 +9,7 @@ import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import { boundsOf, readStated } from '../../plan/conditions/stated-conditions.ts'
 import type { ServiceDefinition } from './definition.ts'
 import { checkFields } from './unknown-fields.ts'
+import { isCollisions, isUpdates } from '../../config/variants.ts'
 
 type Given = Pick<
   ServiceDefinition,
@@ -23,7 +24,8 @@ export function resolveConditions(given: Given): ResolvedConditions {
   const { backlog = 0, brokenRecords = false, lateTopics = [], ordered = stated.ordered === true } = given
   const isOn = (field: boolean | readonly unknown[]) => Number(typeof field === 'boolean' ? field : field.length > 0)
   const ofInput = { brokenRecords: isOn(brokenRecords), backlog, lateTopics: isOn(lateTopics) }
-  const statedUpdates = Object.entries(given.variants || {}).flatMap(([name, isStated]) => (isStated ? name : []))
+  const variants = Object.entries(given.variants || {}).flatMap(([name, isStated]) => (isStated ? name : []))
+  const [statedUpdates, statedCollisions] = [variants.filter(isUpdates), variants.filter(isCollisions)]
   return {
     stated,
     bounds: boundsOf(stated),
@@ -31,6 +33,7 @@ export function resolveConditions(given: Given): ResolvedConditions {
     ofInput: onlyConditions(ofInput, (_, value) => value > 0),
     ordered,
     ...(statedUpdates.length > 0 && { statedUpdates }),
+    ...(statedCollisions.length > 0 && { statedCollisions }),
   }
 }
 

@@ -5,7 +5,7 @@
 import { isObject } from '../../../workloads/user/input/record-parts.ts'
 import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { shownValue } from '../../base/shown-value.ts'
-import { isUpdates, parseVariant, VARIANT_KINDS } from '../../config/variants.ts'
+import { isCollisions, isUpdates, parseVariant, VARIANT_KINDS } from '../../config/variants.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { loadedSamplesOf } from './samples/sampled-input.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
@@ -33,7 +33,7 @@ export function checkVariantOptions(
   for (const { vary = true } of [...feeds, ...requests])
     if (typeof vary !== 'boolean') refuse(`has vary: ${shownValue(vary)}`, 'true or false')
   const isEntry = ([name, value]: readonly [string, unknown]): boolean =>
-    (value === false || (value === true && isUpdates(name))) &&
+    (value === false || (value === true && (isUpdates(name) || isCollisions(name)))) &&
     (isVariantName(name) || VARIANT_KINDS.some(kind => kind === name))
   if (typeof variants !== 'boolean' && !(isObject(variants) && Object.entries(variants).every(isEntry)))
     refuse(

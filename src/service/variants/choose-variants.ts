@@ -25,13 +25,15 @@ import { distinctEntities, sharedField, smallSeeds } from './shared-entities.ts'
 import { isOfKey, type Template } from './template.ts'
 import type { VariableInput, Variation } from './variation.ts'
 import { inventedSequences } from './invented-sequences.ts'
+import { collisions } from './collisions.ts'
 
 const MOST = { all: 6, shared: 3, values: 2, updates: 2 }
 
 /** @returns undefined if the variant would change nothing in this input */
 export function variationOf(input: VariableInput, name: string): Variation | undefined {
   if (isMixed(name)) return mixedInput(input, partsOfVariant(name), part => variationOf(input, part))
-  const { kind, field = '', value = '' } = parseVariant(name) ?? {}
+  const variant = parseVariant(name)
+  const { kind, field = '', value = '' } = variant ?? {}
   switch (kind) {
     case 'distinct':
       return distinctEntities(input)
@@ -43,6 +45,9 @@ export function variationOf(input: VariableInput, name: string): Variation | und
       return entitySteps(input)
     case 'sequences':
       return inventedSequences(input)
+    case 'upserts':
+    case 'collisions':
+      return collisions(input, variant!)
     case 'small-seeds':
       return smallSeeds(input)
     case 'large-amounts':

@@ -4,7 +4,7 @@
  * differ only in how they make those runs.
  */
 import { TrialError } from '../../base/trial-error.ts'
-import { isMixed, isUpdates, NOT_APPLICABLE, parseVariant, partsOfVariant } from '../../config/variants.ts'
+import { hasPairs, isMixed, isUpdates, NOT_APPLICABLE, parseVariant, partsOfVariant } from '../../config/variants.ts'
 import { commitOrder } from '../baseline/commit-order.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
@@ -52,7 +52,8 @@ export class VariedService {
     // The input therefore gets distinct entities first.
     const distinct = name === 'small-seeds' && given.definition.command !== undefined && distinctEntities(given)
     const input = distinct ? variableInput(variedDefinition(given, distinct)) : given
-    const variation = variationOf(input, name)
+    // A sweep of real processes chooses its own ids and times, so it cannot arrange pairs.
+    const variation = hasPairs(name) && given.definition.command !== undefined ? undefined : variationOf(input, name)
     return variation && new VariedService(name, input, variation)
   }
 
@@ -64,6 +65,11 @@ export class VariedService {
     this.sharedField = partsOfVariant(name)
       .map(parseVariant)
       .find(part => part?.kind === 'shared')?.field
+  }
+
+  /** A service may ignore either record of a pair, such as a second deletion. It must then do so in every batch. */
+  private get mayIgnoreSteps(): boolean {
+    return hasPairs(this.name)
   }
 
   /** Whether the steps of an entity have a growing field, such as a version. */
@@ -85,7 +91,7 @@ export class VariedService {
       const run = await baseline()
       const isStated = definition.resolvedConditions.statedUpdates?.includes(this.name) === true
       const unsuited = isUpdates(this.name) ? whyNotUpdated(run, isStated) : this.whyNotShared(plain, run)
-      return unsuited ?? whyRejected(definition, run) ?? newProblem(definition, run)
+      return unsuited ?? whyRejected(definition, run, () => this.mayIgnoreSteps) ?? newProblem(definition, run)
     } catch (error) {
       // A database may refuse the variant's seeded rows.
       if (error instanceof TrialError && error.code === 'config') return error.message
@@ -109,7 +115,7 @@ export class VariedService {
     if (!hasStalled && findings.every(({ anomaly }) => definition.allowed.includes(anomaly))) return comparison
     const sent = run.steps.filter(({ record, request }) => (record ?? request) !== undefined)
     const { ignored = {}, withoutId = [] } = comparison.exceptions
-    const isExcused = (id: number): boolean => id in ignored || withoutId.includes(id)
+    const isExcused = (id: number): boolean => this.mayIgnoreSteps || id in ignored || withoutId.includes(id)
     const whyAt = async (pace: 'quick' | 'patient') =>
       whyRejected(definition, await serial(commitOrder(sent, run.writes), pace), isExcused)
     const variantRejection = (await whyAt('quick')) && (await whyAt('patient'))

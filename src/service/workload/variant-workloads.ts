@@ -17,6 +17,7 @@ import { COMPARISON } from '../verdict/comparison.ts'
 import { SimulatedReferences, SHORT_BASELINE_STEPS } from './simulated-references.ts'
 import { coded, unknownResult } from '../../../checkers/verdict.ts'
 import { isMixed } from '../../config/variants.ts'
+import { chooseCollisions } from '../variants/choose-collisions.ts'
 
 type WorkloadOf = (definition: ResolvedService, references: SimulatedReferences) => Workload
 
@@ -29,6 +30,7 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
   }
   if (!hasVariants(definition)) return given
   let names: readonly string[] | undefined
+  let pairs: readonly string[] | undefined
   const varied = byName(definition, service => {
     // `hidesLosses` compares these baselines with the plain one, so they need its length.
     const isCompared = isMixed(service.name) || service.name === 'distinct'
@@ -45,6 +47,11 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
     updates() {
       const baseline = plain.knownBaseline
       return baseline === undefined || baseline.isStuck ? [] : updatesCandidates(variableInput(definition), baseline)
+    },
+    collisions() {
+      const baseline = plain.knownBaseline
+      if (baseline === undefined || baseline.isStuck) return []
+      return (pairs ??= chooseCollisions(variableInput(definition), baseline))
     },
     workload: name => (name === undefined ? workload : varied(name)?.workload),
     async whyDropped(name, runsOf, isBrief) {

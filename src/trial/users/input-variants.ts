@@ -31,6 +31,14 @@ export async function variantsOf(workload: Workload, options: Progress = {}): Pr
   return workload.variants?.names?.(await surveyPoints(inVariant(workload, undefined), options)) ?? []
 }
 
+/** Returns the variants with pairs of records for one row, either those that can fail a campaign or the others. */
+export async function collisionsOf(workload: Workload, areRequired: boolean, options: Progress) {
+  await surveyPoints(workload, options)
+  const { conditions } = workload.facts!
+  const names = new Set([...(workload.variants?.collisions?.() ?? []), ...(conditions.statedCollisions ?? [])])
+  return [...names].filter(name => givesOnlyRisks(conditions, name) !== areRequired)
+}
+
 /**
  * Why no trial may have this variant. It runs the variant's baseline, which its trials need anyway.
  * @param isBrief decide from about a dozen steps, for a variant that may never get a trial

@@ -99,3 +99,13 @@ it('keeps equal lifecycles that differ in a flag', () => {
 it('keeps the first steps of a long entity', () => {
   expect(entitiesIn(orders(Array(40).fill('1 changed').join(', ')))).toEqual(['o1 o2 o3'])
 })
+
+const tombstone = (key: string): string => JSON.stringify({ topic: 'o', partition: 0, offset: 0, key, payload: null })
+
+it('makes a tombstone the last step of its entity, and names one that deletes no sample', () => {
+  const made = orders('1 made, 2 made, 1 paid')
+  expect(entitiesIn([tombstone('o-9'), ...made, tombstone('o-2')])).toEqual(['o2 o4', 'o3 o5'])
+  const path = join(emptyFolder(), 'samples.jsonl')
+  writeFileSync(path, [...made, tombstone('o-9')].join('\n'))
+  expect(givenRecords([path], String)[0]!.assumes!.join()).toMatch(/left out +sample 4 .*tombstone/)
+})

@@ -21,7 +21,7 @@ import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
 import { planSweep } from '../../../plan/sweep/plan-sweep.ts'
 import { sweptFaults } from '../../../plan/sweep/sweep-turns.ts'
-import { experimentInputs, whyUnusable } from '../../../trial/users/input-variants.ts'
+import { collisionsOf, experimentInputs, whyUnusable } from '../../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../../trial/users/scenario-trial.ts'
 import type { ScheduleOptions } from './options.ts'
 import type { ScheduledTrial, ScheduledWork } from './schedule.ts'
@@ -105,10 +105,14 @@ export class ConditionSchedule {
   }
 
   /** The input variants that can fail the campaign. */
-  async variants(): Promise<Pick<ScheduledWork, 'mixed' | 'variants'>> {
+  async variants(): Promise<Pick<ScheduledWork, 'mixed' | 'variants' | 'collisions'>> {
     const { mixed, others } = await experimentInputs(this.workload, this.progress)
     const isRequired = (name: string): boolean => !givesOnlyRisks(this.workload.facts!.conditions, name)
-    return { mixed: mixed !== undefined && isRequired(mixed) ? mixed : undefined, variants: others.filter(isRequired) }
+    return {
+      mixed: mixed !== undefined && isRequired(mixed) ? mixed : undefined,
+      variants: others.filter(isRequired),
+      collisions: await collisionsOf(this.workload, true, this.progress),
+    }
   }
 
   private async ofVariant(

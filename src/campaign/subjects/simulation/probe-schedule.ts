@@ -8,7 +8,7 @@ import { givesOnlyRisks } from '../../../plan/conditions/unstated.ts'
 import { withConditions } from '../../../plan/conditions/with-conditions.ts'
 import { responseProbes } from '../../../plan/sweep/response-probes.ts'
 import { sweptFaults } from '../../../plan/sweep/sweep-turns.ts'
-import { experimentInputs, variantsOf } from '../../../trial/users/input-variants.ts'
+import { collisionsOf, experimentInputs, variantsOf } from '../../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../../trial/users/scenario-trial.ts'
 import { ConditionSchedule } from './condition-schedule.ts'
 import type { ProbeShare } from './schedule.ts'
@@ -38,6 +38,7 @@ export class ProbeSchedule {
       await search.probeCombination(withConditions(choice, { ...choice, variant }))
     }
     const variants = [others, mixed].flat().filter(name => givesOnlyRisks(workload.facts!.conditions, name))
+    const collisions = await collisionsOf(workload, false, progress)
     const all = [
       ...probes.map((one, at) => async () => combine(combined[at], await probe(one))),
       async () => probe(await this.probeOfOrder()),
@@ -45,6 +46,7 @@ export class ProbeSchedule {
       ...responseProbes(points).map(one => () => search.probeResponse(one)),
       () => this.probeOfOrder().then(one => probe(one && inBursts(one))),
       ...combined.slice(probes.length).map(one => () => combine(one, {})),
+      ...collisions.map(name => async () => probe(await this.probeOfCollisions(name))),
     ]
     for (const run of all.filter((_, index) => index % share.of === share.at)) await run()
   }
@@ -70,6 +72,10 @@ export class ProbeSchedule {
         return { ...(await this.conditions.plan(variant, variant)).forOrder!, variant }
     }
     return undefined
+  }
+
+  private async probeOfCollisions(variant: string): Promise<RiskProbe | undefined> {
+    return (await this.conditions.unlessDropped(variant)) ? { conditions: {}, experiments: [[]], variant } : undefined
   }
 
   private async probeOfVariant(variant: string): Promise<RiskProbe | undefined> {

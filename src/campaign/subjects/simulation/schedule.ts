@@ -58,6 +58,8 @@ export interface ScheduledWork {
   /** The input that combines most variants. Experiments have it, but not the other `variants`. */
   readonly mixed: string | undefined
   readonly variants: readonly string[]
+  /** The variants with pairs of records for one row. Each gets one trial without faults. */
+  readonly collisions: readonly string[]
   readonly hasSeveralInputs: boolean
   /** The kinds of fault that no experiment has, and that a few random trials would often lack too. */
   readonly rareFaults: readonly FaultKind[]
@@ -89,7 +91,11 @@ export function serviceSchedule(work: ScheduledWork): TrialSchedule {
   const lackInputs = work.sweep.filter(faults => work.hasSeveralInputs && inputsOf(faults, work) !== 'all')
   const pruned = [...work.covered, ...lackInputs].map(faults => experiment(faults, 'all'))
   return {
-    trials: [...woven(experiments, [...others, ...probing], false), ...work.rareFaults.map(randomWith)],
+    trials: [
+      ...woven(experiments, [...others, ...probing], false),
+      ...work.rareFaults.map(randomWith),
+      ...work.collisions.map(name => variant(name, 'none')),
+    ],
     pruned: woven(pruned, [], true),
     repeated: anyFault.length === 0 ? [RANDOM] : anyFault.flatMap(one => [RANDOM, one, RANDOM]),
   }

@@ -102,7 +102,9 @@ async function workOf(
     firstTier,
     covered,
     bounds: conditions === undefined || lacksFaults ? [] : await conditions.bounds(isUsual),
-    ...(conditions !== undefined && isUsual ? await conditions.variants() : { mixed: undefined, variants: [] }),
+    ...(conditions !== undefined && isUsual
+      ? await conditions.variants()
+      : { mixed: undefined, variants: [], collisions: [] }),
     rareFaults: isUsual ? rareFaultsOf(context) : [],
     hasSeveralInputs: inputs !== undefined && inputs.all.length + inputs.updates.length > 1,
   }

@@ -91,10 +91,13 @@ export const givenRecords = (words: readonly string[], inProject: InProject, not
 function sourcesOf(word: string, inProject: InProject, note?: Note): readonly SampleSource[] {
   const [, named, file = word] = /^([\w.-]+)=(.+)$/s.exec(word) ?? []
   const text = readSampleText(file)
-  const { samples, hasMore } = firstSamples(text, file, note)
+  const { samples, tombstones, hasMore } = firstSamples(text, file, note)
   const topics = [...new Set(samples.map(({ topic }) => topic))]
-  const common = { file: inProject(file), hasMore, times: sampleTimes(text, file, samples.at(-1)!.number) }
-  if (topics.length === 1) return [{ topic: named ?? topics[0], samples, ...common }]
+  const last = Math.max(samples.at(-1)!.number, tombstones.at(-1)?.number ?? 0)
+  const recordsOf = (topic: string | undefined) =>
+    [...samples, ...tombstones].filter(one => one.topic === topic).sort((a, b) => a.number - b.number)
+  const common = { file: inProject(file), hasMore, times: sampleTimes(text, file, last) }
+  if (topics.length === 1) return [{ topic: named ?? topics[0], samples: recordsOf(topics[0]), ...common }]
   if (topics.includes(undefined) || (named !== undefined && !topics.includes(named)))
     throw new TrialError(
       'input',
@@ -104,7 +107,7 @@ function sourcesOf(word: string, inProject: InProject, note?: Note): readonly Sa
     )
   return (named === undefined ? topics : [named]).map(topic => ({
     topic,
-    samples: samples.filter(sample => sample.topic === topic),
+    samples: recordsOf(topic),
     ...common,
   }))
 }

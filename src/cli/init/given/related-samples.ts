@@ -32,12 +32,26 @@ export interface SampleEvent {
 
 export type Events = readonly SampleEvent[]
 
+export const isTombstone = ({ sample }: SampleEvent): boolean => sample.value === null
+
 /** Returns all samples in groups. The samples of a parent, such as a customer, are in the group of each child. */
 export function relatedSamples(sources: readonly SampleSource[]): readonly Events[] {
   const files = sources.map(({ file }) => file)
   const last = Math.max(...sources.map(({ samples }) => samples.at(-1)!.number))
-  const groups = sources.flatMap(source => groupsOfTopic(eventsOf(source, files.indexOf(source.file) * last)))
+  const groups = sources.flatMap(source => withTombstones(eventsOf(source, files.indexOf(source.file) * last)))
   return acrossTopics(groups).map(inOrder).map(withoutCopies)
+}
+
+/** A tombstone has only its key, so it joins the group of the last record before it that has this key. */
+function withTombstones(events: Events): readonly Events[] {
+  const groups = groupsOfTopic(events.filter(one => !isTombstone(one))).map(group => [...group])
+  for (const tombstone of events.filter(isTombstone)) {
+    const deleted = events.findLast(
+      one => !isTombstone(one) && one.position < tombstone.position && keyOf(one) === keyOf(tombstone),
+    )
+    groups.find(group => group.includes(deleted!))?.push({ ...tombstone, keys: deleted!.keys })
+  }
+  return groups
 }
 
 /** A record that was sent twice in a row is one step of its entity. */
@@ -85,9 +99,10 @@ function eventsOf(source: SampleSource, start: number): Events {
  * changes in the most groups. Without such a word, the names of the fields tell the type.
  */
 export function typesIn(groups: readonly Events[]): (event: SampleEvent) => string {
-  const typeField = (source: SampleSource, events: Events): string | undefined => {
+  const typeField = (source: SampleSource, all: Events): string | undefined => {
+    const events = all.filter(one => !isTombstone(one))
     const values = (own: Events, name: string): number =>
-      new Set(own.flatMap(one => (one.source === source ? [one.words.get(name)] : []))).size
+      new Set(own.flatMap(one => (one.source === source && !isTombstone(one) ? [one.words.get(name)] : []))).size
     return [...events[0]!.words.keys()]
       .filter(name => events.every(({ words }) => words.has(name)))
       .map(name => ({ name, changes: groups.filter(own => values(own, name) > 1).length }))

@@ -8,6 +8,7 @@ import type { GivenRecords } from './given-input.ts'
 import {
   type Events,
   identifiersOf,
+  isTombstone,
   relatedSamples,
   type SampleEvent,
   type SampleSource,
@@ -47,19 +48,32 @@ function relatedRecords(sources: readonly SampleSource[]): readonly (readonly [S
   return sources.map(source => {
     const { topic, file, hasMore } = source
     const isOwn = (event: SampleEvent): boolean => event.source === source
-    const count = hasMore ? Infinity : source.samples.length
+    const values = source.samples.filter(({ value }) => value !== null)
+    const tombstones = source.samples.flatMap(({ value, number }) => (value === null ? `${number}` : []))
+    const deletes = chosen.flat().some(one => isOwn(one) && isTombstone(one))
+    const ofTombstones = samplesLeftOut(
+      deletes ? [] : tombstones,
+      file,
+      'a tombstone needs an earlier sample with its key',
+    )
     const entities = chosen.filter(events => events.length > 1 && events.some(isOwn))
-    if (entities.length === 0) return [source, { topic, plans: samplePlans(source.samples, file, count) }]
+    if (entities.length === 0)
+      return [
+        source,
+        { topic, plans: samplePlans(values, file, hasMore ? Infinity : values.length), assumes: ofTombstones },
+      ]
     const kept = new Set(chosen.flat().map(({ sample }) => sample))
     const samples = source.samples.filter(sample => kept.has(sample))
+    const count = hasMore ? Infinity : new Set([...values, ...samples]).size
     const related = entities.map(events => ({ ...entityOf(events), counterpart: counterpartOf(events) }))
-    const ofSource = groups.map(events => events.filter(isOwn))
+    const ofSource = groups.map(events => events.filter(one => isOwn(one) && !isTombstone(one)))
     const plans = samplePlans(samples, file, count, related, typeFields(ofSource, typeOf))
     const missed = groups.flat().flatMap(one => (isOwn(one) && !types.has(typeOf(one)) ? `${one.sample.number}` : []))
     const assumes = [
       ...(samples.length < source.samples.length
         ? [`samples   ${samples.length} of ${source.samples.length} for ${topic ?? file} (each lifecycle once)`]
         : []),
+      ...ofTombstones,
       ...samplesLeftOut(missed, file, 'add a short, whole entity with such an event'),
     ]
     return [source, { topic, plans, assumes }]

@@ -22,6 +22,8 @@ export interface Sample {
 
 export interface SampleFile {
   readonly samples: readonly Sample[]
+  /** The records with a key and no value. Each can only follow another sample, as a step of its entity. */
+  readonly tombstones: readonly Sample[]
   /** The numbers of the lines that have text but no sample. */
   readonly skipped: readonly number[]
   /** The file has further samples, which were not read. */
@@ -42,7 +44,6 @@ const METADATA = /^(?:(?:CreateTime|LogAppendTime|Partition|Offset|Delivery|Epoc
 export const isMetadataColumn = (column: string): boolean => METADATA.test(column)
 
 /**
- * Tombstones are left out, since they cannot be told from lost records.
  * @param last the position after which it stops reading
  * @param isValue whether an object with `value: null` and unknown fields is a value, also beside other envelopes
  * @throws TrialError('input')
@@ -60,17 +61,21 @@ export function scanSamples(
     if (++number > last) break
     const data = pasted.parse(found)
     const parts = found.columns.length > 0 ? ofColumns(found.columns, data) : partsOf(data)
-    if (parts.value !== null || parts.envelope !== undefined) all.push({ number, ...parts })
+    all.push({ number, ...parts })
   }
   const hasEnvelopes = all.some(({ envelope, value }) => envelope !== undefined && value !== null)
   const samples = all.flatMap(sample => {
     if (sample.value !== null) return sample
+    if (sample.envelope === undefined) return []
     const whole = wholeEnvelope(sample)
     return !hasEnvelopes || isValue?.(whole) ? whole : []
   })
   if (samples.length === 0 && isCut) throw new LimitError('file-size', name)
   if (samples.length === 0) throw new TrialError('input', `'${name}' has no sample with a JSON value`, FORMATS)
-  return { samples, skipped: pasted.skipped, hasMore: isCut || number > last }
+  const tombstones = all.filter(
+    one => one.value === null && (one.key ?? null) !== null && !samples.some(({ number: at }) => at === one.number),
+  )
+  return { samples, tombstones, skipped: pasted.skipped, hasMore: isCut || number > last }
 }
 
 export const wholeEnvelope = ({ number, envelope }: Sample): Sample => ({ number, headers: {}, value: envelope })

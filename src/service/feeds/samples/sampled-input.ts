@@ -211,16 +211,18 @@ function neededSamples({ file, only, ids }: SamplesDefinition, folder: string): 
   if (source.isCut && last === Infinity) throw new LimitError('file-size', file)
   // A value may look like an envelope, as a dead letter does. The names in `ids` show which one is meant.
   const namedIn = (sample: Sample): number => [ids].flat().filter(name => fieldsOfSample(sample).has(name)).length
-  const { samples } = scanSamples(source, file, last, whole => namedIn(whole) > 0)
-  if (source.isCut && samples.at(-1)!.number < last) throw new LimitError('file-size', file)
-  return samples.map(sample => {
+  const { samples, tombstones } = scanSamples(source, file, last, whole => namedIn(whole) > 0)
+  const values = samples.map(sample => {
     const whole = sample.envelope && wholeEnvelope(sample)
     return whole !== undefined && namedIn(whole) > namedIn(sample) ? whole : sample
   })
+  const all = [...values, ...tombstones].sort((a, b) => a.number - b.number)
+  if (source.isCut && all.at(-1)!.number < last) throw new LimitError('file-size', file)
+  return all
 }
 
-function chosenSamples(given: SamplesDefinition, { folder, place, topic }: SamplesPlace, refuse: Refuse) {
-  const { file, only } = given
+function chosenSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refuse) {
+  const [{ file, only }, { folder, place, topic, entities = [] }] = [given, where]
   let all: readonly Sample[]
   try {
     all = neededSamples(given, folder)
@@ -228,10 +230,14 @@ function chosenSamples(given: SamplesDefinition, { folder, place, topic }: Sampl
     if (!(error instanceof TrialError)) throw error
     return refuse(`has samples${place} that cannot be used: ${error.message}`, error.hint ?? EXAMPLE)
   }
-  const samples = topic === undefined ? all : samplesOfTopic(all, topic)
+  // A tombstone by itself would delete nothing, so no check could tell it from a lost record.
+  const laterSteps = entities.flatMap(steps => steps.slice(1)).filter(step => step.topic === topic)
+  const isSent = ({ value, number }: Sample): boolean => value !== null || laterSteps.some(one => one.sample === number)
+  const samples = topic === undefined ? all.filter(isSent) : samplesOfTopic(all.filter(isSent), topic)
   if (samples.length === 0) refuse(`has no sample${place} in ${file}`, 'the samples there name other topics')
   if (only === undefined) return samples
-  const chosen = Array.isArray(only) ? only.map(wanted => samples.find(({ number }) => number === wanted)) : []
+  const wanted = Array.isArray(only) ? only.filter(at => !all.some(one => one.number === at && !isSent(one))) : []
+  const chosen = wanted.map(at => samples.find(({ number }) => number === at))
   if (chosen.length === 0 || chosen.includes(undefined))
     refuse(`has an \`only\`${place} that is no list of samples in ${file}`, 'give their positions, from 1: [1, 3]')
   return chosen as readonly Sample[]

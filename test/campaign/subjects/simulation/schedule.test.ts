@@ -30,6 +30,7 @@ function workWith(writes: number): ScheduledWork {
     bounds: [{ conditions: { backlog: 10 } }, { conditions: { latency: 10 } }],
     mixed: 'mixed:entities',
     variants: ['large-amounts'],
+    collisions: [],
     hasSeveralInputs: true,
     rareFaults: ['scale-up'],
   }
