@@ -12,6 +12,7 @@ import type { RemainingElement } from '../src/plan/shrink/shrink.ts'
 import type { ColumnarTrace } from '../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from './trace/timeline/timeline.ts'
 import { buildDiagram } from './build-diagram.ts'
+import { stepCauses } from './chain/step-causes.ts'
 import { clusterNoteOf } from './cluster-bug-words.ts'
 import { failureConditions } from './condition-sentence.ts'
 import { faultSentence } from './fault-sentence.ts'
@@ -87,6 +88,7 @@ export interface ReportInput {
   readonly notes?: readonly string[]
   readonly warnings?: readonly string[]
   readonly sideBySide?: ReportModel['sideBySide']
+  readonly referenceRuns?: number | undefined
   readonly counterexample?: VerdictSection['counterexample'] | undefined
 }
 
@@ -116,6 +118,7 @@ export function buildReport(input: ReportInput): ReportModel {
     ...(picture && { picture }),
     ...(input.finding?.historyChecker && { historyChecker: input.finding.historyChecker }),
     ...(input.sideBySide && { sideBySide: input.sideBySide }),
+    ...(input.referenceRuns !== undefined && { referenceRuns: input.referenceRuns }),
     diagram: buildDiagram(input.timeline, input.finding),
     partitions: partitionSections(input.timeline, input.trace),
     ...operationsOf(input.history),
@@ -140,6 +143,7 @@ function verdictSection(input: ReportInput): VerdictSection {
   // If the headline shows a known issue, a note has to say why the verdict is unknown.
   const isUnexplained = input.isValid === true && finding !== undefined && whyUnknown !== undefined
   const notes = [...(isUnexplained ? [`No verdict: ${whyUnknown}`] : []), ...(input.notes ?? [])]
+  const whys = stepCauses(input.story, input)
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',
@@ -155,7 +159,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     whatBroke: finding?.title ?? (whyUnknown === undefined ? 'Nothing broke.' : `No verdict: ${whyUnknown}`),
     ...(counterexample && { counterexample }),
     promise: promiseOf(finding),
-    whatHappened: input.story.map(step => reportStep(step, input.timeline)),
+    whatHappened: input.story.map((step, index) => ({ ...reportStep(step, input.timeline), why: whys[index]! })),
     whyImpossible: (finding?.historyChecker ? withCycleRetold(finding) : finding)?.contradiction ?? '',
     ...lossInKafka(finding, causes),
     ...(program && { program: { name: program.name, text: program.text } }),
@@ -217,8 +221,8 @@ function howSure({ finding, reproduced, digests }: ReportInput): string[] {
       ? `${finding?.checker ?? 'every checker'} checked the whole history; no operation was excluded.`
       : `${finding.historyChecker.name} checked the operations that the clients recorded for it.`,
     reproduced === 1
-      ? `The plan was run once, with event digest ${digests.events}.`
-      : `The plan was run ${reproduced} times and gave the same event digest ${digests.events} each time.`,
+      ? `The plan was run once, and the checksum of its events is ${digests.events}.`
+      : `The plan was run ${reproduced} times and had the same events each time (checksum ${digests.events}).`,
   ]
   if (finding?.status === 'allowed')
     sentences.push('This configuration allows the anomaly: it is shown as a witness, not as a failure.')
@@ -265,12 +269,15 @@ function environmentOf({ cluster, topics, clients, latency, ...plan }: Plan): Re
     ['servers', cluster.servers.map(({ host, roles }) => `${host} (${roles.join('+')})`).join(', ')],
     ...(cluster.metadata === 'zookeeper' ? [['metadata', 'ZooKeeper 3.8.4, as in Kafka 3.9'] as const] : []),
     ['topics', topics.map(describeTopic).join('; ')],
-    ['clients', clients.map(({ host, kind }) => `${host} (${kind})`).join(', ')],
-    ['swarm', plan.swarm.join(', ')],
-    ['defects', plan.defects.join(', ') || 'none: the faithful build'],
-    ['mends', plan.mends.join(', ') || 'none'],
-    ['interleaving', plan.interleaving.kind],
-    ['latency', latency.kind === 'constant' ? `${latency.minUs} us` : `${latency.minUs} to ${latency.maxUs} us`],
+    ['other hosts', clients.map(({ host }) => host).join(', ')],
+    ['kinds of faults that could occur', plan.swarm.join(', ') || 'none'],
+    ['past bugs of Kafka switched on', plan.defects.join(', ') || 'none'],
+    ['known issues of Kafka fixed', plan.mends.join(', ') || 'none'],
+    ['scheduling of threads', plan.interleaving.kind],
+    [
+      'network latency',
+      latency.kind === 'constant' ? `${latency.minUs} us` : `${latency.minUs} to ${latency.maxUs} us`,
+    ],
   ]
 }
 

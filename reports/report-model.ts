@@ -7,6 +7,7 @@ import type { Conditions } from '../src/config/conditions.ts'
 import type { NeededClocks } from '../src/config/wrong-clocks.ts'
 import type { Cause } from '../checkers/catalogue/mistakes.ts'
 import type { Json } from '../src/history/operation.ts'
+import type { StepCauses } from './chain/why-chain.ts'
 import type { HostLabels } from './host-labels.ts'
 import type { CodeExcerpts } from './page/code-frame.ts'
 import type { WhatIf } from './page/page-data.ts'
@@ -29,6 +30,8 @@ export interface ReportStep {
   readonly isDecisive?: true
   /** Marks a step of the chain of effects that leads to the finding. Older reports mark none. */
   readonly isOnChain?: true
+  /** Absent in older reports. */
+  readonly why?: StepCauses
 }
 
 /** An event that may explain the failure. */
@@ -335,6 +338,8 @@ export interface ReportModel {
   readonly picture?: OperationsPicture
   /** This is present if a service's writes differ from those of the reference run, which has no faults. */
   readonly sideBySide?: SideBySide
+  /** The number of reference runs that a service's run could be compared with. Absent for other workloads. */
+  readonly referenceRuns?: number
   readonly diagram: DiagramSection
   readonly partitions: readonly PartitionSection[]
   readonly operations: readonly OperationRow[]

@@ -33,7 +33,8 @@ import { runCheck } from './browser/run-checks.mjs'
 import { findChromium, findFirefox, loadTools, startBrowser } from './browser/tools.mjs'
 
 const { FIRST_SCREEN } = await import('./browser/check-first-screen.ts')
-const { EXAMPLES, LANGUAGE_EXAMPLES, OWN_CHECK } = await import('./browser/example-pages.ts')
+const { STEPS } = await import('./browser/check-steps.ts')
+const { EXAMPLES, LANGUAGE_EXAMPLES, OWN_CHECK, REAL_PROCESS, SUITE } = await import('./browser/example-pages.ts')
 
 const { only, selfTest, long, pages, screenshots } = new Command('check-browser')
   .description('does the report page do what it says?')
@@ -81,7 +82,7 @@ const work = [
   { browser: 'Chromium', recipe: LONG, checks: checksOf('long') },
   { browser: 'Chromium', recipe: SERVICE, checks: checksOf('service') },
   { browser: 'Chromium', recipe: OWN_CHECK, checks: checksOf('own') },
-  ...[TABLE, ...EXAMPLES, ...(long ? LANGUAGE_EXAMPLES : []), ...KNOWN].map(recipe => ({
+  ...[TABLE, SUITE, REAL_PROCESS, ...EXAMPLES, ...(long ? LANGUAGE_EXAMPLES : []), ...KNOWN].map(recipe => ({
     browser: 'Chromium',
     recipe,
     checks: checksOf('failure'),
@@ -131,8 +132,9 @@ async function lookAtPage({ browser, recipe, checks }, browserOf) {
 async function lookOnce(check, page, { name, browser, start }) {
   const result = await runCheck(check, page)
   if (result.isSkipped) return
-  // The first screen is only looked at.
-  if (check !== FIRST_SCREEN) controls.add(`${browser}, ${page.kind}`, { ...result, check, recipe: page.recipe })
+  // These look at many pages whose other controls no check uses.
+  if (check !== FIRST_SCREEN && check !== STEPS)
+    controls.add(`${browser}, ${page.kind}`, { ...result, check, recipe: page.recipe })
   tell(name, result.problem, start)
   if (LABELS.includes(check) && result.problem === null) drawn.add(failureOf(page.file))
   if (!selfTest) return

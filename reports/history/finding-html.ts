@@ -8,18 +8,22 @@ import { cycleSvg } from './cycle-svg.ts'
 import { drawnOperations } from './drawn-operations.ts'
 import { type OperationBar, operationsSvg } from './operations-svg.ts'
 
-export function storyHtml({ steps, contradiction }: Finding, heading = ''): string {
-  const items = steps.map((step, place) => `<li>${stepHtml(step, place + 1)}</li>`)
+/** @param isFirst the finding is the one whose steps the script of the page shows */
+export function storyHtml({ steps, contradiction }: Finding, isFirst = false): string {
+  const heading = isFirst ? '<h2>What happened</h2>' : ''
+  const items = steps.map((step, place) => `<li>${stepHtml(step, place + 1, isFirst)}</li>`)
   const why = contradiction === '' ? '' : `<p class="why"><b>Contradiction:</b> ${escapeHtml(contradiction)}</p>`
   return `${why}\n${items.length === 0 ? '' : `${heading}<ol class="story">\n${items.join('\n')}\n</ol>`}`
 }
 
-/** A step with an operation is a link: the script of the page then moves to that operation. */
-function stepHtml({ text, operation }: ExplanationStep, number: number): string {
-  const parts = `<span class="n">${number}</span><span class="x">${escapeHtml(text)}</span>`
+/** The step of a further finding can only lead to its operation. */
+function stepHtml({ text, operation }: ExplanationStep, number: number, isOfFirst: boolean): string {
+  const time = operation === undefined ? '' : `<time>#${operation}</time>`
+  const parts = `<span class="n">${number}</span><span class="x">${escapeHtml(text)}</span>${time}`
+  if (isOfFirst) return `<a class="step" href="#step=${number}">${parts}</a>`
   return operation === undefined
     ? `<span class="step">${parts}</span>`
-    : `<a class="step" href="#t=${operation}">${parts}<time>#${operation}</time></a>`
+    : `<a class="step" href="#t=${operation}">${parts}</a>`
 }
 
 /** What the anomaly is, in the words of the catalogue. */

@@ -2,11 +2,11 @@
  * The HTML report of `trial check`: one offline file, as for a trial (`reports/page/render-page.ts`), with the
  * same script. Without JavaScript it has every finding with its story and its picture.
  */
-import type { Finding } from '../../checkers/contract.ts'
+import type { ExplanationStep, Finding } from '../../checkers/contract.ts'
 import { escapeHtml } from '../html/escape.ts'
 import type { ClientScript } from '../page/client-script.ts'
 import { packPage } from '../page/pack-page.ts'
-import type { PageData, PageOperation } from '../page/page-data.ts'
+import type { PageData, PageOperation, StepDetails } from '../page/page-data.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
 import { packedHtml } from '../page/render-page.ts'
@@ -47,7 +47,7 @@ export function renderHistory({ report, operations, latencies, script, style }: 
 <div class="screen">
 <aside>
 <h1>${escapeHtml(title)}</h1>
-${first === undefined ? '' : `${definitionHtml(first)}\n${storyHtml(first, '<h2>What happened</h2>')}`}
+${first === undefined ? '' : `${definitionHtml(first)}\n${storyHtml(first, true)}`}
 ${report.notes.map(note => `<p role="note">${escapeHtml(note)}</p>`).join('\n')}
 ${first === undefined ? '' : evidenceHtml(first)}
 </aside>
@@ -90,7 +90,22 @@ function dataOf(title: string, first: Finding | undefined, operations: readonly 
     source: null,
     isAdded: false,
   }))
-  return { title, focus: null, timeline: null, omittedMessages: 0, story, operations, whatIf: null }
+  const details = (first?.steps ?? []).map((step, index, steps) =>
+    detailsOf(step, index === steps.length - 1 ? index : 0, operations),
+  )
+  return { title, focus: null, timeline: null, omittedMessages: 0, story, details, operations, whatIf: null }
+}
+
+/** A history has only its operations and faults, so no step but the last is known to follow from another. */
+function detailsOf(step: ExplanationStep, earlierSteps: number, operations: readonly PageOperation[]): StepDetails {
+  const follows = Array.from({ length: earlierSteps }, (_, index) => index + 1)
+  const own = operations.find(({ index, to }) => index === step.operation || to === step.operation)
+  const origin = step.fact?.code === 'fault' ? 'fault' : step.operation === undefined ? undefined : 'input'
+  const contents = own && {
+    request: `${own.f} ${own.value}`.trim(),
+    response: own.to === null ? null : `${own.outcome} ${own.result}`.trim(),
+  }
+  return { messages: [], why: { follows, ...(origin && { origin }) }, ...(contents && { contents }) }
 }
 
 function headerHtml({ verdict, file, checkedWith, operations, unit }: HistoryReport): string {

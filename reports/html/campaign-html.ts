@@ -7,6 +7,7 @@ import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
 import { sentence } from '../page/page-text.ts'
 import { clusterNoteHtml } from '../page/verdict-html.ts'
+import { definitionOf, FAULT_KINDS } from '../../src/nemesis/fault.ts'
 import { escapeHtml, link } from './escape.ts'
 import { sweepHtml } from './sweep-html.ts'
 import type { SweepTable } from '../../src/plan/sweep/sweep-table.ts'
@@ -111,7 +112,11 @@ main { max-width: 1100px; }
 .number { text-align: right; }
 .sweep { overflow-x: auto; }
 .plain td.number, .plain th.number { width: 90px; }
-.columns { display: grid; grid-template-columns: repeat(auto-fit, minmax(290px, 1fr)); gap: 0 28px; align-items: start; }
+.sweep td, .sweep th { overflow-wrap: normal; }
+.sweep td:last-child:not(.number):not(:empty) { min-width: 16ch; }
+.sweep [scope=row] { min-width: 16ch; }
+.columns { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(400px, 100%), 1fr)); gap: 12px 28px;
+  align-items: start; }
 `.replace(/\n\s*/g, '\n')
 
 export function campaignHtml(page: CampaignPage): string {
@@ -131,9 +136,9 @@ export function campaignHtml(page: CampaignPage): string {
 </header>
 <main>
 <h1>${title}</h1>${page.summary === undefined ? '' : `<p>${escapeHtml(page.summary)}</p>`}
-${problems.map(problem => `<p role="note"><strong>${escapeHtml(problem)}</strong></p>`).join('\n')}
-${(page.warnings ?? []).map(text => `<p role="note" class="warning">${escapeHtml(text)}</p>`).join('\n')}
-${(page.notes ?? []).map(note => `<p role="note">${escapeHtml(note)}</p>`).join('\n')}
+${problems.map(problem => `<p role="note"><strong>${sentence(problem)}</strong></p>`).join('\n')}
+${(page.warnings ?? []).map(text => `<p role="note" class="warning">${sentence(text)}</p>`).join('\n')}
+${(page.notes ?? []).map(note => `<p role="note">${sentence(note)}</p>`).join('\n')}
 ${[...failures, ...(page.clusterBugs ?? [])].map(failureHtml).join('\n')}
 ${(page.sweeps ?? []).join('\n')}${resultsHtml(page)}${linesHtml('What was checked', page.sideEffects)}
 ${coverageHtml(page)}${linesHtml('Settings', page.settings)}
@@ -157,15 +162,15 @@ const commandHtml = (command: string | undefined): string =>
   command === undefined ? '' : `<pre>${escapeHtml(command)}</pre>`
 
 function failureHtml(failure: CampaignFailure): string {
-  const { anomaly, report, workload, title, command, seed, others, story, why, faults } = failure
+  const { anomaly, report, workload, title, command, seedCommand = command, seed, others, story, why, faults } = failure
   const name = sentence(title)
   return `<section class="block failure"><h2>${report === null ? `<span>${name}</span>` : `<a href="${escapeHtml(report)}">${name}</a>`} <span class="pill bad">${count(failure.count, 'trial')}</span></h2>${clusterNoteHtml(failure)}
 <p class="dim"><code>${escapeHtml(anomaly)}</code> in ${escapeHtml(workload)}, seed ${escapeHtml(others === '' ? seed : `${seed}; ${others}`)}</p>
 ${story.length === 0 ? '' : `<ol>${story.map(step => `<li>${sentence(step)}</li>`).join('')}</ol>`}
 ${why === '' ? '' : `<p><b>Why that is wrong:</b> ${sentence(why)}</p>`}
 ${causesHtml(failure)}
-${faults === '' ? '' : `<p><b>Faults it takes:</b> ${sentence(faults)}</p>`}
-${[...new Set([command, failure.seedCommand])].map(commandHtml).join('')}
+${faults === '' ? '' : `<p><b>Faults:</b> ${sentence(faults)}</p>`}
+<p><b>Replay this failure:</b></p>${commandHtml(command)}${seedCommand === command ? '' : `<p><b>Replay the trial as it was found, before shrinking:</b></p>${commandHtml(seedCommand)}`}
 </section>`
 }
 
@@ -180,7 +185,7 @@ function causesHtml({ causes, when }: CampaignFailure): string {
 }
 
 function unknownHtml({ seed, workload, reason, command, report }: CampaignPage['unknownTrials'][number]): string {
-  const text = escapeHtml(`${workload}, seed ${seed}: ${reason}`)
+  const text = sentence(`${workload}, seed ${seed}: ${reason}`)
   return `<li>${text}${report ? ` <a href="${escapeHtml(report)}">Report</a>` : ''}${commandHtml(command)}</li>`
 }
 
@@ -217,7 +222,7 @@ function resultsHtml(page: CampaignPage): string {
         `${count(Number((totals.trials / wallSeconds).toPrecision(2)), 'trial')} and ` +
         `${Math.round(totals.events / wallSeconds)} events a second`
   return `<section id="results" class="block"><h2>Results by workload</h2>
-${workloadsHtml(page)}${belowRows.map(line => `<p>${escapeHtml(line)}</p>`).join('')}
+${workloadsHtml(page)}${belowRows.map(line => `<p>${sentence(line)}</p>`).join('')}
 <p>${timeSpan(virtualSeconds * 1000)} of virtual time${speed}.</p>
 ${unknownTrials.length === 0 ? '' : `<h3>Unknown</h3><ul>${unknownTrials.map(unknownHtml).join('')}</ul>`}
 ${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})${commandHtml(command)}</li>`).join('')}</ul>`}
@@ -229,20 +234,30 @@ function linesHtml(heading: string, lines: readonly string[] = []): string {
   return `\n<section class="block"><h2>${heading}</h2><pre>${escapeHtml(lines.join('\n'))}</pre></section>`
 }
 
+const ABOUT_BRANCHES =
+  'A branch is a rare path in the code of the simulated brokers and clients. In its name, "isr" stands for the ' +
+  'in-sync replicas, "elr" for the eligible leader replicas, and "leso" for the start offset of the leader epoch.'
+
 function coverageHtml({ coverage: { faults, marks } }: CampaignPage): string {
-  const never = [...faults, ...marks]
-    .filter(([, count]) => count === 0)
-    .map(([name]) => `<code>${escapeHtml(name)}</code>`)
+  const faultRows = faults.toSorted((a, b) => b[1] - a[1])
+  const never = marks.filter(([, reached]) => reached === 0).map(([name]) => `<code>${escapeHtml(name)}</code>`)
+  const reached = marks.filter(([, times]) => times > 0)
   return `<section id="coverage" class="block"><h2>Coverage</h2>
-<p>${never.length === 0 ? 'Every fault fired, and every important branch was reached.' : `<b>Never reached:</b> ${never.join(', ')}.`}</p>
-<div class="columns">${reachedHtml('fault', 'fired', faults)}${reachedHtml('branch', 'reached', marks)}</div>
+<div class="columns">${reachedHtml('fault', 'fired', faultRows, summaryHtml)}<div><p>${escapeHtml(ABOUT_BRANCHES)}</p>
+<p>${never.length === 0 ? 'Every important branch was reached.' : `<b>Never reached:</b> ${never.join(', ')}.`}</p>
+${reachedHtml('branch', 'reached', reached, () => '')}</div></div>
 </section>`
 }
 
-function reachedHtml(what: string, how: string, all: readonly Reached[]): string {
-  const rows = all
-    .filter(([, count]) => count > 0)
-    .map(([name, count]) => `<tr><td>${escapeHtml(name)}</td><td class="number">${count}</td></tr>`)
+function summaryHtml(name: string): string {
+  const kind = FAULT_KINDS.find(one => one === name)
+  return kind === undefined ? '' : `: <span class="dim">${sentence(definitionOf(kind).summary)}</span>`
+}
+
+function reachedHtml(what: string, how: string, all: readonly Reached[], aboutHtml: (name: string) => string): string {
+  const rows = all.map(
+    ([name, times]) => `<tr><td>${escapeHtml(name)}${aboutHtml(name)}</td><td class="number">${times}</td></tr>`,
+  )
   return rows.length === 0
     ? ''
     : `<table class="plain"><thead><tr><th scope="col">${what}</th><th scope="col" class="number">${how}</th></tr></thead><tbody>${rows.join('\n')}</tbody></table>`

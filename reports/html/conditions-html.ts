@@ -41,14 +41,14 @@ ${items.join('\n')}</section>`
 
 export function conditionsHtml({ title, columns, rows, notes }: ConditionTable): string {
   const cell = (text: string, at: number): string =>
-    `<td>${text && `<span class="${CLASSES[at]}">${escapeHtml(text)}</span>`}</td>`
+    `<td>${text && `<span class="${CLASSES[at]}">${sentence(text)}</span>`}</td>`
   return [
     `<section class="block"><h2>${escapeHtml(title)}</h2>`,
     `<div class="sweep" role="region" aria-label="${escapeHtml(title)}" tabindex="0"><table class="plain">`,
     `<thead><tr>${columns.map(name => `<th scope="col">${name}</th>`).join('')}</tr></thead><tbody>`,
     ...rows.map(([name, ...cells]) => `<tr><th scope="row">${name}</th>${cells.map(cell).join('')}</tr>`),
     '</tbody></table></div>',
-    ...notes.map(note => `<p>${escapeHtml(note)}</p>`),
+    ...notes.map(note => `<p>${sentence(note)}</p>`),
     '</section>',
   ].join('\n')
 }

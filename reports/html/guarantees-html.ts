@@ -88,10 +88,9 @@ main { max-width: 1180px; }
 .matrix .plain tbody th { color: var(--ink); width: 44%; }
 .matrix .plain tbody .question th { padding-top: 22px; font-size: 16px; font-weight: 700; }
 #issues li { margin: 4px 0; overflow-wrap: anywhere; }
-#issues h3 { margin: 16px 0 4px; font-size: 14px; scroll-margin-top: 50px; }
+#issues h3 { margin: 16px 0 4px; font-size: 14px; }
 .matrix .plain .number { text-align: right; padding-right: 0; white-space: nowrap; }
 .matrix p { margin: 2px 0 0; font-size: 13px; }
-.matrix tr { scroll-margin-top: 50px; }
 .matrix th b { margin-right: 6px; }
 .matrix th code { color: var(--dim); font-size: 11px; white-space: nowrap; }
 .issue { margin-top: 10px; padding-left: 9px; border-left: 3px solid var(--line); overflow-wrap: anywhere; }
@@ -129,7 +128,7 @@ ${isMet ? '<strong>Kafka Trial</strong>' : '<strong class="badge bad">not as exp
 </header>
 <main>
 <h1>${escapeHtml(title)}</h1>
-<p>${escapeHtml(about)} <span class="dim">${escapeHtml(summary)}.</span></p>
+<p>${sentence(about)} <span class="dim">${escapeHtml(summary)}.</span></p>
 <ul class="legend">
 ${legend.map(verdict => `<li>${pill(verdict)} ${escapeHtml(verdict.meaning)}</li>`).join('\n')}
 </ul>
@@ -167,7 +166,7 @@ function rowHtml(row: MatrixRow, footnote: number | undefined): string {
   const link = `<a href="#note-${footnote}">[${footnote}] ${count(footnotes.length, 'known issue')} can break this</a>`
   const apart = `<p><a href="#met">Not counted: ${count(trialsApart, 'trial')} that met a known issue</a></p>`
   return `<tr id="${escapeHtml(id)}">
-<th scope="row"><b>${escapeHtml(label)}</b> <code>${escapeHtml(id)}</code><p class="dim">${escapeHtml(claim)}</p></th>
+<th scope="row"><b>${escapeHtml(label)}</b> <code>${escapeHtml(id)}</code><p class="dim">${sentence(claim)}</p></th>
 <td>${pill(verdict)}</td>
 <td>${linked(witness?.href, escapeHtml(seen))}${footnote === undefined ? '' : `<p>${link}</p>`}
 ${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}${trialsApart === 0 ? '' : apart}</td>

@@ -14,8 +14,8 @@ ${tableRows([
   ...environment,
   ['hosts in plans and JSON', ids.join(', ')],
   ['build', reproduce.build],
-  ['event digest', reproduce.eventDigest],
-  ['history digest', reproduce.historyDigest],
+  ['checksum of the events', reproduce.eventDigest],
+  ['checksum of the history', reproduce.historyDigest],
 ])}
 </tbody></table>
 <details><summary>What was checked and what was reached</summary>

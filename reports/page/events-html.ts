@@ -1,14 +1,14 @@
 /** Renders the important events of a run as a table, which is the text equivalent of the diagram. */
 import { escapeHtml } from '../html/escape.ts'
 import type { DiagramSection, KeyEvent, ReportModel } from '../report-model.ts'
-import { momentLink } from './page-text.ts'
+import { momentLink, sentence } from './page-text.ts'
 
 export function eventsHtml({ keyEvents, keyEventsOmitted = 0, diagram }: ReportModel): string {
   const events = keyEvents ?? marksAsEvents(diagram)
   const rows = events.map(
     ({ time, host, text, isInStory }) =>
       `<tr data-time="${time}"${isInStory ? ' class="hot"' : ''}><td>${momentLink(time)}</td>` +
-      `<td class="nb">${escapeHtml(host)}</td><td>${escapeHtml(text)}</td></tr>`,
+      `<td class="nb">${escapeHtml(host)}</td><td>${sentence(text.startsWith(`${host} `) ? text.slice(host.length + 1) : text)}</td></tr>`,
   )
   const omitted = keyEventsOmitted === 0 ? '' : `<p class="dim">${keyEventsOmitted} more are further away.</p>`
   return `<div class="static">

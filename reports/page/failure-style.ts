@@ -1,34 +1,35 @@
 /** What the static page of a failure adds to `page-style.ts`: the verdict across the top, and the panels. */
 
 export const FAILURE_STYLE = `
-#theme { margin-left: auto; }
+#campaign, #theme { margin-left: auto; }
+#campaign + #theme { margin-left: 0; }
 .top { flex-wrap: wrap; row-gap: 2px; }
 #seed { display: inline-block; max-width: 42ch; overflow: hidden; text-overflow: ellipsis; vertical-align: bottom; }
 .badge.warn { background: var(--warn); }
-.verdict { padding-top: 12px; }
-.verdict h1 { margin-bottom: 2px; text-wrap: wrap; }
-.answers { display: flex; flex-wrap: wrap; gap: 10px; }
+.verdict { padding-top: 8px; font-size: 13px; }
+.verdict .promise { margin-bottom: 5px; }
+.verdict h1 { font-size: 17px; margin-bottom: 0; text-wrap: wrap; }
+.answers { display: flex; flex-wrap: wrap; gap: 8px; }
 .answers > div { flex: 4 1 0; min-width: 0; }
 #settings { flex-grow: 2.7; }
 #diff { flex-grow: 3.3; }
-.answers > div { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 7px 12px; }
-.answers h2 { margin: 0 0 2px; }
+.answers > div { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 5px 10px; }
+.answers h2 { float: left; margin: 0 8px 0 0; }
 .answers p { margin: 0 0 3px; }
 .answers [data-docs] { font-size: 12px; overflow-wrap: anywhere; }
-#diff pre { max-height: 130px; overflow: auto; margin: 0; padding: 0; border: 0; }
-#program { flex-basis: 100%; }
+#diff pre { clear: left; margin: 0; padding: 0; border: 0; }
+#program, #contradiction { flex-basis: 100%; }
 #cause, #contradiction { flex-grow: 5; box-shadow: inset 3px 0 var(--bad); }
 #fix { box-shadow: inset 3px 0 var(--ok); }
 #source { display: flex; flex-wrap: wrap; gap: 2px 8px; align-items: baseline; overflow-wrap: anywhere; }
 #source .frame { padding: 0; border: 0; }
-#picture { margin-top: 10px; }
 #picture .legend { margin-bottom: 0; }
 aside > h2:first-child { margin-top: 0; }
 .step .n { width: 20px; height: 20px; border-radius: 50%; font-size: 11px; line-height: 20px; background: var(--ink);
   color: var(--card); }
 .step.decisive .n { background: var(--bad); }
 .step .final { color: var(--bad); font-size: 12px; font-weight: 600; white-space: nowrap; }
-.step.here:not(.decisive) { border-color: var(--accent); background: var(--accent-bg); }
+.step.context .n { background: none; color: var(--dim); box-shadow: inset 0 0 0 1px var(--dim); }
 .panels { background: var(--card); border: 1px solid var(--line); border-radius: 8px; }
 .panel { padding: 8px 12px; font-size: 13px; }
 .panel > h2 { font-size: 15px; color: var(--ink); margin: 6px 0; }
@@ -44,18 +45,11 @@ aside > h2:first-child { margin-top: 0; }
 .lines .about { background: var(--warn-bg); }
 .lines .wrong { color: var(--bad); }
 @media screen and (min-width: 1021px) {
-  .scripted a.step:not(.here) .frame { display: none; }
-  .fitted .screen { grid-template-columns: clamp(360px, 29%, 520px) minmax(0, 1fr); gap: 14px; padding-top: 12px; }
-}
-@media screen and (min-width: 1021px) and (min-height: 700px) {
-  .scripted .fitted { display: flex; flex-direction: column; height: calc(100vh - 44px); padding-bottom: 10px; }
-  .scripted .fitted:has(#picture) { height: auto; }
-  .scripted .fitted #picture + .screen { flex: none; height: calc(100vh - 64px); }
-  .scripted .fitted .screen { flex: 1; min-height: 380px; grid-template-rows: minmax(0, 1fr); align-items: stretch; }
-  .scripted .fitted aside { position: relative; top: 0; max-height: none; }
-  .scripted .fitted #app { display: flex; flex-direction: column; overflow: auto; scrollbar-gutter: stable; }
-  .scripted .fitted .panels { display: flex; flex-direction: column; flex: 1 0 190px; min-height: 0; }
-  .scripted .fitted .panel { flex: 1; min-height: 0; max-height: none; }
+  .scripted .step .frame { display: none; }
+  .step { display: block; position: relative; padding: 4px 6px 4px 30px; font-size: 13px; }
+  .step .n { position: absolute; left: 4px; }
+  .step time { margin-left: 6px; }
+  .screen { grid-template-columns: clamp(360px, 29%, 520px) minmax(0, 1fr); gap: 14px; padding-top: 8px; }
 }
 @media (max-width: 1020px) {
   .answers > div { flex-basis: 100%; }

@@ -18,17 +18,18 @@ const HARMS: Readonly<Record<string, readonly string[]>> = {
   'gets stuck': ['no-progress'],
 }
 
-export function headerHtml(model: ReportModel): string {
+export function headerHtml(model: ReportModel, campaign?: string): string {
   const { verdict, workload, realKafka, isOwnAnomaly } = model
   const seed = model.reproduce.portableSeed ?? model.seed
   const [outcome, colour, words] = badgeOf(model)
   const name = isOwnAnomaly === true ? `<code>${escapeHtml(verdict.anomaly)}</code>\n` : ''
   const cluster = realKafka === undefined ? 'simulated Kafka cluster' : brokersHtml(realKafka)
+  const back = campaign === undefined ? '' : `<a id="campaign" href="${escapeHtml(campaign)}">All results</a>\n`
   return `<header class="top">
 <strong class="badge ${colour}" data-outcome="${outcome}">${words}</strong>
 ${name}<span id="cluster" data-simulated="${realKafka === undefined}">${cluster}</span>
 <span class="dim wide">${escapeHtml(workload)}, seed <span id="seed">${escapeHtml(seed)}</span></span>
-<button type="button" id="theme" class="js" title="Light or dark" aria-label="Light or dark">◐</button>
+${back}<button type="button" id="theme" class="js" title="Light or dark" aria-label="Light or dark">◐</button>
 </header>`
 }
 

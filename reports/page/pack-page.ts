@@ -5,19 +5,16 @@ import type { ShownEvent } from '../trace/timeline/timeline.ts'
 import { Latencies } from '../history/latencies.ts'
 import { type HostLabels, labelled } from '../host-labels.ts'
 import { BODIES_PER_LINE, pack } from './packed.ts'
-import { eventCauses } from './event-causes.ts'
 import type { PageContents, PageData, PageLists } from './page-data.ts'
 import type { PackedRun } from './render-page.ts'
 import { thinRun } from './thin-run.ts'
 import { weighMessages } from './weigh-messages.ts'
 
 /** The text of the message that was sent at a row of the trace. */
-export type BodyOf = (row: number) => string
+export type BodyOf = (row: number, isOfStep: boolean) => string
 
 /** A run with more messages than this has only the bodies of those that matter. */
 const MAX_BODIES = 20_000
-
-const NOTHING = { messageWeights: [], causes: [], carriers: [] }
 
 export const listsOf = ({ input, user, operations, timeline }: PageData): PageLists => ({
   input,
@@ -27,21 +24,15 @@ export const listsOf = ({ input, user, operations, timeline }: PageData): PageLi
   latencies: () => new Latencies(operations, timeline?.faults),
 })
 
-/** @param ofSteps the indices of messages that belong to steps of the story without having caused their events */
-export function packPage(
-  page: PageData,
-  bodyOf: BodyOf,
-  labels?: HostLabels,
-  ofSteps: readonly number[] = [],
-): PackedRun {
-  if (page.timeline === null) return { data: packed({ ...page, ...NOTHING }), bodies: '', lists: {} }
-  const { timeline, story } = page
+export function packPage(page: PageData, bodyOf: BodyOf, labels?: HostLabels): PackedRun {
+  if (page.timeline === null) return { data: packed({ ...page, messageWeights: [] }), bodies: '', lists: {} }
+  const { timeline, story, details = [] } = page
   // Events weigh 0 to 2, and events of the story 3. `weighMessages` gives the messages that led to an event its weight.
   const eventWeights = Uint8Array.from(timeline.events, ({ weight }) => weight)
   for (const { event } of story) if (event !== null) eventWeights[event] = 3
   const allWeights = weighMessages(timeline, eventWeights)
-  for (const message of ofSteps) allWeights[message] = 3
-  const run = thinRun({ timeline, story, weights: allWeights })
+  for (const message of details.flatMap(({ messages }) => messages)) allWeights[message] = 3
+  const run = thinRun({ timeline, story, details, weights: allWeights })
   const { omittedMessages, weights } = run
   const { row, length } = run.timeline.messages
   const least = length > MAX_BODIES ? 2 : 0
@@ -49,22 +40,20 @@ export function packPage(
     ...page,
     timeline: run.timeline,
     story: run.story,
+    ...(page.details && { details: run.details ?? [] }),
     omittedMessages,
     messageWeights: weights,
-    ...eventCauses(run.timeline),
   }
   return {
     data: packed(
       labelled({ ...contents, timeline: { ...run.timeline, events: run.timeline.events.map(shownPart) } }, labels),
     ),
     lists: labelled(listsOf(page), labels),
-    bodies: packedBodies(length, index => (weights[index]! >= least ? bodyOf(row[index]!) : '')),
+    bodies: packedBodies(length, index => (weights[index]! >= least ? bodyOf(row[index]!, weights[index] === 3) : '')),
   }
 }
 
-/**
- * Drops the event's `fields`, which may hold whole records. The browser does not need them, as causes are precomputed.
- */
+/** Drops the event's `fields`, which may hold whole records. */
 function shownPart({ time, host, kind, weight, text, label, about, row, message, source }: ShownEvent): ShownEvent {
   return { time, host, kind, weight, text, label, about, row, message, source }
 }

@@ -3,6 +3,7 @@
  * is static HTML, and needs no script.
  */
 import type { Timeline } from '../trace/timeline/timeline.ts'
+import type { StepCauses } from '../chain/why-chain.ts'
 import type { Latencies } from '../history/latencies.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { CodeExcerpts } from './code-frame.ts'
@@ -19,6 +20,8 @@ export interface PageData {
   /** Number of messages left out of a long run. */
   readonly omittedMessages: number
   readonly story: readonly StoryStep[]
+  /** One entry for each step of the story. Absent in older pages. */
+  readonly details?: readonly StepDetails[]
   readonly operations: readonly PageOperation[]
   readonly whatIf: WhatIf | null
   /** This is absent for built-in workloads, and in older reports. */
@@ -27,6 +30,17 @@ export interface PageData {
   readonly involved?: InvolvedParts
   /** What clients have sent. Absent in older pages. */
   readonly input?: PageOutput
+}
+
+export interface StepExchange {
+  /** The indices of its requests, each followed by that of its response, if there is one. */
+  readonly messages: readonly number[]
+  /** The text of a statement, command, call or operation. `response` is null if none came. */
+  readonly contents?: { readonly request: string; readonly response: string | null }
+}
+
+export interface StepDetails extends StepExchange {
+  readonly why: StepCauses
 }
 
 /** The lists that the static page shows. Only the page of a run on real brokers asks for `latencies`. */
@@ -78,9 +92,6 @@ export interface OutputLine {
 export interface PageContents extends PageData {
   /** The importance of each message, from `weighMessages`. */
   readonly messageWeights: ArrayLike<number>
-  /** As in `EventCauses`. */
-  readonly causes: ArrayLike<number>
-  readonly carriers: ArrayLike<number>
 }
 
 export interface PageOperation {

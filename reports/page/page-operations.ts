@@ -3,7 +3,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { PageOperation } from './page-data.ts'
-import { cut, valueText } from './value-text.ts'
+import { cut, epochsText, valueText } from './value-text.ts'
 
 type Open = { -readonly [K in keyof PageOperation]: PageOperation[K] }
 
@@ -95,6 +95,7 @@ export class OperationList {
 }
 
 function resultOf(invocation: Operation, { type, f, value, error }: Operation): string {
+  if (type === 'ok' && f === 'leader-epochs') return epochsText(value)
   if (type === 'ok') return value === null && invocation.value === null && ASKS.has(f) ? 'null' : valueText(value)
   return error === undefined ? '' : cut([typeof error === 'string' ? error : JSON.stringify(error)])
 }

@@ -33,8 +33,8 @@ summary { cursor: pointer; color: var(--dim); }
 `
 
 const FRAME = `
-.top { display: flex; gap: 10px; align-items: center; padding: 7px 16px; border-bottom: 1px solid var(--line);
-  background: var(--card); position: sticky; top: 0; z-index: 5; }
+.top { display: flex; gap: 10px; align-items: center; padding: 4px 16px; border-bottom: 1px solid var(--line);
+  background: var(--card); }
 .top nav { margin-left: auto; display: flex; gap: 14px; }
 .top nav a { color: var(--dim); text-decoration: none; }
 .top nav a:hover { color: var(--ink); }
@@ -46,10 +46,10 @@ p.warning { background: var(--warn-bg); box-shadow: inset 3px 0 var(--warn); pad
 .badge.good { background: var(--ok); }
 main { padding: 0 16px 60px; max-width: 1760px; margin: auto; }
 .screen { display: grid; grid-template-columns: 360px minmax(0, 1fr); gap: 20px; padding-top: 14px; align-items: start; }
-aside { position: sticky; top: 54px; max-height: calc(100vh - 60px); overflow: auto; padding-right: 4px; }
-#app { scroll-margin-top: 52px; }
+aside { min-width: 0; }
+#app { scroll-margin-top: 4px; }
 .block { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 4px 16px 14px;
-  margin-top: 18px; scroll-margin-top: 50px; }
+  margin-top: 18px; }
 .block > h2 { font-size: 15px; color: var(--ink); margin: 10px 0; }
 `
 
@@ -63,7 +63,8 @@ a.step:hover { background: var(--card); }
 .step .x { overflow-wrap: anywhere; min-width: 0; }
 .step time { color: var(--dim); font-size: 11px; padding-top: 2px; white-space: nowrap; }
 .step .source { color: var(--dim); font-size: 11px; }
-.step.here { border-color: var(--bad); background: var(--bad-bg); }
+.step.here { border-color: var(--accent); background: var(--accent-bg); }
+.step.context { color: var(--dim); }
 .step .frame { grid-column: 2 / -1; font-size: 11px; }
 .frame { display: block; padding: 3px 0; background: var(--card); border: 1px solid var(--line); border-radius: 5px; }
 .frame:empty { display: none; }
@@ -80,13 +81,14 @@ ul.faults { margin: 0 0 8px; padding-left: 18px; overflow-wrap: anywhere; }
 ul.faults li { margin-bottom: 3px; }
 .row { display: flex; gap: 6px; flex-wrap: wrap; margin-bottom: 8px; }
 .repro .copy { font-size: 13px; min-width: 5em; }
-.repro #command { max-height: 48px; overflow: auto; }
+.scripted :is(#command, #what-if-command) { white-space: nowrap; overflow: hidden; text-overflow: ellipsis; }
 `
 
 const TABLES = `
 .static table, .plain, .diff { border-collapse: collapse; width: 100%; }
 .static td, .static th, .plain td, .plain th, .diff td { text-align: left; vertical-align: top; padding: 3px 10px 3px 0;
-  border-bottom: 1px solid var(--line); overflow-wrap: anywhere; }
+  border-bottom: 1px solid var(--line); overflow-wrap: break-word; }
+.static td:last-child, .diff td:last-child, .panel .plain td:last-child { overflow-wrap: anywhere; }
 .static td:first-child, .diff td:first-child { white-space: nowrap; width: 80px; }
 .static .hot td { color: var(--bad); }
 .static th, .plain th { font-weight: 400; color: var(--dim); }
@@ -108,9 +110,11 @@ const TABLES = `
 `
 
 const OTHER_MEDIA = `
+@media screen and (min-width: 1021px) {
+  .scripted #app { position: sticky; top: 4px; }
+}
 @media (max-width: 1020px) {
   .screen { grid-template-columns: minmax(0, 1fr); }
-  aside { position: static; max-height: none; }
   .cols { grid-template-columns: minmax(0, 1fr); gap: 12px; }
 }
 @media (max-width: 700px) {
@@ -123,10 +127,8 @@ const OTHER_MEDIA = `
 @media print {
   :root { --bg: #fff; }
   * { print-color-adjust: exact; }
-  .top { position: static; }
   .top nav, .copy, #theme, #operations { display: none !important; }
   .screen { display: block; }
-  aside { position: static; max-height: none; overflow: visible; }
   details::details-content { content-visibility: visible; display: block; }
   .step.here { background: none; border-color: var(--line); }
   .block { border: 0; padding: 0; }

@@ -1,5 +1,6 @@
 /** Pieces of HTML that several sections of the page use. */
 import { escapeHtml } from '../html/escape.ts'
+import { codeSpans } from './code-spans.ts'
 import { shownTime } from './shown-time.ts'
 
 /** Names such as `orders-0` and `broker-1`. */
@@ -7,9 +8,10 @@ const NAME = /(?<![&#\w-])[A-Za-z_][\w.]*-\d+\b/g
 
 /** Escaped text in which names stay on one line, and words between backticks are code. */
 export function sentence(text: string): string {
-  return escapeHtml(text)
-    .replace(NAME, '<span class="nb">$&</span>')
-    .replace(/(?<!\S)`([^`]+)`(?=[.,:;]?(?:\s|$))/g, '<code>$1</code>')
+  return codeSpans(text)
+    .map(part => escapeHtml(part).replace(NAME, '<span class="nb">$&</span>'))
+    .map((html, index) => (index % 2 === 0 ? html : `<code>${html}</code>`))
+    .join('')
 }
 
 /** Returns a link that moves the report's time cursor to this time. */

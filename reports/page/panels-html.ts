@@ -1,4 +1,5 @@
 /** Renders the panels with the details of a run. They are stacked, until `client/tabs.ts` turns them into tabs. */
+import { barsHtml, cycleHtml } from '../history/finding-html.ts'
 import { escapeHtml } from '../html/escape.ts'
 import type { PartitionSection, ReportModel } from '../report-model.ts'
 import { environmentHtml } from './environment-html.ts'
@@ -6,20 +7,24 @@ import { eventsHtml } from './events-html.ts'
 import type { OutputLine, PageLists, PageOutput } from './page-data.ts'
 import { momentLink, tableHtml } from './page-text.ts'
 import { serverLogsHtml } from './server-logs-html.ts'
+import { referenceHtml } from './side-by-side-html.ts'
 import { whatIfHtml } from './what-if-html.ts'
 
 /** Omits empty panels. `lists` is null if no trace was kept. */
 export function panelsHtml(model: ReportModel, lists: PageLists | null): string {
-  const hasCode = lists !== null && Object.keys(model.code ?? {}).length > 0
+  const { picture } = model
+  const drawn = picture && (picture.cycle ? cycleHtml(picture.cycle) : barsHtml(picture.bars, picture.total))
   // The replica logs of a user's running cluster are not inspected.
   const hasReplicas = model.realKafka?.logs.length !== 0
   const panels: readonly (readonly [id: string, title: string, html: string])[] = [
+    ['step', 'Step', lists === null ? '' : '<div id="step-at-cursor"><p>This needs JavaScript.</p></div>'],
+    ['picture', picture?.cycle ? 'Cycle' : 'Order of operations', drawn ?? ''],
     ['input', 'Input', listHtml(lists?.input)],
-    ['logs', 'Partition logs', hasReplicas ? `<div id="logs-at-cursor">${logsHtml(model.partitions)}</div>` : ''],
+    ['logs', 'Partitions', hasReplicas ? `<div id="logs-at-cursor">${logsHtml(model.partitions)}</div>` : ''],
     ['database', 'Database', listHtml(lists?.rows)],
-    ['http', 'HTTP calls', listHtml(lists?.calls)],
+    ['http', 'HTTP', listHtml(lists?.calls)],
     ['console', 'Console', listHtml(lists?.log)],
-    ['code', 'Source', hasCode ? '<div id="code-at-cursor"><p>The steps above have their lines.</p></div>' : ''],
+    ['reference', 'Reference run', referenceHtml(model)],
     ['what-if', 'What if', model.realKafka === undefined ? whatIfHtml(model) : ''],
     ['server-logs', 'Server logs', serverLogsHtml(model)],
     ['events', 'Events', eventsHtml(model)],

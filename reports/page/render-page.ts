@@ -4,13 +4,12 @@
  *
  * - `#data` and `#bodies` hold the packed run (`packed.ts`); both are absent when no trace was kept.
  * - The script puts the explorer at the top of `#app`, and makes a tab of each `.panel`.
- * - It replaces what `#logs-at-cursor`, `#code-at-cursor`, `#operations-table` and `#what-if-runs` hold.
+ * - It replaces what `#step-at-cursor`, `#logs-at-cursor`, `#operations-table` and `#what-if-runs` hold.
  * - `[data-time]` is a line of a panel that is shown from that moment on, and is pending until `data-end`.
- * - `.step` and `.at` are links to a moment, `#t=` and its microseconds.
+ * - `.step` is a link to a step, such as `#step=3`. `.at` is a link to a moment, `#t=` and its microseconds.
  * - `[data-copy]` is a button that copies the text of the element with that id. `#theme` changes light and dark.
  * - `.js` and `.js-only` are shown when the root element has the class `scripted`.
  */
-import { barsHtml, cycleHtml } from '../history/finding-html.ts'
 import { LATENCY_STYLE, latencyPlotHtml } from '../history/latency-plot.ts'
 import { PICTURE_STYLE } from '../history/picture-style.ts'
 import { labelled } from '../host-labels.ts'
@@ -26,7 +25,7 @@ import { panelsHtml } from './panels-html.ts'
 import { reproduceHtml } from './reproduce-html.ts'
 import { certaintyHtml, storyHtml } from './story-html.ts'
 import { verdictHtml } from './verdict-html.ts'
-import { SIDE_BY_SIDE_STYLE, sideBySideHtml } from './side-by-side-html.ts'
+import { SIDE_BY_SIDE_STYLE } from './side-by-side-html.ts'
 
 /** Packed by `pack-page.ts`. */
 export interface PackedRun {
@@ -40,9 +39,11 @@ export interface PageParts extends ClientScript {
   readonly model: ReportModel
   /** This is null if no trace was kept. The report is then text only. */
   readonly run: PackedRun | null
+  /** The address of the page of the campaign that made the run. */
+  readonly campaign?: string | undefined
 }
 
-export function renderPage({ model: withIds, run, script, style }: PageParts): string {
+export function renderPage({ model: withIds, run, campaign, script, style }: PageParts): string {
   const model = labelled(withIds, pageLabels(withIds.hostLabels))
   const { whatBroke, whatHappened, whyImpossible, whichFaults } = model.verdict
   const optionalStyle = (model.picture ? PICTURE_STYLE : '') + (model.sideBySide ? SIDE_BY_SIDE_STYLE : '')
@@ -52,20 +53,14 @@ export function renderPage({ model: withIds, run, script, style }: PageParts): s
     title: whatBroke,
     description: [...whatHappened.map(({ text }) => text), whyImpossible, whichFaults].join(' ').trim(),
     style: `${PAGE_STYLE}${FAILURE_STYLE}${optionalStyle}${plot && LATENCY_STYLE}${style}`,
-    body: bodyHtml(model, run, plot),
+    body: `${headerHtml(model, campaign)}\n${mainHtml(model, run, plot)}`,
     script,
   })
 }
 
-function bodyHtml(model: ReportModel, run: PackedRun | null, plot: string): string {
-  const { picture, sideBySide, verdict } = model
-  const isUnnamed = verdict.causes?.[0]?.code === 'first-difference'
-  const drawn = picture && (picture.cycle ? cycleHtml(picture.cycle) : barsHtml(picture.bars, picture.total))
-  const bars = drawn === undefined ? '' : `\n<section id="picture">${drawn}</section>`
-  const runs = sideBySide === undefined ? '' : sideBySideHtml(sideBySide, isUnnamed)
-  return `${headerHtml(model)}
-<main class="fitted">
-${verdictHtml(model)}${plot}${bars}${runs}
+function mainHtml(model: ReportModel, run: PackedRun | null, plot: string): string {
+  return `<main>
+${verdictHtml(model)}
 <div class="screen">
 <aside aria-label="The story">
 ${storyHtml(model)}
@@ -75,7 +70,7 @@ ${certaintyHtml(model)}
 <section id="app" aria-label="The run, moment by moment">
 ${panelsHtml(model, run?.lists ?? null)}
 </section>
-</div>
+</div>${plot}
 </main>
 ${run === null ? '' : packedHtml(run)}`
 }

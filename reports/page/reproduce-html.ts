@@ -12,14 +12,14 @@ export function reproduceHtml(model: ReportModel): string {
   const { command, token, vitest, portableSeed } = model.reproduce
   const buttons = [
     copyButton('command', 'Copy command'),
-    ...(portableSeed === undefined ? [] : [copyButton('seed', 'Seed')]),
-    ...(token === null ? [] : [copyButton('token', 'Token')]),
-    ...(vitest === '' ? [] : [copyButton('vitest', 'Test')]),
-    copyButton('summary', 'Summary'),
+    ...(portableSeed === undefined ? [] : [copyButton('seed', 'Copy seed')]),
+    ...(token === null ? [] : [copyButton('token', 'Copy token')]),
+    ...(vitest === '' ? [] : [copyButton('vitest', 'Copy test')]),
+    copyButton('summary', 'Copy summary'),
   ]
   return `<h2>Reproduce</h2>
 <div class="repro">
-<pre id="command" tabindex="0">${escapeHtml(command)}</pre>
+<pre id="command">${escapeHtml(command)}</pre>
 <div class="row">${buttons.join('')}</div>
 ${token === null ? '<p class="dim">Without a token: the plan is in the file <code>repro.trial.json</code> beside this report.</p>' : `<span hidden id="token">${escapeHtml(token)}</span>`}
 ${vitest === '' ? '' : `<details><summary>As a regression test</summary><pre id="vitest">${escapeHtml(vitest)}</pre></details>`}

@@ -32,7 +32,7 @@ ${counterexampleHtml(verdict)}${acceptHtml(verdict)}${faultsHtml(model)}${found}
 }
 
 const warningsHtml = ({ warnings = [] }: VerdictSection): string =>
-  warnings.map(text => `\n<p role="note" class="warning"><b>Warning:</b> ${escapeHtml(text)}</p>`).join('')
+  warnings.map(text => `\n<p role="note" class="warning"><b>Warning:</b> ${sentence(text)}</p>`).join('')
 
 /** Omits the diff, which is shown next to the cause. */
 const counterexampleHtml = ({ counterexample }: VerdictSection): string =>
@@ -72,16 +72,15 @@ function faultsHtml(model: ReportModel): string {
 }
 
 function storyItems(steps: readonly ReportStep[], code: CodeExcerpts): string[] {
+  const hasMarks = steps.some(({ isOnChain }) => isOnChain)
   return steps.map((step, index) => {
     const source = step.source === undefined ? '' : ` <code class="source">${escapeHtml(shownLine(step))}</code>`
-    const [name, final] = step.isDecisive
-      ? ['step decisive', ' <span class="final">Decisive step</span>']
-      : ['step', '']
+    const name = step.isDecisive ? 'step decisive' : hasMarks && !step.isOnChain ? 'step context' : 'step'
+    const final = step.isDecisive ? ' <span class="final">Decisive step</span>' : ''
     const text = `<span class="n">${index + 1}</span><span class="x">${sentence(step.text)}${source}${final}</span>`
+    const time = step.time === undefined ? '' : `<time>${shownTime(step.time)}</time>`
     const frame = step.source === undefined ? '' : frameHtml(step.source, code)
-    return step.time === undefined
-      ? `<li><span class="step">${text}${frame}</span></li>`
-      : `<li><a class="${name}" href="#t=${step.time}">${text}<time>${shownTime(step.time)}</time>${frame}</a></li>`
+    return `<li><a class="${name}" href="#step=${index + 1}">${text}${time}${frame}</a></li>`
   })
 }
 
@@ -101,10 +100,10 @@ export function certaintyHtml({ verdict }: ReportModel): string {
   const { howSure, seenButAllowed, evidence } = verdict
   const allowed = seenButAllowed.map(
     ({ anomaly, count, status, note }) =>
-      `<li><code>${escapeHtml(anomaly)}</code> × ${count} (${status}) ${escapeHtml(note)}</li>`,
+      `<li><code>${escapeHtml(anomaly)}</code> × ${count} (${status}) ${sentence(note)}</li>`,
   )
   return `<details><summary>How sure is this</summary>
-<ul>${howSure.map(text => `<li>${escapeHtml(text)}</li>`).join('')}</ul>
+<ul>${howSure.map(text => `<li>${sentence(text)}</li>`).join('')}</ul>
 ${allowed.length === 0 ? '' : `<p>Seen, too, but not counted as failures:</p><ul>${allowed.join('')}</ul>`}
 ${evidence === null ? '' : `<p>Evidence as data:</p><pre>${escapeHtml(JSON.stringify(evidence, null, 2))}</pre>`}
 </details>`

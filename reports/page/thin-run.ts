@@ -4,10 +4,12 @@
  */
 import type { Messages, Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import type { StoryStep } from '../story/story.ts'
+import type { StepDetails } from './page-data.ts'
 
 export interface RunOfPage {
   readonly timeline: Timeline
   readonly story: readonly StoryStep[]
+  readonly details?: readonly StepDetails[]
   /** The importance of each message, from `weighMessages`. */
   readonly weights: Uint8Array
 }
@@ -23,7 +25,7 @@ const MAX_EVENTS = 60_000
 const NEAR_US = 1_000_000
 
 export function thinRun(run: RunOfPage): ThinRun {
-  const { timeline, story, weights } = run
+  const { timeline, story, details = [], weights } = run
   const { messages, events } = timeline
   if (messages.length <= MAX_MESSAGES && events.length <= MAX_EVENTS) return { ...run, omittedMessages: 0 }
   const isNear = nearTo(story.flatMap(({ time }) => (time === null ? [] : [time])))
@@ -48,6 +50,7 @@ export function thinRun(run: RunOfPage): ThinRun {
       events: keptEvents.map(index => moved(events[index]!)),
     },
     story: story.map(step => (step.event === null ? step : { ...step, event: newEvent[step.event]! })),
+    details: details.map(step => ({ ...step, messages: step.messages.map(message => newMessage[message]!) })),
     weights: Uint8Array.from(keptMessages, index => weights[index]!),
     omittedMessages: messages.length - keptMessages.length,
   }

@@ -13,6 +13,15 @@ export function valueText(value: Json): string {
   return cut(Array.isArray(value) ? joined(value as readonly Json[], ', ', microPieces) : piecesOf(value))
 }
 
+/** Formats the result of `leader-epochs`, which has `[offset, epoch of the record before, epoch]` for each partition. */
+export function epochsText(value: Json): string {
+  const changes = Object.entries(Object(value) as Record<string, Json>).map(([partition, list]) => {
+    const epochs = [list].flat().map(entry => `epoch ${Object(entry)[2]} from offset ${Object(entry)[0]}`)
+    return `${partition}: ${epochs.join(', ')}`
+  })
+  return cut([changes.join('; ')])
+}
+
 /** Consumes only as many pieces as are shown, because a value may have millions of elements. */
 export function cut(pieces: Iterable<string>): string {
   let text = ''

@@ -7,7 +7,7 @@ export const isInBoth = ({ failing, other }: AlignedEvent): boolean => failing !
 /** Returns the CSS class and the text for the outcome of such a run. */
 export function endingOf({ ends, isSame }: Pick<Variant, 'ends' | 'isSame'>): readonly ['ok' | 'bad' | 'none', string] {
   if (ends === 'valid') return ['ok', 'passes without it']
-  if (ends === 'undecided') return ['none', 'no verdict without it']
+  if (ends === 'undecided') return ['none', 'cannot be checked without it']
   if (ends === 'error') return ['none', 'does not run without it']
   return ['bad', isSame ? 'fails without it, too' : `another failure without it: ${ends}`]
 }

@@ -1,5 +1,6 @@
 /** The first things that the page says: what went wrong, its cause, the settings that decide it, and the fix. */
 import { findAnomaly } from '../../checkers/anomalies.ts'
+import { count } from '../../src/base/words.ts'
 import { counterexampleParts } from '../counterexample.ts'
 import { escapeHtml, link } from '../html/escape.ts'
 import type { ReportModel, VerdictSection } from '../report-model.ts'
@@ -66,7 +67,10 @@ function answersHtml(model: ReportModel): string {
 const box = (id: string, title: string, content: string): string => `<div id="${id}"><h2>${title}</h2>${content}</div>`
 
 const programHtml = ({ program }: VerdictSection): string =>
-  program === undefined ? '' : `\n<div id="program"><h2>Program at fault</h2><p>${escapeHtml(program.text)}</p></div>`
+  program === undefined ? '' : `\n<div id="program"><h2>Program at fault</h2><p>${sentence(program.text)}</p></div>`
+
+/** More lines than this would push the story off the first screen, so they are folded. */
+const MAX_DIFF_LINES = 6
 
 /** For a failed assertion or a wrong state, the diff says what went wrong. */
 function diffHtml({ counterexample }: VerdictSection): string {
@@ -76,7 +80,9 @@ function diffHtml({ counterexample }: VerdictSection): string {
     const side = { '- ': 'minus', '+ ': 'plus' }[line.slice(0, 2)]
     return side === undefined ? escapeHtml(line) : `<span class="${side}">${escapeHtml(line)}</span>`
   })
-  return `\n<div id="diff"><h2>${diff.title}</h2><pre tabindex="0">${lines.join('\n')}</pre></div>`
+  const rest = lines.slice(MAX_DIFF_LINES)
+  const more = `<details><summary>${count(rest.length, 'more line')}</summary><pre>${rest.join('\n')}</pre></details>`
+  return `\n${box('diff', diff.title, `<pre>${lines.slice(0, MAX_DIFF_LINES).join('\n')}</pre>${rest.length === 0 ? '' : more}`)}`
 }
 
 /** More paragraphs than this would push the story off the first screen, so they are folded. */
@@ -123,7 +129,7 @@ export function clusterNoteHtml({
   isClusterBug,
 }: Pick<VerdictSection, 'clusterNote' | 'isClusterBug'>): string {
   if (clusterNote === undefined) return ''
-  return `\n<p role="note">${isClusterBug === true ? '<b>Not your code.</b> ' : ''}${escapeHtml(clusterNote)}</p>`
+  return `\n<p role="note">${isClusterBug === true ? '<b>Not your code.</b> ' : ''}${sentence(clusterNote)}</p>`
 }
 
 function promiseHtml({ verdict, isOwnAnomaly, historyChecker, picture, hostLabels }: ReportModel): string {

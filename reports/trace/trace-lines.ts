@@ -29,21 +29,28 @@ function plain(value: unknown): unknown {
 
 const observationText = (event: Observation): string => JSON.stringify(event, (_, value: unknown) => plain(value))
 
+interface BodyOptions {
+  readonly longest?: number
+  /** Gives the value to show for the bytes of a field. */
+  readonly bytesAs?: (bytes: Uint8Array, field: string) => unknown
+}
+
 /**
  * JSON of a message body. If it is long, arrays keep only their first elements, followed by a text with the number of
  * the others, and texts only their first characters.
  */
-export function bodyText(body: unknown): string {
+export function bodyText(body: unknown, { longest = LONGEST_BODY, bytesAs = plain }: BodyOptions = {}): string {
   let text = ''
   for (const { elements, characters } of LIMITS) {
-    const shortened = JSON.stringify(body, (_, value: unknown) => {
+    const shortened = JSON.stringify(body, (field, given: unknown) => {
+      const value = given instanceof Uint8Array ? bytesAs(given, field) : given
       if (Array.isArray(value) && value.length > elements)
         return [...value.slice(0, elements), `… ${value.length - elements} more`]
       const shown = plain(value)
       return typeof shown === 'string' && shown.length > characters ? `${shown.slice(0, characters)}…` : shown
     }) as string | undefined
     text = shortened ?? ''
-    if (text.length <= LONGEST_BODY) break
+    if (text.length <= longest) break
   }
   return text
 }

@@ -55,12 +55,16 @@ async function checkFilters({ page }) {
   await checkRoutine(page)
 }
 
+/** Opens the menu, clicks the label, and closes the menu with Escape. */
 async function clickLabel(page, text) {
+  await page.click('.filters summary')
   const label = await page.evaluateHandle(
     wanted => [...document.querySelectorAll('.filters label')].find(({ textContent }) => textContent.trim() === wanted),
     text,
   )
   await label.asElement().click()
+  await page.keyboard.press('Escape')
+  assert.equal(await page.$('.filters[open]'), null, 'Escape closes the menu')
 }
 
 async function checkScale({ page }) {
@@ -74,15 +78,15 @@ async function checkScale({ page }) {
 async function checkHosts(page) {
   const shown = () => page.$$eval('.hosts .host b', names => names.map(({ textContent }) => textContent))
   const before = await shown()
-  await page.click('.host-choice summary')
   await clickLabel(page, before[0])
   await eventually(page, name => !document.querySelector('.hosts').textContent.includes(name), 'a host goes', before[0])
   assert.deepEqual(await shown(), before.slice(1), 'only that host is hidden')
+  await page.click('.filters summary')
   await page.click('.host-choice button')
   await settle(page)
   const all = await page.$$eval('.host-choice label', labels => labels.map(({ textContent }) => textContent.trim()))
   assert.deepEqual(await shown(), all, 'all hosts have a row')
-  await page.click('.host-choice summary')
+  await page.click('.filters summary')
 }
 
 async function checkRoutine(page) {
@@ -113,47 +117,22 @@ async function checkPointer({ page }) {
     if (!/ from .* to /.test(hint)) continue
     await page.mouse.down()
     await page.mouse.up()
-    await eventually(page, () => /&m=\d+$/.test(location.hash), 'the address names the chosen message')
+    await eventually(page, () => /&m=\d+/.test(location.hash), 'the address names the chosen message')
     const title = hint.split('\n')[0]
-    const isNamed = wanted => document.querySelector('.ask').textContent.includes(wanted)
+    const isNamed = wanted => document.querySelector('.exchange').textContent.includes(wanted)
     await eventually(page, isNamed, `the chosen message is named: ${title}`, title)
-    return checkBody(page, title)
+    const isShown = () => (document.querySelector('.message pre')?.textContent.length ?? 0) > 1
+    return eventually(page, isShown, 'the body of the message')
   }
   assert.fail('no message can be pointed at')
 }
 
-/** The button with the name of the message shows its content. */
-async function checkBody(page, title) {
-  const button = await page.evaluateHandle(
-    wanted => [...document.querySelectorAll('.ask button')].find(({ textContent }) => textContent.includes(wanted)),
-    title,
-  )
-  await button.asElement().click()
-  const isShown = () => (document.querySelector('.message pre')?.textContent.length ?? 0) > 1
-  await eventually(page, isShown, 'the body of the message')
-}
-
-/** Goes back to a moment at which something happened, and asks why. */
+/** Follows the chain of the decisive step to its last link. */
 async function checkWhy({ page }) {
-  const ask = () =>
-    [...document.querySelectorAll('.ask button')].find(({ textContent }) => textContent.startsWith('Why did this'))
-  const steps = await page.$$('a.step')
-  for (const step of steps.reverse()) {
-    if (await page.evaluate(`(${ask})() !== undefined`)) break
-    await step.click()
-    await settle(page)
-  }
-  await (await page.evaluateHandle(ask)).click()
-  await eventually(page, () => document.querySelectorAll('.causes a').length > 0, 'the causes')
-  const links = await page.$$eval('.causes a', causes => causes.map(({ hash }) => hash))
-  const times = links.map(link => Number(link.slice(3)))
-  assert.deepEqual(
-    times,
-    times.toSorted((a, b) => b - a),
-    'a cause comes before what it led to',
-  )
-  await page.click('.causes a[href]:last-child')
-  await eventually(page, () => document.querySelector('.causes [aria-current]') !== null, 'a cause leads to its moment')
+  const link = await page.$eval('.causes li:last-child a', ({ hash }) => hash)
+  await page.click('.causes li:last-child a')
+  const isSelected = hash => document.querySelector('.story [aria-current]').hash === hash
+  await eventually(page, isSelected, 'a cause leads to its step', link)
 }
 
 /** A valid run opens at its beginning, when logs are empty. */

@@ -6,7 +6,7 @@ import type { ReportModel } from '../../reports/report-model.ts'
 import type { Recipe } from './example-pages.ts'
 
 /** What these checks use of a page of puppeteer. Code for the page is given as text. */
-interface Page {
+export interface Page {
   evaluate<T>(code: string): Promise<T>
   click(selector: string): Promise<void>
   screenshot(options: { path: string }): Promise<unknown>
@@ -36,15 +36,22 @@ const outOfSight = (selectors: readonly string[]): string => `${JSON.stringify(s
   return scrollY > 0 || top < 0 || bottom > innerHeight || right > innerWidth || !isOnTop
 })`
 
-const SERIOUS = `axe.run(document, { resultTypes: ['violations'] }).then(({ violations }) => violations
+export const SERIOUS = `axe.run(document, { resultTypes: ['violations'] }).then(({ violations }) => violations
   .filter(({ impact }) => impact === 'serious' || impact === 'critical')
   .map(({ id, nodes }) => id + ': ' + nodes[0].target))`
 
+const verdictOf = (page: string): ReportModel['verdict'] =>
+  (JSON.parse(readFileSync(join(dirname(page), 'report.json'), 'utf8')) as ReportModel).verdict
+
 async function checkFirstScreen({ page, axe, file, recipe, picture }: Subject): Promise<void> {
   if (picture !== undefined) await page.screenshot({ path: picture })
-  const { verdict } = JSON.parse(readFileSync(join(dirname(file), 'report.json'), 'utf8')) as ReportModel
+  const verdict = verdictOf(file)
   const { whatHappened: steps, causes = [] } = verdict
-  const wanted = ['h1', '#cluster', '.step.decisive[aria-current]']
+  const wanted = ['h1', '#cluster', '.step', '.moment .title']
+  assert.ok(
+    await page.evaluate(`document.querySelector('.step.decisive[aria-current]') !== null`),
+    'it opens at the decisive step',
+  )
   if (recipe?.hasCause === true || causes.length > 0) wanted.push('#cause')
   if (recipe?.hasCause === true || causes.some(({ fix }) => fix !== undefined)) wanted.push('#fix')
   if (verdict.settings !== undefined) wanted.push('#settings')
@@ -69,9 +76,10 @@ const OPEN = `[
   ...[...document.querySelectorAll('[aria-selected=true]')].map(tab => tab.getAttribute('aria-controls')),
   ...[...document.querySelectorAll('.panel')].filter(one => one.checkVisibility()).map(({ id }) => id),
 ]`
-const CURSOR = `document.querySelector('.now > time').textContent`
+const CURSOR = `document.querySelector('.count').textContent`
 
-async function checkTabs({ page, axe }: Subject): Promise<void> {
+async function checkTabs(subject: Subject): Promise<void> {
+  const { page, axe } = subject
   const ids = await page.evaluate<string[]>(`[...document.querySelectorAll('.panel')].map(({ id }) => id)`)
   const expectOpen = async (id: string, how: string): Promise<void> =>
     assert.deepEqual(await page.evaluate(OPEN), [id, id, id], `${how}: ${id} has the focus and is the only open tab`)
@@ -91,24 +99,28 @@ async function checkTabs({ page, axe }: Subject): Promise<void> {
   await page.click(`#tab-${second}`)
   await page.keyboard.press('Tab')
   assert.notEqual(await page.evaluate(`document.activeElement.getAttribute('role')`), 'tab', 'Tab leaves the tabs')
-  await checkFilter(page)
+  await checkFilter(subject)
 }
 
 /** Each list ends at the chosen step. */
-async function checkFilter(page: Page): Promise<void> {
+async function checkFilter({ page, file }: Subject): Promise<void> {
   const lists = await page.evaluate<string[]>(
     `[...document.querySelectorAll('.panel:has([data-time])')].map(({ id }) => id)`,
   )
   const timesIn = (id: string, filter: string): Promise<number[]> =>
     page.evaluate(`[...document.querySelectorAll('#${id} [data-time]')].filter(one => ${filter})
       .map(one => Number(one.dataset.time))`)
-  const steps = await page.evaluate<string[]>(`[...document.querySelectorAll('a.step')].map(({ hash }) => hash)`)
+  const steps = await page.evaluate<string[]>(
+    `[...document.querySelectorAll('a.step:has(time)')].map(({ hash }) => hash)`,
+  )
   for (const hash of [steps.at(-1)!, steps[0]!]) {
     await page.click(`a.step[href="${hash}"]`)
+    const time = verdictOf(file).whatHappened[Number(hash.slice('#step='.length)) - 1]!.time!
     for (const id of lists) {
       await page.click(`#tab-${id}`)
-      const until = (await timesIn(id, 'true')).filter(time => time <= Number(hash.slice('#t='.length)))
-      assert.deepEqual(await timesIn(id, 'one.checkVisibility()'), until, `${id} ends at the step ${hash}`)
+      const until = (await timesIn(id, 'true')).filter(one => one <= time)
+      const shown = await timesIn(id, 'one.checkVisibility()')
+      assert.deepEqual(shown, until.slice(-Math.max(1, shown.length)), `${id} ends at the step ${hash}`)
     }
   }
   await page.click('#later')
@@ -120,7 +132,7 @@ async function checkOwnCheck({ page }: Subject): Promise<void> {
     page.evaluate(`document.querySelector('${selector}').textContent`)
   assert.equal(await page.evaluate(`document.querySelector('.promise a')`), null, 'no guarantee of Kafka is quoted')
   assert.match(await textOf('.story'), /"?cents"?: ?500/, 'the story has the value of the input')
-  assert.equal(await page.evaluate(`document.querySelector('.panel:not([hidden])').id`), 'http', 'the calls are open')
+  assert.match(await textOf('.exchange'), /POST http.*"cents":500/s, 'the decisive step shows its call')
   assert.match(await textOf('#http'), /"cents":500.*idempotency-key: [\da-f-]{36}/s, 'a call has headers and body')
   assert.match(await textOf('#http'), /authorization: Bearer \[masked\]/, 'a credential is masked')
 }

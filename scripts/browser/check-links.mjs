@@ -64,8 +64,11 @@ async function followLinks({ page, file, kind }, selector) {
       name,
       selector,
     )
+    // A link of a step goes away when an earlier link has selected another step.
+    if (link.asElement() === null) continue
     const address = await link.evaluate(element => element.getAttribute('href'))
     if (address.startsWith('#t=')) await followMoment(page, link, { address, name, kind })
+    else if (address.startsWith('#step=')) await followStep(page, link, address)
     else if (address.startsWith('#')) await followSection(page, link, address)
     else {
       await link.click()
@@ -86,9 +89,15 @@ async function followMoment(page, link, { address, name, kind }) {
   await page.evaluate(() => new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))))
   const time = Number(/\d+/.exec(address)[0])
   await link.click()
-  const isAt = (hash, text) => location.hash === hash && document.querySelector('.now > time').textContent === text
+  const isAt = text => document.querySelector('.count').textContent === text
   const text = kind === 'history' ? `#${time}` : shownTime(time)
-  await eventually(page, isAt, `${name} leads to its moment, ${text}`, address, text)
+  await eventually(page, isAt, `${name} leads to its moment, ${text}`, text)
+}
+
+async function followStep(page, link, address) {
+  await link.click()
+  const isSelected = hash => document.querySelector('.story [aria-current]')?.hash === hash
+  await eventually(page, isSelected, `${address} selects that step`, address)
 }
 
 async function followSection(page, link, address) {

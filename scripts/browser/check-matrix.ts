@@ -99,6 +99,8 @@ async function checkLinks(browser: Browser, { page: file, rows }: Results): Prom
     const linked = await openPage(browser, report, { hasScript: false })
     const text = await linked.evaluate<string>('document.body.textContent')
     assert.ok(text.includes(names), `${report} names ${names}`)
+    const back = await linked.evaluate<string>(`document.getElementById('campaign').href`)
+    assert.equal(back, pathToFileURL(resolve(file)).href, `${report} links back to the table`)
     await linked.close()
   }
 }

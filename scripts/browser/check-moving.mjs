@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { deafTo } from './break-page.mjs'
 import { distanceToNext } from './drawing.mjs'
-import { eventually, settle } from './open-page.mjs'
+import { eventually, openTab, PHONE, settle } from './open-page.mjs'
 
 /** Where the reader is. */
 const placeOf = page =>
@@ -16,35 +16,27 @@ const placeOf = page =>
 const reach = (page, moment, what) =>
   eventually(page, wanted => Number(document.querySelector('.slider input').value) === wanted, what, moment)
 
-/** Steps of the story stand in the order in which they happened, or are told; each has a time. */
-const storyMoments = page =>
-  page.evaluate(() => {
-    const times = [...document.querySelectorAll('a.step')].map(step => Number(step.hash.slice(3)))
-    return [...new Set(times)].sort((a, b) => a - b)
-  })
-
-const cursorTime = page =>
-  page.evaluate(() => Number(document.querySelector('a.step[aria-current]')?.hash.slice(3) ?? -1))
-
 /** Tries what moves the cursor. `press` does one action, by its key or its button. */
 async function checkSteps(page, press) {
-  const times = await storyMoments(page)
-  const decisive = await page.evaluate(() => document.querySelector('a.decisive')?.hash.slice(3))
-  assert.equal(await cursorTime(page), Number(decisive ?? times.at(-1)), 'the cursor starts at the decisive step')
-  for (const _ of times) await press('storyNext')
+  const steps = await page.$$eval('aside a.step', links => links.map(link => link.matches('.decisive')))
+  const last = steps.length - 1
+  const opening = steps.includes(true) ? steps.indexOf(true) : last
+  assert.equal((await placeOf(page)).step, opening, 'the cursor starts at the decisive step')
+  for (const _ of steps) await press('storyNext')
   await settle(page)
   const start = await placeOf(page)
   await press('back')
   await reach(page, start.moment - 1, 'the previous event')
   await press('next')
   await reach(page, start.moment, 'the next event')
+  for (const _ of steps) await press('storyNext')
   for (const [action, wanted] of [
-    ['storyBack', times.at(-2)],
-    ['storyNext', times.at(-1)],
+    ['storyBack', last],
+    ['storyNext', last + 1],
   ]) {
     await press(action)
-    const isThere = time => document.querySelector('a.step[aria-current]')?.hash === `#t=${time}`
-    await eventually(page, isThere, `${action} reaches the step at ${wanted} µs`, wanted)
+    const isThere = number => document.querySelector('a.step[aria-current]')?.hash === `#step=${number}`
+    await eventually(page, isThere, `${action} reaches step ${wanted}`, wanted)
   }
   await checkPlaying(page, press, start.moment)
 }
@@ -138,6 +130,7 @@ async function checkButtons({ page }) {
   await eventually(page, () => document.querySelector('dialog[open]') !== null, 'the button ? shows the keys')
   await page.click('dialog button')
   await eventually(page, () => document.querySelector('dialog') === null, 'Close closes the keys')
+  assert.equal(await page.evaluate(() => document.activeElement.title), 'Keys (?)', 'the focus returns to the button')
   const { left, top, width, height } = await page.$eval('.slider input', slider => {
     const { left, top, width, height } = slider.getBoundingClientRect()
     return { left, top, width, height }
@@ -148,28 +141,36 @@ async function checkButtons({ page }) {
   await eventually(page, isMiddle, 'a click into the middle of the slider goes there', last)
 }
 
-async function checkLinks({ page, open }) {
-  const links = await page.$$eval('a.step', steps => steps.map(step => step.hash))
-  const [first, last] = [links[0], links.findLast(link => link !== links[0])]
-  const isAt = link =>
-    location.hash === link && document.querySelector('a.step[aria-current]')?.getAttribute('href') === link
-  await page.click(`a.step[href="${first}"]`)
-  await eventually(page, isAt, 'a step leads to its moment', first)
-  await page.click(`a.step[href="${last}"]`)
-  await eventually(page, isAt, 'another step leads to its moment', last)
-  // Moving on changes the address of this step, and not what lies before it.
-  const key = (await placeOf(page)).moment < 3 ? 'ArrowRight' : 'ArrowLeft'
-  for (let time = 0; time < 3; time++) await page.keyboard.press(key)
-  await eventually(page, link => location.hash !== link && location.hash.startsWith('#t='), 'the address follows', last)
-  await page.evaluate(() => history.back())
-  await eventually(page, isAt, 'back leads to the step before', first)
-  const later = await page.evaluate(() => history.forward())
-  await eventually(page, link => location.hash !== link, 'forward leads on', first, later)
+/** The selected step and the open tab. */
+const shownOn = page =>
+  page.evaluate(() => [
+    document.querySelector('a.step[aria-current]')?.hash,
+    document.querySelector('[role=tab][aria-selected=true]')?.id,
+  ])
 
-  const linked = await open({ hash: first })
-  await eventually(linked, isAt, 'a page opened with #t= shows that moment', first)
+async function checkLinks({ page, open }) {
+  const opening = await shownOn(page)
+  const entries = await page.evaluate(() => history.length)
+  const isAt = link => document.querySelector('a.step[aria-current]')?.hash === link
+  for (const link of ['#step=2', '#step=1']) await page.click(`a.step[href="${link}"]`)
+  await openTab(page, 'logs')
+  const address = opening[1] ? '#step=1&tab=logs' : '#step=1'
+  await eventually(page, wanted => location.hash === wanted, 'the address has the step and the tab', address)
+  const moved = await shownOn(page)
+  assert.equal(await page.evaluate(() => history.length), entries + 1, 'all steps share one entry of the history')
+  await page.evaluate(() => history.back())
+  await eventually(page, isAt, 'back leads to the opening step', opening[0])
+  assert.deepEqual(await shownOn(page), opening, 'back leads to the opening tab')
+  await page.evaluate(() => history.forward())
+  await eventually(page, isAt, 'forward leads on', '#step=1')
+
+  const linked = await open({ hash: address, size: PHONE })
+  await settle(linked)
+  assert.deepEqual(await shownOn(linked), moved, 'a shared link shows the same step and tab')
+  const top = await linked.$eval('.controls', controls => controls.getBoundingClientRect().top)
+  assert.ok(top >= 0 && top < PHONE.height / 2, 'on a phone it opens at the diagram')
   await linked.close()
-  for (const hash of ['#t=', '#t=999999999999999', '#t=5&m=999999999', '#t=%F0%9F', '#none']) {
+  for (const hash of ['#t=', '#step=999&tab=none', '#t=999999999999999', '#t=5&m=999999999', '#t=%F0%9F', '#none']) {
     const odd = await open({ hash })
     assert.deepEqual(odd.complaints, [], `opened with ${hash}`)
     assert.ok((await placeOf(odd)).moment >= 0, `opened with ${hash}`)

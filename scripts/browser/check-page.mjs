@@ -8,6 +8,7 @@ import { eventually, openTab, PHONE, settle } from './open-page.mjs'
 /** Pastes what each button has copied, as a reader would. */
 async function checkCopying({ page }) {
   const names = await page.$$eval('[data-copy]', buttons => buttons.map(button => button.dataset.copy))
+  await openTab(page, 'what-if')
   assert.ok(names.includes('command') && names.includes('summary'), 'command and summary can be copied')
   for (const name of names) {
     const button = await page.$(`[data-copy="${name}"]`)
@@ -17,6 +18,7 @@ async function checkCopying({ page }) {
       window.said = said
       new MutationObserver(() => said.push(element.textContent)).observe(element, { childList: true })
     })
+    assert.match(await button.evaluate(({ textContent }) => textContent), /^Copy /, 'a button says that it copies')
     await button.click()
     await eventually(page, () => window.said[0] === 'Copied', `the button "${name}" says that it has copied`)
     await page.evaluate(() => {
@@ -45,6 +47,9 @@ async function checkColours({ page }) {
   const before = await colour()
   await page.click('#theme')
   assert.notEqual(await colour(), before, 'the button changes light and dark')
+  await page.reload()
+  await eventually(page, () => document.documentElement.dataset.ready !== undefined, 'it is ready')
+  assert.notEqual(await colour(), before, 'the choice outlasts a reload')
   await page.click('#theme')
   assert.equal(await colour(), before, 'and back')
 }
@@ -186,7 +191,25 @@ async function checkWithoutScript({ page }) {
   assert.equal(dead, 0, 'no button that does nothing')
 }
 
+/** Runs in the page. @returns the words of table cells that are broken across lines, although they are short */
+function brokenWords() {
+  const cells = [...document.querySelectorAll('td, th')].filter(cell => cell.checkVisibility())
+  return cells.flatMap(cell => {
+    const texts = document.createTreeWalker(cell, NodeFilter.SHOW_TEXT)
+    const broken = []
+    for (let text = texts.nextNode(); text !== null; text = texts.nextNode())
+      for (const { 0: word, index } of text.data.matchAll(/(?<!\S)[a-z]{2,12}(?!\S)/g)) {
+        const range = new Range()
+        range.setStart(text, index)
+        range.setEnd(text, index + word.length)
+        if (range.getClientRects().length > 1) broken.push(word)
+      }
+    return broken
+  })
+}
+
 async function checkNarrow({ page }) {
+  assert.deepEqual(await page.evaluate(brokenWords), [], 'no table breaks its words')
   const findWide = () => {
     const room = document.documentElement.clientWidth
     if (document.documentElement.scrollWidth <= room) return []
@@ -203,6 +226,7 @@ async function checkNarrow({ page }) {
   for (const id of await page.$$eval('.panel', panels => panels.map(panel => panel.id))) {
     await openTab(page, id)
     assert.deepEqual(await page.evaluate(findWide), [], `nothing in ${id} is wider than the screen`)
+    assert.deepEqual(await page.evaluate(brokenWords), [], `no table in ${id} breaks its words`)
   }
 }
 

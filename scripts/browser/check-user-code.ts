@@ -41,7 +41,7 @@ async function checkNames(page: Page): Promise<void> {
 
 async function checkCursor(page: Page): Promise<void> {
   assert.match(await textOf(page, '#source .marked'), /commitOffsets/, 'the cause has its line')
-  await page.click('#tab-code')
+  await page.click('#tab-step')
   assert.match(await textOf(page, '.code .marked'), /^await consumer\.commitOffsets/m, 'an instance is at its commit')
   assert.match(await textOf(page, '.code .marked + span'), /writeBill/, 'the frame has the line that never ran')
   const logged = await textOf(page, '#tab-console')
@@ -52,7 +52,7 @@ async function checkCursor(page: Page): Promise<void> {
   await clickAndSee(page, '#database .later a', '.code')
   assert.match(await textOf(page, '#database li:not(.later)'), /order_id=1000028/, 'the row is on its way')
   assert.equal((await textsOf(page, '#database .pending')).length, 1, 'it is pending')
-  await page.click('#tab-code')
+  await page.click('#tab-step')
   assert.match(await textOf(page, '.code h3'), /^src\/bills\.ts:\d+/, 'the frame follows the cursor')
   await page.click('#tab-console')
   await clickAndSee(page, '#console .later a', '#console')

@@ -11,9 +11,11 @@ import '../run-typescript.mjs'
 
 const { USER_CODE } = await import('./check-user-code.ts')
 const { FIRST_SCREEN, OWN_FINDING, TABS } = await import('./check-first-screen.ts')
+const { STEPS } = await import('./check-steps.ts')
 
 const EVERY = [
   FIRST_SCREEN,
+  STEPS,
   TABS,
   ...MOVING,
   KEY_LIST,
@@ -30,11 +32,11 @@ const EVERY = [
 
 /** @param purpose a kind of page (`run`, `history`, `campaign`), `long`, `service`, `own`, `looks`, `drawing` or `failure` */
 export function checksOf(purpose) {
-  if (purpose === 'failure') return [FIRST_SCREEN]
-  if (purpose === 'own') return [FIRST_SCREEN, TABS, OWN_FINDING, NARROW]
+  if (purpose === 'failure') return [FIRST_SCREEN, STEPS]
+  if (purpose === 'own') return [FIRST_SCREEN, STEPS, TABS, OWN_FINDING, NARROW]
   if (purpose === 'drawing') return [...LABELS, FAULTS]
   if (purpose === 'looks') return [PANELS, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
-  if (purpose === 'service') return [FIRST_SCREEN, TABS, USER_CODE, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
+  if (purpose === 'service') return [FIRST_SCREEN, STEPS, TABS, USER_CODE, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'long') return [LOGS, ...LABELS]
   return EVERY.filter(({ kinds = ['run'] }) => kinds.includes(purpose))
 }

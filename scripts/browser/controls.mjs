@@ -9,7 +9,6 @@ export function nameControls() {
   function wordsOf(element) {
     const text = (element.closest('label') ?? element).textContent
     if (element.closest('.host-choice label') !== null) return 'NAME'
-    if (/ from \S+ to \S+$/.test(text)) return 'MESSAGE'
     const words = text.replace(/[↑↓:].*/s, '').replace(/\d+/g, 'N')
     return words.trim().replace(/^[\w.]+-[\w.-]+$/, 'NAME')
   }
@@ -22,7 +21,7 @@ export function nameControls() {
       return (
         dataset.copy ?? (id || element.getAttribute('aria-label') || title || name || className || wordsOf(element))
       )
-    if (address.startsWith('#t=')) return '#t='
+    if (/^#(?:t|step)=/.test(address)) return address.replace(/=.*/, '=')
     if (address.startsWith('#')) return address
     return address.startsWith('https:') ? 'https:' : 'PAGE'
   }

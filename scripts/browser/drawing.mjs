@@ -7,7 +7,7 @@ export function recordDrawing() {
   const { prototype } = CanvasRenderingContext2D
   const { measureText } = prototype
   let path = []
-  const nothing = () => ({ texts: [], dots: [], lines: [], bundled: 0, cursor: null })
+  const nothing = () => ({ texts: [], dots: [], lines: [], thickLines: 0, bundled: 0, cursor: null })
   window.drawn = nothing()
   const width = Object.getOwnPropertyDescriptor(HTMLCanvasElement.prototype, 'width')
   Object.defineProperty(HTMLCanvasElement.prototype, 'width', {
@@ -31,6 +31,8 @@ export function recordDrawing() {
   listen('arc', (_, [x, y, radius]) => window.drawn.dots.push({ x, y, radius }))
   listen('stroke', context => {
     if (!context.canvas.isConnected) return
+    // Only the messages of the selected step are this thick.
+    if (path.length === 2 && context.lineWidth > 2.5) window.drawn.thickLines++
     if (path.length === 2) window.drawn.lines.push(path.flat())
     else window.drawn.bundled += path.length
   })

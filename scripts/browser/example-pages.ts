@@ -166,6 +166,46 @@ export const OWN_CHECK: Recipe = {
   }),
 }
 
+/** The README's property suite. As with `refunds`, its test becomes a config. */
+export const SUITE: Recipe = {
+  name: 'a service in a property suite',
+  args: replay('wallet'),
+  project: projectOf(folder => {
+    copyExample('wallet', folder)
+    return readFileSync(join(folder, 'wallet.test.ts'), 'utf8')
+      .replace(/^import .*vitest'\n/gm, '')
+      .replace(/^test\(.*/m, 'export default { workloads: [wallet] }')
+  }),
+}
+
+const RELAY = `import { Kafka, logLevel } from 'kafkajs'
+
+const kafka = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
+const consumer = kafka.consumer({ groupId: 'relay', sessionTimeout: 6000, heartbeatInterval: 500, maxWaitTimeInMs: 200 })
+const producer = kafka.producer()
+await Promise.all([consumer.connect(), producer.connect()])
+await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+await consumer.run({
+  autoCommit: false,
+  eachMessage: async ({ topic, partition, message }) => {
+    await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
+    await producer.send({ topic: 'shipments', messages: [{ value: message.value }] })
+  },
+})
+`
+
+/** A real process that needs only Node. It commits before it sends. */
+export const REAL_PROCESS: Recipe = {
+  name: 'a real process',
+  args: ['run', 'relay', '--seed', '1', '--scenario', 'kill before Produce shipments'],
+  project: projectOf(folder => {
+    writeFileSync(join(folder, 'relay.mjs'), RELAY)
+    const options = `command: ['node', 'relay.mjs'], writes: [{ name: 'shipments' }],
+      feeds: [{ name: 'orders', value: id => ({ id }) }]`
+    return configOf('relay', options)
+  }),
+}
+
 const MAVEN = 'mvn --quiet package'
 const LANGUAGES = [
   [

@@ -323,6 +323,7 @@ export class CampaignRecord {
       out,
       write: writesReports,
       trace: keepsTraces,
+      campaignPage: this.request.campaignPage,
       home,
       checkers,
     }).catch((reason: unknown) => {

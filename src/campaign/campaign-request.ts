@@ -53,6 +53,8 @@ export interface CampaignRequest {
   readonly unknown: 'fail' | 'warn' | 'ignore'
   readonly writesReports: boolean
   readonly keepsTraces: boolean
+  /** As in `ArtifactOptions`. Absent if the campaign gets no page. */
+  readonly campaignPage?: string
   /** Leaves out the runs of services that can only give risks. */
   readonly skipsRisks?: boolean
   readonly shrinkBudget: number

@@ -154,6 +154,7 @@ function simulatedSubject(
     out: request.out,
     write: request.writesReports,
     trace: request.keepsTraces,
+    campaignPage: request.campaignPage,
     startedAs: startedAs(),
     ...(skipsWhatIf && { skipsWhatIf }),
   }

@@ -11,7 +11,7 @@ const DIFFERENCES: Readonly<Record<string, Partial<GuaranteeRow>>> = {
     faces: [...LOSING_ROWS, 'last-replica-standing'],
   },
   'share-group': { lacks: 'Kafka 3.9 has no share groups' },
-  'exactly-once-tv2': { lacks: 'Kafka 3.9 has only TV1' },
+  'exactly-once-tv2': { lacks: 'Kafka 3.9 has only transaction.version=1' },
 }
 
 const LAST_REPLICA_STANDING: GuaranteeRow = {

@@ -89,7 +89,7 @@ export function describeAimed({ when }: Fault, hold: AimingHold, effect: string)
   const message = describeMessage(isLateCall ? name.replace(/^before/, 'after') : name)
   const trigger = describeTrigger({ ...hold.when, after: 'after' in when ? when.after : 0 })
   return {
-    text: `${trigger}, before ${isLateCall ? 'its response' : 'it'} arrives, ${effect}`,
+    text: `${trigger}, ${isLateCall ? 'whose response' : 'which'} is still on its way, ${effect}`,
     effect: `before ${message} arrives, ${effect}`,
   }
 }

@@ -224,6 +224,7 @@ export function describeRun(
     story,
     program,
     sideBySide,
+    referenceRuns: workload.isService === true ? (references?.length ?? 0) : undefined,
     causes: causes.length > 0 ? causes.map(one => withStepNumbers(one, story)) : causesInKafka(subject, plan, result),
     ...checked,
     notes,

@@ -32,6 +32,8 @@ export interface ReplayRequest {
   readonly anomaly?: string
   /** True: the plan runs only as written, and its faults need not fire. */
   readonly isExact?: boolean
+  /** True: a run without a violation is reported with its first finding, although the settings allow that. */
+  readonly explainsAllowed?: boolean
   readonly signal?: AbortSignal | undefined
 }
 
@@ -139,7 +141,8 @@ function asUnknown(result: TrialResult, why: UnknownReason): TrialResult {
   return withTrialVerdict({ ...result, results: [unknownResult('pin', why), ...result.results] })
 }
 
-function reportRequestOf(reproduction: Reproduction, { home, fixes = [], anomaly }: ReplayRequest): ReportRequest {
+function reportRequestOf(reproduction: Reproduction, request: ReplayRequest): ReportRequest {
+  const { home, fixes = [], anomaly, explainsAllowed = false } = request
   const { token, name, isWitness, origin, checkers, isGenerated } = reproduction
   const plan = fixes.length === 0 ? reproduction.plan : { ...reproduction.plan, mends: fixes }
   return {
@@ -152,7 +155,8 @@ function reportRequestOf(reproduction: Reproduction, { home, fixes = [], anomaly
     // Some tokens were made to show an allowed anomaly (a witness). The report is then about this anomaly.
     choose: findings =>
       findings.find(one => (anomaly === undefined ? isWitness?.(one.anomaly) === true : one.anomaly === anomaly)) ??
-      reportedViolation(reproduction, findings),
+      reportedViolation(reproduction, findings) ??
+      (explainsAllowed ? findings[0] : undefined),
   }
 }
 

@@ -160,7 +160,7 @@ describe('a simulated service', () => {
     expect([outcome.code, screen.at(-1)]).toEqual([0, expect.stringMatching(/1 valid.*incomplete.*--seeds/)])
     expect(screen.length, outcome.stdout).toBeLessThanOrEqual(12)
     const page = readFileSync(join(cwd, /report +(.*)/.exec(outcome.stdout)![1]!), 'utf8')
-    expect(page).toMatch(/before Produce bills[^]*wire objects/)
+    expect(page).toMatch(/before Produce bills[^]*messages not encoded/)
   })
 
   it('fails with at most 5 further lines', NIGHTLY, async () => {

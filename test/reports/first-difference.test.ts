@@ -3,12 +3,13 @@ import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../checkers/contract.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
-import { sideBySideHtml } from '../../reports/page/side-by-side-html.ts'
+import { referenceHtml } from '../../reports/page/side-by-side-html.ts'
 import { sideBySide } from '../../reports/side-by-side.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
 import { attemptLog } from '../../reports/story/attempt-log.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
+import { model } from './model.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
@@ -119,7 +120,7 @@ describe('two handlers that check the stock without a lock', () => {
     const runs = sideBySide(race().difference!, String)
     expect(runs.failing.rows.map(({ column }) => column)).toEqual([0, 0, 1, 1, 0, 0, 1, 1])
     expect(runs.reference.rows.filter(({ isDifferent }) => isDifferent)).toHaveLength(2)
-    expect(sideBySideHtml(runs, true)).not.toContain('{"left"')
+    expect(referenceHtml({ ...model(), sideBySide: runs })).not.toContain('{"left"')
   })
 
   it('do not differ if they take turns', () => {

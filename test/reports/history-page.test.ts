@@ -111,7 +111,7 @@ describe('the page of a history', () => {
     const text = withoutScripts(html)
     for (const part of ['An order explains 3.', 'Nobody can have read 1 any more.', 'Impossible, too.', '✗ #'])
       expect(text).toContain(part)
-    expect(text).toContain(`<a class="step" href="#t=${READ}">`)
+    expect(text).toContain('<a class="step" href="#step=2">')
     expect(text).not.toMatch(/NaN|undefined|alert\(1\)<\/script>/)
     const { timeline, story, operations } = await dataIn(html)
     expect(timeline).toBeNull()

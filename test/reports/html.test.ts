@@ -28,7 +28,8 @@ describe('the page of a campaign', () => {
       workloads: { [`${text}w`]: counts },
       coverage: {
         faults: [
-          [`${text}crash`, 3],
+          ['crash', 3],
+          [`${text}other`, 1],
           ['disk-full', 0],
         ],
         marks: [[`${text}unclean-election`, 0]],
@@ -77,11 +78,13 @@ describe('the page of a campaign', () => {
       '<b>Why that is wrong:</b> It was committed.',
       '<b>Fix:</b> Await it.',
       '(a.js:3)',
-      '<b>Faults it takes:</b> One crash.',
+      '<b>Faults:</b> One crash.',
       '<strong>interrupted: 10 of 20 trials ran</strong>',
       '<td>w</td><td class="number">10</td><td class="number">7</td><td class="number">2</td><td class="number">1</td>',
-      '<b>Never reached:</b> <code>disk-full</code>, <code>unclean-election</code>.',
-      '<td>crash</td><td class="number">3</td>',
+      '<b>Never reached:</b> <code>unclean-election</code>.',
+      '<b>Replay this failure:</b></p><pre>trial replay t1</pre>',
+      'its unsynced writes)</span></td><td class="number">3</td>',
+      '<td>disk-full: <span class="dim">',
       '2 h of virtual time in 5 s: 2 trials and 100 events a second.',
     ])
       expect(tame).toContain(part)

@@ -50,7 +50,7 @@ describe('a run without a part of the plan', () => {
       'ok passes without it | a',
       'bad fails without it, too | b',
       'bad another failure without it: duplicate | c',
-      'none no verdict without it | d',
+      'none cannot be checked without it | d',
       'none does not run without it | e',
       'none not tried | f',
       'none always kept | h',

@@ -30,10 +30,13 @@ export class MessageBodies {
   }
 }
 
-/** Pretty-prints the outer levels of a JSON body, and keeps the deeper levels on one line. */
+/** Drops the quotes around the names of a JSON body's fields, and adds spaces at which its lines can wrap. */
 function readable(body: string): string {
   try {
-    return JSON.stringify(JSON.parse(body), null, 1).replace(/\n {4,}/g, ' ')
+    return JSON.stringify(JSON.parse(body), null, 1)
+      .replace(/^ *"(\w+)":/gm, '$1:')
+      .replace(/,\n */g, ', ')
+      .replace(/\n */g, '')
   } catch {
     return body
   }

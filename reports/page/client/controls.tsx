@@ -41,20 +41,30 @@ export function Controls({ view, showKeys, children }: ControlsProps) {
         ))}
       </div>
       <Slider view={view} />
-      <div class="filters">
-        {children}
-        <label>
-          <input
-            type="checkbox"
-            checked={view.isToScale}
-            onChange={event => view.change({ isToScale: event.currentTarget.checked })}
-          />
-          to scale
-        </label>
-        <Zoom view={view} showKeys={showKeys} />
-      </div>
+      <details class="filters" onKeyDown={closeOnEscape}>
+        <summary>Show</summary>
+        <div>
+          <label>
+            <input
+              type="checkbox"
+              checked={view.isToScale}
+              onChange={event => view.change({ isToScale: event.currentTarget.checked })}
+            />
+            to scale
+          </label>
+          {children}
+        </div>
+      </details>
+      <Zoom view={view} showKeys={showKeys} />
     </div>
   )
+}
+
+function closeOnEscape({ key, currentTarget }: KeyboardEvent): void {
+  if (key !== 'Escape') return
+  const menu = currentTarget as HTMLDetailsElement
+  menu.open = false
+  menu.querySelector('summary')!.focus()
 }
 
 function Slider({ view }: { view: TimeView }) {
@@ -79,9 +89,7 @@ function Slider({ view }: { view: TimeView }) {
           onInput={event => view.go(moments[Number(event.currentTarget.value)]!)}
         />
       </div>
-      <span class="dim count">
-        {moment + 1} / {moments.length}
-      </span>
+      <span class="dim count">{view.shown(view.cursor)}</span>
     </>
   )
 }

@@ -1,57 +1,101 @@
 /**
- * Keeps the URL fragment (`#t=3044900`) in sync with the time cursor. Following a link adds an entry to the browser's
- * history, whereas moving the cursor only replaces the URL.
+ * Keeps the URL fragment in sync with the selected step and tab. The first change adds an entry to the browser's
+ * history, and later ones replace it. So Back leads to the report as it opened, and then to the page before it.
  */
-import { hashOf, parseHash } from './moment-link.ts'
+import { hashOf, parseHash, type ShownState } from './moment-link.ts'
 import type { TimeView } from './time-view.ts'
 
-export function linkToAddress(view: TimeView, element: HTMLElement, messageCount: number): void {
-  const follow = (): void => {
-    knownHash = location.hash
-    const place = parseHash(location.hash)
-    if (place === null) return
-    view.message = place.message < messageCount ? place.message : -1
+/** The state of the history entry that the page has added. */
+const MOVED = 'moved'
+/** Browsers limit the rate of `replaceState` calls. */
+const WAIT_MS = 200
+/** These tabs are the same for every step, so a link to a step or a moment leaves them. */
+const STATIC_TABS = ['picture', 'reference', 'environment', 'server-logs']
+
+interface Page {
+  readonly messageCount: number
+  readonly tabs: readonly string[]
+  /** Scrolls to the selected step. */
+  readonly reveal: () => void
+}
+
+export function linkToAddress(view: TimeView, { messageCount, tabs, reveal }: Page): void {
+  const opening = shownBy(view)
+  const namesSomething = ({ step, t, tab = '' }: ShownState): boolean => (step ?? t) !== undefined || tabs.includes(tab)
+  const show = ({ step = 0, t, m = -1, tab = '' }: ShownState): void => {
     view.isPlaying = false
-    view.go(place.time)
+    if (tabs.includes(tab)) view.tab = tab
+    if (view.stepTimes[step - 1] !== undefined) view.select(step - 1)
+    else if (t !== undefined) view.go(t, m < messageCount ? m : -1)
+    else view.change({})
+  }
+  const address = new Address(hashOf(opening))
+  const follow = (): void => {
+    const named = parseHash(location.hash)
+    const isNamed = namesSomething(named)
+    // Any other fragment names a section, to which the browser scrolls.
+    if (!isNamed && location.hash !== '') return address.adopt(() => hashOf(shownBy(view)))
+    address.adopt(() => {
+      show(isNamed ? { ...named, tab: named.tab ?? opening.tab } : opening)
+      return hashOf(shownBy(view))
+    })
+    if (isNamed) reveal()
   }
   follow()
-  addEventListener('hashchange', () => {
-    follow()
-    if (parseHash(location.hash) !== null) reveal(element)
-  })
-  // The browser fires no `hashchange` event for a link to the current fragment.
+  addEventListener('hashchange', follow)
   addEventListener('click', event => {
-    const link = event.target instanceof Element ? event.target.closest('a[href^="#t="]') : null
-    if (link === null || link.getAttribute('href') !== location.hash) return
-    follow()
-    reveal(element)
+    const link = (event.target as Element).closest?.('a[href^="#"]')
+    const named = parseHash(link?.getAttribute('href') ?? '')
+    if (!namesSomething(named) || event.ctrlKey || event.metaKey || event.shiftKey || event.defaultPrevented) return
+    event.preventDefault()
+    const leavesTab = STATIC_TABS.includes(view.tab) || (view.tab === 'what-if' && named.step !== undefined)
+    show({ ...named, tab: named.tab ?? (leavesTab ? 'step' : undefined) })
+    reveal()
   })
-  view.onChange(() => {
-    // Cancel the pending URL update, which is for a position that the reader has left.
-    clearTimeout(waiting)
-    const hash = hashOf({ time: view.cursor, message: view.message })
-    // Keep a fragment that names a section, such as `#environment`, even when the cursor moves.
-    if (hash !== location.hash && (location.hash === '' || parseHash(location.hash) !== null)) replaceHash(hash)
-  })
+  view.onChange(() => address.write(hashOf(shownBy(view))))
 }
 
-const WAIT_MS = 200
-let waiting: ReturnType<typeof setTimeout> | undefined
-/** The fragment that the page last followed or wrote. */
-let knownHash = ''
-
-/** Delays the update, because browsers limit the rate of `replaceState` calls. */
-function replaceHash(hash: string): void {
-  waiting = setTimeout(() => {
-    // A different fragment means that the reader clicked a link whose `hashchange` event has not fired yet.
-    if (location.hash !== knownHash) return
-    history.replaceState(null, '', hash)
-    knownHash = hash
-  }, WAIT_MS)
+function shownBy({ selected, cursor, message, tab }: TimeView): ShownState {
+  const position = selected >= 0 ? { step: selected + 1 } : { t: cursor, m: message < 0 ? undefined : message }
+  return { ...position, tab: tab || undefined }
 }
 
-/** Scrolls to the explorer when it is out of sight. */
-function reveal(element: HTMLElement): void {
-  const { top, bottom } = element.getBoundingClientRect()
-  if (bottom < 200 || top > innerHeight - 200) element.scrollIntoView({ block: 'start' })
+class Address {
+  /** The fragment for what the page shows, and the one that the browser had when the page last looked. */
+  #wanted: string
+  #known = location.hash
+  #isAdopting = false
+  #pause: ReturnType<typeof setTimeout> | undefined
+
+  constructor(shown: string) {
+    this.#wanted = shown
+  }
+
+  /** Takes over the browser's fragment. `show` changes the page, and returns the fragment for the result. */
+  adopt(show: () => string): void {
+    clearTimeout(this.#pause)
+    this.#pause = undefined
+    this.#isAdopting = true
+    this.#wanted = show()
+    this.#isAdopting = false
+    this.#known = location.hash
+  }
+
+  write(hash: string): void {
+    if (this.#isAdopting || hash === this.#wanted) return
+    this.#wanted = hash
+    if (this.#pause === undefined) this.#flush()
+  }
+
+  #flush(): void {
+    // Another fragment means that the reader has gone back, and its `hashchange` event has not fired yet.
+    if (location.hash !== this.#known) return
+    const hash = (this.#known = this.#wanted)
+    if (history.state === MOVED) history.replaceState(MOVED, '', hash)
+    else history.pushState(MOVED, '', hash)
+    this.#pause = setTimeout(() => {
+      this.#pause = undefined
+      if (this.#wanted !== hash) this.#flush()
+    }, WAIT_MS)
+  }
 }

@@ -7,7 +7,6 @@ import type { PageData } from '../page-data.ts'
 export interface DrawnStep {
   /** The step's number, counted from 1 as in the list of steps. */
   readonly number: number
-  /** A step without a time of its own takes that of the previous step. */
   readonly time: number
   readonly isTimed: boolean
   /** The index in the timeline's hosts, or -1 if the step is not about a single host. */
@@ -28,8 +27,14 @@ const LABELS: Readonly<Partial<Record<StoryStep['code'], string>>> = {
   sent: 'sends',
 }
 
-export function drawnSteps({ story, operations }: PageData, { hosts, events, end }: Timeline): DrawnStep[] {
+/** A step without a time of its own takes that of the previous step. */
+export function stepTimesOf(story: readonly StoryStep[], end: number): number[] {
   let last = story.find(({ time }) => time !== null)?.time ?? end
+  return story.map(({ time }) => (last = time ?? last))
+}
+
+export function drawnSteps({ story, operations }: PageData, { hosts, events, end }: Timeline): DrawnStep[] {
+  const times = stepTimesOf(story, end)
   return story.map((step, index) => {
     const { time, text, code } = step
     const event = events[step.event ?? -1]
@@ -38,10 +43,9 @@ export function drawnSteps({ story, operations }: PageData, { hosts, events, end
     named.sort((a, b) => text.indexOf(a.name) - text.indexOf(b.name))
     const host = event?.host || step.host || named[0]?.name
     const ofOperation = operation?.f === 'send' ? 'sends' : operation?.f
-    last = time ?? last
     return {
       number: index + 1,
-      time: last,
+      time: times[index]!,
       isTimed: time !== null,
       host: hosts.findIndex(({ name }) => name === host),
       label: LABELS[code] ?? event?.label ?? ofOperation ?? (code === 'record-lost' ? 'record is lost' : ''),

@@ -14,9 +14,6 @@ export class ExplorerState extends TimeView {
   withRoutine = false
   /** The names of the hosts that the diagram hides. */
   hidden: ReadonlySet<string>
-  /** The index of the event whose causes are listed, or -1. */
-  explained = -1
-  isMessageOpen = false
   /** Names of the partitions with open logs, and of the lists and panels that are open. */
   unfolded: ReadonlySet<string>
   /** The first visible offset after the reader has scrolled a partition's logs. It applies only at that cursor time. */
@@ -52,9 +49,14 @@ export class ExplorerState extends TimeView {
     this.change<ExplorerState>({ unfolded })
   }
 
+  /** The selected message, or else those of the selected step. */
+  get shownMessages(): readonly number[] {
+    return this.message >= 0 ? [this.message] : (this.run.data.details?.[this.selected]?.messages ?? [])
+  }
+
   choose(message: number): void {
-    this.message = message
     const { arrivedAt, sentAt } = this.run.timeline.messages
-    this.go(Math.max(arrivedAt[message]!, sentAt[message]!))
+    this.tab = 'step'
+    this.go(Math.max(arrivedAt[message]!, sentAt[message]!), message)
   }
 }

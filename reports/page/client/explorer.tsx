@@ -1,28 +1,28 @@
-/** The interactive view of a simulated run: its diagram, and the events and cluster state at the selected time. */
+/** The interactive view of a simulated run: its diagram, and the state of the cluster at the selected time. */
 import { Component } from 'preact'
-import type { MessageBodies } from './bodies.ts'
 import { Cluster } from './cluster.tsx'
 import { Controls } from './controls.tsx'
 import { Diagram } from './diagram/diagram.tsx'
 import { type ExplorerState, REPLICAS } from './explorer-state.ts'
 import { Filters } from './diagram/filters.tsx'
-import { Moment } from './moment.tsx'
 import { Partition } from './partition.tsx'
 
 interface Props {
   readonly state: ExplorerState
-  readonly bodies: MessageBodies
   readonly showKeys: () => void
 }
 
-export function Explorer({ state, bodies, showKeys }: Props) {
+export function Explorer({ state, showKeys }: Props) {
   return (
     <div class="explorer">
       <Controls view={state} showKeys={showKeys}>
         <Filters state={state} />
       </Controls>
       <Diagram state={state} />
-      <Moment state={state} bodies={bodies} />
+      <p class="legend">
+        <i class="own" /> message of this step <i /> other message <i class="held" /> delayed by a fault <b>×</b> lost
+        <i class="fault" /> fault
+      </p>
     </div>
   )
 }

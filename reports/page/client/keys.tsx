@@ -1,5 +1,4 @@
 /** Handles the keyboard shortcuts of the HTML report, and renders the dialog that lists them. */
-import type { Tabs } from './tabs.ts'
 import type { TimeView } from './time-view.ts'
 
 const KEYS = [
@@ -11,7 +10,7 @@ const KEYS = [
   ['/', 'search operations'],
 ] as const
 
-export function listenToKeys(view: TimeView, showKeys: () => void, tabs: Tabs | null): void {
+export function listenToKeys(view: TimeView, showKeys: () => void): void {
   addEventListener('keydown', event => {
     const { key, shiftKey, target } = event
     const move = (by: 1 | -1) => () => (shiftKey ? view.storyStep(by) : view.step(by))
@@ -24,7 +23,7 @@ export function listenToKeys(view: TimeView, showKeys: () => void, tabs: Tabs | 
       '-': () => view.zoom(1.6),
       f: () => view.fit(),
       '/': () => {
-        tabs?.select('operations')
+        if (view.tab !== '') view.change({ tab: 'operations' })
         document.getElementById('find')?.focus()
       },
       '?': showKeys,
@@ -52,7 +51,7 @@ export function KeyList({ close }: { close: () => void }) {
       aria-label="Keys"
       onClose={close}
       // A click beside the list closes it, too.
-      onClick={event => event.target === event.currentTarget && close()}
+      onClick={event => event.target === event.currentTarget && event.currentTarget.close()}
     >
       <table>
         <tbody>
@@ -64,7 +63,8 @@ export function KeyList({ close }: { close: () => void }) {
           ))}
         </tbody>
       </table>
-      <button onClick={close}>Close</button>
+      {/* Unlike removing the dialog, closing it returns the focus. */}
+      <button onClick={event => event.currentTarget.closest('dialog')!.close()}>Close</button>
     </dialog>
   )
 }

@@ -9,17 +9,18 @@ import { MessageBodies } from './bodies.ts'
 import { linkToAddress } from './deep-links.ts'
 import { StateAtCursor, Explorer } from './explorer.tsx'
 import { ExplorerState } from './explorer-state.ts'
-import { filterLines, panelWithLineAt } from './filter-lines.ts'
+import { filterLines } from './filter-lines.ts'
 import { processRows } from './history/history-bars.ts'
 import { HistoryExplorer, historyTimes } from './history/history-explorer.tsx'
 import { KeyList, listenToKeys } from './keys.tsx'
 import { Live } from './live.ts'
+import { hashOf, parseHash } from './moment-link.ts'
 import { Operations } from './history/operations.tsx'
 import { DARK, listenToPageButtons } from './page-buttons.ts'
 import { playWith } from './play.ts'
 import { buildRun } from './run.ts'
-import { SourcePanel } from './source-panel.tsx'
-import { markSteps } from './story-steps.ts'
+import { StepPanel } from './step-panel.tsx'
+import { markSteps, revealStep } from './story-steps.ts'
 import { makeTabs, type Tabs } from './tabs.ts'
 import { TimeView } from './time-view.ts'
 import { WhatIfRuns } from './what-if.tsx'
@@ -30,10 +31,18 @@ async function start(): Promise<void> {
   listenToPageButtons()
   const packed = document.getElementById('data')?.textContent ?? ''
   const tabs = makeTabs()
-  tabs?.select('events')
+  tabs?.select(packed.trim() === '' ? 'events' : 'step')
   if (packed.trim() !== '') explore(await unpackText<PageContents>(packed), tabs)
-  tabs?.select(location.hash.slice(1))
+  else if (tabs !== null) linkTabs(tabs)
   root.dataset['ready'] = String(Math.round(performance.now()))
+}
+
+/** Without the data of its run, a page has only its tabs to link to. */
+function linkTabs(tabs: Tabs): void {
+  const follow = (): void => tabs.select(parseHash(location.hash).tab ?? '')
+  follow()
+  addEventListener('hashchange', follow)
+  tabs.onChoose(tab => history.replaceState(null, '', hashOf({ tab })))
 }
 
 function explore(data: PageContents, tabs: Tabs | null): void {
@@ -47,22 +56,27 @@ function explore(data: PageContents, tabs: Tabs | null): void {
   if (timeline === null) {
     view = new TimeView(historyTimes(data))
     const rows = processRows(operations)
-    explorer = () => <HistoryExplorer view={view} operations={operations} rows={rows} showKeys={showKeys} />
+    explorer = () => <HistoryExplorer view={view} data={data} rows={rows} showKeys={showKeys} />
   } else {
     const state = new ExplorerState(buildRun(data, timeline))
-    const bodies = new MessageBodies(document.getElementById('bodies')?.textContent ?? '')
     view = state
-    explorer = () => <Explorer state={state} bodies={bodies} showKeys={showKeys} />
+    explorer = () => <Explorer state={state} showKeys={showKeys} />
   }
   view.width = element.clientWidth
-  linkToAddress(view, element, timeline?.messages.length ?? 0)
+  if (tabs !== null) {
+    view.tab = 'step'
+    tabs.onChoose(tab => view.change({ tab }))
+    view.onChange(() => tabs.select(view.tab))
+  }
+  const ids = tabs?.panels.map(({ id }) => id) ?? []
+  linkToAddress(view, { messageCount: timeline?.messages.length ?? 0, tabs: ids, reveal: revealStep })
   draw(element, <Live view={view} draw={explorer} />)
   if (view instanceof ExplorerState && tabs !== null) fillTabs(view, tabs)
   const table = (): VNode => <Operations operations={operations} view={view} />
   draw(document.getElementById('operations-table'), <Live view={view} draw={table} />)
   if (whatIf !== null && whatIf.variants.length > 0)
     draw(document.getElementById('what-if-runs'), <WhatIfRuns whatIf={whatIf} />)
-  listenToKeys(view, showKeys, tabs)
+  listenToKeys(view, showKeys)
   playWith(view)
   markSteps(view)
   new ResizeObserver(() => {
@@ -74,15 +88,11 @@ function explore(data: PageContents, tabs: Tabs | null): void {
 }
 
 function fillTabs(state: ExplorerState, tabs: Tabs): void {
-  const { user, involved } = state.run.data
+  const bodies = new MessageBodies(document.getElementById('bodies')?.textContent ?? '')
   draw(document.getElementById('logs-at-cursor'), <Live view={state} draw={() => <StateAtCursor state={state} />} />)
-  const source = (): VNode => <SourcePanel state={state} code={user?.code ?? {}} />
-  draw(document.getElementById('code-at-cursor'), <Live view={state} draw={source} />)
+  const step = (): VNode => <StepPanel state={state} bodies={bodies} />
+  draw(document.getElementById('step-at-cursor'), <Live view={state} draw={step} />)
   filterLines(tabs, state)
-  // Start on the tab that best shows the decisive step. The last selection that names an existing tab wins.
-  tabs.select('logs')
-  if (involved?.replicas === false) tabs.select('code')
-  tabs.select(panelWithLineAt(tabs, state.cursor, ['database', 'http']) ?? '')
 }
 
 /** Replaces what is there for readers without JavaScript. */

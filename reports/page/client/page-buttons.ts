@@ -4,15 +4,33 @@
 export const DARK = matchMedia('(prefers-color-scheme: dark)')
 
 export function listenToPageButtons(): void {
+  withStorage(storage => setTheme(storage.getItem(THEME_KEY)))
   document.getElementById('theme')?.addEventListener('click', changeTheme)
   for (const button of document.querySelectorAll<HTMLButtonElement>('[data-copy]')) copyOnClick(button)
   addEventListener('beforeprint', openForPrint)
 }
 
+const THEME_KEY = 'kafka-trial-theme'
+
+/** Null stands for the theme of the system. */
+function setTheme(theme: string | null): void {
+  if (theme === null) delete document.documentElement.dataset['theme']
+  else document.documentElement.dataset['theme'] = theme
+}
+
 function changeTheme(): void {
-  const root = document.documentElement
-  const theme = root.dataset['theme'] ?? (DARK.matches ? 'dark' : 'light')
-  root.dataset['theme'] = theme === 'dark' ? 'light' : 'dark'
+  const system = DARK.matches ? 'dark' : 'light'
+  const theme = (document.documentElement.dataset['theme'] ?? system) === 'dark' ? 'light' : 'dark'
+  setTheme(theme === system ? null : theme)
+  withStorage(storage => (theme === system ? storage.removeItem(THEME_KEY) : storage.setItem(THEME_KEY, theme)))
+}
+
+function withStorage(use: (storage: Storage) => void): void {
+  try {
+    use(localStorage)
+  } catch {
+    // A sandboxed page, as some CI servers serve, has no storage. Its theme then lasts until it is reloaded.
+  }
 }
 
 const COPIED_MS = 1_200
@@ -25,6 +43,7 @@ function copyOnClick(button: HTMLButtonElement): void {
     // Fix the width, so that the neighbouring buttons do not move while this one has a shorter label.
     button.style.minWidth = `${button.getBoundingClientRect().width}px`
     button.textContent = (await copyText(text)) ? 'Copied' : 'Not allowed'
+    button.focus()
     clearTimeout(timer)
     timer = setTimeout(() => (button.textContent = label), COPIED_MS)
   })

@@ -9,9 +9,11 @@ import { changedOffset, logBounds, type OffsetCell, type LogTable, logTable } fr
 interface Props {
   readonly state: ExplorerState
   readonly name: string
+  /** Whether the logs have the whole width, without the state of the cluster beside them. */
+  readonly isWide?: boolean | undefined
 }
 
-export function Partition({ state, name }: Props) {
+export function Partition({ state, name, isWide }: Props) {
   const isShown = state.unfolded.has(name)
   const partition = state.run.timeline.partitions[name]!
   const time = state.cursor
@@ -32,11 +34,11 @@ export function Partition({ state, name }: Props) {
         {hasReplicas && <span class={mark(now.isr, before.isr)}>ISR {now.isr.join(', ') || 'empty'}</span>}
         {hasReplicas && now.elr.length > 0 && <span class={mark(now.elr, before.elr)}>ELR {now.elr.join(', ')}</span>}
         <span>
-          HW {highWatermark}
+          high watermark (HW) {highWatermark}
           {highWatermark < committed && ` (was ${committed})`}
         </span>
       </button>
-      {isShown && <Logs state={state} name={name} partition={partition} />}
+      {isShown && <Logs state={state} name={name} partition={partition} isWide={isWide} />}
     </div>
   )
 }
@@ -46,6 +48,7 @@ const MAX_CELL = 190
 const NAMES = 178
 /** The extra width that a wide page reserves for longer names, and for the cluster's state beside the logs. */
 const CLUSTER = 326
+const WIDE_NAMES = 70
 const NARROW = 680
 
 /** The record of the finding stays in the table, crossed out, when every log has lost it. */
@@ -69,12 +72,12 @@ function startOf(state: ExplorerState, name: string, partition: PartitionTimelin
   return Math.max(start, Math.min(aim - Math.floor(room / 2), end - room))
 }
 
-function Logs({ state, name, partition }: Props & { partition: PartitionTimeline }) {
+function Logs({ state, name, partition, isWide }: Props & { partition: PartitionTimeline }) {
   const time = state.cursor
   const isNarrow = state.width < NARROW
-  const width = state.width - (isNarrow ? NAMES : NAMES + CLUSTER)
+  const width = state.width - (isNarrow ? NAMES : NAMES + (isWide ? WIDE_NAMES : CLUSTER))
   // This many offsets fit if each cell has its minimum width.
-  const room = Math.max(2, Math.floor(width / (isNarrow ? 62 : 82)))
+  const room = Math.max(2, Math.floor(width / (isNarrow ? 84 : 108)))
   const { start, end } = shownBounds(state, name, partition)
   const { scrolled } = state
   const { user } = state.run.data
@@ -177,7 +180,7 @@ function Cell({ cell, isLastCommitted }: { cell: OffsetCell; isLastCommitted: bo
       <div>
         {kind === 'missing' && <b>missing</b>}
         {isGone ? text !== '' && <s>{text}</s> : <span>{text}</span>}
-        {epoch !== null && <small>e{epoch}</small>}
+        {epoch !== null && <small>epoch {epoch}</small>}
       </div>
     </td>
   )

@@ -6,7 +6,7 @@ import { hasName } from '../../trace/timeline/causes.ts'
 import type { Timeline } from '../../trace/timeline/timeline.ts'
 import type { PageContents } from '../page-data.ts'
 import { FINAL_READER } from '../page-labels.ts'
-import { type DrawnStep, drawnSteps } from './drawn-steps.ts'
+import { type DrawnStep, drawnSteps, stepTimesOf } from './drawn-steps.ts'
 import type { Times } from './time-view.ts'
 
 export interface Run extends Times {
@@ -45,12 +45,14 @@ export function buildRun(data: PageContents, timeline: Timeline): Run {
   const storyTimes = distinct(data.story.flatMap(({ time }) => (time === null ? [] : [time])))
   const isMoment = (event: number): boolean => eventWeights[event]! >= least && !isHarness(events[event]!.host)
   const moments = distinct([...storyTimes, ...eventTimes.filter((_, event) => isMoment(event))])
+  const decisive = data.story.findIndex(({ isDecisive }) => isDecisive)
   return {
     data,
     timeline,
     end,
     steps: drawnSteps(data, timeline),
-    opensAt: data.story.find(({ isDecisive }) => isDecisive)?.time ?? undefined,
+    stepTimes: stepTimesOf(data.story, end),
+    opensAt: decisive < 0 ? undefined : decisive,
     eventTimes,
     eventWeights,
     eventHosts,
@@ -83,16 +85,10 @@ export function hostsOfStory({ data, timeline, eventWeights, steps }: Run): Read
     if (eventWeights[event]! >= 3) parts.add(host)
   })
   for (const { host } of steps) if (host >= 0) parts.add(all[host]!)
-  // Also show the brokers that these clients send requests to, or the requests could not be drawn.
-  const { from, to, length } = timeline.messages
-  const ofSteps = new Set(steps.map(({ host }) => host))
-  for (let message = 0; message < length; message++)
-    if (
-      data.messageWeights[message]! >= 3 &&
-      ofSteps.has(from[message]!) &&
-      timeline.hosts[from[message]!]?.role === 'client'
-    )
-      parts.add(all[to[message]!]!)
+  // Without both ends of a step's request, its arrow could not be drawn.
+  const { from, to } = timeline.messages
+  for (const message of data.details?.flatMap(({ messages }) => messages) ?? [])
+    parts.add(all[from[message]!]!).add(all[to[message]!]!)
   return parts
 }
 

@@ -3,7 +3,8 @@
 export interface Tabs {
   /** Does nothing if the page has no such panel. */
   select(id: string): void
-  onSelect(listener: (panel: HTMLElement) => void): void
+  /** The listener is called when the reader chooses a tab. */
+  onChoose(listener: (id: string) => void): void
   /** The toolbar between the tabs and their panels. */
   readonly bar: HTMLElement
   readonly panels: readonly HTMLElement[]
@@ -15,7 +16,7 @@ export const tabOf = (panel: Element): HTMLElement => document.getElementById(`t
 export function makeTabs(): Tabs | null {
   const panels = [...document.querySelectorAll<HTMLElement>('.panel')]
   if (panels.length === 0) return null
-  const listeners: ((panel: HTMLElement) => void)[] = []
+  const listeners: ((id: string) => void)[] = []
   const select = (id: string): void => {
     const chosen = panels.find(panel => panel.id === id)
     if (chosen === undefined) return
@@ -24,22 +25,26 @@ export function makeTabs(): Tabs | null {
       tabOf(panel).setAttribute('aria-selected', String(panel === chosen))
       tabOf(panel).tabIndex = panel === chosen ? 0 : -1
     }
-    for (const listener of listeners) listener(chosen)
+  }
+  const choose = (id: string): void => {
+    select(id)
+    for (const listener of listeners) listener(id)
+    // The page may be scrolled far down, and a tab of another height then moves the tabs out of the window.
+    list.scrollIntoView({ block: 'nearest' })
   }
   const list = element('div', { role: 'tablist', 'aria-label': 'Details of the run' })
   const bar = element('div', { class: 'tab-bar' })
-  for (const panel of panels) list.append(makeTab(panel, select))
+  for (const panel of panels) list.append(makeTab(panel, choose))
   list.addEventListener('keydown', event => {
     const at = panels.findIndex(({ hidden }) => !hidden)
     const next = { ArrowRight: (at + 1) % panels.length, ArrowLeft: at - 1, Home: 0, End: -1 }[event.key]
     if (next === undefined || event.altKey || event.metaKey) return
     event.preventDefault()
-    select(panels.at(next)!.id)
+    choose(panels.at(next)!.id)
     tabOf(panels.at(next)!).focus()
   })
   panels[0]!.before(list, bar)
-  addEventListener('hashchange', () => select(location.hash.slice(1)))
-  return { select, onSelect: listener => listeners.push(listener), bar, panels }
+  return { select, onChoose: listener => listeners.push(listener), bar, panels }
 }
 
 function makeTab(panel: HTMLElement, select: Tabs['select']): HTMLElement {

@@ -11,7 +11,9 @@ export interface Times {
   readonly moments: Float64Array
   /** Times of the steps of the story, in order. */
   readonly storyTimes: Float64Array
-  /** The time of the decisive step, where the cursor starts. By default it starts at the last step. */
+  /** The time of each step, in the order of the story. A step without a time has that of the step before it. */
+  readonly stepTimes?: readonly number[]
+  /** The index of the step that is selected at first. By default it is the last one. */
   readonly opensAt?: number | undefined
   /** Whether the times are event indices, because the history has no clock times that can be shown. */
   readonly isOrder?: boolean
@@ -24,6 +26,11 @@ export class TimeView {
   view: View = [0, 1]
   isToScale = false
   isPlaying = false
+  /** The index of the selected step, or -1 if the cursor is between steps. */
+  selected: number
+  readonly stepTimes: readonly number[]
+  /** The id of the open tab. It is empty on a page without tabs. */
+  tab = ''
   /** The index of the selected message, or -1. */
   message = -1
   /** Width of the explorer in pixels. */
@@ -35,7 +42,9 @@ export class TimeView {
 
   constructor(times: Times) {
     this.times = times
-    this.cursor = times.opensAt ?? times.storyTimes.at(-1) ?? times.moments[0]!
+    this.stepTimes = times.stepTimes ?? []
+    this.selected = times.opensAt ?? this.stepTimes.length - 1
+    this.cursor = this.stepTimes[this.selected] ?? times.storyTimes.at(-1) ?? times.moments[0]!
     const steps = times.isOrder === true ? [] : times.storyTimes
     this.#axes = [shortenedAxis(times.moments, times.end, steps), trueAxis(times.end)]
     this.fit()
@@ -69,8 +78,19 @@ export class TimeView {
     this.#listeners.push(listener)
   }
 
-  /** Moves the cursor, and pans the diagram if the cursor would be out of view. */
-  go(time: number): void {
+  /** Moves the cursor. Unless it goes to a message, this selects the first step at that time, if there is one. */
+  go(time: number, message = -1): void {
+    this.#move(time, message < 0 ? this.stepTimes.indexOf(time) : -1, message)
+  }
+
+  select(step: number): void {
+    this.#move(this.stepTimes[step]!, step, -1)
+  }
+
+  /** Pans the diagram if the cursor would be out of view. */
+  #move(time: number, step: number, message: number): void {
+    this.selected = step
+    this.message = message
     this.cursor = Math.min(Math.max(Math.round(time), 0), this.times.end)
     const { axis, cursor } = this
     const [from, to] = this.edges()
@@ -89,6 +109,10 @@ export class TimeView {
   }
 
   storyStep(by: 1 | -1): void {
+    if (this.selected >= 0) {
+      if (this.stepTimes[this.selected + by] !== undefined) this.select(this.selected + by)
+      return
+    }
     const { storyTimes } = this.times
     const at = by > 0 ? lastAtMost(storyTimes, this.cursor) + 1 : firstAtLeast(storyTimes, this.cursor) - 1
     const next = storyTimes[at]

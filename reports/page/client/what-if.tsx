@@ -4,6 +4,7 @@ import type { AlignedEvent, Variant, WhatIf } from '../page-data.ts'
 import { foldEvents } from '../fold-events.ts'
 import { shownTime } from '../shown-time.ts'
 import { endingOf, isInBoth } from '../variants.ts'
+import { Sentence } from './sentence.tsx'
 
 interface State {
   /** Index of the variant beside the failing run. */
@@ -67,7 +68,7 @@ function Switch({ variant, isChosen, choose }: { variant: Variant; isChosen: boo
     <label class={isChosen ? 'chosen' : ''}>
       <input type="radio" name="without" checked={isChosen} onChange={choose} />
       <span>
-        <span class="dim">{kind}</span> {without}
+        <span class="dim">{kind}</span> <Sentence text={without} />
       </span>
       <span class={`pill ${colour}`}>{words}</span>
     </label>
@@ -78,7 +79,7 @@ function EventRow({ event }: { event: AlignedEvent }) {
   const { failing, other, host, text, weight } = event
   const words = (
     <>
-      {host !== '' && <b>{host}</b>} {text}
+      {host !== '' && <b>{host}</b>} <Sentence text={text} />
     </>
   )
   return (

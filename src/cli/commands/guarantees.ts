@@ -75,7 +75,7 @@ export function defineGuarantees(command: Command): void {
     new Option('--row <ID...>', `run only these rows: ${ROW_IDS.join(', ')}`),
     new Option(
       '--without-mechanism',
-      'disable the mechanism behind each row that holds, to show that the row then breaks',
+      'switch off the safeguard of each row that holds, such as idempotence, to show that the row then breaks',
     ),
   ])
   const ofFiles = addGroup(command, 'Only with the files of a cluster:', clusterOptions())
@@ -149,7 +149,8 @@ async function measureTable(context: GuaranteesContext<GuaranteesFlags>): Promis
   const processors = isFresh ? defaultJobs() : jobs
   if (timeMs === 0 && isShortCampaign({ trials: rows.length, jobs }, processors, process.versions.node)) optimiseLess()
   const started = Date.now()
-  const reports = new RowReports(out, output, isFresh)
+  const name = `guarantees${mode === 'kraft' ? '' : `-${mode}`}${withoutMechanism ? '-without-mechanism' : ''}.html`
+  const reports = new RowReports(out, output, isFresh, name)
   const checkers = withoutMechanism ? BREAKING_CHECKERS : undefined
   const table = new MatrixTable(rows, output)
   const print = (lines: readonly string[]): void => lines.forEach(line => output.row(line))
@@ -176,7 +177,6 @@ async function measureTable(context: GuaranteesContext<GuaranteesFlags>): Promis
 
   const met = outcomes.filter(({ verdict }) => verdict === 'holds' || verdict === 'witnessed').length
   const page = pageOf(outcomes, reports, { title, flags, mode, summary: summaryOf(outcomes, met, rows, started) })
-  const name = `guarantees${mode === 'kraft' ? '' : `-${mode}`}${withoutMechanism ? '-without-mechanism' : ''}.html`
   const path = out === undefined ? undefined : join(out, name)
   const written = path !== undefined && output.attempt(() => writeWhole(path, guaranteesHtml(page))) ? path : undefined
   const results = outcomes.map(outcome => rowJson(outcome, reports))
@@ -280,7 +280,7 @@ function pageOf(
             { line: replay(), what: `replay the trial of ${run.label}` },
             { line: replay('--what-if', String(WHAT_IF_BUDGET.runs)), what: 'run it without each fault and operation' },
           ]),
-      { line: table('--without-mechanism'), what: 'see each safe row fail without its mechanism' },
+      { line: table('--without-mechanism'), what: 'see each safe row fail with its safeguard switched off' },
       { line: table('--seed', flags.seed), what: 'search, with what-if runs and reports of known issues' },
       { line: table('--time', '10m'), what: 'run more trials for the safe rows' },
       { line: trialCommand('init'), what: 'test your own service, in its folder' },

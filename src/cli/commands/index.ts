@@ -62,7 +62,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   {
     usage: 'why <token|file|run>',
     task: TASKS.investigate,
-    describes: 'show the chain of events from the faults to what broke',
+    describes: 'follow what broke back to the faults and inputs',
     load: async () => (await import('./why.ts')).defineWhy,
   },
   {

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os'
 import type { Command } from 'commander'
 import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
-import { keepCampaignPage } from '../../replay/run-store/campaign-page.ts'
+import { CAMPAIGN_PAGE, keepCampaignPage } from '../../replay/run-store/campaign-page.ts'
 import { campaignPage } from '../reporters/html-reporter.ts'
 import { pruneRuns } from '../../replay/run-store/prune-runs.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
@@ -190,7 +190,9 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   // True in a process that `--watch` has started.
   const isWatched = seedOfWatch() !== undefined
   if (given.watch === true && !isWatched) return watchRuns(given.config, output)
-  const request = await runRequestOf(command, names, given, output)
+  const asked = await runRequestOf(command, names, given, output)
+  const hasPage = asked.writesReports && asked.workloads.some(({ isService }) => isService === true)
+  const request = { ...asked, ...(hasPage && { campaignPage: CAMPAIGN_PAGE }) }
   // The environment and the config file may also set `watch`.
   if (request.flags.watch === true && !isWatched) return watchRuns(given.config, output)
   const { flags, writesReports } = request
@@ -254,7 +256,7 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
   const code = interrupt.code ?? record.exitCode()
   const described = outcomeOfCampaign({ ...outcome, settings: settingTexts(request, true) }, code)
   const page =
-    writesReports && request.workloads.some(({ isService }) => isService === true)
+    request.campaignPage !== undefined
       ? keepCampaignPage(flags.out, campaignPage(described, flags.out), sentence => output.warn(sentence))
       : undefined
   printOutcome(described, { showsMarks: flags.marks === true, page }, reporters, output)

@@ -1,10 +1,8 @@
-/** `trial why RUN`: the chain of events from the faults of a run to what broke. */
+/** `trial why RUN`: the steps of the story from what broke back to the faults and inputs. */
 import type { Command } from 'commander'
-import type { Finding } from '../../../checkers/contract.ts'
 import { type HostLabels, labelled } from '../../../reports/host-labels.ts'
 import { pageLabels } from '../../../reports/page/page-labels.ts'
-import { whatBroke } from '../../../reports/story/what-broke.ts'
-import type { TracedRun } from '../../replay/failure-report.ts'
+import { whyLines } from '../../../reports/text/why-lines.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { formatTime } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -26,7 +24,7 @@ interface WhyFlags extends CommonFlags {
 
 export function defineWhy(command: Command): void {
   takesRuns(command)
-    .option('--event <TIME>', 'explain the events at a virtual time, such as 3.0449s, instead of what broke')
+    .option('--event <TIME>', 'explain the step or event at a virtual time, such as 3.0449s, instead of what broke')
     .option('--out <DIR>', 'where `latest` is looked for', DEFAULT_OUT)
     .addHelpText('after', '\nThe run is repeated. Exit code 0: there is a chain. 2: nothing broke.\n')
     .action((name: string, flags: WhyFlags) => runAction(flags, output => why(name, flags, output)))
@@ -36,22 +34,19 @@ async function why(name: string, flags: WhyFlags, output: CliOutput): Promise<Ex
   const at = flags.event === undefined ? undefined : virtualTime('--event', flags.event)
   const { reproduction, file } = await openRun(name, flags, output)
   noteSimulated(reproduction, output)
-  const run = await replayPlan(reproduction, { home: homeOf(reproduction.workload, file) })
-  const finding = run.finding ?? run.result.findings[0]
-  const ends = at === undefined ? endsOf(run, finding) : eventsNear(run.timeline, at)
+  const run = await replayPlan(reproduction, { home: homeOf(reproduction.workload, file), explainsAllowed: true })
   const labels = pageLabels(run.model.hostLabels)
-  if (at === undefined && finding !== undefined) output.line(labelled(finding.title, labels))
-  if (ends.length === 0) {
-    output.line(finding === undefined ? 'nothing broke in this run' : 'no event of the run shows where it broke')
+  // The story has only the events that matter to its finding. The causes of any other are found in the timeline.
+  const lines =
+    whyLines(run.model, at) ??
+    (at === undefined ? undefined : chainLines(run.timeline, eventsNear(run.timeline, at), labels))
+  if (lines === undefined) {
+    output.line(run.subject === undefined ? 'nothing broke in this run' : 'no event of the run shows where it broke')
     output.note('--event TIME explains an event; `trial replay RUN --step` shows them')
     return ExitCode.Unknown
   }
-  for (const line of chainLines(run.timeline, ends, labels)) output.row(line)
+  for (const line of lines) output.row(line)
   return ExitCode.Valid
-}
-
-function endsOf({ timeline, trace, result, story }: TracedRun, finding: Finding | undefined): number[] {
-  return finding === undefined ? [] : whatBroke(finding, { timeline, trace, history: result.history, story })
 }
 
 /** Of the events at this time, the most telling one. @throws TrialError('usage') when there are none */

@@ -126,7 +126,7 @@ function seenIn({ row, verdict, totals, witness, missedMarks, control }: RowOutc
     const { anomaly, known } = witness.finding
     return `${anomalyWords(anomaly)}${known === undefined ? '' : `, caused by ${known.mend}`}`
   }
-  if (row.without !== undefined && control === undefined) return 'no plan failed without its mechanism'
+  if (row.without !== undefined && control === undefined) return 'nothing failed with its safeguard switched off'
   if (missedMarks.length > 0) return `never reached ${listed(missedMarks)}`
   return totals.unknown > 0 ? `${count(totals.unknown, 'trial')} without a verdict` : 'too few trials'
 }

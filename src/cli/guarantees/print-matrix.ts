@@ -83,7 +83,7 @@ export function detailLines(
   if (row.lacks !== undefined) return [...heading, field('not run', row.lacks)]
   const lines = [
     ...heading,
-    field('expected', withoutMechanism ? `breaks without its mechanism: ${row.without?.what}` : row.expected),
+    field('expected', withoutMechanism ? `breaks with its safeguard switched off: ${row.without?.what}` : row.expected),
     field('run', `${count(totals.trials, 'trial')}, ${timeSpan(totals.virtualUs / 1000)} of virtual time`),
     field('seen', `${anomalies.join(', ') || 'nothing amiss'}${unknown}`),
     ...(withoutMechanism ? [] : notes).map(note => field('measured', note)),

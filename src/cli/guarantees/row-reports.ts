@@ -17,10 +17,13 @@ export class RowReports {
   private readonly output: CliOutput
   /** False: no what-if runs and no reports of known issues, which take longer than the stored plans of all rows. */
   private readonly isThorough: boolean
+  /** The name of the table's page, to which each report links. */
+  private readonly campaignPage: string
   /** Paths of the pages; undefined for one that could not be written. */
   private readonly pages = new Map<string, string | undefined>()
 
-  constructor(out: string | undefined, output: CliOutput, isThorough: boolean) {
+  constructor(out: string | undefined, output: CliOutput, isThorough: boolean, campaignPage: string) {
+    this.campaignPage = campaignPage
     this.isThorough = isThorough
     this.out = out
     this.output = output
@@ -57,7 +60,7 @@ export class RowReports {
     const workload = findWorkload(asked.plan.workload)!
     const run = await traceRun(asked, workload)
     const isShrunk = (asked.remaining?.length ?? 0) > 0
-    const { report, isKept, write } = prepareReport(run, this.out, { trace: isShrunk })
+    const { report, isKept, write } = prepareReport(run, this.out, { trace: isShrunk, campaignPage: this.campaignPage })
     // The page compares the runs without each fault. `trial replay --what-if` adds those without an operation.
     const runs = isShrunk ? Math.min(asked.after!.faults, WHAT_IF_BUDGET.runs) : 0
     const whatIf = isKept || !this.isThorough ? undefined : await runWhatIf(run, workload, { ...WHAT_IF_BUDGET, runs })

@@ -19,8 +19,8 @@ export function plansNote(outcomes: readonly RowOutcome[], isFresh: boolean): st
 
 export function safeNote(outcomes: readonly RowOutcome[]): string | undefined {
   return outcomes.some(({ verdict }) => verdict === 'holds')
-    ? 'Each row with no violation faced the faults that break its neighbours, a plan that fails without its ' +
-        'mechanism, and random faults. That is evidence, not proof.'
+    ? 'Each row with no violation ran under random faults, under those that break the unsafe rows of its question, ' +
+        'and under those that break it once its safeguard, such as idempotence, is switched off. That is evidence, not proof.'
     : undefined
 }
 

@@ -48,7 +48,7 @@ function rowOf(condition: Condition, totals: ConditionTotals): readonly string[]
     ? also
       ? `it fails if, in addition, ${also}`
       : onlySometimes || (further === undefined ? '' : `not tried further: ${further}`)
-    : `not tried: ${whyLeftOut(condition, totals) ?? 'no trial with a verdict had it'}`
+    : `not tried: ${whyLeftOut(condition, totals) ?? 'no trial that passed or failed ran under this condition'}`
   const values = [totals.stated && boundsOf(totals.stated)[name], totals.largestPassed[name], failed]
   return [name, ...values.map(text), (also === '' && totals.undecided?.[name]) || note]
 }

@@ -134,7 +134,10 @@ function trialSettings(request: RunRequest): readonly Setting[] {
     ],
     [`defects ${defects.join(', ') || 'none'}`, defects.length === 0],
     [`fixes ${mends.join(', ') || 'none'}`, mends.length === 0],
-    [`wire ${wire}`, wire === 'objects'],
+    [
+      wire === 'bytes' ? 'messages encoded as bytes' : 'messages not encoded (--wire bytes encodes them)',
+      wire === 'objects',
+    ],
     beyondBudget && ['beyond the survivability budget', false],
     search === 'learning' && [`the search learns in blocks of ${BLOCK_TRIALS} trials${start}`, start === ''],
   ]

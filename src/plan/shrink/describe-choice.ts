@@ -3,6 +3,7 @@
  * it affected, the value how.
  */
 import { apiName } from '../../kafka/protocol/api-keys.ts'
+import { count } from '../../base/words.ts'
 import { INTERMITTENT_SITES, isIntermittentSite } from '../../config/intermittent-sites.ts'
 
 /** API key under which packets without content are counted. */
@@ -21,7 +22,7 @@ export function describeChoice({ key, value }: { readonly key: string; readonly 
       return `${where} ${INTERMITTENT_SITES[site].action(value, name)} (buggify site ${site})`
     }
     case 'lossy':
-      return `the ${ordinal(nth)} power cut of ${where} leaves ${value === 0 ? 'nothing' : `${value} ${what.endsWith('/') ? 'changes' : 'bytes or changes'}`} of what was unsynced in ${what}`
+      return `in the ${ordinal(nth)} power cut of ${where}, ${keptText(what, value)}`
   }
   const frame = to === undefined ? undefined : `${frameName(what, nth)} from ${from} to ${to}`
   switch (frame === undefined ? '' : purpose) {
@@ -47,6 +48,13 @@ export function describeChoice({ key, value }: { readonly key: string; readonly 
 function splitKey(key: string): readonly [string, string, string, string] {
   const parts = key.split(':')
   return [parts[0] ?? '', parts[1] ?? '', parts.slice(2, -1).join(':'), parts.length > 3 ? parts.at(-1)! : '']
+}
+
+/** The value counts the changes of a folder. For a file it counts bytes, but a truncation as one. */
+function keptText(path: string, value: number): string {
+  if (value === 0) return `all unsynced writes to ${path} are lost`
+  if (path.endsWith('/')) return `${path} keeps only the first ${count(value, 'unsynced change')}`
+  return `${path} keeps only about the first ${count(value, 'byte')} of its unsynced writes`
 }
 
 function frameName(api: string, nth: string): string {

@@ -3,6 +3,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { reasonOf, writeWhole } from './write-file.ts'
 
+export const CAMPAIGN_PAGE = 'campaign.html'
+
 /** `--out` may be a folder with the user's own files, so only a page that ends with this line is replaced. */
 const MARK = '<!-- The next campaign of Kafka Trial replaces this file. -->\n'
 
@@ -14,7 +16,7 @@ export const linkFrom =
 
 /** Nobody has asked for this page, so a failure to write it changes no exit code. @returns its path, if written */
 export function keepCampaignPage(out: string, html: string, warn: (sentence: string) => void): string | undefined {
-  const path = join(out, 'campaign.html')
+  const path = join(out, CAMPAIGN_PAGE)
   try {
     if (existsSync(path) && !readFileSync(path, 'utf8').endsWith(MARK)) throw new Error(`'${path}' is another file`)
     writeWhole(path, html + MARK)

@@ -1,6 +1,7 @@
 /** The HTML page of a traced run. */
 import type { Finding } from '../../../checkers/contract.ts'
 import { involvedParts } from '../../../reports/page/involved-parts.ts'
+import { messageBodies } from '../../../reports/page/message-body.ts'
 import { packPage } from '../../../reports/page/pack-page.ts'
 import { withCalls } from '../../../reports/page/page-calls.ts'
 import type { PageData, WhatIf } from '../../../reports/page/page-data.ts'
@@ -9,20 +10,20 @@ import { pageOperations } from '../../../reports/page/page-operations.ts'
 import { clientScript } from '../../../reports/page/client-script.ts'
 import { idsByOffset, withRecordIds } from '../../../reports/page/record-ids.ts'
 import { renderPage } from '../../../reports/page/render-page.ts'
-import { stepMessages } from '../../../reports/page/step-messages.ts'
+import { stepExchange } from '../../../reports/page/step-exchange.ts'
 import { inputLines, userOutput } from '../../../reports/page/user-output.ts'
 import { findSubject } from '../../../reports/story/find-subject.ts'
 import { lastAppendOf } from '../../../reports/story/sent-record.ts'
 import { clientActivity } from '../../../reports/story/observed-events.ts'
 import type { Timeline } from '../../../reports/trace/timeline/timeline.ts'
-import { bodyText } from '../../../reports/trace/trace-lines.ts'
 import type { TracedRun } from '../failure-report.ts'
 
 /**
  * @param run with the `model` that `reportIn` gives; its commands find the plan even if it has no token
  * @param whatIf runs of the plan with one element switched off; absent when none were made
+ * @param campaign the address of the page of its campaign
  */
-export function failurePage(run: TracedRun, whatIf?: WhatIf): string {
+export function failurePage(run: TracedRun, whatIf?: WhatIf, campaign?: string): string {
   const { model, timeline, trace, story, result, plan, userCode, inputs = [] } = run
   const finding = run.subject ?? run.finding
   const isOfUser = userCode !== undefined && finding?.checker === plan.workload
@@ -41,6 +42,10 @@ export function failurePage(run: TracedRun, whatIf?: WhatIf): string {
     timeline,
     omittedMessages: 0,
     story,
+    details: story.map((step, index) => ({
+      ...stepExchange(step, { timeline, trace, history: result.history }),
+      why: model.verdict.whatHappened[index]!.why!,
+    })),
     operations,
     input: inputLines(inputs, operations, near),
     whatIf: whatIf ?? null,
@@ -49,12 +54,8 @@ export function failurePage(run: TracedRun, whatIf?: WhatIf): string {
       user: { code: model.code ?? {}, ids: idsByOffset(history), ...userOutput(timeline, trace, near) },
     }),
   }
-  const bodyOf = (row: number): string => {
-    const event = trace.at(row)
-    return event.type === 'frame' ? bodyText(event.frame.body) : ''
-  }
-  const ofSteps = stepMessages(story, { timeline, trace, history: result.history })
-  return renderPage({ model, run: packPage(page, bodyOf, pageLabels(model.hostLabels), ofSteps), ...clientScript() })
+  const packed = packPage(page, messageBodies(timeline, trace), pageLabels(model.hostLabels))
+  return renderPage({ model, run: packed, campaign, ...clientScript() })
 }
 
 function placeOf(finding: Finding, timeline: Timeline): PageData['focus'] {

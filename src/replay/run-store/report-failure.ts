@@ -75,7 +75,9 @@ export interface ReportedFailure {
 }
 
 export interface ReportOptions
-  extends Pick<ReportRequest, 'checkers' | 'home' | 'repeated'>, Pick<ArtifactOptions, 'folderChoice'> {
+  extends
+    Pick<ReportRequest, 'checkers' | 'home' | 'repeated'>,
+    Pick<ArtifactOptions, 'folderChoice' | 'campaignPage'> {
   readonly out: string
   /** True: write the report to disk. False: only return its text. */
   readonly write: boolean
@@ -109,9 +111,9 @@ export async function reportFailure(
   workload: Workload,
   options: ReportOptions,
 ): Promise<FailureReport> {
-  const { out, write, trace, folderChoice, isRenewed = false, ...request } = options
+  const { out, write, trace, folderChoice, campaignPage, isRenewed = false, ...request } = options
   const traced = await traceRun({ ...failure, ...request, expected: failure.result.digests }, workload)
-  const prepared = prepareReport(traced, out, { trace, isRenewed, folderChoice })
+  const prepared = prepareReport(traced, out, { trace, isRenewed, folderChoice, campaignPage })
   const [model, report] = write ? [prepared.model, prepared.report] : [traced.model, null]
   return {
     failure: {
@@ -126,7 +128,7 @@ export async function reportFailure(
       const point = await findRegressionPoint(traced, workload, isInterrupted)
       const whatIf = skipsWhatIf ? undefined : await runWhatIf(traced, workload, { ...WHAT_IF_BUDGET, isInterrupted })
       if ((whatIf ?? point) === undefined || isInterrupted?.() === true) return undefined
-      return () => void prepareReport(traced, out, { trace, isRenewed: true }).write(whatIf, point)
+      return () => void prepareReport(traced, out, { trace, isRenewed: true, campaignPage }).write(whatIf, point)
     },
   }
 }

@@ -111,6 +111,8 @@ export interface ArtifactOptions extends Pick<ReportCandidate, 'folderChoice'> {
   readonly isReplay?: boolean
   /** Write a new report even if the folder has a report of this run. */
   readonly isRenewed?: boolean
+  /** The name of the campaign's page beside the run folders, to which the report links. */
+  readonly campaignPage?: string | undefined
   /** `latest` goes on naming an earlier run. */
   readonly keepsLatest?: boolean
 }
@@ -129,7 +131,7 @@ export interface PreparedReport {
 }
 
 export function prepareReport(run: TracedRun, out: string, options: ArtifactOptions): PreparedReport {
-  const { trace, isReplay = false, isRenewed = false } = options
+  const { trace, isReplay = false, isRenewed = false, campaignPage } = options
   const ownTests = run.model.story.remaining.filter(({ without }) => without !== 'not tested').length
   // The checksum includes the findings, because a user's own check may have changed since.
   const { digests, checkpoints } = run.result
@@ -155,7 +157,7 @@ export function prepareReport(run: TracedRun, out: string, options: ArtifactOpti
       const written = { ...run, model: whatIf === undefined ? withTest : withWhatIf(withTest, inBrief(whatIf)) }
       writeAt(
         place,
-        () => ({ run: sum, tested, files: filesOf(written, { report, withTrace: trace, whatIf }) }),
+        () => ({ run: sum, tested, files: filesOf(written, { report, withTrace: trace, whatIf, campaignPage }) }),
         options,
       )
       return place.old === undefined ? undefined : `replaced the earlier report in ${place.folder}`
@@ -240,9 +242,13 @@ interface Written {
   readonly report: string
   readonly withTrace: boolean
   readonly whatIf: WhatIf | undefined
+  readonly campaignPage: string | undefined
 }
 
-function filesOf(run: TracedRun, { report, withTrace, whatIf }: Written): Readonly<Record<string, Content>> {
+function filesOf(
+  run: TracedRun,
+  { report, withTrace, whatIf, campaignPage }: Written,
+): Readonly<Record<string, Content>> {
   const { model, result, finding, plan } = run
   const { verdict, findings, owed, digests, marks, faults } = result
   const found = { verdict, anomaly: finding?.anomaly ?? null, token: run.token ?? null, finding: finding ?? null }
@@ -254,7 +260,7 @@ function filesOf(run: TracedRun, { report, withTrace, whatIf }: Written): Readon
     `${lines.join('\n')}\n`,
   ])
   return {
-    [PAGE_FILE]: failurePage(run, whatIf),
+    [PAGE_FILE]: failurePage(run, whatIf, campaignPage && `../${campaignPage}`),
     'verdict.json': jsonFile({ ...found, findings, owed, digests, marks, faults }),
     // On a running cluster, the history says itself how all of it is checked.
     ...(run.realKafka?.address === undefined

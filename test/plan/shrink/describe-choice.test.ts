@@ -22,12 +22,12 @@ describe('a random choice in words', () => {
     [
       'lossy:broker-1:data/t-0/0.log:2',
       0,
-      'the 2nd power cut of broker-1 leaves nothing of what was unsynced in data/t-0/0.log',
+      'in the 2nd power cut of broker-1, all unsynced writes to data/t-0/0.log are lost',
     ],
     [
       'lossy:broker-1:data/t-0/:1',
       3,
-      'the 1st power cut of broker-1 leaves 3 changes of what was unsynced in data/t-0/',
+      'in the 1st power cut of broker-1, data/t-0/ keeps only the first 3 unsynced changes',
     ],
     ['delay:x', 5, 'choice delay:x'],
   ])('%s', (key, value, text) => {

@@ -71,10 +71,26 @@ it('bundles cut links by the host that is cut off', () => {
   expect(cutLinksAt(timeline, 20)).toEqual([])
 })
 
-it('reads and writes links to moments', () => {
-  expect(parseHash('#t=3044900')).toEqual({ time: 3_044_900, message: -1 })
-  expect(parseHash(hashOf({ time: 5, message: 7 }))).toEqual({ time: 5, message: 7 })
-  for (const hash of ['', '#operations', '#t=', '#t=-1', '#t=1x']) expect(parseHash(hash)).toBeNull()
+it('reads and writes links to steps, moments and tabs', () => {
+  expect(parseHash('#t=3044900')).toEqual({ t: 3_044_900 })
+  expect(parseHash('#operations')).toEqual({ tab: 'operations' })
+  expect(hashOf({ step: 3, m: undefined, tab: 'logs' })).toBe('#step=3&tab=logs')
+  expect(parseHash(hashOf({ t: 5, m: 7, tab: 'step' }))).toEqual({ t: 5, m: 7, tab: 'step' })
+  for (const hash of ['', '#t=', '#t=-1', '#t=1x', '#step=%F0']) expect(parseHash(hash)).toEqual({})
+})
+
+it('keeps two steps of the same time apart', () => {
+  const times = Float64Array.of(1_000, 2_000)
+  const view = new TimeView({ end: 3_000, moments: times, storyTimes: times, stepTimes: [1_000, 1_000, 2_000] })
+  const visited = [-1, -1, -1, 1].map(by => {
+    view.storyStep(by as 1 | -1)
+    return [view.selected, view.cursor]
+  })
+  expect(visited).toEqual([1, 0, 0, 1].map(step => [step, 1_000]))
+  view.go(1_000, 7)
+  expect([view.selected, view.message]).toEqual([-1, 7])
+  view.select(2)
+  expect([view.cursor, view.message]).toEqual([2_000, -1])
 })
 
 it('moves the cursor by events and steps, and the diagram along', () => {

@@ -3,20 +3,36 @@ import { TimeView } from '../../../reports/page/client/time-view.ts'
 
 // The module needs the types of a browser, which the tests do not have.
 const { linkToAddress } = (await import('../../../reports/page/client/deep-links.ts' as string)) as {
-  linkToAddress: (view: TimeView, element: object, messageCount: number) => void
+  linkToAddress: (view: TimeView, page: { messageCount: number; tabs: string[]; reveal: () => void }) => void
 }
 
-/** A browser changes the address at the click and reports that later. Here the test decides what runs in between. */
-function openPage() {
-  const [location, events] = [{ hash: '' }, new EventTarget()]
+/** A browser changes the address at once and reports that later. Here the test decides what runs in between. */
+function openPage(hash = '') {
+  const location = { hash }
+  const events = new EventTarget()
+  const entries = [{ state: null as unknown, hash }]
+  const replaceState = (state: unknown, _title: string, to: string): void => {
+    entries.splice(-1, 1, { state, hash: to })
+    Object.assign(history, { state })
+    location.hash = to
+  }
+  const pushState: typeof replaceState = (...entry) => {
+    entries.push(entries.at(-1)!)
+    replaceState(...entry)
+  }
+  const history = { state: null, replaceState, pushState }
   vi.stubGlobal('location', location)
-  vi.stubGlobal('history', { replaceState: (_state: null, _title: string, hash: string) => (location.hash = hash) })
+  vi.stubGlobal('history', history)
   vi.stubGlobal('addEventListener', events.addEventListener.bind(events))
-  vi.stubGlobal('innerHeight', 900)
   const moments = Float64Array.of(1_000, 2_000, 3_000)
-  const view = new TimeView({ end: 4_000, moments, storyTimes: moments })
-  linkToAddress(view, { getBoundingClientRect: () => ({ top: 0, bottom: 900 }) }, 0)
-  return { view, location, reportAddress: () => events.dispatchEvent(new Event('hashchange')) }
+  const view = new TimeView({ end: 4_000, moments, storyTimes: moments, stepTimes: [...moments] })
+  view.tab = 'step'
+  linkToAddress(view, { messageCount: 0, tabs: ['step', 'logs'], reveal: () => {} })
+  const goBack = (): void => {
+    entries.pop()
+    replaceState(entries.at(-1)!.state, '', entries.at(-1)!.hash)
+  }
+  return { view, entries, goBack, reportAddress: () => events.dispatchEvent(new Event('hashchange')) }
 }
 
 describe('the address of a report', () => {
@@ -28,37 +44,35 @@ describe('the address of a report', () => {
     vi.unstubAllGlobals()
   })
 
-  it('follows the cursor', () => {
-    const { view, location } = openPage()
-    for (const time of [1_000, 2_000]) {
-      view.go(time)
-      vi.runAllTimers()
-      expect(location.hash).toBe(`#t=${time}`)
-    }
+  it('follows the step and the tab in one further entry of the history', () => {
+    const { view, entries } = openPage()
+    view.go(1_500)
+    view.select(0)
+    view.change({ tab: 'logs' })
+    vi.runAllTimers()
+    expect(entries.map(({ hash }) => hash)).toEqual(['', '#step=1&tab=logs'])
   })
 
   it.each([
-    ['a step', '#t=2000', 2_000],
-    ['a section', '#environment', 1_000],
-  ])('keeps a link to %s that is followed just after the cursor moved', (_, link, cursor) => {
-    const { view, location, reportAddress } = openPage()
-    view.go(1_000)
-    location.hash = link
-    vi.runAllTimers()
-    reportAddress()
-    vi.runAllTimers()
-    expect({ address: location.hash, cursor: view.cursor }).toEqual({ address: link, cursor })
+    ['#step=2&tab=logs', 1, 'logs'],
+    ['#t=1000', 0, 'step'],
+    ['#logs', 2, 'logs'],
+    ['#step=9&tab=none', 2, 'step'],
+  ])('opens at %s', (hash, selected, tab) => {
+    const { view, entries } = openPage(hash)
+    expect(view).toMatchObject({ selected, tab })
+    expect(entries).toHaveLength(1)
   })
 
-  it('keeps a link if the cursor moves before the browser reports it, and then follows the cursor again', () => {
-    const { view, location, reportAddress } = openPage()
-    location.hash = '#t=2000'
-    view.go(1_000)
+  it('shows the opening step and tab after Back, even if a change was not written yet', () => {
+    const { view, entries, goBack, reportAddress } = openPage()
+    view.select(0)
+    view.change({ tab: 'logs' })
+    goBack()
     vi.runAllTimers()
     reportAddress()
-    expect(view.cursor).toBe(2_000)
-    view.go(3_000)
     vi.runAllTimers()
-    expect(location.hash).toBe('#t=3000')
+    expect(view).toMatchObject({ selected: 2, tab: 'step' })
+    expect(entries.map(({ hash }) => hash)).toEqual([''])
   })
 })

@@ -79,7 +79,7 @@ it('opens at the decisive step, and has room for steps a millisecond apart besid
   const retries = Array.from({ length: 600 }, (_, nth) => 1_002_000 + nth * 100_000)
   const storyTimes = Float64Array.of(1_000_000, 1_001_000, 70_000_000)
   const moments = Float64Array.from([...storyTimes, ...retries]).sort()
-  const view = new TimeView({ end: 80_000_000, moments, storyTimes, opensAt: 1_001_000 })
+  const view = new TimeView({ end: 80_000_000, moments, storyTimes, stepTimes: [...storyTimes], opensAt: 1 })
   expect(view.cursor).toBe(1_001_000)
   expect(view.x(1_001_000, 800) - view.x(1_000_000, 800)).toBeGreaterThan(100)
 })

@@ -30,7 +30,7 @@ describe('the page of a real failure', () => {
     const { verdict, reproduce } = labelled(run.model, pageLabels(undefined))
     for (const sentence of [verdict.whatBroke, verdict.whyImpossible, ...verdict.whatHappened.map(step => step.text)])
       expect(text.replace(/<\/?span[^>]*>/g, '')).toContain(escapeHtml(sentence))
-    expect(text).toContain(`<pre id="command" tabindex="0">${escapeHtml(reproduce.command)}</pre>`)
+    expect(text).toContain(`<pre id="command">${escapeHtml(reproduce.command)}</pre>`)
     expect(text).toContain(`<title>${escapeHtml(verdict.whatBroke)}</title>`)
     const packed = /<script type="text\/plain" id="data">([^<]*)</.exec(html)![1]!
     const data = await unpackText<PageData>(packed)

@@ -84,7 +84,6 @@ export class CanvasBox extends Component<Props, State> {
     const { view } = this.props
     const choose = this.#targetAt(...point)?.choose
     if (choose !== undefined) return choose()
-    view.message = -1
     view.go(view.timeAt(point[0], this.#canvas!.clientWidth))
   }
 }

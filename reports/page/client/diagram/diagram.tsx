@@ -12,7 +12,7 @@ import { paintScene } from './paint.ts'
 import { buildScene, type DiagramLayout, sceneHeight } from './scene.ts'
 
 /** Height that the lanes of all hosts share on a wide screen. */
-const LANES_HEIGHT = 250
+const LANES_HEIGHT = 170
 const NARROW = 680
 
 export class Diagram extends Component<{ readonly state: ExplorerState }> {
@@ -22,7 +22,7 @@ export class Diagram extends Component<{ readonly state: ExplorerState }> {
     const { state } = this.props
     const { length } = state.rows
     const isNarrow = state.width < NARROW
-    const rowHeight = isNarrow ? 44 : Math.max(38, Math.min(60, Math.round(LANES_HEIGHT / length)))
+    const rowHeight = isNarrow ? 44 : Math.max(32, Math.min(50, Math.round(LANES_HEIGHT / length)))
     return (
       <div class="diagram">
         <HostNames state={state} rowHeight={rowHeight} isNarrow={isNarrow} />
@@ -60,9 +60,6 @@ function targetAt(
   }
   const { time: at, text } = 'step' in near ? near.step : run.timeline.events[near.event]!
   const who = 'step' in near ? `${near.step.number}.` : run.timeline.events[near.event]!.host
-  const choose = (): void => {
-    state.message = -1
-    state.go(at)
-  }
+  const choose = (): void => ('step' in near ? state.select(near.step.number - 1) : state.go(at))
   return { text: `${shownTime(at)}  ${who} ${text}`, choose }
 }

@@ -14,8 +14,13 @@ export function Filters({ state }: { state: ExplorerState }) {
         value={state.partition}
         choose={partition => state.change({ partition })}
       />
-      <Choice label="Request" all="what matters" names={apis} value={state.api} choose={api => state.change({ api })} />
-      <HostChoice state={state} />
+      <Choice
+        label="Request"
+        all="requests of key events"
+        names={apis}
+        value={state.api}
+        choose={api => state.change({ api })}
+      />
       <label>
         <input
           type="checkbox"
@@ -27,6 +32,7 @@ export function Filters({ state }: { state: ExplorerState }) {
       {data.omittedMessages > 0 && state.withRoutine && (
         <span class="dim">{data.omittedMessages.toLocaleString('en')} messages far from the story are left out</span>
       )}
+      <HostChoice state={state} />
     </>
   )
 }
@@ -59,19 +65,17 @@ function HostChoice({ state }: { state: ExplorerState }) {
     if (next.size < names.length) state.change({ hidden: next })
   }
   return (
-    <details class="host-choice">
-      <summary>
+    <fieldset class="host-choice">
+      <legend>
         {names.length - hidden.size} of {names.length} hosts
-      </summary>
-      <div>
-        {names.map(name => (
-          <label key={name}>
-            <input type="checkbox" checked={!hidden.has(name)} onChange={() => toggle(name)} />
-            {name}
-          </label>
-        ))}
-        <button onClick={() => state.change({ hidden: new Set() })}>all hosts</button>
-      </div>
-    </details>
+      </legend>
+      {names.map(name => (
+        <label key={name}>
+          <input type="checkbox" checked={!hidden.has(name)} onChange={() => toggle(name)} />
+          {name}
+        </label>
+      ))}
+      <button onClick={() => state.change({ hidden: new Set() })}>all hosts</button>
+    </fieldset>
   )
 }

@@ -15,7 +15,7 @@ export function paintScene(canvas: HTMLCanvasElement, state: ExplorerState, scen
   paintCutLinks(sheet, state, scene.lanes)
   for (const mark of scene.marks) paintMark(sheet, state, mark)
   for (const text of scene.texts) paintText(sheet, state, text)
-  for (const step of scene.steps) paintStep(sheet, step)
+  for (const step of scene.steps) paintStep(sheet, step, step.step.number === state.selected + 1)
 }
 
 /** The line of a host, hatched while a fault is on it or its process is down. */
@@ -74,8 +74,8 @@ const HELD = 1
 function paintMessage(sheet: Sheet, state: ExplorerState, { message, weight, x0, y0, x1, y1 }: MessageLine): void {
   const { context } = sheet
   const { arrivedAt, fate } = state.run.timeline.messages
-  const isStrong = weight >= 3 || message === state.message
-  context.lineWidth = message === state.message ? 2.8 : isStrong ? 2 : 1.2
+  const isStrong = state.shownMessages.includes(message)
+  context.lineWidth = isStrong ? 2.8 : weight >= 3 ? 1.5 : 1
   context.globalAlpha = isStrong ? 1 : 0.65
   context.setLineDash((fate[message]! & HELD) !== 0 ? [4, 3] : [])
   drawLine(sheet, messageColour(state, message), [x0, y0, x1, y1])
@@ -85,9 +85,9 @@ function paintMessage(sheet: Sheet, state: ExplorerState, { message, weight, x0,
   context.globalAlpha = 1
 }
 
-function messageColour({ run, message: chosen }: ExplorerState, message: number): keyof Sheet['colours'] {
-  if (message === chosen) return 'ink'
-  return run.timeline.messages.fate[message] === 0 ? 'accent' : 'warn'
+function messageColour({ run, shownMessages }: ExplorerState, message: number): keyof Sheet['colours'] {
+  if (shownMessages.includes(message)) return 'accent'
+  return run.timeline.messages.fate[message] === 0 ? 'dim' : 'warn'
 }
 
 function paintCross(context: CanvasRenderingContext2D, x: number, y: number): void {
@@ -146,7 +146,11 @@ function paintMark({ context, colours }: Sheet, { run }: ExplorerState, { event,
   context.stroke()
 }
 
-function paintStep({ context, colours }: Sheet, { step, x, y }: StepMark): void {
+function paintStep({ context, colours }: Sheet, { step, x, y }: StepMark, isSelected: boolean): void {
+  if (isSelected) {
+    paintDot(context, [x, y], STEP_RADIUS + 4, colours.accent)
+    paintDot(context, [x, y], STEP_RADIUS + 1.5, colours.card)
+  }
   paintDot(context, [x, y], STEP_RADIUS, step.isDecisive ? colours.bad : colours.ink)
   const text = String(step.number)
   context.font = fontOf(true)

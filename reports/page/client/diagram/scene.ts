@@ -46,7 +46,7 @@ export interface DiagramLayout {
 
 /** Height of the ruler above the lanes. */
 export const RULER = 26
-const FOOT = 10
+const FOOT = 6
 /** Height of the strip below the lanes, for steps that are about no single host. */
 const STRIP = 18
 /** With more marks or messages than this in view, only those that matter most have labels. */
@@ -200,7 +200,7 @@ const SAY_LITTLE: ReadonlySet<string> = new Set(['Fetch', 'Data'])
 function messageWishes(state: ExplorerState, { textWidth }: Layout, lines: readonly MessageLine[]): Wish[] {
   const isCrowded = lines.length > FEW_MARKS
   const matters = ({ weight, message }: MessageLine): boolean =>
-    message === state.message || (weight >= 3 && !SAY_LITTLE.has(messageName(state.run, message)))
+    state.shownMessages.includes(message) || (weight >= 3 && !SAY_LITTLE.has(messageName(state.run, message)))
   const wished = isCrowded ? lines.filter(matters) : lines
   return wished.map(({ message, weight, x0, y0, x1, y1 }) => {
     const text = messageName(state.run, message)
@@ -209,7 +209,7 @@ function messageWishes(state: ExplorerState, { textWidth }: Layout, lines: reado
       const [x, y] = [x0 + (x1 - x0) * part, y0 + (y1 - y0) * part - TEXT_HEIGHT / 2]
       return [[x + 4, y] as const, [x - width - 4, y] as const]
     })
-    const rank = message === state.message ? 20 : weight * 2
+    const rank = state.shownMessages.includes(message) ? 20 : weight * 2
     return { width, height: TEXT_HEIGHT, places, rank, text, isStrong: false, isDecisive: false, message }
   })
 }

@@ -16,7 +16,7 @@ export function chooseMessages(
   state: ExplorerState,
   lanes: DiagramLayout['lanes'],
 ): { strong: number[]; faint: number[] } {
-  const { run, view, message: chosen, withRoutine } = state
+  const { run, view, shownMessages, withRoutine } = state
   const { longestFlight, timeline } = run
   const { messageWeights } = run.data
   const { from, to, sentAt, arrivedAt, api, apis, partition, partitions } = timeline.messages
@@ -32,12 +32,12 @@ export function chooseMessages(
     // `api` is twice the index in `apis`, plus 1 for a response.
     if (wantedApi >= 0 && api[message]! >> 1 !== wantedApi) continue
     if (wantedPartition >= 0 && partition[message] !== wantedPartition) continue
-    if (isFiltered || messageWeights[message]! >= 1 || message === chosen) strong.push(message)
+    if (isFiltered || messageWeights[message]! >= 1 || shownMessages.includes(message)) strong.push(message)
     else if (withRoutine) faint.push(message)
   }
   if (isFiltered) return { strong: thinned(strong, MAX_CHOSEN), faint }
   if (strong.length <= MAX_STRONG) return { strong, faint: thinned(faint, MAX_FAINT) }
-  const isOfStory = (message: number): boolean => messageWeights[message]! >= 3 || message === chosen
+  const isOfStory = (message: number): boolean => messageWeights[message]! >= 3 || shownMessages.includes(message)
   const others = strong.filter(message => !isOfStory(message))
   return {
     strong: thinned(strong.filter(isOfStory), MAX_CHOSEN),

@@ -4,6 +4,8 @@ import { operationText } from '../../operation-text.ts'
 import { Controls } from '../controls.tsx'
 import { HistoryDiagram } from './history-diagram.tsx'
 import type { ProcessRow } from './history-bars.ts'
+import { stepTimesOf } from '../drawn-steps.ts'
+import { StepTitle, Texts, Why } from '../step-parts.tsx'
 import { distinct } from '../run.ts'
 import type { Times, TimeView } from '../time-view.ts'
 
@@ -16,25 +18,35 @@ export function historyTimes({ operations, story }: PageData): Times {
   const moments = distinct([0, ...operations.flatMap(timesOf), ...told])
   const end = operations.reduce((last, { from, to }) => Math.max(last, from, to ?? 0), 0)
   const storyTimes = distinct(told.length > 0 ? told : shown.flatMap(timesOf))
-  return { end, moments, storyTimes, isOrder: true }
+  return { end, moments, storyTimes, stepTimes: stepTimesOf(story, end), isOrder: true }
 }
 
 interface Props {
   readonly view: TimeView
-  readonly operations: readonly PageOperation[]
+  readonly data: PageData
   readonly rows: readonly ProcessRow[]
   readonly showKeys: () => void
 }
 
 const MAX_SHOWN = 12
 
-export function HistoryExplorer({ view, operations, rows, showKeys }: Props) {
-  const time = view.cursor
-  const here = operations.filter(({ from, to }) => from <= time && (to ?? Infinity) >= time)
+export function HistoryExplorer({ view, data, rows, showKeys }: Props) {
+  const { cursor: time, selected } = view
+  const contents = data.details?.[selected]?.contents
+  const here = data.operations.filter(({ from, to }) => from <= time && (to ?? Infinity) >= time)
   return (
     <div class="explorer">
       <Controls view={view} showKeys={showKeys} />
       <HistoryDiagram view={view} rows={rows} />
+      {selected >= 0 && (
+        <div class="moment">
+          <StepTitle data={data} index={selected} />
+          <div class="halves">
+            <Why data={data} index={selected} />
+            <section class="exchange">{contents && <Texts {...contents} />}</section>
+          </div>
+        </div>
+      )}
       <div class="moment now">
         <time>{view.shown(time)}</time>
         <div aria-live="polite">

@@ -67,7 +67,7 @@ export interface WorkerOptions {
   /** True: the campaign ends at its first failure, so failures need not be told apart by their causes. */
   readonly hasOneFailure?: boolean
   /** Lets workers write the reports of services. `startedAs`: `process.argv[1]` of the main thread. */
-  readonly reports?: Pick<ReportOptions, 'out' | 'write' | 'trace'> & {
+  readonly reports?: Pick<ReportOptions, 'out' | 'write' | 'trace' | 'campaignPage'> & {
     readonly startedAs: string
     readonly skipsWhatIf?: true
   }

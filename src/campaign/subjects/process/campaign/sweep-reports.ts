@@ -35,6 +35,7 @@ export interface SweepReports {
   readonly out: string
   readonly writesReports: boolean
   readonly keepsTraces: boolean
+  readonly campaignPage?: string | undefined
   readonly configFile: string | undefined
   /** The test that defines the service. */
   readonly test?: TestCase | undefined
@@ -50,7 +51,7 @@ const describeExperiments = ({ experiments }: Candidate): string =>
 export async function writeReport(
   failed: ShrunkFailure & Pick<ReportRequest, 'references'>,
   workload: Workload,
-  settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces'> &
+  settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces' | 'campaignPage'> &
     Pick<ReportOptions, 'home' | 'repeated' | 'isRenewed' | 'folderChoice'>,
   output: CampaignOutput,
 ): Promise<ReportedFailure> {
@@ -59,6 +60,7 @@ export async function writeReport(
     out,
     write: writesReports,
     trace: keepsTraces,
+    campaignPage: settings.campaignPage,
     home,
     isRenewed,
     folderChoice,

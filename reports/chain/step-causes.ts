@@ -1,0 +1,126 @@
+/**
+ * Finds, for each step of a story, the earlier steps that it follows from. These are the steps of the same host, those
+ * that changed a partition, group, table or endpoint that it uses, and the faults that hit one of these.
+ */
+import { databaseOn } from '../../src/base/database-titles.ts'
+import { hostOf } from '../../src/base/sink-name.ts'
+import { accessOf } from '../../src/base/sql/classify.ts'
+import type { Operation } from '../../src/history/operation.ts'
+import type { StoryStep } from '../story/story.ts'
+import { hasName, isOn } from '../trace/timeline/causes.ts'
+import { faultBegunIn } from '../trace/timeline/event-codes.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
+import type { StepCauses } from './why-chain.ts'
+
+interface Run {
+  readonly timeline: Timeline
+  readonly history: readonly Operation[]
+}
+
+/** The hosts, partitions, groups, tables and endpoints of a step, by their names. */
+interface Footprint {
+  readonly actor: string | undefined
+  readonly origin: StepCauses['origin']
+  /** What the outcome of the step depends on. */
+  readonly uses: readonly string[]
+  readonly changes: readonly string[]
+}
+
+/** Stands for all data of a database, for a fault on its host and for commands that name no table. */
+const DATABASE = 'the database'
+
+export function stepCauses(story: readonly StoryStep[], run: Run): StepCauses[] {
+  const footprints: Footprint[] = []
+  for (const step of story) footprints.push(footprintOf(step, story, footprints, run))
+  const lastTimed = story.findLastIndex(({ time }) => time !== null)
+  const hasMarks = story.some(({ isOnChain }) => isOnChain)
+  const firstFault = run.timeline.events.find(({ kind }) => kind === 'fault')?.time ?? Infinity
+  const ancestors: ReadonlySet<number>[] = []
+  return story.map((step, index): StepCauses => {
+    const { actor, origin, uses } = footprints[index]!
+    // A story ends with its finding, which follows from all the steps that the story has marked.
+    const isConclusion = index >= lastTimed
+    const isLinked = (earlier: number): boolean => {
+      const other = footprints[earlier]!
+      if (isConclusion && (!hasMarks || story[earlier]!.isOnChain || other.origin === 'fault')) return true
+      if (origin === 'input') return false
+      return (actor !== undefined && other.actor === actor) || other.changes.some(name => uses.includes(name))
+    }
+    const linked = origin === 'fault' ? [] : [...ancestors.keys()].filter(isLinked)
+    const indirect = new Set(linked.flatMap(earlier => [...ancestors[earlier]!]))
+    ancestors.push(new Set([...linked, ...indirect]))
+    return {
+      follows: linked.filter(earlier => !indirect.has(earlier)).map(earlier => earlier + 1),
+      ...(origin && { origin }),
+      ...((step.time ?? run.timeline.end) < firstFault && { isBeforeFaults: true }),
+    }
+  })
+}
+
+function footprintOf(step: StoryStep, story: readonly StoryStep[], earlier: readonly Footprint[], run: Run): Footprint {
+  const { timeline } = run
+  const event = timeline.events[step.event ?? -1]
+  const hit = hostsHitIn(step, timeline)
+  if (hit !== undefined) {
+    // A fault also affects the data that its hosts store, and the work that they have begun.
+    const stored = Object.entries(timeline.partitions).filter(([, { replicas }]) => hit.some(host => host in replicas))
+    const databases = hit.some(host => databaseOn(host) !== undefined) ? [DATABASE] : []
+    const begun = earlier.flatMap(({ actor = '', uses, changes }) => (hit.includes(actor) ? [...uses, ...changes] : []))
+    const changes = [...hit, ...stored.map(([name]) => name), ...databases, ...begun]
+    return { actor: undefined, origin: 'fault', uses: [], changes }
+  }
+  const actor = step.host ?? event?.host
+  const isNamed = (name: string): boolean => hasName(step.text, name)
+  const named = [...(event?.about ?? []), ...(step.about ?? []), ...Object.keys(timeline.partitions).filter(isNamed)]
+  const own = (event && requestFootprint(event)) ?? { uses: named, changes: isRead(step, event) ? [] : named }
+  // An acknowledgement, for example, names no partition. It is about that of its request.
+  const inherited = own.uses.length === 0 ? (earlier.findLast(one => one.actor === actor)?.changes ?? []) : []
+  const hosts = timeline.hosts.map(({ name }) => name).filter(name => name === actor || isNamed(name))
+  const origin = isInput(step, story, run) ? 'input' : undefined
+  const changes = origin === 'input' && named.length === 0 ? partitionsNamedIn(step.text, timeline) : own.changes
+  return { actor, origin, uses: [...own.uses, ...inherited, ...hosts], changes }
+}
+
+/** Returns undefined unless the step is a fault, or the end of a process that a fault has killed. */
+function hostsHitIn({ event: index, code }: StoryStep, { events, faults, hosts }: Timeline): string[] | undefined {
+  const event = events[index ?? -1]
+  if (event === undefined) return code === 'fault' ? [] : undefined
+  const fault = faults.findLast(
+    one =>
+      one.from === event.time &&
+      (one.id === faultBegunIn(event) || (event.kind === 'stopped' && isOn(one, event.host))),
+  )
+  if (fault === undefined && event.kind !== 'fault') return undefined
+  return hosts.map(({ name }) => name).filter(name => event.involved.includes(name) || (fault && isOn(fault, name)))
+}
+
+/** The footprint of a statement or an HTTP call, whose event is about no partition. */
+function requestFootprint({ code, fields, kind }: TimelineEvent): Pick<Footprint, 'uses' | 'changes'> | undefined {
+  if (code === 'service-called') {
+    const endpoint = hostOf(`${fields.method} ${fields.url}`)
+    return { uses: [endpoint], changes: [endpoint] }
+  }
+  if (code !== 'service-queried')
+    return kind === 'database' ? { uses: [DATABASE], changes: code === 'database-read' ? [] : [DATABASE] } : undefined
+  if (fields.place !== undefined) return { uses: [DATABASE], changes: fields.place === null ? [] : [DATABASE] }
+  const { reads, writes } = fields.access ?? accessOf(fields.sql)
+  const tables = (names: readonly string[]): string[] => names.map(name => `table ${name}`)
+  return { uses: [DATABASE, ...tables([...reads, ...writes])], changes: tables(writes) }
+}
+
+const isRead = ({ code }: StoryStep, event: TimelineEvent | undefined): boolean =>
+  event?.kind === 'polled' || code === 'read' || code === 'final-read'
+
+/** An input is a record, a request or an operation that the trial has generated. */
+function isInput(step: StoryStep, story: readonly StoryStep[], { timeline, history }: Run): boolean {
+  const { code, operation, event } = step
+  if (code === 'invoked' || timeline.events[event ?? -1]?.code === 'service-requested') return true
+  const { type, f } = history[operation ?? -1] ?? {}
+  // The history of a pipeline also records the outputs, which the pipeline makes by itself.
+  const isInvocation = type === 'invoke' && f !== 'output' && code !== 'returned'
+  return isInvocation && story.find(other => other.operation === operation) === step
+}
+
+/** A producer is given only a topic, and chooses the partition later. */
+const partitionsNamedIn = (text: string, { partitions }: Timeline): string[] =>
+  Object.keys(partitions).filter(name => hasName(text, name.slice(0, name.lastIndexOf('-'))))

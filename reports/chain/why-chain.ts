@@ -1,0 +1,37 @@
+/** Follows a step of a story back to its faults and inputs, for the HTML report and for `trial why`. */
+import { listed } from '../../src/base/words.ts'
+
+export interface StepCauses {
+  /** The numbers of the steps that it directly follows from, counted from 1. */
+  readonly follows: readonly number[]
+  readonly origin?: 'fault' | 'input'
+  /** No fault of the run had begun yet. */
+  readonly isBeforeFaults?: true
+}
+
+export interface WhyChain {
+  /** The number of the step itself, and then those of the steps that it follows from, the latest first. */
+  readonly numbers: readonly number[]
+  /** A sentence that says where the chain ends. */
+  readonly ending: string
+}
+
+export function whyChain(causes: readonly StepCauses[], number: number): WhyChain {
+  const reached = new Set([number])
+  for (const later of reached) for (const earlier of causes[later - 1]!.follows) reached.add(earlier)
+  const numbers = [...reached].sort((a, b) => b - a)
+  const { origin, isBeforeFaults } = causes[number - 1]!
+  if (origin === 'fault') return { numbers, ending: 'This step is a fault that the trial injected.' }
+  if (origin === 'input' && numbers.length === 1) return { numbers, ending: 'This step is an input.' }
+  const phraseFor = (wanted: StepCauses['origin']): string[] => {
+    const steps = numbers.filter(one => one !== number && causes[one - 1]!.origin === wanted).reverse()
+    const plural = steps.length > 1 ? 's' : ''
+    return steps.length === 0 ? [] : [`the ${wanted}${plural} in step${plural} ${listed(steps.map(String))}`]
+  }
+  const faults = phraseFor('fault')
+  const origins = [...faults, ...phraseFor('input')]
+  const sentences = origins.length === 0 ? [] : [`It goes back to ${origins.join(', and to ')}.`]
+  if (faults.length === 0)
+    sentences.push(isBeforeFaults ? 'This step needed no fault.' : 'No fault is known to have affected this step.')
+  return { numbers, ending: sentences.join(' ') }
+}

@@ -1,0 +1,179 @@
+/** Finds the request and the response of a step of the story: their messages in the diagram, and their text. */
+import { databaseOn } from '../../src/base/database-titles.ts'
+import type { Operation } from '../../src/history/operation.ts'
+import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import type { StoryStep } from '../story/story.ts'
+import { produceRequestsOf } from '../trace/timeline/produce-requests.ts'
+import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
+import type { StepExchange } from './page-data.ts'
+import { firstAtLeast } from './search-sorted.ts'
+import { valueText } from './value-text.ts'
+
+interface Run {
+  readonly timeline: Timeline
+  readonly trace: ColumnarTrace
+  readonly history: readonly Operation[]
+}
+
+const COMMIT = ['OffsetCommit', 'TxnOffsetCommit']
+const FETCH = ['Fetch', 'ShareFetch']
+/** Maps an operation's `f`, a client's method or an event's code to the Kafka APIs that implement it. */
+const APIS: Readonly<Record<string, readonly string[]>> = {
+  send: ['Produce'],
+  poll: FETCH,
+  acquire: FETCH,
+  commit: [...COMMIT, 'EndTxn'],
+  txn: ['EndTxn'],
+  output: ['Produce', 'EndTxn'],
+  'service-sent': ['Produce'],
+  'service-commits': COMMIT,
+}
+/** Maps the event of a request to that of its response. Both have the same `id` in their process. */
+const RESPONSES: Readonly<Partial<Record<TimelineEvent['code'], TimelineEvent['code']>>> = {
+  'service-queried': 'service-query-ended',
+  'service-requested': 'service-responded',
+  'call-begun': 'call-ended',
+}
+/** A producer may retry hundreds of times. */
+const MAX_REQUESTS = 4
+
+export function stepExchange(step: StoryStep, run: Run): StepExchange {
+  const { timeline } = run
+  const [event, end] = eventsOf(step, timeline)
+  const requests = event === undefined ? operationRequests(step, run) : eventRequests(event, end, run)
+  const contents = event && textsOf(event, end, run.history)
+  return {
+    messages: requests.flatMap(request => [request, ...responseTo(request, timeline)]),
+    ...(contents && { contents }),
+  }
+}
+
+/** Returns the event of the step's request and that of its response, whichever of the two the step refers to. */
+function eventsOf(step: StoryStep, { events }: Timeline): [TimelineEvent | undefined, TimelineEvent | undefined] {
+  const own = events[step.event ?? -1]
+  if (own === undefined) return [undefined, undefined]
+  const idOf = ({ host, incarnation, fields }: TimelineEvent): string => `${host} ${incarnation} ${Object(fields).id}`
+  const isPair = (request: TimelineEvent, response: TimelineEvent): boolean =>
+    RESPONSES[request.code] === response.code && idOf(request) === idOf(response)
+  const request = events.findLast(one => one.row < own.row && isPair(one, own)) ?? own
+  return [request, events.find(one => one.row > request.row && isPair(request, one))]
+}
+
+function eventRequests(event: TimelineEvent, end: TimelineEvent | undefined, { timeline, trace }: Run): number[] {
+  const { messages, hosts, events } = timeline
+  const { code, fields, host, time, row, message, kind } = event
+  const isOfStep = (request: number): boolean =>
+    code === 'service-queried'
+      ? databaseOn(hosts[messages.to[request]!]!.name) !== undefined
+      : isOf(request, APIS[code === 'call-begun' ? fields.call : code], timeline)
+  if (code === 'service-queried' || code === 'call-begun' || code in APIS) {
+    // A fault may hold a request in its process, until the process ends or the call gives up.
+    const stop = events.find(one => one.row > row && one.host === host && one.code === 'process-stopped')
+    const until = Math.min(end?.time ?? Infinity, stop?.time ?? Infinity)
+    const later = sentBy(host, time, until, timeline).filter(one => messages.row[one]! > row && isOfStep(one))
+    const caused = later.filter(request => trace.at(messages.row[request]!).cause === row)
+    return (caused.length > 0 ? caused : later).slice(0, 1)
+  }
+  if (code === 'client-polled') return lastFetch(host, time, timeline)
+  // Other events have a message if they are the reaction to it. That of a fault or a log line is a coincidence.
+  const isReaction = !['fault', 'stopped', 'started', 'note', 'call'].includes(kind)
+  return isReaction && message >= 0 && messages.arrivedAt[message] === time ? requestOf(message, timeline) : []
+}
+
+/** For a step of a checker, which refers only to the invocation or the completion of an operation. */
+function operationRequests({ operation }: StoryStep, { timeline, trace, history }: Run): number[] {
+  const done = history[operation ?? -1]
+  if (done?.node === undefined) return []
+  const { node, f, type, value, time, process, index } = done
+  // A send is `[['send', partition, record]]`, and an acknowledged record is `[offset, id]`.
+  const id: unknown = f === 'send' ? [Object(value)[0]?.[2]].flat().at(-1) : undefined
+  const exact = typeof id === 'number' ? produceRequestsOf(id, node, timeline, trace) : []
+  if (exact.length > 0) return type === 'invoke' ? exact.slice(0, MAX_REQUESTS) : exact.slice(-1)
+  if (APIS[f] === FETCH) return type === 'invoke' ? [] : lastFetch(node, time, timeline)
+  const other =
+    type === 'invoke'
+      ? history.find(one => one.index > index && one.process === process)
+      : history.findLast(one => one.index < index && one.process === process)
+  const [from, to] = type === 'invoke' ? [time, other?.time ?? Infinity] : [other?.time ?? time, time]
+  const requests = sentBy(node, from, to, timeline).filter(request => isOf(request, APIS[f], timeline))
+  return type === 'invoke' ? requests.slice(0, 1) : requests.slice(-1)
+}
+
+/** `api` is twice the index in `apis`, plus 1 for a response. */
+const isOf = (message: number, wanted: readonly string[] | undefined, { messages }: Timeline): boolean =>
+  wanted?.includes(messages.apis[messages.api[message]! >> 1]!) === true
+
+const isResponse = (message: number, { messages }: Timeline): boolean => messages.api[message]! % 2 === 1
+
+function sentBy(host: string, from: number, to: number, { messages, hosts }: Timeline): number[] {
+  const sent: number[] = []
+  for (let message = firstAtLeast(messages.sentAt, from); messages.sentAt[message]! <= to; message++)
+    if (hosts[messages.from[message]!]?.name === host) sent.push(message)
+  return sent
+}
+
+/** The request whose response was the last to bring records to this host, or else its last completed fetch. */
+function lastFetch(host: string, time: number, timeline: Timeline): number[] {
+  const { to, sentAt, arrivedAt } = timeline.messages
+  for (let message = firstAtLeast(sentAt, time + 1) - 1; message >= 0; message--) {
+    const hasArrived = arrivedAt[message]! >= 0 && arrivedAt[message]! <= time
+    if (hasArrived && timeline.hosts[to[message]!]?.name === host && isOf(message, FETCH, timeline))
+      return requestOf(message, timeline)
+  }
+  return []
+}
+
+/** The `cause` of a response is its request. */
+const requestOf = (message: number, timeline: Timeline): number[] =>
+  isResponse(message, timeline) ? [timeline.messages.cause[message]!].filter(request => request >= 0) : [message]
+
+function responseTo(request: number, timeline: Timeline): number[] {
+  const { cause, from, to, length } = timeline.messages
+  for (let message = request + 1; message < length; message++)
+    if (cause[message] === request && to[message] === from[request] && isResponse(message, timeline)) return [message]
+  return []
+}
+
+const httpText = (first: string, headers: readonly string[] | undefined, body: string | undefined): string =>
+  [first, ...(headers ?? []), ...(body ? ['', body] : [])].join('\n')
+
+/** Returns undefined for requests to Kafka, whose messages have a readable body. */
+function textsOf(
+  { code, fields }: TimelineEvent,
+  end: TimelineEvent | undefined,
+  history: readonly Operation[],
+): StepExchange['contents'] {
+  const exchange = (request: string, response?: string | null | false): StepExchange['contents'] => ({
+    request,
+    response: typeof response === 'string' ? response : null,
+  })
+  switch (code) {
+    case 'service-queried':
+      return exchange(fields.sql, end?.code === 'service-query-ended' && (end.fields.error ?? end.fields.result))
+    case 'service-called': {
+      const { method, url, headers, body, status = 200, response } = fields
+      return exchange(
+        httpText(`${method} ${url}`, headers, body),
+        status !== null && httpText(`${status}`, [], response),
+      )
+    }
+    case 'service-requested':
+      return exchange(
+        httpText(`${fields.method} ${fields.path}`, fields.headers, fields.body),
+        end?.code === 'service-responded' && httpText(`${end.fields.status}`, [], end.fields.response),
+      )
+    case 'call-begun':
+      return exchange(
+        `${fields.call}(${fields.given})`,
+        end?.code === 'call-ended' && (end.fields.error ?? (end.fields.result || 'done')),
+      )
+    case 'operation-recorded': {
+      const { f, value, index, process } = history[fields.invocation]!
+      const done = history.find(one => one.index > index && one.process === process)
+      const result = done?.error === undefined ? valueText(done?.value ?? null) : valueText(done.error)
+      return exchange(`${f} ${valueText(value)}`.trim(), done && `${done.type} ${result}`.trim())
+    }
+    default:
+      return undefined
+  }
+}
