@@ -35,6 +35,7 @@ export function stepCauses(story: readonly StoryStep[], run: Run): StepCauses[] 
   const lastTimed = story.findLastIndex(({ time }) => time !== null)
   const hasMarks = story.some(({ isOnChain }) => isOnChain)
   const firstFault = run.timeline.events.find(({ kind }) => kind === 'fault')?.time ?? Infinity
+  const firstFaultStep = footprints.findIndex(({ origin }) => origin === 'fault')
   const ancestors: ReadonlySet<number>[] = []
   return story.map((step, index): StepCauses => {
     const { actor, origin, uses } = footprints[index]!
@@ -46,13 +47,15 @@ export function stepCauses(story: readonly StoryStep[], run: Run): StepCauses[] 
       if (origin === 'input') return false
       return (actor !== undefined && other.actor === actor) || other.changes.some(name => uses.includes(name))
     }
+    const time = step.time ?? run.timeline.end
+    const isBeforeFaults = time < firstFault || (time === firstFault && index < firstFaultStep)
     const linked = origin === 'fault' ? [] : [...ancestors.keys()].filter(isLinked)
     const indirect = new Set(linked.flatMap(earlier => [...ancestors[earlier]!]))
     ancestors.push(new Set([...linked, ...indirect]))
     return {
       follows: linked.filter(earlier => !indirect.has(earlier)).map(earlier => earlier + 1),
       ...(origin && { origin }),
-      ...((step.time ?? run.timeline.end) < firstFault && { isBeforeFaults: true }),
+      ...(isBeforeFaults && { isBeforeFaults }),
     }
   })
 }
@@ -116,7 +119,8 @@ function isInput(step: StoryStep, story: readonly StoryStep[], { timeline, histo
   const { code, operation, event } = step
   if (code === 'invoked' || timeline.events[event ?? -1]?.code === 'service-requested') return true
   const { type, f } = history[operation ?? -1] ?? {}
-  // The history of a pipeline also records the outputs, which the pipeline makes by itself.
+  // The history of a pipeline records its inputs, and also its outputs, which the pipeline makes by itself.
+  if (f === 'input') return true
   const isInvocation = type === 'invoke' && f !== 'output' && code !== 'returned'
   return isInvocation && story.find(other => other.operation === operation) === step
 }

@@ -91,12 +91,12 @@ function dataOf(title: string, first: Finding | undefined, operations: readonly 
     isAdded: false,
   }))
   const details = (first?.steps ?? []).map((step, index, steps) =>
-    detailsOf(step, index === steps.length - 1 ? index : 0, operations),
+    detailsOf(step, index === steps.length - 1 || step.operation === undefined ? index : 0, operations),
   )
   return { title, focus: null, timeline: null, omittedMessages: 0, story, details, operations, whatIf: null }
 }
 
-/** A history has only its operations and faults, so no step but the last is known to follow from another. */
+/** A history has only its operations and faults, so only a checker's conclusions are known to follow from other steps. */
 function detailsOf(step: ExplanationStep, earlierSteps: number, operations: readonly PageOperation[]): StepDetails {
   const follows = Array.from({ length: earlierSteps }, (_, index) => index + 1)
   const own = operations.find(({ index, to }) => index === step.operation || to === step.operation)

@@ -55,6 +55,7 @@ aside > h2:first-child { margin-top: 0; }
   .answers > div { flex-basis: 100%; }
 }
 @media (max-width: 700px) {
+  .panel .pill { white-space: normal; }
   .lines li { flex-wrap: wrap; }
   .lines div { flex-basis: 100%; }
 }

@@ -1,8 +1,10 @@
 /** Finds the request and the response of a step of the story: their messages in the diagram, and their text. */
 import { databaseOn } from '../../src/base/database-titles.ts'
 import type { Operation } from '../../src/history/operation.ts'
+import { batchSizeOf, crcOf, isWholeBatchAt } from '../../src/kafka/protocol/records/record-batch.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { StoryStep } from '../story/story.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 import { produceRequestsOf } from '../trace/timeline/produce-requests.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import type { StepExchange } from './page-data.ts'
@@ -25,6 +27,7 @@ const APIS: Readonly<Record<string, readonly string[]>> = {
   commit: [...COMMIT, 'EndTxn'],
   txn: ['EndTxn'],
   output: ['Produce', 'EndTxn'],
+  'client-retry': ['Produce'],
   'service-sent': ['Produce'],
   'service-commits': COMMIT,
 }
@@ -40,7 +43,9 @@ const MAX_REQUESTS = 4
 export function stepExchange(step: StoryStep, run: Run): StepExchange {
   const { timeline } = run
   const [event, end] = eventsOf(step, timeline)
-  const requests = event === undefined ? operationRequests(step, run) : eventRequests(event, end, run)
+  // A checker's step is about its operation, and its event may merely have the same time.
+  const isOfOperation = event === undefined || (!step.isAdded && (run.history[step.operation ?? -1]?.f ?? '') in APIS)
+  const requests = isOfOperation ? operationRequests(step, run) : eventRequests(event, end, run)
   const contents = event && textsOf(event, end, run.history)
   return {
     messages: requests.flatMap(request => [request, ...responseTo(request, timeline)]),
@@ -59,7 +64,8 @@ function eventsOf(step: StoryStep, { events }: Timeline): [TimelineEvent | undef
   return [request, events.find(one => one.row > request.row && isPair(request, one))]
 }
 
-function eventRequests(event: TimelineEvent, end: TimelineEvent | undefined, { timeline, trace }: Run): number[] {
+function eventRequests(event: TimelineEvent, end: TimelineEvent | undefined, run: Run): number[] {
+  const { timeline, trace } = run
   const { messages, hosts, events } = timeline
   const { code, fields, host, time, row, message, kind } = event
   const isOfStep = (request: number): boolean =>
@@ -74,29 +80,70 @@ function eventRequests(event: TimelineEvent, end: TimelineEvent | undefined, { t
     const caused = later.filter(request => trace.at(messages.row[request]!).cause === row)
     return (caused.length > 0 ? caused : later).slice(0, 1)
   }
-  if (code === 'client-polled') return lastFetch(host, time, timeline)
+  if (code === 'client-polled')
+    return fields.isFetched === true && message >= 0 ? requestOf(message, timeline) : lastFetch(host, time, run)
   // Other events have a message if they are the reaction to it. That of a fault or a log line is a coincidence.
   const isReaction = !['fault', 'stopped', 'started', 'note', 'call'].includes(kind)
-  return isReaction && message >= 0 && messages.arrivedAt[message] === time ? requestOf(message, timeline) : []
+  // A Produce request may wait for the one before it on its connection.
+  const isHandled = message >= 0 && (messages.arrivedAt[message] === time || kind === 'appended')
+  return isReaction && isHandled ? requestOf(message, timeline) : []
 }
 
 /** For a step of a checker, which refers only to the invocation or the completion of an operation. */
-function operationRequests({ operation }: StoryStep, { timeline, trace, history }: Run): number[] {
+function operationRequests({ operation, code, text }: StoryStep, run: Run): number[] {
+  const { timeline, trace, history } = run
   const done = history[operation ?? -1]
   if (done?.node === undefined) return []
   const { node, f, type, value, time, process, index } = done
-  // A send is `[['send', partition, record]]`, and an acknowledged record is `[offset, id]`.
-  const id: unknown = f === 'send' ? [Object(value)[0]?.[2]].flat().at(-1) : undefined
+  // A send is `[['send', partition, record]]`, and an acknowledged record is `[offset, id]`. A transaction has several.
+  const sends: unknown[] = f === 'send' || (f === 'txn' && type === 'invoke') ? [value].flat() : []
+  const ids = sends.map(send => [Object(send)[2]].flat().at(-1) as unknown)
+  const id = ids.length === 1 ? ids[0] : ids.find(one => hasName(text, String(one)))
   const exact = typeof id === 'number' ? produceRequestsOf(id, node, timeline, trace) : []
   if (exact.length > 0) return type === 'invoke' ? exact.slice(0, MAX_REQUESTS) : exact.slice(-1)
-  if (APIS[f] === FETCH) return type === 'invoke' ? [] : lastFetch(node, time, timeline)
+  if (APIS[f] === FETCH) return type === 'invoke' ? [] : lastFetch(node, time, run, code !== 'final-read')
   const other =
     type === 'invoke'
       ? history.find(one => one.index > index && one.process === process)
       : history.findLast(one => one.index < index && one.process === process)
   const [from, to] = type === 'invoke' ? [time, other?.time ?? Infinity] : [other?.time ?? time, time]
   const requests = sentBy(node, from, to, timeline).filter(request => isOf(request, APIS[f], timeline))
-  return type === 'invoke' ? requests.slice(0, 1) : requests.slice(-1)
+  // A producer may have many sends under way, so only its batch tells which request has this record.
+  const own =
+    f === 'send' && requests.length > 1 ? withRecordOf(type === 'invoke' ? other : done, requests, run) : requests
+  return type === 'invoke' ? own.slice(0, 1) : own.slice(-1)
+}
+
+function withRecordOf(acknowledged: Operation | undefined, requests: readonly number[], run: Run): number[] {
+  const [, partition, record] = Object(acknowledged?.value)[0] ?? []
+  const offset: unknown = Object(record)[0]
+  const checksums = Object.values(run.timeline.partitions[partition]?.replicas ?? {})
+    .flatMap(({ batches }) => batches)
+    .filter(
+      ({ firstOffset, lastOffset }) => typeof offset === 'number' && firstOffset <= offset && offset <= lastOffset,
+    )
+    .map(({ crc }) => crc)
+  return requests.filter(request => batchesIn(request, run).some(crc => checksums.includes(crc)))
+}
+
+type Partitions = readonly { readonly records?: Uint8Array | null }[]
+
+/** The fields with records of a Produce request and of a Fetch response. */
+interface BodyWithRecords {
+  readonly topicData?: readonly { readonly partitionData: Partitions }[]
+  readonly responses?: readonly { readonly partitions?: Partitions }[]
+}
+
+/** Returns the checksums of the batches in a message. */
+function batchesIn(message: number, { timeline, trace }: Run): number[] {
+  const sent = trace.at(timeline.messages.row[message]!)
+  const { topicData = [], responses = [] } = (sent.type === 'frame' ? Object(sent.frame.body) : {}) as BodyWithRecords
+  const partitions = [...topicData.flatMap(one => one.partitionData), ...responses.flatMap(one => one.partitions ?? [])]
+  const checksums: number[] = []
+  for (const { records } of partitions)
+    for (let at = 0; records && isWholeBatchAt(records, at); at += batchSizeOf(records, at))
+      checksums.push(crcOf(records, at))
+  return checksums
 }
 
 /** `api` is twice the index in `apis`, plus 1 for a response. */
@@ -112,13 +159,14 @@ function sentBy(host: string, from: number, to: number, { messages, hosts }: Tim
   return sent
 }
 
-/** The request whose response was the last to bring records to this host, or else its last completed fetch. */
-function lastFetch(host: string, time: number, timeline: Timeline): number[] {
+/** The last fetch of this host that was answered, and that has brought records unless `hasRecords` is false. */
+function lastFetch(host: string, time: number, run: Run, hasRecords = true): number[] {
+  const { timeline } = run
   const { to, sentAt, arrivedAt } = timeline.messages
   for (let message = firstAtLeast(sentAt, time + 1) - 1; message >= 0; message--) {
     const hasArrived = arrivedAt[message]! >= 0 && arrivedAt[message]! <= time
-    if (hasArrived && timeline.hosts[to[message]!]?.name === host && isOf(message, FETCH, timeline))
-      return requestOf(message, timeline)
+    if (!hasArrived || timeline.hosts[to[message]!]?.name !== host || !isOf(message, FETCH, timeline)) continue
+    if (!hasRecords || batchesIn(message, run).length > 0) return requestOf(message, timeline)
   }
   return []
 }

@@ -49,7 +49,7 @@ async function checkPlaying(page, press, last) {
       const isPlaying = document.querySelector('.transport .pause') !== null
       if (isPlaying) window.played.push(Number(document.querySelector('.slider input').value))
     }
-    new MutationObserver(note).observe(document.querySelector('.explorer'), { subtree: true, childList: true })
+    new MutationObserver(note).observe(document.querySelector('.explorer'), { subtree: true, attributes: true })
   })
   await press('play')
   const begins = end => window.played.some(moment => moment < end)

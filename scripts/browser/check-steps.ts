@@ -138,6 +138,9 @@ function checkRequest({ messages, request, exchange, arrows }: Shown, { text }: 
     assert.match(messages[0] ?? '', api, `${where} shows its request`)
     assert.ok(messages[0]!.split(' ').includes(host), `${where} shows a request of ${host}`)
   }
+  // The ids of inputs have seven digits.
+  const id = api && /^\S+ (?:sends|reads) record (\d{7})\b/.exec(text)?.[1]
+  if (id) assert.ok(exchange.includes(id), `${where} shows the message with record ${id}`)
   const statement = /\b(?:INSERT INTO|UPDATE|DELETE FROM|SELECT) \S+/.exec(text)?.[0]
   if (statement !== undefined)
     assert.ok(request?.includes(statement.replace(/\W+$/, '')), `${where} shows its statement`)

@@ -1,0 +1,84 @@
+/** Tests what belongs to a step of a story: its request and response, and the steps that it follows from. */
+import { expect, it } from 'vitest'
+import { stepCauses } from '../../../reports/chain/step-causes.ts'
+import { whyChain } from '../../../reports/chain/why-chain.ts'
+import { messageBodies } from '../../../reports/page/message-body.ts'
+import { referenceHtml } from '../../../reports/page/side-by-side-html.ts'
+import { stepExchange } from '../../../reports/page/step-exchange.ts'
+import { stepAt } from '../../../reports/story/story.ts'
+import { whyLines } from '../../../reports/text/why-lines.ts'
+import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
+import { LONG } from '../../long.ts'
+import { model } from '../model.ts'
+import { ServiceTrace } from '../story/service-trace.ts'
+import { tracedPlan } from '../trace/traced-plan.ts'
+
+/** Makes a step of each request in the trace. */
+function runOf({ trace }: ServiceTrace) {
+  const timeline = buildTimeline(trace, { servers: [], faults: [] })
+  const story = timeline.events.flatMap((event, index) =>
+    ['service-queried', 'service-sent', 'service-requested'].includes(event.code)
+      ? stepAt({ code: 'event' }, event.text, index, event)
+      : [],
+  )
+  return { story, timeline, trace, history: [] }
+}
+
+it('gives each of two steps at the same time its own request', () => {
+  const run = runOf(
+    new ServiceTrace()
+      .query(1_000, 'client-3', 'SELECT cents FROM bills', '7')
+      .query(3_000, 'client-3', 'DELETE FROM bills', null)
+      .bill(3_000, 'client-3', 0, 'first')
+      .bill(5_000, 'client-3', 1, 'second'),
+  )
+  const [select, remove, ...sends] = run.story.map(step => stepExchange(step, run))
+  expect(select).toEqual({ messages: [], contents: { request: 'SELECT cents FROM bills', response: '7' } })
+  expect(remove).toEqual({ messages: [], contents: { request: 'DELETE FROM bills', response: null } })
+  const bodyOf = messageBodies(run.timeline, run.trace)
+  const bodies = sends.map(({ messages }) => bodyOf(run.timeline.messages.row[messages[0]!]!, true))
+  expect(bodies).toEqual(['first', 'second'].map(text => expect.stringContaining(`"records":["${text}"]`)))
+})
+
+it('follows a statement to the writes of its table, and not to those of another', () => {
+  const run = runOf(
+    new ServiceTrace()
+      .observe(500, 'client-3', { kind: 'service-requested', id: 1, method: 'POST', path: '/bills', body: '' })
+      .query(1_000, 'client-3', 'INSERT INTO bills VALUES (1)', 'INSERT 0 1')
+      .query(3_000, 'client-4', 'INSERT INTO audit VALUES (1)', 'INSERT 0 1')
+      .query(5_000, 'client-5', 'SELECT * FROM bills', '1')
+      .query(7_000, 'client-6', 'SELECT 1', '1'),
+  )
+  const causes = stepCauses(run.story, run)
+  expect(whyChain(causes, 4)).toEqual({
+    numbers: [4, 2, 1],
+    ending: 'It goes back to the input in step 1. This step needed no fault.',
+  })
+  expect(whyChain(causes, 3)).toEqual({ numbers: [3], ending: 'This step needed no fault.' })
+  expect(whyChain(causes, 1).ending).toBe('This step is an input.')
+})
+
+it('says that a step needed no fault only if none had begun', () => {
+  expect(whyChain([{ follows: [] }], 1).ending).toBe('No fault is known to have affected this step.')
+})
+
+it('follows a truncation to the crash before it, and not to the one after it', LONG, async () => {
+  const { model: report } = await tracedPlan('kip-101-truncation-to-high-watermark')
+  const truncation = report.verdict.whatHappened.find(({ text }) => text.startsWith('broker-1 truncates'))!
+  expect(whyLines(report, truncation.time)).toEqual(
+    [
+      /broker-1 truncates/,
+      /broker-3 becomes the leader/,
+      /Fault: broker-2 crashes/,
+      /client-1 sends/,
+      /the fault in step 3,/,
+    ].map(line => expect.stringMatching(line)),
+  )
+  expect(whyLines(report)!.at(-1)).toBe('It goes back to the faults in steps 3 and 6, and to the input in step 1.')
+})
+
+it('says why a failing service has no comparison with the reference run', () => {
+  expect(referenceHtml({ ...model(), referenceRuns: 0 })).toContain('they were not made')
+  expect(referenceHtml({ ...model(), referenceRuns: 2 })).toContain('no write was found')
+  expect(referenceHtml(model())).toBe('')
+})
