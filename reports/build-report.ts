@@ -270,7 +270,7 @@ function environmentOf({ cluster, topics, clients, latency, ...plan }: Plan): Re
     ...(cluster.metadata === 'zookeeper' ? [['metadata', 'ZooKeeper 3.8.4, as in Kafka 3.9'] as const] : []),
     ['topics', topics.map(describeTopic).join('; ')],
     ['other hosts', clients.map(({ host }) => host).join(', ')],
-    ['kinds of faults that could occur', plan.swarm.join(', ') || 'none'],
+    ['features of the generated trial', plan.swarm.join(', ') || 'none'],
     ['past bugs of Kafka switched on', plan.defects.join(', ') || 'none'],
     ['known issues of Kafka fixed', plan.mends.join(', ') || 'none'],
     ['scheduling of threads', plan.interleaving.kind],

@@ -108,7 +108,7 @@ function checkWhy({ chain, ending }: Shown, number: number, texts: readonly stri
   if (texts[number - 1]!.startsWith('Fault')) assert.match(ending, /is a fault/, where)
   const faults = texts.flatMap((text, index) => (text.startsWith('Fault') && index + 1 < number ? index + 1 : []))
   if (faults.length > 0) assert.doesNotMatch(ending, /needed no fault/, `${where}, which comes after a fault`)
-  if (number === texts.length && /^It goes/.test(ending))
+  if (number === texts.length && ending.startsWith('It goes'))
     for (const fault of faults) assert.ok(chain.includes(fault), `${where}, the last one, reaches the fault ${fault}`)
 }
 

@@ -24,7 +24,7 @@ const OWN = {
   name: 'an own workload',
   args: [
     ...'run --config examples/trial.config.ts orders-to-database-careless orders-to-database-eager'.split(' '),
-    ...'--faults crash --fault-rate high --seed browser-b --seeds 4 --no-shrink'.split(' '),
+    ...'--faults crash --fault-rate high --seed browser-b --seeds 40 --max-failures 1 --jobs 1 --no-shrink'.split(' '),
   ],
   campaign: 'campaign.html',
 }

@@ -117,8 +117,8 @@ describe('the report of a failing trial', () => {
     expect(model.operations.some(({ f }) => f === 'send')).toBe(true)
     expect(model.operations.filter(({ f, value }) => f === 'poll' && value === '[["poll",{}]]')).toEqual([])
     expect(Object.fromEntries(model.environment)).toMatchObject({
-      defects: 'reads-beyond-high-watermark',
-      mends: 'none',
+      'past bugs of Kafka switched on': 'reads-beyond-high-watermark',
+      'known issues of Kafka fixed': 'none',
     })
     expect(model.guarantees).toEqual(result.owed)
   })

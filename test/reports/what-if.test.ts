@@ -58,7 +58,7 @@ describe('a run without a part of the plan', () => {
     ])
     const html = whatIfHtml(report)
     expect(html).toContain('2 runs without a part of the plan were not tried. To try all:')
-    expect(html).toContain('<pre>trial replay t3-ABC-12 --what-if 7</pre>')
+    expect(html).toContain('>trial replay t3-ABC-12 --what-if 7</pre>')
     expect(html).toContain('shrinking found that this failure does not occur without it')
   })
 

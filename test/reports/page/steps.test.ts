@@ -15,7 +15,7 @@ import { tracedPlan } from '../trace/traced-plan.ts'
 
 /** Makes a step of each request in the trace. */
 function runOf({ trace }: ServiceTrace) {
-  const timeline = buildTimeline(trace, { servers: [], faults: [] })
+  const timeline = buildTimeline(trace, { servers: [{ host: 'client-3', nodeId: 3, roles: [] }], faults: [] })
   const story = timeline.events.flatMap((event, index) =>
     ['service-queried', 'service-sent', 'service-requested'].includes(event.code)
       ? stepAt({ code: 'event' }, event.text, index, event)
