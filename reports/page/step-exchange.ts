@@ -70,7 +70,7 @@ function eventRequests(event: TimelineEvent, end: TimelineEvent | undefined, run
   const { code, fields, host, time, row, message, kind } = event
   const isOfStep = (request: number): boolean =>
     code === 'service-queried'
-      ? databaseOn(hosts[messages.to[request]!]!.name) !== undefined
+      ? databaseOn(hosts[messages.to[request]!]?.name ?? '') !== undefined
       : isOf(request, APIS[code === 'call-begun' ? fields.call : code], timeline)
   if (code === 'service-queried' || code === 'call-begun' || code in APIS) {
     // A fault may hold a request in its process, until the process ends or the call gives up.
@@ -216,7 +216,9 @@ function textsOf(
         end?.code === 'call-ended' && (end.fields.error ?? (end.fields.result || 'done')),
       )
     case 'operation-recorded': {
-      const { f, value, index, process } = history[fields.invocation]!
+      const invoked = history[fields.invocation]
+      if (invoked === undefined) return undefined
+      const { f, value, index, process } = invoked
       const done = history.find(one => one.index > index && one.process === process)
       const result = done?.error === undefined ? valueText(done?.value ?? null) : valueText(done.error)
       return exchange(`${f} ${valueText(value)}`.trim(), done && `${done.type} ${result}`.trim())

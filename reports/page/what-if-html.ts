@@ -66,7 +66,7 @@ ${shape.length === 0 ? '' : `<tr><td class="dim">cluster</td><td class="dim">${e
 ${untriedHtml(
   rows.map(({ pill }) => pill),
   whatIf,
-  reproduce.command,
+  reproduce,
 )}`
 }
 
@@ -87,7 +87,11 @@ function pillOf({ text, without }: Remaining, variant: Variant | undefined, what
 }
 
 /** Explains the word "needed" of the table, and gives the command that tries the runs that were not tried. */
-function untriedHtml(pills: readonly Pill[], whatIf: WhatIf | undefined, command: string): string {
+function untriedHtml(
+  pills: readonly Pill[],
+  whatIf: WhatIf | undefined,
+  { command, test }: ReportModel['reproduce'],
+): string {
   const needed = pills.includes(NEEDED)
     ? '<b>Needed:</b> shrinking found that this failure does not occur without it. '
     : ''
@@ -96,7 +100,7 @@ function untriedHtml(pills: readonly Pill[], whatIf: WhatIf | undefined, command
   const runs = `${count(untried, 'run')} without a part of the plan ${untried === 1 ? 'was' : 'were'} not tried.`
   // Only the replay of a plan makes these runs. The command may also start a test runner, or real processes.
   const words = command.split(' ')
-  if (!words.includes('replay') || words.some(isExperimentToken))
+  if (test !== undefined || !words.includes('replay') || words.some(isExperimentToken))
     return `<p class="dim">${needed}${runs} To try them, run <code>trial replay FOLDER --what-if ${pills.length}</code> with
 the folder of this report. The workload must be in a config file.</p>`
   const all = whatIf === undefined ? pills.length : whatIf.variants.length + untried

@@ -12,7 +12,7 @@ import { takesRuns } from '../takes-runs.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
-import { noteSimulated, openRun } from '../named-run.ts'
+import { findStoredRun, noteSimulated, openRun } from '../named-run.ts'
 import { replayPlan } from '../../replay/replay-pin.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
 import { virtualTime } from '../suggest.ts'
@@ -26,27 +26,37 @@ export function defineWhy(command: Command): void {
   takesRuns(command)
     .option('--event <TIME>', 'explain the step or event at a virtual time, such as 3.0449s, instead of what broke')
     .option('--out <DIR>', 'where `latest` is looked for', DEFAULT_OUT)
-    .addHelpText('after', '\nThe run is repeated. Exit code 0: there is a chain. 2: nothing broke.\n')
+    .addHelpText(
+      'after',
+      '\nThe run is repeated unless its report has the answer. Exit code 0: there is a chain. 2: nothing broke.\n',
+    )
     .action((name: string, flags: WhyFlags) => runAction(flags, output => why(name, flags, output)))
 }
 
 async function why(name: string, flags: WhyFlags, output: CliOutput): Promise<ExitCode> {
   const at = flags.event === undefined ? undefined : virtualTime('--event', flags.event)
-  const { reproduction, file } = await openRun(name, flags, output)
-  noteSimulated(reproduction, output)
-  const run = await replayPlan(reproduction, { home: homeOf(reproduction.workload, file), explainsAllowed: true })
-  const labels = pageLabels(run.model.hostLabels)
-  // The story has only the events that matter to its finding. The causes of any other are found in the timeline.
-  const lines =
-    whyLines(run.model, at) ??
-    (at === undefined ? undefined : chainLines(run.timeline, eventsNear(run.timeline, at), labels))
-  if (lines === undefined) {
-    output.line(run.subject === undefined ? 'nothing broke in this run' : 'no event of the run shows where it broke')
+  const stored = await findStoredRun(name, flags)
+  const lines = (stored && whyLines(stored.model, at)) ?? (await linesOfReplay(name, at, flags, output))
+  if (typeof lines === 'string') {
+    output.line(lines)
     output.note('--event TIME explains an event; `trial replay RUN --step` shows them')
     return ExitCode.Unknown
   }
   for (const line of lines) output.row(line)
   return ExitCode.Valid
+}
+
+/** @returns the lines of the chain, or the reason why there is none */
+async function linesOfReplay(name: string, at: number | undefined, flags: WhyFlags, output: CliOutput) {
+  const { reproduction, file } = await openRun(name, flags, output)
+  noteSimulated(reproduction, output)
+  const home = homeOf(reproduction.workload, file)
+  const { model, timeline, subject } = await replayPlan(reproduction, { home, explainsAllowed: true })
+  const lines = whyLines(model, at)
+  if (lines !== undefined) return lines
+  // The story has only the events that matter to its finding. The causes of any other are found in the timeline.
+  if (at !== undefined) return chainLines(timeline, eventsNear(timeline, at), pageLabels(model.hostLabels))
+  return subject === undefined ? 'nothing broke in this run' : 'no event of the run shows where it broke'
 }
 
 /** Of the events at this time, the most telling one. @throws TrialError('usage') when there are none */
