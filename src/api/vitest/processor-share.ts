@@ -3,7 +3,7 @@
  * file a process of its own, so every suite keeps touching a file in a common folder, and counts the files of others.
  */
 import { randomUUID } from 'node:crypto'
-import { lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -42,8 +42,9 @@ export class ProcessorShare {
     clearInterval(this.timer)
     try {
       rmSync(join(this.folder, this.name))
+      rmdirSync(this.folder)
     } catch {
-      // It was never written.
+      // The file was never written, or other suites still use the folder.
     }
   }
 

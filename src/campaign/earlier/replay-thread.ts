@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { programFile } from '../../base/package-folder.ts'
 import type { ReplayedPin } from '../../replay/replay-pin.ts'
+import { loopText, watchForLoop } from '../subjects/core/endless-loops.ts'
 import type { TrialSummary } from '../subjects/trial-summary.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import type { StoredFailure } from './failure-store.ts'
@@ -30,11 +31,16 @@ export class ReplayThread {
   async replay(job: ReplayJob, signal: AbortSignal): Promise<ReplaySummary | string> {
     const worker = (this.worker ??= new Worker(SCRIPT, { env: SHARE_ENV }).on('error', () => void this.close()))
     const timer = setTimeout(() => void this.close(), TIMEOUT_MS)
+    let why = 'the replay did not finish'
+    const stopWatching = watchForLoop(worker.threadId, place => {
+      why = `your code ${loopText(place)}`
+      void this.close()
+    })
     const done = new AbortController()
     worker.postMessage(job)
     try {
       const ended = once(worker, 'exit', { signal: done.signal }).then(() => {
-        throw new Error('the replay did not finish')
+        throw new Error(why)
       })
       return (await Promise.race([once(worker, 'message', { signal }), ended]))[0]
     } catch (error) {
@@ -42,6 +48,7 @@ export class ReplayThread {
       return String(error)
     } finally {
       clearTimeout(timer)
+      stopWatching()
       done.abort()
     }
   }

@@ -2,6 +2,7 @@
 import '../../register.ts'
 import { getEnvironmentData, parentPort } from 'node:worker_threads'
 import { BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
+import { allowSamples } from '../subjects/core/endless-loops.ts'
 import { reload } from '../../base/reload.ts'
 import type { TracedRun } from '../../replay/failure-report.ts'
 import { replayPin } from '../../replay/replay-pin.ts'
@@ -61,6 +62,7 @@ function report(run: TracedRun, { out, writesReports, keepsTraces }: ReplayJob):
 }
 
 if (getEnvironmentData(WATCHED_THREADS) === true) reportFileUses()
+allowSamples()
 parentPort?.on('message', (job: ReplayJob | 'reload') => {
   if (job === 'reload') return reload()
   void replayStored(job)

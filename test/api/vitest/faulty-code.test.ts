@@ -1,5 +1,5 @@
 /** Faulty test code ends a campaign at its first trial, and the message names its place and the seed. */
-import { renameSync } from 'node:fs'
+import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import type { TrialSummary } from '../../../src/campaign/subjects/trial-summary.
 import { defineService } from '../../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
-import { removeFolders, trial } from '../../cli/run-cli.ts'
+import { removeFolders, trial, trialInNewProcess } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { runSuite, suiteProject } from './suite-project.ts'
 
@@ -52,6 +52,15 @@ it("an endless loop in the test's own thread is located before its process ends"
   const workload = "defineWorkload({ name: 'own', clients: { async spin() { for (;;); } } })"
   const { stderr, code } = await runSuite(suiteProject(`await runTrials({ ...SMALL, workload: ${workload} })`))
   expect([code, stderr]).toEqual([null, expect.stringMatching(/seed \S+ of own: your code .* still in suite.mjs:7\./)])
+})
+
+it('an endless loop in the replay of an earlier failure is located, too', NIGHTLY, async () => {
+  const cwd = configProject('defineService({ ...IDS, generator })', "return 'the same id'")
+  const run = ['run', '--seeds', '1', '--jobs', '1', '--no-shrink']
+  expect((await trialInNewProcess(cwd, ...run, '--seed', 'a')).code).toBe(1)
+  writeFileSync(join(cwd, 'client.mjs'), 'export default () => async () => { for (;;); }')
+  const { stdout, stderr } = await trialInNewProcess(cwd, ...run, '--verbose')
+  expect(stdout + stderr).toMatch(/still in client.mjs:1\n1 earlier failure: 1 unknown/)
 })
 
 it('a leak is not blamed on the harness', LONG, async () => {

@@ -10,7 +10,7 @@ import { inspector } from '../../../base/debugging.ts'
 import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../../../base/running-code.ts'
 
 /** This is processor time, so that neither a busy machine nor a wait for a server looks like a loop. */
-export const MAX_BUSY_SECONDS = 15
+const MAX_BUSY_SECONDS = 15
 const SAMPLE_EVERY_MS = 500
 const SAMPLER = 'kafka-trial.sample'
 
