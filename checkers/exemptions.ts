@@ -388,6 +388,8 @@ export interface AllowedDamage {
   /** The code of its cause, if the damage itself proves one. */
   readonly cause?: 'output-without-key' | 'commits-stopped' | AccountCause
   readonly amount: number
+  /** The id of a record or request that shows it. */
+  readonly id?: number
   /** A sentence without its full stop. */
   readonly text: string
 }

@@ -1,5 +1,5 @@
 /** Where each cause has its entry in the manual. */
-import type { CauseCode } from './mistakes.ts'
+import { type CauseCode, MISTAKES } from './mistakes.ts'
 
 const PAGE = 'docs/guides/common-mistakes.md'
 
@@ -25,4 +25,5 @@ const SHARED_ENTRIES: Readonly<Partial<Record<CauseCode, string>>> = {
 }
 
 /** The path from the root of the package, with an anchor. */
-export const entryOf = (code: CauseCode): string => `${PAGE}#${SHARED_ENTRIES[code] ?? code}`
+export const entryOf = (code: CauseCode): string =>
+  code in MISTAKES ? `${PAGE}#${SHARED_ENTRIES[code] ?? code}` : PAGE

@@ -72,7 +72,7 @@ export const MISTAKES = {
   'response-before-write': {
     harm: 'loss',
     evidence: 'A request got its 2xx before its send, statement or call had a response, and that write was then lost.',
-    fix: 'Await the write before the response, or use an outbox. To await an observable, make it a promise first.',
+    fix: 'Await the write before the response, or use an outbox. ',
   },
   'dual-write': {
     harm: 'loss',
@@ -97,7 +97,7 @@ export const MISTAKES = {
       'A send, statement or call for the record failed, and the process committed its offset, or sent a 2xx, all the same.',
     fix:
       'Neither the handler nor its framework may drop the error: the record must come again or go to a dead-letter ' +
-      'topic, and a request must fail. If the handler already throws, configure or upgrade the framework.',
+      'topic, and a request must fail. ',
   },
   'marked-done-before-work': {
     harm: 'loss',
@@ -143,13 +143,12 @@ export const MISTAKES = {
   'not-idempotent': {
     evidence: 'The work was done, its offset was not committed yet, and the next delivery did it again.',
     fix:
-      'Kafka delivers at least once. Make the work idempotent (a unique key, an idempotency key), or commit the ' +
-      'result and the offset in one transaction. A Kafka transaction must contain the offsets (`sendOffsets`, or ' +
-      '`exactly_once_v2` in Kafka Streams).',
+      'Kafka delivers at least once. Make the work idempotent by an id of the record, or commit the result and the ' +
+      'offset in one transaction.',
   },
   'retried-write': {
     evidence: 'A write took effect without a successful response, and the process repeated it within one delivery.',
-    fix: 'Make the retry idempotent (an idempotent producer, a unique key, an idempotency key).',
+    fix: 'Give each try the same id, so that the receiver can recognize a repeat.',
   },
   'repeated-input': {
     evidence: 'Upstream, a caller or an operator repeated the input, and the service did its work again.',
@@ -173,8 +172,8 @@ export const MISTAKES = {
     harm: 'loss',
     evidence: 'Two handlers read the same value without a lock, and the write of one overwrote the write of the other.',
     fix:
-      'Change the value in one statement, such as `SET total = total + $1`, `$inc` or `INCRBY`. Or read it with ' +
-      '`FOR UPDATE` in a transaction, or check a version and retry.',
+      'Let the database compute the new value in one statement. Or hold a lock from the read to the write, or check ' +
+      'a version and retry.',
   },
   'stale-cache': {
     harm: 'loss',
@@ -228,23 +227,11 @@ export const MISTAKES = {
       'Throw `OperationFailed` only if the operation certainly had no effect. After a timeout or a lost connection, ' +
       'throw any other error, which leaves the outcome unknown.',
   },
-  'waits-without-request': {
-    evidence: 'After an error, an operation never ends, although its process has no request in progress.',
-    fix:
-      'On the path that handles the error, settle every promise that a caller awaits, and release every lock and ' +
-      'pooled connection. Work that is queued again must keep the promise of its caller.',
-  },
   'key-in-parallel': {
     evidence: 'One process began the write for a record before that for an earlier record of its key had ended.',
     fix:
       'Process the records of one key one after the other, in the order of their offsets. Run only different keys ' +
       'in parallel.',
-  },
-  'first-difference': {
-    isSymptom: true,
-    evidence:
-      'No other cause fits. For a record in question, the service made a write more or less than in the reference ' +
-      'run, one with other values or one too late, or a DELETE removed the record.',
   },
   'poison-record': {
     evidence:
@@ -281,13 +268,13 @@ export const MISTAKES = {
   },
   'never-returns': {
     evidence: 'A call or statement of a process with a stuck partition had no response for the rest of the run.',
-    fix: 'Give it a timeout (`AbortSignal.timeout()`, `query_timeout`), and throw or retry when that expires.',
+    fix: 'Give it a timeout, and throw or retry when that expires.',
   },
   'call-without-timeout': {
     evidence:
       'A call for a record got no response, and the process waited 150 s or more before it gave up. Such a wait ' +
       'fails a trial only with `limits.waitMs`.',
-    fix: 'Give the call a timeout well below the session timeout (`AbortSignal.timeout()`), and then retry or throw.',
+    fix: 'Give the call a timeout well below the session timeout, and then retry or throw.',
   },
   'position-not-advanced': {
     evidence: 'One process fetched and processed the same records again and again, without a fault that made it do so.',
@@ -299,31 +286,9 @@ export const MISTAKES = {
     evidence: 'The process runs, but since an error or since it left its group it has sent no fetch and no heartbeat.',
     fix: 'Exit or start the consumer again when it has stopped, or have your framework retry the record.',
   },
-  'server-unavailable': {
-    isSymptom: true,
-    evidence: 'A service refuses requests or does not respond to them, although all faults have ended.',
-  },
-  'error-repeats': {
-    evidence:
-      'A service keeps making dead letters, or has had the same error ever since a refused request or an injected ' +
-      'error, although all faults have ended.',
-    fix:
-      'Some errors leave a client unusable, such as the error of a fenced producer. Create the client again ' +
-      'after such an error, or exit, so that the process is started again.',
-  },
-  'process-fails': {
-    isSymptom: true,
-    evidence: 'The process ends with an error at each start, or is not started again.',
-  },
-  'stuck-partition': {
-    isSymptom: true,
-    evidence: 'The partition stands at this record, and the run shows no reason of its own.',
-  },
   'topic-after-subscription': {
     evidence: 'A topic that the service should read was created after it had subscribed, and no member ever got it.',
-    fix:
-      'kafkajs matches a pattern only once, in `subscribe()`. Look for new topics from time to time, and then ' +
-      'subscribe again or restart.',
+    fix: 'Look for new topics from time to time, and then subscribe again or restart.',
   },
   'topic-not-subscribed': {
     evidence: 'No member of any group ever subscribed to a topic in `feeds`.',
@@ -331,9 +296,7 @@ export const MISTAKES = {
   },
   'subscriptions-differ': {
     evidence: 'The members of one group subscribed to different topics, and a partition of one of them stayed unread.',
-    fix:
-      'Give the consumers of different topics different group ids, or subscribe each member to all topics. The ' +
-      'leader of a kafkajs group assigns only the topics of its own subscription, to any member.',
+    fix: 'Give the consumers of different topics different group ids, or subscribe each member to all topics.',
   },
   'new-transactional-id': {
     evidence: 'A client restarted with another `transactional.id` while a transaction of the old one was open.',
@@ -431,8 +394,9 @@ export interface Cause {
 
 export const losesWork = ({ code }: Cause): boolean => (MISTAKES[code] as Mistake).harm === 'loss'
 
+/** A stored report may have a code that no longer exists. Nothing vouches for it as a cause. */
 export const isSymptom = (code: string): boolean =>
-  (MISTAKES[code as CauseCode] as Mistake | undefined)?.isSymptom === true
+  !(code in MISTAKES) || (MISTAKES[code as CauseCode] as Mistake).isSymptom === true
 
 /** Returns the code for a line that names a cause, and nothing for a symptom. */
 export const unlessSymptom = (code: string | undefined): string | undefined =>

@@ -12,8 +12,8 @@ const LOST_BY_SERVICE = [
   'dropped-at-sigterm',
   'marked-without-send',
 ] as const
-/** A process that keeps failing at a record also ends, stops its consumer or misses its heartbeats. */
-const AFTER_AN_ERROR = ['process-fails', 'handler-slower-than-session'] as const
+/** A process that keeps failing at a record also stops its consumer or misses its heartbeats. */
+const AFTER_AN_ERROR = ['handler-slower-than-session'] as const
 
 const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   'write-not-awaited': ['commit-before-work'],
@@ -60,24 +60,17 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   'lost-update': ['key-in-parallel', 'applied-twice'],
   'handler-slower-than-session': ['check-then-insert', 'consumer-stopped'],
 
-  'never-resumed': ['stuck-partition'],
-  'error-repeats': ['never-resumed'],
-  'server-unavailable': ['stuck-partition'],
-  'topic-after-subscription': ['stuck-partition'],
-  'topic-not-subscribed': ['stuck-partition'],
-  'subscriptions-differ': ['stuck-partition'],
-  'consumer-stopped': ['error-repeats'],
-  'process-fails': ['consumer-stopped', 'server-unavailable'],
-  'expired-credential': ['poison-record', 'error-repeats', ...AFTER_AN_ERROR],
+  'consumer-stopped': ['never-resumed'],
+  'expired-credential': ['poison-record'],
   'row-overtaken': ['key-in-parallel'],
   'poison-record': AFTER_AN_ERROR,
   'batch-fails': AFTER_AN_ERROR,
   'connection-not-restored': AFTER_AN_ERROR,
-  'never-returns': ['handler-slower-than-session', 'server-unavailable'],
+  'never-returns': ['handler-slower-than-session'],
   // The consumer's own seek brings the record back, whatever the handler then does with it.
   'position-not-advanced': ['poison-record', 'batch-fails', 'connection-not-restored'],
   // The record waits because no consumer will fetch it, whatever else has happened to one.
-  'begins-at-end': ['process-fails'],
+  'begins-at-end': ['consumer-stopped'],
 }
 
 /** Directly or through other causes. */

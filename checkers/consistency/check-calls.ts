@@ -3,7 +3,7 @@ import { groupBy } from '../../src/base/group-by.ts'
 import type { ApiCounts, CheckContext } from '../contract.ts'
 import { evidenceFor } from '../evidence/evidence.ts'
 import type { CallEvidence } from '../evidence/of-services.ts'
-import { linearizabilityChecker } from '../linearizability/linearizability-checker.ts'
+import { linearizabilityChecker, possibleText } from '../linearizability/linearizability-checker.ts'
 import { describeCall, type Model } from '../linearizability/model.ts'
 import { MODELS } from '../linearizability/models.ts'
 import { type ApiCall, historyOf, isOk } from './calls.ts'
@@ -120,7 +120,7 @@ function search(calls: readonly ApiCall[], model: Model, context: CheckContext) 
     reason,
     reasonCode,
     findings: findings.map((finding): CallFinding => {
-      const { impossible, against, prefix, states } = evidenceFor('nonlinearizable', finding)!
+      const { impossible, against, prefix, states, possible } = evidenceFor('nonlinearizable', finding)!
       const [call] = callAt(impossible.index) as [ApiCall]
       // The search names only reads, so the writes that they disagree about are added.
       const named = against.flatMap(({ index }) => callAt(index))
@@ -131,7 +131,10 @@ function search(calls: readonly ApiCall[], model: Model, context: CheckContext) 
       const state = states.length === 0 ? '' : ` The state before it: ${states.slice(0, 3).join(' or ')}.`
       return {
         anomaly: 'nonlinearizable',
-        title: `No order of the operations explains the result of a ${call.f}.`,
+        title:
+          possible === undefined
+            ? `No order of the operations explains the result of a ${call.f}.`
+            : `A ${call.f} returned ${JSON.stringify(call.result ?? null)}; ${possibleText(possible)}.`,
         because: `No order that respects real time allows "${describeCall(model, call, call.result)}".${state}`,
         evidence: {
           ...evidenceOn(call, named.some(isWrite) ? named : [...writes.slice(-LAST_WRITES), ...named]),

@@ -122,6 +122,8 @@ type Nonlinearizable = Partial<OfGroup> & {
   against: EvidenceOperation[]
   why: string
   states: string[]
+  /** All results that the operation could have had, if they are known. */
+  possible?: readonly Json[]
   /** An order that explains the operations before the impossible one: its length, and its last operations. */
   prefix: { length: number; end: number[] } | null
 }

@@ -51,7 +51,10 @@ export class Story {
       steps.push(
         this.step(
           send.completed,
-          `The send fails, and record ${record} was not written: ${this.timeline.error(send.completed) ?? 'failed'}.`,
+          (send.isInTransaction
+            ? `The transaction of record ${record} does not commit: `
+            : `The producer learns that record ${record} was not written: `) +
+            `${this.timeline.error(send.completed) ?? 'failed'}.`,
         ),
       )
     else if (send.outcome === 'unconfirmed' && this.timeline.error(send.completed) === undefined)

@@ -11,6 +11,9 @@ import { AT_START } from './initial-values.ts'
 import type { Model } from './model.ts'
 import { MODELS } from './models.ts'
 import type { Counterexample, LinearizabilityResult, OperationInfo } from './result.ts'
+import type { Json } from '../../src/history/operation.ts'
+import { listed } from '../../src/base/words.ts'
+import { show } from '../show.ts'
 import { coded } from '../verdict.ts'
 import { EVENT_PROCESS } from './model-events.ts'
 
@@ -109,6 +112,7 @@ function bodyOf({
   against,
   prefix,
   states,
+  possible,
 }: Counterexample): FindingBody<'nonlinearizable'> {
   const where = key === null ? '' : ` on key ${JSON.stringify(key)}`
   const steps: ExplanationStep[] = [
@@ -124,8 +128,9 @@ function bodyOf({
   ]
   return {
     title:
-      `No order of the operations explains the result of "${impossible.text}" (process ` +
-      `${impossible.process})${where}.`,
+      possible === undefined
+        ? `No order of the operations explains the result of "${impossible.text}" (process ${impossible.process})${where}.`
+        : `${impossible.f} returned ${show(impossible.output ?? null)} (process ${impossible.process})${where}; ${possibleText(possible)}.`,
     evidence: {
       key,
       first,
@@ -133,12 +138,17 @@ function bodyOf({
       against: against.map(jsonOf),
       why,
       states: states.slice(),
+      ...(possible && { possible: possible.slice() }),
       prefix: prefix === null ? null : { length: prefix.length, end: prefix.slice(-PREFIX_SHOWN) },
     },
     steps,
     contradiction: why,
   }
 }
+
+/** Returns a clause such as `only 1 or 3 is possible`. */
+export const possibleText = (results: readonly Json[]): string =>
+  `only ${listed(results.map(one => show(one)).sort(new Intl.Collator('en', { numeric: true }).compare), 'or')} is possible`
 
 /** What can be explained before the wrong operation, and the state after that. */
 function before(operations: number, where: string, state: string): ExplanationStep[] {

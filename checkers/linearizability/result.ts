@@ -45,6 +45,8 @@ export interface Counterexample {
   readonly prefix: readonly number[] | null
   /** The states after `prefix` in which `impossible` was tried. */
   readonly states: readonly string[]
+  /** All results that `impossible` could have had. Absent unless they are known, as for the read of a register. */
+  readonly possible?: readonly Json[]
 }
 
 /** The operations of one key in an order that explains all results; null: none was found within the budget. */

@@ -1,8 +1,7 @@
 /** Detects a service that fetched with read_uncommitted and received a record of an aborted transaction. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { reportedIds } from '../story/finding-fields.ts'
-import { appendStoryStep, isAborted, leaderAppends } from '../story/leader-appends.ts'
-import { stepAt } from '../story/story.ts'
+import { isAborted, leaderAppends } from '../story/leader-appends.ts'
 import { attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
 import { type Detector, recordFields, type DetectorContext } from './detector.ts'
@@ -24,7 +23,7 @@ export const abortedRead: Detector = context => {
       `${nameOf(event.host)} fetches with isolation.level=read_uncommitted, and gets ${input.name}, whose ` +
       'transaction is aborted.'
     const cause = causeOf('read-uncommitted', text, recordFields({ id: input.id, record }))
-    return [claim(cause, stepAt({ code: 'polled' }, text, index, event), appendStoryStep(append, input.name, timeline))]
+    return [claim(cause, { index })]
   })
 }
 

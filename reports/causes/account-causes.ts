@@ -3,9 +3,9 @@ import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { AccountEvidence } from '../../checkers/evidence/of-services.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { stepAt, type StoryStep } from '../story/story.ts'
 import { observedEvents } from '../story/observed-events.ts'
-import { decisive, type Detector, type DetectorContext } from './detector.ts'
+import type { Detector, DetectorContext } from './detector.ts'
+import { claim, type Proof } from './proofs.ts'
 
 export const accountCause = ({ cause, text, source, fix }: AccountEvidence, evidence: Cause['evidence']): Cause => ({
   ...causeOf(cause, `${text}.`, evidence, source),
@@ -13,23 +13,20 @@ export const accountCause = ({ cause, text, source, fix }: AccountEvidence, evid
 })
 
 /** Returns the commit that has omitted a partition, or the join of a new group. */
-export function accountStorySteps(
+export function accountProof(
   { cause, host, time }: AccountEvidence,
-  { timeline, trace, nameOf }: DetectorContext,
-): StoryStep[] {
+  { timeline, trace }: DetectorContext,
+): Proof | undefined {
   const isCommit = cause === 'commit-omits-partition'
-  if (!isCommit && cause !== 'new-group-id') return []
-  const observed = observedEvents(isCommit ? 'service-commits' : 'service-joins', 'call', timeline, trace).findLast(
+  if (!isCommit && cause !== 'new-group-id') return undefined
+  return observedEvents(isCommit ? 'service-commits' : 'service-joins', 'call', timeline, trace).findLast(
     ({ event }) => event.host === host && event.time <= time,
   )
-  if (observed === undefined) return []
-  const text = `${nameOf(host)} ${observed.event.text}${isCommit ? ', and for no other partition' : ', which is new'}.`
-  return [decisive(stepAt({ code: 'cause' }, text, observed.index, observed.event))]
 }
 
 export const beyondLimit: Detector = context => {
   const { account, id, topic, partition, offset } = serviceEvidence(context.finding)
   if (context.finding.anomaly !== 'limit-exceeded' || account === undefined) return []
   const record = id === undefined ? {} : { id, partition: partitionName(topic!, Number(partition)), offset: offset! }
-  return [{ cause: accountCause(account, record), steps: accountStorySteps(account, context) }]
+  return [claim(accountCause(account, record), accountProof(account, context))]
 }

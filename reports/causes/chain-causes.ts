@@ -1,15 +1,13 @@
 /** Derives the cause of a property suite's failure from the shape of its chain, and tests it before it is reported. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'
-import { chainOf, isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
-import { effectsOf, isAcknowledged, isRequest } from '../chain/effects.ts'
-import { suiteChainStorySteps } from '../chain/operation-steps.ts'
+import type { FindingQuestion } from '../chain/chain.ts'
+import { effectsOf, isRequest } from '../chain/effects.ts'
 import { pendingRequests } from '../chain/pending.ts'
 import { lateStartOf } from '../chain/positions.ts'
 import { isAddedByTrial, operationOf } from '../chain/suite-question.ts'
 import { isDirect, type Trail } from '../chain/trails.ts'
 import { attemptText } from '../story/attempts.ts'
-import { observedEvents, isSameProcess } from '../story/observed-events.ts'
 import type { AskControl } from './controls.ts'
 import { isHarmSeen } from './seen-harm.ts'
 import { type RecheckedRun, isGoneAfter } from './predictions.ts'
@@ -53,9 +51,7 @@ export function chainCauses(question: FindingQuestion, run: Run): FoundCause[] {
     ? causeOfStall(question, run)
     : (confirmedSuspicion(question, run) ?? onlyHarm(question, run))
   if (found === undefined) return []
-  return [
-    { cause: found.cause, steps: suiteChainStorySteps(chainOf(question, run, found.trails), run, found.decisive) },
-  ]
+  return [{ cause: found.cause, proof: [found.decisive], trails: found.trails }]
 }
 
 function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | undefined {
@@ -108,13 +104,13 @@ function onlyHarm(question: FindingQuestion, run: Run): Suspicion | undefined {
 
 /** The checker has seen that the same operations end without faults. The trace shows what this one is waiting for. */
 function causeOfStall(
-  { readers, trails }: FindingQuestion,
+  { readers }: FindingQuestion,
   run: Run,
 ): Pick<Suspicion, 'cause' | 'trails' | 'decisive'> | undefined {
   const stuck = readers.at(-1)
   if (stuck === undefined || operationOf(stuck).end !== undefined) return undefined
-  const { begin, invoked } = operationOf(stuck)
-  const [who, { name }] = [run.nameOf(begin.event.host), stuck.origin]
+  const { begin } = operationOf(stuck)
+  const { name } = stuck.origin
   const found = (cause: Cause, decisive: number) => ({ cause, trails: [], decisive })
   const start = lateStartOf(stuck, stuck, run)
   if (start?.isAtEnd === true) return found(beginsAtEnd(start, stuck, run), start.index)
@@ -136,23 +132,5 @@ function causeOfStall(
       last.index,
     )
   }
-  // After a successful request, the operation may rightly be waiting for a reply that another process owes it.
-  if (pending.length > 0 || own.some(one => isAcknowledged(one) || one.outcome === 'done')) return undefined
-  const effects = effectsOf(run).filter(one => isSameProcess(one, begin))
-  const requests = effects.filter(isRequest)
-  const hasThrown = trails.some(one => isInProcessOf(one, begin) && operationOf(one).completed?.type === 'info')
-  if (requests.every(isAcknowledged) && !hasThrown) return undefined
-  // A process that goes on making requests may be retrying or polling for this operation.
-  if (requests.some(({ event }) => event.time > (begin.event.time + run.timeline.end) / 2)) return undefined
-  // An operation that never makes a request, such as a dequeue, may be waiting for a record that was lost.
-  const joins = observedEvents('service-joins', 'call', run.timeline, run.trace).filter(one =>
-    isSameProcess(one, begin),
-  )
-  const isConsumer = joins.length > 0 || effects.length > requests.length
-  if (isConsumer && !trails.some(one => operationOf(one).invoked.f === invoked.f && one.links.some(isDirect)))
-    return undefined
-  const text =
-    `${name} waits although ${who} has no request in progress for it. After an earlier error, it waits for ` +
-    'something within the process, such as a promise that nothing settles.'
-  return found(causeOf('waits-without-request', text, { operation: invoked.index }), begin.index)
+  return undefined
 }

@@ -10,10 +10,9 @@ import { topicOf } from './unread-topics.ts'
 
 /** @param isStall whether the service has stalled. Then each partition or topic may have its own cause. */
 export function chooseClaims(claims: readonly FoundCause[], isStall: boolean): readonly FoundCause[] {
-  const proven = claims.filter(({ steps }) => steps.length > 0)
-  if (!isStall) return bestOf(proven)
-  const narrowest = proven.filter(one => proven.every(other => !covers(one, other) || covers(other, one)))
-  const chosen = [...new Set(narrowest.flatMap(one => bestOf(proven.filter(other => covers(other, one)))))]
+  if (!isStall) return bestOf(claims)
+  const narrowest = claims.filter(one => claims.every(other => !covers(one, other) || covers(other, one)))
+  const chosen = [...new Set(narrowest.flatMap(one => bestOf(claims.filter(other => covers(other, one)))))]
   // A record that stops a consumer also explains why the other partitions of that consumer are stuck.
   return chosen
     .filter(one => !chosen.some(other => refines(other.cause.code, one.cause.code)))
@@ -44,13 +43,11 @@ const bestOf = (rivals: readonly FoundCause[]): FoundCause[] =>
 
 const compare = (a: string, b: string): number => Number(a > b) - Number(a < b)
 
-const decisiveAt = ({ steps }: FoundCause): number =>
-  steps.find(({ isDecisive }) => isDecisive)?.time ?? Number.MAX_SAFE_INTEGER
+const decisiveAt = ({ proof }: FoundCause): number => proof[0] ?? Number.MAX_SAFE_INTEGER
 
-/** Adds the numbers of the story's steps that prove the cause. The story may word the same event differently. */
-export function withStepNumbers({ cause, steps }: FoundCause, story: readonly StoryStep[]): Cause {
-  const isProof = ({ event, text, time }: StoryStep): boolean =>
-    steps.some(one => (one.event !== null && one.event === event) || (one.text === text && one.time === time))
-  const numbers = story.flatMap((step, at) => (isProof(step) ? at + 1 : []))
+/** Adds the numbers of the story's steps that prove the cause. */
+export function withStepNumbers({ cause, proof, steps = [] }: FoundCause, story: readonly StoryStep[]): Cause {
+  const events = [...proof, ...steps.map(({ event }) => event)]
+  const numbers = story.flatMap(({ told = [] }, at) => (told.some(index => events.includes(index)) ? at + 1 : []))
   return numbers.length === 0 ? cause : { ...cause, steps: numbers }
 }

@@ -9,6 +9,7 @@ import { type TracedEvent, idsIn } from '../story/observed-events.ts'
 import type { Attempt } from '../story/attempts.ts'
 import type { FirstDifference } from '../story/first-difference.ts'
 import type { AskControl } from './controls.ts'
+import type { Trail } from '../chain/trails.ts'
 
 export interface DetectorContext extends ServiceRun {
   /** The record that the finding is about. It is undefined if the finding names none, or if no service has read it. */
@@ -28,17 +29,16 @@ export interface DetectorContext extends ServiceRun {
 
 export interface FoundCause {
   readonly cause: Cause
-  /**
-   * The events that prove the cause. The mistake takes effect at the one with `isDecisive`. The list may be empty only
-   * for a cause that a checker has named.
-   */
-  readonly steps: readonly StoryStep[]
+  /** The indices of the events that prove the cause. The mistake takes effect at the first. */
+  readonly proof: readonly number[]
+  /** Steps that show what Kafka did to the record. */
+  readonly steps?: readonly StoryStep[]
+  /** The operations of a suite that the cause is about. */
+  readonly trails?: readonly Trail[]
 }
 
 /** A detector returns a cause only if the run contains evidence for it. */
 export type Detector = (context: DetectorContext) => readonly FoundCause[]
-
-export const decisive = (step: StoryStep): StoryStep => ({ ...step, isDecisive: true })
 
 /** Returns the id in the record at this offset, if it contains one. */
 export const idAt = (partition: string, offset: number, { partitions }: Timeline): string | undefined =>

@@ -9,18 +9,17 @@ import { attemptText, hasSucceeded } from '../story/attempts.ts'
 import { resultOf } from '../story/compare-runs.ts'
 import { sinksWritten, touchesSink } from '../story/row-match.ts'
 import type { ServiceCommit } from '../story/service-commits.ts'
-import { failureStoryStep } from '../story/service-failures.ts'
 import { isInsert } from '../story/service-queries.ts'
 import type { RecordActivity } from '../story/service-run.ts'
-import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
 import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../story/attempt-log.ts'
 import { nameOfWrite, quoted, shownResult } from './difference-text.ts'
 import { writesWithoutCrash } from './needed-crash.ts'
 import { endOfProcess } from './process-ends.ts'
-import { claim, commitStoryStep } from './proofs.ts'
+import { claim } from './proofs.ts'
 import { isRelayed } from './relays.ts'
 import { faultsDuring, type FoundCause, recordFields, type DetectorContext } from './detector.ts'
+import { errorDuring } from '../story/service-failures.ts'
 
 interface Skipped {
   readonly activity: Pick<RecordActivity, 'id' | 'name' | 'record'>
@@ -72,21 +71,17 @@ export function markedBeforeWork(
   const handling = { id: activity.id, read: { ...read, index: guard.index }, until: commit.index, queries }
   const goesOn =
     last.some(one => one.index > guard.index && (!hasSucceeded(one) || (one.isWrite && isLacking(one)))) ||
-    (guard.error === undefined && failureStoryStep('', handling, context))
+    (guard.error === undefined && errorDuring(handling, context))
   if (goesOn || tookOtherBranch(marker, all, isLacking)) return []
   const first = marker.deliveries.find(({ input }) => input.id === activity.id)
   const failed = earlier.findLast(
     one => one.index > (first?.start.index ?? Infinity) && isSameProcess(one, marker) && one.error !== undefined,
   )
-  const steps = [
-    ...(first === undefined ? [] : deliveryStorySteps(first, context)).filter(({ event }) => event !== commit.index),
-    ...[failed, guard, marker].map(one => one && accessStoryStep(one, context)),
-    commitStoryStep(commit, activity, context),
-  ]
+  const proof = [first?.start, failed, guard, marker, commit]
   // The work was attempted before the marker was written, so the order is right, but the error was swallowed.
   if (failed?.isWrite && isLacking(failed) && failed.index < marker.index) {
     const cause = swallowedError(failed, marker, activity, context)
-    if (cause !== undefined) return [claim(cause, accessStoryStep(marker, context), ...steps)]
+    if (cause !== undefined) return [claim(cause, marker, ...proof)]
   }
   const text =
     `${context.nameOf(marker.event.host)} made ${nameOfWrite(marker)} for ${activity.name}, ` +
@@ -98,7 +93,7 @@ export function markedBeforeWork(
   // A lookup without the record's id cannot check that its work is finished, so only the marker can be corrected.
   const blamed = guard.isWrite || guard.ids.length > 0 ? guard : marker
   const cause = causeOf('marked-done-before-work', text, evidence, blamed.event)
-  return [claim(cause, accessStoryStep(blamed, context), ...steps)]
+  return [claim(cause, blamed, ...proof)]
 }
 
 /** Returns undefined if the process would have retried the failed write. */

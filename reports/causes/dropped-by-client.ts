@@ -8,7 +8,6 @@ import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { isAboutId, reportsMissingResult, isUserAnomaly } from '../story/finding-fields.ts'
 import { isWriteMissing } from '../story/service-run.ts'
 import { copiesOf } from '../story/stored-copies.ts'
-import { stepAt } from '../story/story.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { claim } from './proofs.ts'
 import type { Detector, FoundCause, DetectorContext } from './detector.ts'
@@ -53,16 +52,15 @@ function isInFailedTransaction(drop: Drop, { timeline, trace }: DetectorContext)
   )
 }
 
-function causeFor(drop: Drop, id: number, { attempts, nameOf }: DetectorContext): FoundCause {
+function causeFor(drop: Drop, id: number, { attempts }: DetectorContext): FoundCause {
   const { software, topic } = drop.data
-  const who = nameOf(drop.event.host)
+
   const send = attempts.findLast(
     one => one.sink === sinkName('topic', topic) && one.ids.includes(String(id)) && isSameProcess(one, drop),
   )
   const text =
     `This is a bug of ${software}, not of your code. It retried a send to ${topic} without the record for ${id}, and ` +
     `reported success. Its retry skips each broker that has responded, even one that should now get further records.`
-  const step = `The send() of ${who} resolves, although no broker has acknowledged the record for ${id}.`
   const cause = causeOf('client-drops-records', text, { id, topic, client: 'kafkajs', software }, send?.event)
-  return claim(cause, stepAt({ code: 'cause' }, step, drop.index, drop.event))
+  return claim(cause, drop, send)
 }

@@ -3,7 +3,6 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { hostOf } from '../../src/base/sink-name.ts'
 import { count, duration } from '../../src/base/words.ts'
 import { type Attempt, hasSucceeded } from '../story/attempts.ts'
-import { stepAt } from '../story/story.ts'
 import { isSameProcess } from '../story/observed-events.ts'
 import { failsInNewProcess } from './controls.ts'
 import { claim } from './proofs.ts'
@@ -43,13 +42,5 @@ export const expiredCredential: Detector = context => {
     `(${count(refused.length, 'time')} in a row). It never repeats the first call, so it keeps a credential that is ` +
     'no longer valid.'
   const evidence = { call: last.sink, login: login.sink, times: refused.length }
-  const step = (one: Attempt, rest: string) =>
-    stepAt({ code: 'cause' }, `${who} calls ${one.detail}${rest}.`, one.index, one.event)
-  return [
-    claim(
-      causeOf('expired-credential', text, evidence, login.event),
-      step(first, ', and gets 401, as for every later call'),
-      step(login, ' for the last time'),
-    ),
-  ]
+  return [claim(causeOf('expired-credential', text, evidence, first.event), first, login)]
 }

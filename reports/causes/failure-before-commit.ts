@@ -1,23 +1,22 @@
 /** Finds the error or timeout that a process saw for a record before it committed that record's offset. */
 import { isBaselineError } from '../story/finding-fields.ts'
 import type { ServiceCommit } from '../story/service-commits.ts'
-import { failureStoryStep } from '../story/service-failures.ts'
 import type { RecordActivity } from '../story/service-run.ts'
-import type { StoryStep } from '../story/story.ts'
-import { observedEvents, isSameProcess } from '../story/observed-events.ts'
+import { observedEvents, isSameProcess, type EventOfProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
 import { droppingReset } from './dropping-reset.ts'
-import { attemptStoryStep, faultStoryStep, hasLines } from './proofs.ts'
+import { hasLines, beginningOfFault, type Proof } from './proofs.ts'
 import { isRelayed } from './relays.ts'
 import type { Sample } from './samples.ts'
 import { faultsDuring, inputAt, recordBefore, type DetectorContext } from './detector.ts'
 import type { Delivery } from './lost-work.ts'
+import { errorDuring } from '../story/service-failures.ts'
 
 /** An error or timeout that the process saw before it committed the offset. */
 export interface FailureBeforeCommit {
   readonly text: string
   readonly error: string | null
-  readonly step: StoryStep
+  readonly at: Proof & Partial<Pick<EventOfProcess, 'event'>>
   /** The run shows only that a response is missing, and not that the process has noticed it. */
   readonly isPresumed?: boolean
 }
@@ -54,14 +53,14 @@ export function failureBefore(
     )
   if (failed !== undefined) {
     const text = `${who} got ${failed.error} for ${activity.name}, from its ${attemptText(failed)}.`
-    return { text, error: failed.error!, step: attemptStoryStep(failed, context) }
+    return { text, error: failed.error!, at: failed }
   }
   const withoutResponse = abandoned.findLast(isPending)
   if (withoutResponse !== undefined) {
     const text = `${who} got no response for ${activity.name} to its ${attemptText(withoutResponse)}.`
-    const step = attemptStoryStep(withoutResponse, context)
+
     return hasGivenUp(withoutResponse, delivery, samples, context)
-      ? { text, error: null, step, isPresumed: true }
+      ? { text, error: null, at: withoutResponse, isPresumed: true }
       : undefined
   }
   if (delivery.isHeld || writes.some(isPending) || samples.some(({ isEarly }) => isEarly)) return undefined
@@ -71,15 +70,15 @@ export function failureBefore(
   )
   const since = { ...read, index: Math.max(read.index, before?.index ?? 0, writes.at(-1)?.index ?? 0) }
   const handling = { id: activity.id, read: since, until: commit.index, queries: activity.queries }
-  const step = failureStoryStep(who, handling, context)
-  if (step !== undefined) return { text: `While it had ${activity.name}, ${step.text}`, error: null, step }
+  const at = errorDuring(handling, context)
+  if (at !== undefined) return { text: `While it had ${activity.name}, ${who} ${at.text}`, error: null, at }
   // A run that records source lines also records every request, so nothing needs to be inferred from faults.
   if (hasLines(context)) return undefined
   // A real process's request that a fault drops never reaches the simulation, so the fault is its only trace.
   const reset = droppingReset(delivery, context)
   if (reset === undefined || samples.length === 0 || isRelayed(activity.id, context)) return undefined
   const text = `While it had ${activity.name}, a connection of ${who} was reset before a request had arrived.`
-  return { text, error: null, step: faultStoryStep(reset, context), isPresumed: true }
+  return { text, error: null, at: beginningOfFault(reset, context), isPresumed: true }
 }
 
 export function isOfEarlier(
@@ -108,7 +107,7 @@ function hasGivenUp(
     until: commit.index,
     queries: activity.queries,
   }
-  if (failureStoryStep('', waiting, context)?.code === 'logged') return true
+  if (errorDuring(waiting, context)?.isLogged === true) return true
   const isHit = faultsDuring(write.event.time, commit.event.time, context.timeline).length > 0
   return write.end === undefined && isHit && (samples.length > 0 || hasFailed(write, commit, context))
 }

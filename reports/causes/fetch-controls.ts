@@ -4,9 +4,8 @@ import { builtInEvidence } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { duration } from '../../src/base/words.ts'
 import { hasSucceeded } from '../story/attempts.ts'
-import { appliesTo, clientStoryStep, confirmedCommits, fetchControlCalls } from '../story/client-calls.ts'
+import { appliesTo, confirmedCommits, fetchControlCalls } from '../story/client-calls.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
-import { accessStoryStep } from '../story/state-steps.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { mayHaveWritten, attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
@@ -37,12 +36,12 @@ export function neverResumed(stuck: StuckRecord, context: DetectorContext): Foun
   // A process is right to stay paused while it still works on its records, or waits for a response.
   const last = attempts.findLast(one => isSameProcess(one, pause) && (one.ids.length > 0 || !hasSucceeded(one)))
   if (end - Math.max(pause.event.time, last?.event.time ?? 0) < NEVER_US || (last && last.end === undefined)) return []
-  const rebalance = owner.index > pause.index ? clientStoryStep(owner, context) : undefined
+  const rebalance = owner.index > pause.index ? owner : undefined
   const text =
     `${stuckText(stuck)}: ${nameOf(pause.event.host)} called \`pause\`, and no \`resume\` followed in ` +
     `${duration(end - pause.event.time)}.${rebalance ? ' The pause outlasted a rebalance.' : ''}`
   const cause = causeOf('never-resumed', text, fieldsOf(stuck), pause.data)
-  return [claim(cause, clientStoryStep(pause, context, ', and never resumes it'), rebalance)]
+  return [claim(cause, pause, rebalance)]
 }
 
 export const seeksBack: Detector = context => {
@@ -69,9 +68,9 @@ export const seeksBack: Detector = context => {
       `The group had committed offset ${commit.offset} of ${partition}. Then ${nameOf(seek.event.host)} called ` +
       `\`seek\` with offset ${data.offset}, which lies before that.`
     const evidence = { ...recordFields(activity), committed: commit.offset, seekOffset: data.offset }
-    const repeated = again === undefined ? [] : [writes[0]!, again].map(one => accessStoryStep(one, context))
+    const repeated = again === undefined ? [] : [writes[0], again]
     const cause = causeOf('seeks-back', text, evidence, data)
-    return [claim(cause, clientStoryStep(seek, context), clientStoryStep(commit, context), ...repeated)]
+    return [claim(cause, seek, commit, ...repeated)]
   }
   return []
 }

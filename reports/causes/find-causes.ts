@@ -11,7 +11,7 @@ import { recordActivity, type ServiceRun } from '../story/service-run.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import { attemptLog } from '../story/attempt-log.ts'
-import { firstDifferenceCause, overtakenWrite, repeatedWrite } from './first-difference.ts'
+import { overtakenWrite, repeatedWrite } from './first-difference.ts'
 import { abortedRead } from './aborted-read.ts'
 import { chooseClaims } from './choose-claims.ts'
 import { withClientAdvice } from './client-advice.ts'
@@ -91,7 +91,7 @@ export function findCauses(
   arrange = (detectors: readonly Detector[]) => detectors,
 ): readonly FoundCause[] {
   const { finding, timeline, trace } = run
-  const given = (finding.causes ?? []).map((cause): FoundCause => ({ cause, steps: [] }))
+  const given = (finding.causes ?? []).map((cause): FoundCause => ({ cause, proof: [] }))
   // A failure caused by a bug in Kafka or in a client library is not the user's mistake.
   if (finding.isUsers !== true || finding.known !== undefined || finding.guarantee !== null) return given
   // The chain explains this finding. The detectors would mistake a number in its title for a record id.
@@ -135,15 +135,12 @@ export function findCauses(
     unlessOvertaken(one, context),
   )
   // A cause that the checker has named, such as a wrong client setting, is the root of what the detectors find.
-  if (given.length > 0) return [{ ...given[0]!, steps: chosen.flatMap(({ steps }) => steps) }]
-  if (chosen.length === 0) {
-    const replaced = overwritten(context)
-    return replaced.length > 0 ? replaced : firstDifferenceCause(context)
-  }
+  if (given.length > 0) return [{ ...given[0]!, proof: chosen.flatMap(({ proof }) => proof) }]
+  if (chosen.length === 0) return overwritten(context)
   // Add the stall's evidence only now. It names a partition, which `chooseClaims` would take for the claim's own.
   const { stall } = serviceEvidence(finding)
-  return chosen.map(({ cause, steps }) => ({
+  return chosen.map(({ cause, ...found }) => ({
+    ...found,
     cause: withClientAdvice({ ...cause, evidence: { ...stall, ...cause.evidence } }, context),
-    steps,
   }))
 }

@@ -5,17 +5,15 @@ import { duration } from '../../src/base/words.ts'
 import { EPOCH_MS, msToUs } from '../../src/base/time.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
-import { attemptText } from '../story/attempts.ts'
 import { containsRecord } from '../story/find-subject.ts'
 import { touchesSink } from '../story/row-match.ts'
-import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
-import { stepAt } from '../story/story.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import { mayHaveWritten, attemptLog } from '../story/attempt-log.ts'
 import { accountCause } from './account-causes.ts'
 import { lateStart } from './late-start.ts'
-import { decisive, type Detector, idAt, recordFrom } from './detector.ts'
+import { type Detector, idAt, recordFrom } from './detector.ts'
+import { claim } from './proofs.ts'
 
 export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
   const { livelock } = serviceEvidence(finding)
@@ -29,15 +27,11 @@ export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
   const although = committed === null ? '' : `, although it had committed offset ${committed}`
   const text = `${nameOf(host)} fetched ${partition} ${rounds} times in a row from offset ${offset}${although}.`
   const evidence = { id: id === undefined ? null : Number(id), partition, offset, rounds, committed }
-  const steps = [
-    stepAt({ code: 'polled' }, `${nameOf(host)} fetches offset ${offset} of ${partition}.`, first.index, first.event),
-    decisive(stepAt({ code: 'cause' }, text, last.index, last.event)),
-  ]
-  return [{ cause: causeOf('position-not-advanced', text, evidence, last.event.source), steps }]
+  return [claim(causeOf('position-not-advanced', text, evidence, last.event.source), last, first)]
 }
 
 export const beganAtEnd: Detector = context => {
-  const { finding, timeline, trace, reads, nameOf } = context
+  const { finding, timeline, trace, reads } = context
   const { id, topic, partition, offset, beganAt, account } = serviceEvidence(finding)
   const name = `${topic}-${partition}`
   // The checker reports `skipped-by-new-group` only for consumers that asked for their committed offsets.
@@ -50,9 +44,7 @@ export const beganAtEnd: Detector = context => {
         partitionName(data.topic, data.partition) === name && data.to === beganAt && !isHarness(event.host),
     ) ?? reads.find(({ data }) => data.partitions.some(one => partitionName(one.topic, one.partition) === name))
   if (start === undefined) return []
-  const begins = `${nameOf(start.event.host)} begins to read ${name} at offset ${beganAt}, after record ${id}.`
-  const steps = [decisive(stepAt({ code: 'cause' }, begins, start.index, start.event))]
-  return [{ cause: accountCause(account, { id: id!, partition: name, offset: offset!, beganAt }), steps }]
+  return [claim(accountCause(account, { id: id!, partition: name, offset: offset!, beganAt }), start)]
 }
 
 export const oldTimestamp: Detector = context => {
@@ -69,11 +61,7 @@ export const oldTimestamp: Detector = context => {
   const index = timeline.events.findIndex(
     ({ kind, about }, at) => at > (send?.index ?? 0) && kind === 'retention' && about.includes(expired.partition),
   )
-  const event = timeline.events[index]
-  if (event === undefined) return []
-  const removal = stepAt({ code: 'record-removed' }, `${event.host} ${event.text}.`, index, event)
-  const steps = [...(send ? [accessStoryStep(send, context)] : []), decisive(removal)]
-  return [{ cause: causeOf('old-timestamp', text, expired), steps }]
+  return index < 0 ? [] : [claim(causeOf('old-timestamp', text, expired), { index }, send)]
 }
 
 const ends = <T>(items: readonly T[]): T[] => items.filter((_, at) => at === 0 || at === items.length - 1)
@@ -91,11 +79,8 @@ export const repeatedInput: Detector = context => {
   const { deliveries, attempts } = attemptLog(context)
   const own = deliveries.filter(({ input }) => input.id === String(id))
   const writes = attempts.filter(one => mayHaveWritten(one) && one.ids.includes(String(id)) && touchesSink(one, sink!))
-  const steps = [
-    ...ends(own).map(one => deliveryStorySteps(one, context)[0]!),
-    ...ends(writes).map(one => accessStoryStep(one, context)),
-  ].map((step, at, all) => (at === all.length - 1 ? decisive(step) : step))
-  return [{ cause: causeOf('repeated-input', text, { id: id!, place: sink!, repeatedBy }), steps }]
+  const cause = causeOf('repeated-input', text, { id: id!, place: sink!, repeatedBy })
+  return [claim(cause, ...ends(writes).reverse(), ...ends(own).map(({ start }) => start))]
 }
 
 export const callWithoutTimeout: Detector = ({ finding, attempts, nameOf }) => {
@@ -106,28 +91,19 @@ export const callWithoutTimeout: Detector = ({ finding, attempts, nameOf }) => {
   if (attempt === undefined) return []
   const who = nameOf(attempt.event.host)
   const text = `${who} waited ${duration(msToUs(waitedMs))} for its call ${call}, with record ${id} in work.`
-  const begins = `${who} begins its ${attemptText(attempt)} for record ${id}, and gets no response.`
-  const steps = [decisive(stepAt({ code: 'cause' }, begins, attempt.index, attempt.event))]
-  return [{ cause: causeOf('call-without-timeout', text, { id, call, waitedMs }, attempt.event.source), steps }]
+  return [claim(causeOf('call-without-timeout', text, { id, call, waitedMs }, attempt.event.source), attempt)]
 }
 
-export const overtakingStep: Detector = ({ finding, reads, nameOf }) => {
+export const overtakingStep: Detector = ({ finding, reads }) => {
   const { id, topic, partition, offset, overtaken } = serviceEvidence(finding)
   if (overtaken === undefined) return []
   const own = { id: id!, partition: partitionName(topic!, Number(partition)), offset: offset! }
   const earlier = { ...overtaken, partition: partitionName(overtaken.topic, overtaken.partition) }
-  const steps = [own, earlier].flatMap(record => {
-    const read = reads.find(one => containsRecord(one, record))
-    if (read === undefined) return []
-    const role = record === own ? `before record ${earlier.id} is done` : `the earlier step of the same entity`
-    const text = `${nameOf(read.event.host)} fetches record ${record.id} from ${record.partition}, ${role}.`
-    const step = stepAt({ code: 'cause' }, text, read.index, read.event)
-    return record === own ? decisive(step) : step
-  })
+  const proof = [own, earlier].map(record => reads.find(one => containsRecord(one, record)))
   const text =
     `The service needs record ${earlier.id} of ${earlier.partition} before record ${id} of ${own.partition}, ` +
     'but Kafka keeps no order between these partitions.'
-  return [{ cause: causeOf('overtaking-step', text, { ...own, overtaken }), steps }]
+  return [claim(causeOf('overtaking-step', text, { ...own, overtaken }), ...proof)]
 }
 
 export const outputWithoutKey: Detector = context => {
@@ -136,7 +112,7 @@ export const outputWithoutKey: Detector = context => {
   const send = attemptLog(context).attempts.find(one => one.ids.includes(String(later!.id)) && touchesSink(one, sink!))
   const text = `The service sends to ${sink} without a key, so the records of one key are spread over its partitions.`
   const evidence = { id: id!, laterId: later!.id, place: sink!, outputPartitions }
-  return [{ cause: causeOf('output-without-key', text, evidence, send?.event.source), steps: [] }]
+  return [claim(causeOf('output-without-key', text, evidence, send?.event.source), send)]
 }
 
 export const commitsStopped: Detector = ({ finding }) => {
@@ -144,5 +120,5 @@ export const commitsStopped: Detector = ({ finding }) => {
   if (limit !== 'uncommittedRecords') return []
   const name = partitionName(topic!, Number(partition))
   const text = `The service goes on fetching ${name} after the faults, but its commits do not pass offset ${offset}.`
-  return [{ cause: causeOf('commits-stopped', text, { id: id!, partition: name, offset: offset! }), steps: [] }]
+  return [{ cause: causeOf('commits-stopped', text, { id: id!, partition: name, offset: offset! }), proof: [] }]
 }

@@ -3,11 +3,11 @@
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { type Attempt, attemptText } from '../story/attempts.ts'
+import type { Attempt } from '../story/attempts.ts'
 import { reportsReordering, reportedIds, userText } from '../story/finding-fields.ts'
-import { stepAt } from '../story/story.ts'
 import { idsIn, isSameProcess } from '../story/observed-events.ts'
-import { decisive, type Detector, idAt, type DetectorContext } from './detector.ts'
+import { type Detector, idAt, type DetectorContext } from './detector.ts'
+import { claim } from './proofs.ts'
 
 const TOGETHER_US = 50_000
 
@@ -39,12 +39,7 @@ export const keyInParallel: Detector = context => {
     `${nameOf(overtaking.event.host)} began its ${overtaking.kind} for record ${later.id} before that for record ` +
     `${earlier.id} had ended, which comes earlier in ${earlier.partition}.`
   const evidence = { id: Number(earlier.id), laterId: Number(later.id), partition: earlier.partition }
-  const stepOf = (write: Attempt, id: string) => {
-    const begins = `${nameOf(write.event.host)} begins its ${attemptText(write)} for record ${id}.`
-    return stepAt({ code: 'written' }, begins, write.index, write.event)
-  }
-  const steps = [stepOf(overtakenBy(overtaking)!, earlier.id), decisive(stepOf(overtaking, later.id))]
-  return [{ cause: causeOf('key-in-parallel', text, evidence, overtaking.event), steps }]
+  return [claim(causeOf('key-in-parallel', text, evidence, overtaking.event), overtaking, overtakenBy(overtaking))]
 }
 
 function deliveriesOf(id: string, { reads, timeline }: DetectorContext) {

@@ -3,7 +3,6 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { containsRecord } from '../story/find-subject.ts'
 import { commitAfter } from '../story/service-commits.ts'
-import { stepAt } from '../story/story.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import { claim } from './proofs.ts'
@@ -37,13 +36,7 @@ export function lateStart(
       !starts.some(other => other.event.host === event.host),
   )
   if (hasOtherReader) return []
-  const { beganAt, why, index, event } = start
-  const text = (verb: string): string =>
-    `${context.nameOf(event.host)} ${verb} to read ${partition} at offset ${beganAt}, after record ${id}, ${why}.`
-  return [
-    claim(
-      causeOf('begins-at-end', text('began'), { id, partition, offset, beganAt }, event.source),
-      stepAt({ code: 'cause' }, text('begins'), index, event),
-    ),
-  ]
+  const { beganAt, why, event } = start
+  const text = `${context.nameOf(event.host)} began to read ${partition} at offset ${beganAt}, after record ${id}, ${why}.`
+  return [claim(causeOf('begins-at-end', text, { id, partition, offset, beganAt }, event.source), start)]
 }

@@ -73,7 +73,7 @@ function explained(name: string, append: AppendedRecord, context: DetectorContex
     ...randomFaultStorySteps([append.host], send.sentAt, decisive.time!, timeline),
     ...ends,
   ]
-  return causes.map(cause => ({ cause, steps: markAsKafkaSteps(steps, decisive) }))
+  return causes.map(cause => ({ cause, proof: [], steps: markAsKafkaSteps(steps, decisive) }))
 }
 
 /** Returns undefined if the record was sent by the trial itself rather than by the user's code. */

@@ -3,13 +3,12 @@ import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
 import { isAboutId, isForwardedRecord } from '../story/finding-fields.ts'
-import { stepAt } from '../story/story.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, hasSucceeded, attemptText, withTransactionEnd } from '../story/attempts.ts'
 import { attemptLog } from '../story/attempt-log.ts'
 import { goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
-import { attemptStoryStep, claim, endStoryStep } from './proofs.ts'
+import { claim } from './proofs.ts'
 import { isRelayed } from './relays.ts'
 import { type Detector, faultsDuring, type FoundCause, type DetectorContext } from './detector.ts'
 
@@ -77,8 +76,7 @@ function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, c
     `${failed ? `got ${failed.error} from` : `${end!.text} before it had reached`} ${missed.join(' and ')}. ` +
     'Nothing makes the two writes one.'
   const cause = causeOf('dual-write', text, { id, written: first.sink, missed: [...missed] }, first.event)
-  const decisive = failed ? attemptStoryStep(failed, context) : endStoryStep(end!, `request ${id}`, context)
-  return [claim(cause, decisive, attemptStoryStep(first, context))]
+  return [claim(cause, failed ?? end, first)]
 }
 
 function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, context: DetectorContext): FoundCause[] {
@@ -87,19 +85,13 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, c
   const evidence = { id, status }
   const who = context.nameOf(request.event.host)
   const responded = `${who} responded to request ${id} with ${status}`
-  const step = stepAt(
-    { code: 'request' },
-    `${who} responds to request ${id} with ${status}.`,
-    response.index,
-    response.event,
-  )
   // The work may have failed at a lookup, before its first write.
   const isCutOff = (one: Attempt): boolean =>
     isEarly === true && one.ids.includes(String(id)) && one.index > response.index && !hasSucceeded(one)
   const last = (wanted.length > 0 ? wanted : context.attempts.filter(isCutOff)).findLast(one =>
     isSameProcess(one, request),
   )
-  const write = last && attemptStoryStep(last, context)
+
   const end = endOfProcess(request, context)
   const input = { id: String(id), isReportedSink: (sink: string) => sink === (last?.sink ?? sink) }
   const accepted = { activity: input, read: request, commit: response, end }
@@ -108,12 +100,11 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, c
       const text =
         `${responded} before its ${attemptText(last)} had succeeded. Then it ${end.text}. In a control run without ` +
         'that fault, a retry succeeded.'
-      const ended = endStoryStep(end, `request ${id}`, context)
-      return [claim(causeOf('response-before-write', text, evidence, source), step, write, ended)]
+      return [claim(causeOf('response-before-write', text, evidence, source), response, last, end)]
     }
     const text = `${responded}, although its ${attemptText(last)} had got ${last.error}.`
     const cause = causeOf('swallowed-error', text, { ...evidence, error: last.error }, last.event)
-    return [claim(cause, step, write)]
+    return [claim(cause, response, last)]
   }
   const isPending =
     last === undefined
@@ -124,11 +115,11 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, c
         // If there was a fault in between, the write may have failed with its connection before the response was sent.
         faultsDuring(last.event.time, response.event.time - 1, context.timeline).length === 0
   if (!isPending) return []
-  const ended = last?.error === undefined ? end && endStoryStep(end, `request ${id}`, context) : undefined
+  const ended = last?.error === undefined ? end : undefined
   const dropped = ended && droppedAtSigterm(end!, responded, evidence, context)
-  if (dropped) return [claim(dropped, ended, step, write)]
+  if (dropped) return [claim(dropped, ended, response, last)]
   const ending = last?.error === undefined ? (end ? ` Then it ${end.text}.` : '') : ` It then got ${last.error}.`
   const writeText = last === undefined ? 'it had written anything' : `its ${attemptText(last)} had succeeded`
   const cause = causeOf('response-before-write', `${responded} before ${writeText}.${ending}`, evidence, source)
-  return [claim(cause, step, write, ended)]
+  return [claim(cause, response, last, ended)]
 }

@@ -13,7 +13,7 @@ import { copiesOf } from '../story/stored-copies.ts'
 import { type EventOfProcess, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { endOfProcess } from './process-ends.ts'
 import { withProducerAdvice } from './producer-advice.ts'
-import { attemptStoryStep, claim, faultStoryStep, hasLines } from './proofs.ts'
+import { claim, hasLines, beginningOfFault } from './proofs.ts'
 import { type Detector, faultsDuring, type DetectorContext } from './detector.ts'
 
 /** The last delivery of the record, or the arrival of the HTTP request. */
@@ -50,8 +50,8 @@ export const lostSend: Detector = context => {
     `written to the connection. The record for ${id} was never appended, and no response could tell it that.`
   const setting = { name: 'acks', value: '0', standard: 'all' }
   const cause = causeOf('acknowledged-unreplicated', text, { acks: 0, setting }, send.event)
-  const step = own ? attemptStoryStep(own, context) : faultStoryStep(fault!, context)
-  return [claim(withProducerAdvice(cause, 'acks', request, context), step)]
+
+  return [claim(withProducerAdvice(cause, 'acks', request, context), own ?? beginningOfFault(fault!, context))]
 }
 
 function inputOf({ finding, activity, timeline, trace }: DetectorContext): Input | undefined {

@@ -8,7 +8,6 @@ import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
 import { containsRecord } from '../story/find-subject.ts'
 import { commitAfter, type ServiceCommit } from '../story/service-commits.ts'
 import { isWriteMissing, type RecordActivity } from '../story/service-run.ts'
-import { stepAt } from '../story/story.ts'
 import { type EventOfProcess, type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, withTransactionEnd } from '../story/attempts.ts'
 import { attemptLog } from '../story/attempt-log.ts'
@@ -18,7 +17,7 @@ import { crashOf, goesOnWithoutCrash, writesWithoutCrash } from './needed-crash.
 import { outboxOf } from './outbox.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
-import { attemptStoryStep, claim, commitStoryStep, endStoryStep, isAutomatic, lineOf } from './proofs.ts'
+import { claim, isAutomatic } from './proofs.ts'
 import { isWanted, type Sample, samplesBeside } from './samples.ts'
 import {
   type Detector,
@@ -146,7 +145,7 @@ function failedEarlyCommit(
     isAutomatic: isAutomatic(commit, context),
     error: error!,
   }
-  return [claim(causeOf('commit-before-work', text, evidence, data), commitStoryStep(commit, activity, context))]
+  return [claim(causeOf('commit-before-work', text, evidence, data), commit)]
 }
 
 /** A swallowed error loses the record without any crash. If the loss needs the crash, the work was still going on. */
@@ -165,9 +164,7 @@ function afterFailure(failure: FailureBeforeCommit, delivery: Delivery, context:
     `fault, the ${write.kind} succeeded after the commit.`
   const evidence = { ...recordFields(activity), committed: commit.offset, isAutomatic: isAutomatic(commit, context) }
   const cause = causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event)
-  return [
-    claim(cause, commitStoryStep(commit, activity, context), failure.step, endStoryStep(end, activity.name, context)),
-  ]
+  return [claim(cause, commit, failure.at, end)]
 }
 
 /**
@@ -184,33 +181,23 @@ function wasDoneWith({ activity, read, commit, writes }: Delivery, { timeline, a
   return next !== undefined && next.index > (last!.end?.index ?? Infinity) && next.index < commit.index
 }
 
-function swallowed(
-  { text, error, step }: FailureBeforeCommit,
-  delivery: Delivery,
-  context: DetectorContext,
-): FoundCause {
+function swallowed({ text, error, at }: FailureBeforeCommit, delivery: Delivery, context: DetectorContext): FoundCause {
   const { activity, read, commit } = delivery
   const evidence = { ...recordFields(activity), error }
   const committed = `committed offset ${commit.offset} of ${activity.record.partition}`
   const thrown = observedEvents('service-threw', 'note', context.timeline, context.trace).find(
-    one => one.data.caughtBy && one.index >= step.event! - 1 && one.index < commit.index && isSameProcess(one, read),
+    one => one.data.caughtBy && one.index >= at.index - 1 && one.index < commit.index && isSameProcess(one, read),
   )
   if (thrown === undefined || !isDroppedByLibrary(thrown, delivery, context)) {
-    const cause = causeOf('swallowed-error', `${text} All the same, it ${committed}.`, evidence, lineOf(step, context))
-    return claim(cause, commitStoryStep(commit, activity, context), step)
+    const cause = causeOf('swallowed-error', `${text} All the same, it ${committed}.`, evidence, at.event)
+    return claim(cause, commit, at)
   }
   const framework = thrown.data.caughtBy!
   const all = `${text} The handler threw the error, but ${framework} caught it, and the process ${committed}.`
   const fix =
     `Upgrade or configure ${framework}, so that a record whose handler has failed comes again. Or let the handler ` +
     'retry until it succeeds, or store the record in a dead-letter topic.'
-  const threw = `The handler in ${context.nameOf(read.event.host)} throws the error, and ${framework} catches it.`
-  return claim(
-    { ...causeOf('swallowed-error', all, { ...evidence, framework }, lineOf(step, context)), fix },
-    commitStoryStep(commit, activity, context),
-    step,
-    stepAt({ code: 'cause' }, threw, thrown.index, thrown.event),
-  )
+  return claim({ ...causeOf('swallowed-error', all, { ...evidence, framework }, at.event), fix }, commit, at, thrown)
 }
 
 /**
@@ -258,24 +245,24 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], context:
     `${context.nameOf(read.event.host)} committed offset ${commit.offset} of ${activity.record.partition}` +
     (evidence.isAutomatic ? ' automatically' : '')
   const ending = open?.error !== undefined ? ` That write then got ${open.error}.` : end ? ` Then it ${end.text}.` : ''
-  const ended = open?.error === undefined ? end && endStoryStep(end, activity.name, context) : undefined
-  const steps = [commitStoryStep(commit, activity, context), open && attemptStoryStep(open, context), ended] as const
+  const ended = open?.error === undefined ? end : undefined
+  const proof = [commit, open, ended]
   if (isHeld) {
     const text = `${committed} while a write was still on its way, before ${activity.name} had its result.${ending}`
-    return [claim(causeOf('write-not-awaited', text, evidence), ...steps)]
+    return [claim(causeOf('write-not-awaited', text, evidence), ...proof)]
   }
   // A manual commit just before the write is wrong however the process ends, so do not blame its SIGTERM handling.
   const isDeferred = open?.error === undefined && (source === null || afterUs > AT_ONCE_US)
   const dropped = end && isDeferred && droppedAtSigterm(end, `${committed}, after ${activity.name}`, evidence, context)
-  if (dropped) return [claim(dropped, ended!, ...steps)]
+  if (dropped) return [claim(dropped, ended, ...proof)]
   // A producer's background thread may send after the commit, so the other records must show whether sends are awaited.
   const isBegun = afterUs <= 0 || (source === null && write?.kind === 'send' && early.some(one => one.isPassed))
   if (write !== undefined && (isBegun || (evidence.isAutomatic && afterUs <= AT_ONCE_US))) {
     const text = `${committed} without waiting for the ${write.kind} for ${activity.name}.${ending}`
-    return [claim(causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event), ...steps)]
+    return [claim(causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event), ...proof)]
   }
   const text = `${committed} before it had written anything${activity.missedSinksText} for ${activity.name}.${ending}`
-  return [claim(causeOf('commit-before-work', text, evidence, commit.data), ...steps)]
+  return [claim(causeOf('commit-before-work', text, evidence, commit.data), ...proof)]
 }
 
 /** A write without a response may have failed with its connection, long before the commit. */

@@ -5,7 +5,6 @@ import { isWrite, type UserRequest } from '../chain/effects.ts'
 import { inputTrails } from '../chain/input-trails.ts'
 import type { Trail } from '../chain/trails.ts'
 import { isInSink } from '../story/row-match.ts'
-import { accessStoryStep } from '../story/state-steps.ts'
 import { claim } from './proofs.ts'
 import type { Detector } from './detector.ts'
 
@@ -45,7 +44,14 @@ export const overtakenRow: Detector = context => {
     `${one} had taken the row of ${id}, and ${state}. The same statement in ${other} passed that row, and returned ` +
     `the later row of ${later.id}, which was then written first.`
   const cause = causeOf('row-overtaken', text, { id, laterId: later.id, place: sink }, second.read.event)
-  const stepOf = ({ attempt }: UserRequest) => accessStoryStep(attempt!, context)
-  const others = [...new Set([first.read, first.tried, second.write, first.write])].map(stepOf)
-  return [claim(hasFailed ? { ...cause, fix: RETRY_FIX } : cause, stepOf(second.read), ...others)]
+  return [
+    claim(
+      hasFailed ? { ...cause, fix: RETRY_FIX } : cause,
+      second.read,
+      first.read,
+      first.tried,
+      second.write,
+      first.write,
+    ),
+  ]
 }

@@ -5,12 +5,12 @@ import { requestedCommits } from '../story/requested-commits.ts'
 import { type EventOfProcess, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText, hasSucceeded } from '../story/attempts.ts'
 import type { InputDelivery } from '../story/deliveries.ts'
-import { commitOf } from '../story/state-steps.ts'
 import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import type { Delivery } from './lost-work.ts'
 import { writesWithoutCrash } from './needed-crash.ts'
-import { attemptStoryStep, claim, commitStoryStep, endStoryStep, isAutomatic } from './proofs.ts'
+import { claim, isAutomatic } from './proofs.ts'
 import { type FoundCause, inputAt, recordBefore, recordFields, recordFrom, type DetectorContext } from './detector.ts'
+import { commitOf } from '../story/service-commits.ts'
 
 /**
  * A commit that follows a write within this time comes from the code that has waited for it, and not from a timer. Only
@@ -39,8 +39,8 @@ export function overtaken(delivery: Delivery, wasWaiting: () => boolean, context
     `${state}. Then it ${end.text}.`
   const evidence = { ...recordFields(activity), committed: commit.offset, laterId: Number(later.ids[0]) }
   const cause = causeOf('commit-past-work', text, evidence, commit.data)
-  const steps = [last, later].map(one => one && attemptStoryStep(one, context))
-  return [claim(cause, commitStoryStep(commit, activity, context), ...steps, endStoryStep(end, activity.name, context))]
+
+  return [claim(cause, commit, last, later, end)]
 }
 
 /**
@@ -74,8 +74,8 @@ export function unlessOvertaken(found: FoundCause, context: DetectorContext): Fo
   const fix =
     'A commit covers all earlier records of its partition. Resolve, store or commit an offset only when all records ' +
     'up to it have succeeded. If one fails, let its error fail the batch, or send it to a dead-letter topic.'
-  const steps = [failed, later].map(one => attemptStoryStep(one, context))
-  return claim({ ...cause, fix }, commitStoryStep(commit, activity, context), ...steps)
+
+  return claim({ ...cause, fix }, commit, failed, later)
 }
 
 const offsetOf = ({ deliveries }: ServiceAttempt): number => deliveries[0]!.record!.offset

@@ -2,11 +2,10 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { verbOf } from '../story/service-queries.ts'
-import { accessStoryStep, deliveryStorySteps, transactionEndStorySteps } from '../story/state-steps.ts'
 import { findReplacement, isRemoval, type Replacement } from '../story/target-history.ts'
 import { isSameProcess } from '../story/observed-events.ts'
 import { type ServiceAttempt, soleInputOf } from '../story/attempt-log.ts'
-import { claim } from './proofs.ts'
+import { claim, transactionEnd } from './proofs.ts'
 import type { Detector, DetectorContext } from './detector.ts'
 import { hasValue } from '../story/row-match.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
@@ -63,17 +62,8 @@ export const overwritten: Detector = context => {
   }
   const cause = causeOf('overwritten', text, evidence, replacing.event)
   const own = correct.deliveries.find(({ input }) => input.id === String(id)) ?? correct.deliveries.at(-1)
-  const deliveries = [own, replacing.deliveries[0]].flatMap(one => (one ? deliveryStorySteps(one, context) : []))
   // A response that differs from the reference run shows why the service has computed another value.
   const read = context.difference?.write.index === replacing.index ? context.difference.reason?.attempt : undefined
-  return [
-    claim(
-      cause,
-      accessStoryStep(replacing, context),
-      accessStoryStep(correct, context),
-      read && accessStoryStep(read, context),
-      ...(replacing.index < correct.index ? transactionEndStorySteps(replacing, context) : []),
-      ...deliveries.filter(({ code }) => code !== 'committed' && code !== 'commit-requested'),
-    ),
-  ]
+  const end = replacing.index < correct.index ? transactionEnd(replacing) : undefined
+  return [claim(cause, replacing, correct, read, end, own?.start, replacing.deliveries[0]?.start)]
 }

@@ -9,9 +9,9 @@ import { type RowActivity, rowActivity } from '../story/row-activity.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf, mayBelongTo } from '../story/attempt-log.ts'
 import { setsActualValue } from '../story/row-match.ts'
 import { holdsLock, isInsert, valuesIn } from '../story/service-queries.ts'
-import { accessStoryStep } from '../story/state-steps.ts'
 import { isSameProcess } from '../story/observed-events.ts'
-import { decisive, type Detector, type FoundCause, type DetectorContext } from './detector.ts'
+import type { Detector, FoundCause, DetectorContext } from './detector.ts'
+import { claim } from './proofs.ts'
 
 const MAX_OVERWRITTEN = 4
 
@@ -52,11 +52,6 @@ function handlerOf(write: ServiceAttempt, { nameOf }: DetectorContext): string {
   return `${nameOf(write.event.host)}${writer === undefined ? '' : ` for ${writer.name}`}`
 }
 
-const stepsUpTo = (earlier: readonly ServiceAttempt[], last: ServiceAttempt, context: DetectorContext) => [
-  ...earlier.map(one => accessStoryStep(one, context)),
-  decisive(accessStoryStep(last, context)),
-]
-
 const idsOf = (...writes: ServiceAttempt[]): number[] => writes.flatMap(one => soleInputOf(one)?.id ?? []).map(Number)
 
 /** A second delivery of the same record computes the same value, and loses nothing. */
@@ -92,10 +87,13 @@ export function lostUpdate({ evidence, accesses }: RowActivity, context: Detecto
     const text =
       `${handlerOf(other.write, context)} and ${handlerOf(write, context)} read the same value from ${sink} before ` +
       'either had committed its write. The second write then overwrote the first.'
-    return {
-      cause: causeOf('lost-update', text, { place: sink, ids: idsOf(other.write, write) }, read.event),
-      steps: stepsUpTo([other.read, read, other.write], write, context),
-    }
+    return claim(
+      causeOf('lost-update', text, { place: sink, ids: idsOf(other.write, write) }, read.event),
+      write,
+      other.read,
+      read,
+      other.write,
+    )
   }
   return undefined
 }
@@ -132,10 +130,13 @@ export function staleCache({ evidence, accesses }: RowActivity, context: Detecto
   const text =
     `${who} read a row of ${sink}, and wrote it. Then ${whose} changed that row. ${who} did not read it again, ` +
     'and its next write overwrote that change.'
-  return {
-    cause: causeOf('stale-cache', text, { place: sink, ids: idsOf(other, write) }, write.event),
-    steps: stepsUpTo([read, kept, ...overwritten.slice(-MAX_OVERWRITTEN)], write, context),
-  }
+  return claim(
+    causeOf('stale-cache', text, { place: sink, ids: idsOf(other, write) }, write.event),
+    write,
+    read,
+    kept,
+    ...overwritten.slice(-MAX_OVERWRITTEN),
+  )
 }
 
 /**
@@ -168,10 +169,13 @@ export function checkThenInsert(
       `${handlerOf(first.write, context)} and ${handlerOf(second.write, context)} looked for the same row in ${sink} ` +
       'before either had committed it. Then both inserted it.'
     const fields = { place: sink, ids: idsOf(first.write, second.write) }
-    return {
-      cause: causeOf('check-then-insert', text, fields, second.read.event),
-      steps: stepsUpTo([first.read, second.read, first.write], second.write, context),
-    }
+    return claim(
+      causeOf('check-then-insert', text, fields, second.read.event),
+      second.write,
+      first.read,
+      second.read,
+      first.write,
+    )
   }
   return undefined
 }

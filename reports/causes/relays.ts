@@ -6,11 +6,10 @@ import { idsFound } from '../chain/input-trails.ts'
 import { reportsMissingResult, reportedIds } from '../story/finding-fields.ts'
 import { removalOf } from '../story/first-difference.ts'
 import { sinksWritten, touchesSink } from '../story/row-match.ts'
-import { accessStoryStep, transactionEndStorySteps } from '../story/state-steps.ts'
 import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { quoted } from './difference-text.ts'
-import { claim } from './proofs.ts'
+import { claim, transactionEnd } from './proofs.ts'
 import type { Detector, DetectorContext } from './detector.ts'
 
 /** A relay may claim rows with UPDATE or DELETE ... RETURNING. Unlike a handler's write, these contain no record id. */
@@ -104,9 +103,7 @@ export const passedByCursor: Detector = context => {
         `${quoted(next[0]!.contents[0]!)}, and never got the row.`
       const line = usualLine(read, attempts)
       const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.sink }, line)
-      const readStoryStep = (one: ServiceAttempt) => ({ ...accessStoryStep(one, context), source: line.source })
-      const others = [accessStoryStep(row, context), accessStoryStep(later, context), readStoryStep(next[0]!)]
-      return [claim(cause, readStoryStep(read), ...others, ...transactionEndStorySteps(row, context))]
+      return [claim(cause, read, row, later, next[0], transactionEnd(row))]
     }
   return []
 }

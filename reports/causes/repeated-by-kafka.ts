@@ -9,7 +9,6 @@ import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsOfBatch } from '../trace/timeline/batch-sends.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { eventsAt } from '../story/events-at.ts'
-import { randomFaultStorySteps } from '../story/fault-steps.ts'
 import { findSubject, containsRecord } from '../story/find-subject.ts'
 import {
   appendStoryStep,
@@ -19,12 +18,13 @@ import {
   sequenceOf,
   topicOf,
 } from '../story/leader-appends.ts'
-import { markAsKafkaSteps, stepAt, type StoryStep } from '../story/story.ts'
+import { markAsKafkaSteps } from '../story/story.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents, idsIn, type ClientActivity, clientActivity } from '../story/observed-events.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
 import { type Detector, faultsDuring, type FoundCause, type DetectorContext } from './detector.ts'
+import { claim } from './proofs.ts'
 
 type Copies = readonly [first: AppendedRecord, second: AppendedRecord]
 type Sends = readonly [first: BatchSend, retry: BatchSend]
@@ -49,7 +49,7 @@ export const repeatedByKafka: Detector = context => {
 }
 
 function resentByClient(name: string, copies: Copies, facts: ClientActivity, context: DetectorContext): FoundCause[] {
-  const { timeline, trace, nameOf } = context
+  const { timeline, trace } = context
   const [first, second] = copies
   const resent = observedEvents('service-records-resent', 'retry', timeline, trace).find(({ data, event }) =>
     copies.every(
@@ -76,11 +76,10 @@ function resentByClient(name: string, copies: Copies, facts: ClientActivity, con
     software,
     ...(producerId >= 0 && { producerId, producerEpoch, sequences }),
   }
-  const twice = `${nameOf(resent.event.host)} has acknowledgements for both copies of ${name}, within one send().`
   const source = timeline.events[sendEvent(sendsOfBatch(second.batch.crc, timeline, trace)[0], context) ?? -1]?.source
-  const steps = [stepAt({ code: 'retried' }, twice, resent.index, resent.event)]
+
   const cause = causeOf('client-repeats-records', text, evidence, source)
-  return [{ cause, steps: withCopies(steps, name, copies, facts, context) }]
+  return [withCopies(claim(cause, resent), name, copies, facts, context)]
 }
 
 const offsetFields = ([first, second]: Copies) => ({
@@ -156,24 +155,18 @@ function isFound(
   )
 }
 
-/** Adds steps for the appends and reads of both copies, and marks the second append as the decisive step. */
+/** Adds the appends and reads of both copies. The second append is decisive. */
 function withCopies(
-  steps: readonly StoryStep[],
+  found: FoundCause,
   name: string,
   copies: Copies,
   { polls }: ClientActivity,
-  context: DetectorContext,
-) {
-  const { timeline, nameOf } = context
-  const [first, second] = copies
-  const again = appendStoryStep(second, `${name} again`, timeline)
-  const reads = copies.flatMap((copy, nth): StoryStep[] => {
-    const poll = polls.find(one => containsRecord(one, copy))
-    if (poll === undefined || (nth > 0 && containsRecord(poll, first))) return []
-    const what = nth > 0 ? `the second copy of ${name}` : containsRecord(poll, second) ? `both copies of ${name}` : name
-    return [stepAt({ code: 'polled' }, `${nameOf(poll.event.host)} gets ${what}.`, poll.index, poll.event)]
-  })
-  return markAsKafkaSteps([appendStoryStep(first, name, timeline), ...steps, again, ...reads], again)
+  { timeline }: DetectorContext,
+): FoundCause {
+  const again = appendStoryStep(copies[1], `${name} again`, timeline)
+  const reads = copies.flatMap(copy => polls.find(one => containsRecord(one, copy))?.index ?? [])
+  const steps = markAsKafkaSteps([appendStoryStep(copies[0], name, timeline), again], again)
+  return { ...found, proof: [...found.proof, ...reads], steps }
 }
 
 function retriedWithoutIdempotence(
@@ -186,24 +179,14 @@ function retriedWithoutIdempotence(
   const sends = copies.every(({ batch }) => batch.producerId < 0) ? retryOf(copies, context) : undefined
   if (sends === undefined) return []
   const [send, retry] = sends
-  const retried = retryStep(name, sends, context)
-  const steps = [
-    ...randomFaultStorySteps([send.client, first.host], send.sentAt, second.batch.from, context.timeline),
-    ...(retried === undefined ? [] : [retried]),
-  ]
+  const { events } = context.timeline
+  const index =
+    sendEvent(retry, context) ?? events.findIndex(event => event.code === 'client-retry' && isBetween(event, sends))
   const text =
     `${context.nameOf(send.client)} got no acknowledgement for ${name}, although ${first.host} had appended it, and ` +
     'sent it again. Without idempotence, a broker cannot tell a retry from a new batch.'
   const setting = { name: 'enable.idempotence', value: 'false', standard: 'true' }
-  const cause = causeOf('retry-without-idempotence', text, { ...offsetFields(copies), setting }, retried?.source)
+  const cause = causeOf('retry-without-idempotence', text, { ...offsetFields(copies), setting }, events[index]?.source)
   const advised = withProducerAdvice(cause, 'idempotence', retry, context)
-  return [{ cause: advised, steps: withCopies(steps, name, copies, facts, context) }]
-}
-
-function retryStep(name: string, sends: Sends, context: DetectorContext): StoryStep | undefined {
-  const { events } = context.timeline
-  const index =
-    sendEvent(sends[1], context) ?? events.findIndex(event => event.code === 'client-retry' && isBetween(event, sends))
-  const text = `${context.nameOf(sends[1].client)} has no acknowledgement for ${name}, and retries it.`
-  return index < 0 ? undefined : stepAt({ code: 'retried' }, text, index, events[index]!)
+  return [withCopies(claim(advised, index < 0 ? undefined : { index }), name, copies, facts, context)]
 }

@@ -12,20 +12,12 @@ import { shapeOf } from '../../src/base/text-shape.ts'
 import { listed } from '../../src/base/words.ts'
 import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 import { containsRecord, type PartitionOffset } from '../story/find-subject.ts'
-import { stepAt } from '../story/story.ts'
 import { type EventOfProcess, observedEvents, idsIn, isSameProcess } from '../story/observed-events.ts'
 import { type ControlRun, failsInNewProcess, hasCommitted, hasWritten } from './controls.ts'
 import { faultsDuring, type FoundCause, idAt, recordBefore, type DetectorContext } from './detector.ts'
-import {
-  decisiveAt,
-  fieldsOf,
-  hasStoppedAt,
-  isNamedBy,
-  readStoryStep,
-  type StuckRecord,
-  stuckText,
-} from './stuck-records.ts'
+import { fieldsOf, hasStoppedAt, isNamedBy, type StuckRecord, stuckText, readBefore } from './stuck-records.ts'
 import type { Failure } from './thrown-errors.ts'
+import { claim } from './proofs.ts'
 
 type Setback = Pick<EventOfProcess, 'index' | 'event'>
 
@@ -75,18 +67,19 @@ function errorsAt(
   const hasStopped = last.how !== 'logs' && hasStoppedAt(last, context)
   if (same.length < 2 && !hasStopped) return []
 
-  const claim = (code: CauseCode, at: Failure, setback?: Setback): FoundCause => {
+  const claimAt = (code: CauseCode, at: Failure, setback?: Setback): FoundCause => {
     const [does, times] = [`${at.how} ${at.error}`, same.length === 1 ? '' : ` (${same.length} times)`]
     const then = hasStopped
       ? 'Its consumer stops, and the process goes on without it'
       : `It never gets past the ${isShared ? 'records' : 'record'}`
-    const before = setback && stepAt({ code: 'event' }, sentence(setback.event, context), setback.index, setback.event)
     const text = `${listed(stuckRecords.map(stuckText))}: there the service ${does}${times}. ${then}.`
-    const step = decisiveAt(`${context.nameOf(at.event.host)} ${does}. ${then}.`, at)
-    return {
-      cause: causeOf(code, text, { ...(!isShared && fieldsOf(stuck)), error: at.error, times: same.length }, at.source),
-      steps: [...(before ? [before] : []), ...readStoryStep(stuck, at, context), { ...step, source: at.source }],
-    }
+    const cause = causeOf(
+      code,
+      text,
+      { ...(!isShared && fieldsOf(stuck)), error: at.error, times: same.length },
+      at.source,
+    )
+    return claim(cause, at, setback, readBefore(stuck, at))
   }
 
   const isBroken = context.inputs?.some(
@@ -114,7 +107,7 @@ function errorsAt(
   if (proof !== undefined) {
     const mayBeRecord = isBroken === true || (passesOtherRecords(context) ?? alike.every(one => same.includes(one)))
     const records = fewestFetched(stuckRecords, same)
-    return recordOrBatch(claim('poison-record', proof), stuckRecords, proof, { records, mayBeRecord }, context)
+    return recordOrBatch(claimAt('poison-record', proof), stuckRecords, proof, { records, mayBeRecord }, context)
   }
 
   // A malformed record would fail with a working connection too.
@@ -122,10 +115,7 @@ function errorsAt(
   const first = same.find(one => isSameProcess(one, last))!
   const setbacks = setbacksOf(first, healthyAt(stuck, first, context), context)
   const lost = setbacks.filter(setback => isNeverRestored(setback, last, context))
-  return [
-    ...lost.slice(0, 1).map(setback => claim('connection-not-restored', first, setback)),
-    ...setbacks.slice(0, 1).map(setback => claim('error-repeats', first, setback)),
-  ]
+  return lost.slice(0, 1).map(setback => claimAt('connection-not-restored', first, setback))
 }
 
 /**
@@ -248,9 +238,6 @@ function followsFetch(failure: Failure, stuck: StuckRecord, { reads }: DetectorC
 const isNeverRestored = ({ index, event }: Setback, failure: Failure, { attempts }: DetectorContext): boolean =>
   closesConnection(event, failure) &&
   !attempts.some(one => one.kind === 'statement' && one.index > index && one.end && isSameProcess(one, failure))
-
-const sentence = ({ kind, host, text }: TimelineEvent, { nameOf }: DetectorContext): string =>
-  kind === 'fault' ? text : `${nameOf(host)} ${text.replace(/\.$/, '')}.`
 
 /**
  * Returns when the process was last known to be healthy: at its write for the previous record, or else at its start.

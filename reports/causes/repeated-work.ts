@@ -10,24 +10,15 @@ import { isSameSink } from '../../src/base/sink-name.ts'
 import { requestedCommits } from '../story/requested-commits.ts'
 import { fetchControlCalls } from '../story/client-calls.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
-import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
+import { commitAfter, type ServiceCommit } from '../story/service-commits.ts'
 import { isSameWrite, type RecordActivity } from '../story/service-run.ts'
 import type { ServiceWrite } from '../story/service-writes.ts'
-import { accessStoryStep } from '../story/state-steps.ts'
-import { stepAt, type StoryStep } from '../story/story.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
-import {
-  decisive,
-  type Detector,
-  type FoundCause,
-  recordBefore,
-  recordFields,
-  type DetectorContext,
-} from './detector.ts'
-import { accountCause, accountStorySteps } from './account-causes.ts'
+import { type Detector, type FoundCause, recordBefore, recordFields, type DetectorContext } from './detector.ts'
+import { accountCause, accountProof } from './account-causes.ts'
 import { IDEMPOTENCY_HEADER } from '../../src/base/idempotency-header.ts'
 
 const SAME_KEY =
@@ -50,25 +41,6 @@ export const repeatedWork: Detector = context => {
     deliveredAgain(activity, first, second, context),
     ...retriedWrite(context),
   ].filter(found => found !== undefined)
-}
-
-const writeStep = (
-  write: ServiceWrite,
-  again: string,
-  { name }: RecordActivity,
-  { nameOf }: DetectorContext,
-): StoryStep =>
-  stepAt({ code: 'written' }, `${nameOf(write.event.host)} ${write.text(name, again)}.`, write.index, write.event)
-
-function readStoryStep(
-  { index, event }: TracedEvent<'client-polled'>,
-  again: string,
-  activity: RecordActivity,
-  context: DetectorContext,
-): StoryStep {
-  const { partition, offset } = activity.record
-  const text = `${context.nameOf(event.host)} reads ${activity.name}${again}, at offset ${offset} of ${partition}.`
-  return stepAt({ code: 'polled', isRepeat: again !== '' }, text, index, event)
 }
 
 function offByOne(activity: RecordActivity, context: DetectorContext): FoundCause | undefined {
@@ -99,11 +71,10 @@ function offByOne(activity: RecordActivity, context: DetectorContext): FoundCaus
   const text =
     `For ${activity.name}, at offset ${offset} of ${partition}, ${who} committed ${offset} instead of ${offset + 1}. ` +
     'So the last record of each partition never counts as done.'
-  const step = `${who} asks to commit offset ${offset} of ${partition}, which is that of ${activity.name} itself.`
-  return {
-    cause: causeOf('commit-off-by-one', text, { ...recordFields(activity), group, committed: offset }, commit.data),
-    steps: [decisive(stepAt({ code: 'cause' }, step, commit.index, commit.event))],
-  }
+  return claim(
+    causeOf('commit-off-by-one', text, { ...recordFields(activity), group, committed: offset }, commit.data),
+    commit,
+  )
 }
 
 const readBefore = (write: ServiceWrite, { reads }: RecordActivity): TracedEvent<'client-polled'> | undefined =>
@@ -125,29 +96,15 @@ function deliveredAgain(
   // A paused process reads the record first, but writes it last.
   const isOvertaken = again.index < read.index
   const outside = commitOutsideTransaction(again, activity, context)
-  const steps = [
-    readStoryStep(read, isOvertaken ? ' again' : '', activity, context),
-    writeStep(first, '', activity, context),
-    readStoryStep(again, isOvertaken ? '' : ' again', activity, context),
-    decisive(writeStep(second, ' again', activity, context)),
-    ...outside,
-  ]
-  if (account !== undefined) {
-    const own = accountStorySteps(account, context)
-    const others = own.length === 0 ? steps : steps.map(({ isDecisive: _, ...step }) => step)
-    return { cause: accountCause(account, recordFields(activity)), steps: [...others, ...own] }
-  }
-  if (commit?.error !== undefined) {
-    const asks = commitText(commit, `offset ${commit.offset} of ${activity.record.partition}`, activity.name)
-    const text = `${nameOf(commit.event.host)} ${asks}.`
-    steps.push(stepAt(commitFact(commit, activity.record), text, commit.index, commit.event))
-  }
+  const proof = [second, first, read, again, outside, commit]
+  if (account !== undefined)
+    return claim(accountCause(account, recordFields(activity)), accountProof(account, context), ...proof)
   // A service that seeks may keep its offsets in its database.
   const seeks = fetchControlCalls(context).some(({ data }) => data.call === 'seek')
   if (!onlyBaselineCommits && !seeks && requestedCommits(timeline, trace).length === 0) {
     const { host } = (isOvertaken ? read : again).event
     const text = `No process ever asked to commit an offset, so ${nameOf(host)} read ${activity.name} again.`
-    return { cause: causeOf('never-commits', text, recordFields(activity)), steps }
+    return claim(causeOf('never-commits', text, recordFields(activity)), ...proof)
   }
   const why = commit?.error === undefined ? 'before its offset was committed' : `but its commit got ${commit.error}`
   const text = isOvertaken
@@ -158,11 +115,11 @@ function deliveredAgain(
   const headers = changedHeaders(first, second, attempts)
   const differ = headers.length === 0 ? '' : ` The two calls have different values in ${headers.join(' and ')}.`
   const evidence = { ...recordFields(activity), place: first.sink, ...(headers.length > 0 && { headers }) }
-  const line = outside[0]?.source ? ` (${outside[0].source})` : ''
-  const apart = outside.length === 0 ? '' : ` Its commit of the offset${line} is not part of its Kafka transaction.`
+  const line = outside?.event.source ? ` (${outside.event.source})` : ''
+  const apart = outside === undefined ? '' : ` Its commit of the offset${line} is not part of its Kafka transaction.`
   const cause = causeOf('not-idempotent', text + differ + apart, evidence, second.event)
-  if (serviceEvidence(context.finding).areCopies) return { cause: { ...cause, fix: COPIES }, steps }
-  return { cause: headers.length === 0 ? cause : { ...cause, fix: SAME_KEY }, steps }
+  if (serviceEvidence(context.finding).areCopies) return claim({ ...cause, fix: COPIES }, ...proof)
+  return claim(headers.length === 0 ? cause : { ...cause, fix: SAME_KEY }, ...proof)
 }
 
 /** A Kafka transaction prevents a duplicate only if it contains the offset. */
@@ -170,15 +127,13 @@ function commitOutsideTransaction(
   read: TracedEvent<'client-polled'>,
   { record }: RecordActivity,
   context: DetectorContext,
-): StoryStep[] {
-  const { timeline, trace, nameOf } = context
+): ServiceCommit | undefined {
+  const { timeline, trace } = context
   const commit = commitAfter(read, record, timeline, trace)
   const hasTransactions = observedEvents('client-transaction', 'transaction', timeline, trace).some(one =>
     isSameProcess(one, read),
   )
-  if (!hasTransactions || commit?.data.transactionalId !== null) return []
-  const text = `${nameOf(read.event.host)} sends its commit of offset ${commit.offset} outside its Kafka transaction.`
-  return [stepAt(commitFact(commit, record), text, commit.index, commit.event)]
+  return hasTransactions && commit?.data.transactionalId === null ? commit : undefined
 }
 
 /** Returns the idempotency headers that differ between two calls, and so keep the receiver from deduplicating them. */
@@ -210,5 +165,5 @@ function retriedWrite(context: DetectorContext): FoundCause[] {
     `The ${attemptText(first!)} for ${delivery.input.name} took effect, but ${nameOf(event.host)} got ` +
     `${error ?? 'no response'}. It was repeated.`
   const cause = causeOf('retried-write', text, { id: Number(id), ...delivery.record, place: first!.sink, error }, event)
-  return [claim(cause, accessStoryStep(second!, context), accessStoryStep(first!, context))]
+  return [claim(cause, second!, first!)]
 }

@@ -103,15 +103,13 @@ function attemptOf(request: UserRequest, ids: readonly string[], { timeline }: S
 }
 
 function writeOf(request: UserRequest, copies: readonly StoredCopy[], { timeline }: ServiceRun): ServiceWrite {
-  const { index, event, shape, given, writes, outcome, send, ended } = request
+  const { index, event, shape, writes, outcome, send, ended } = request
   // An append that has waited for the transaction coordinator does not lead back to its request, but the result does.
   const end = timeline.events[ended ?? -1]
   const result = end?.code === 'call-ended' ? end.fields.result : ''
   const returned = copies.find(one => one.outcome === 'stored' && result === `${one.partition}: ${one.offset}`)
   const stored = outcome === 'done' ? send?.action?.records[0] : returned
-  const what = stored ? `${given} is stored in ${stored.partition} at offset ${stored.offset}` : given
-  const text = (name: string, again: string): string => `writes its result for ${name}${again}: ${what}`
-  return { index, event, template: shape, sink: writes[0]!, text, isDone: outcome === 'done' || stored !== undefined }
+  return { index, event, template: shape, sink: writes[0]!, isDone: outcome === 'done' || stored !== undefined }
 }
 
 /**

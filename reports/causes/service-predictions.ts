@@ -79,7 +79,7 @@ const PREDICTIONS: Readonly<Partial<Record<CauseCode, Prediction>>> = {
   'applied-twice': storesNoId,
   'repeated-input': followsEachDelivery,
   'key-in-parallel': wereBothInProgress,
-  'error-repeats': (_, context) => endsWithRestart(context),
+
   'connection-not-restored': (_, context) => endsWithRestart(context),
 }
 

@@ -27,8 +27,7 @@ import { lockOf } from './lost-lock.ts'
 import { about, clientOf, decidingWrites, directWrites, isOk, lineOf, type Shape, type Suspicion } from './suspicion.ts'
 
 const RETRIED_SEND_FIX =
-  'Give each record an id, and let the consumer ignore an id that it has applied already. An idempotent producer ' +
-  'removes the copies of its own retries, but not those of a second `send()` or of a redelivery.'
+  'Let the consumer remember the id of each record that it has applied, and skip a second record with that id.'
 
 /** One operation made the same write twice. */
 export const storedTwice: Shape = ({ writers, value }, run) =>
@@ -54,7 +53,9 @@ export const storedTwice: Shape = ({ writers, value }, run) =>
             (isUnnumbered ? ' The producer is not idempotent.' : '')
       // A library that retries by itself does so from the line that opened its connection.
       const call = isInTime ? second : first
-      const cause = about('retried-write', text, trail, call, second.send && RETRIED_SEND_FIX)
+      const { source, ...found } = about('retried-write', text, trail, call, second.send && RETRIED_SEND_FIX)
+      // The fix for a record belongs in its consumer, and not at its send.
+      const cause = second.send === undefined && source !== undefined ? { ...found, source } : found
       const corrections = [{ kind: 'repeated', trail } as const]
       const showsDuplicate = hasValues(second.given, value)
       const harmed = !isInTime && [first, second].every(one => addsUp(one, trail)) ? second : undefined

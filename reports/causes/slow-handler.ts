@@ -7,8 +7,9 @@ import { valueAt } from '../trace/timeline/track.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
 import { type TracedEvent, observedEvents, isSameProcess, requestTimes } from '../story/observed-events.ts'
 import { type Detector, type FoundCause, recordBefore, type DetectorContext } from './detector.ts'
-import { decisiveAt } from './stuck-records.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
+import { claim } from './proofs.ts'
+import { failuresIn } from './thrown-errors.ts'
 
 /** Requests that renew a session. */
 const RENEWING = /^(?:Heartbeat|OffsetCommit|JoinGroup|SyncGroup|LeaveGroup)$/
@@ -27,9 +28,7 @@ export const slowHandler: Detector = context => {
   // One expired session does not explain a stall. Either sessions expire repeatedly, or the consumer has stopped.
   const stalls = stuckPartitions(context)
   // kafkajs sends no heartbeats while it waits to retry a handler that has thrown for another reason.
-  const isRetrying = ({ cause, steps }: FoundCause): boolean =>
-    cause.code === 'error-repeats' && !steps.some(({ event }) => refusals.some(({ index }) => index === event))
-  if (stalls.some(isRetrying)) return []
+  if (failuresIn(context).some(({ how, index }) => how === 'throws' && index < refusals[0]!.index)) return []
   return found.length > 1 || stalls.some(({ cause }) => cause.code === 'consumer-stopped') ? found.slice(-1) : []
 }
 
@@ -74,9 +73,5 @@ function silenceBefore(
     `${who} sent no heartbeat for ${silence} while it worked on its records. Its session ends after ` +
     `${duration(msToUs(sessionTimeoutMs))}, so group ${groupId} removed it, and refuses its commits.`
   const evidence = { group: groupId, sessionTimeoutMs, silentMs: Math.round((to - from) / 1_000) }
-  const step = `${who} gets UNKNOWN_MEMBER_ID after ${silence} without a heartbeat: group ${groupId} has removed it.`
-  return {
-    cause: causeOf('handler-slower-than-session', text, evidence, read.event),
-    steps: [decisiveAt(step, refusal)],
-  }
+  return claim(causeOf('handler-slower-than-session', text, evidence, read.event), refusal, read)
 }

@@ -1,10 +1,10 @@
 /** Detects an instance that responded to an API call from a local view that lagged behind the log. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { CallEvidence } from '../../checkers/evidence/of-services.ts'
-import { readableEndAt, positionsAt, responseTo } from '../story/api-call-steps.ts'
+import { readableEndAt, positionsAt, responseTo } from '../story/api-calls.ts'
 import type { ServiceRun } from '../story/service-run.ts'
-import { stepAt } from '../story/story.ts'
-import { decisive, type FoundCause } from './detector.ts'
+import type { FoundCause } from './detector.ts'
+import { claim } from './proofs.ts'
 
 export function staleView({ impossible, against }: CallEvidence, run: ServiceRun): readonly FoundCause[] {
   const response = responseTo(impossible.id, run)
@@ -23,8 +23,11 @@ export function staleView({ impossible, against }: CallEvidence, run: ServiceRun
     `${run.nameOf(response.event.host)} responded before it had fetched offset ${position} of ${partition}, which ` +
     'was in the log when an earlier call returned.'
   const evidence = { id: impossible.id, partition, offset: position }
-  const stepOf = ({ data, index, event }: typeof response) =>
-    stepAt({ code: 'request' }, `${run.nameOf(event.host)} responds to call ${data.id}.`, index, event)
-  const steps = [stepOf(earlier.find(({ event }) => event.time === time)!), decisive(stepOf(response))]
-  return [{ cause: causeOf('stale-view', text, evidence, response.event), steps }]
+  return [
+    claim(
+      causeOf('stale-view', text, evidence, response.event),
+      response,
+      earlier.find(({ event }) => event.time === time),
+    ),
+  ]
 }

@@ -5,8 +5,6 @@ import { tokensOf } from '../story/compare-runs.ts'
 import type { InputDelivery } from '../story/deliveries.ts'
 import { rowActivity } from '../story/row-activity.ts'
 import { setsActualValue } from '../story/row-match.ts'
-import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
-import { stepAt, type StoryStep } from '../story/story.ts'
 import { isSameProcess } from '../story/observed-events.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../story/attempt-log.ts'
 import { claim } from './proofs.ts'
@@ -51,11 +49,8 @@ export const staleWrite: Detector = context => {
     `${offset}.`
   const ids = { id: Number(own.input.id), laterId: Number(other.input.id) }
   const cause = causeOf('stale-write', text, { ...ids, partition, offset, place: state.place }, stale.event)
-  const reads = [...new Set([own, ...stale.deliveries, ...newer.deliveries])].map(
-    one => deliveryStorySteps(one, context)[0],
-  )
-  const completion = stale.index < newer.index ? completionStep(stale, context) : undefined
-  return [claim(cause, accessStoryStep(stale, context), accessStoryStep(newer, context), completion, ...reads)]
+  const reads = [own, ...stale.deliveries, ...newer.deliveries].map(({ start }) => start)
+  return [claim(cause, stale, newer, ...reads)]
 }
 
 /** A database executes the statements of one connection in order, also if they are committed together. */
@@ -64,12 +59,6 @@ const followsOnConnection = (later: ServiceAttempt, earlier: ServiceAttempt): bo
   later.query !== undefined &&
   later.query.data.connection === earlier.query?.data.connection &&
   isSameProcess(later, earlier)
-
-/** A story shows a write when it is sent, so a delayed write needs a second step after the write that it replaced. */
-function completionStep(write: ServiceAttempt, { timeline, nameOf }: DetectorContext): StoryStep {
-  const text = `The write of ${nameOf(write.event.host)} for ${soleInputOf(write)!.name} completes only now.`
-  return stepAt({ code: 'cause' }, text, write.settledIndex, timeline.events[write.settledIndex]!)
-}
 
 const contentOf = ({ record }: InputDelivery, { timeline }: DetectorContext): string =>
   (record && timeline.partitions[record.partition]?.records[record.offset]) ?? ''

@@ -8,10 +8,10 @@ import type { ChangedValue } from '../../checkers/sinks.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
 import { isChangelog } from '../../src/base/streams-topics.ts'
 import type { InputDelivery } from '../story/deliveries.ts'
-import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type ServiceAttempt, type ServiceLog, attemptLog } from '../story/attempt-log.ts'
-import { decisive, type Detector, type DetectorContext } from './detector.ts'
+import type { Detector, DetectorContext } from './detector.ts'
+import { claim, readAndCommit } from './proofs.ts'
 
 /** A record that has reached a store a second time. */
 interface Reprocessing {
@@ -24,7 +24,7 @@ interface Reprocessing {
 }
 
 /** The sinks of the run that are changelogs of Kafka Streams. */
-export function changelogsIn(context: DetectorContext): readonly string[] {
+function changelogsIn(context: DetectorContext): readonly string[] {
   const groups = observedEvents('service-joins', 'call', context.timeline, context.trace).map(
     ({ data }) => data.groupId,
   )
@@ -107,11 +107,6 @@ export const storeUpdatedTwice: Detector = context => {
         `the record again, and ${second} updated that state a second time.`
       : `Kafka delivered ${input.name} twice, and each delivery sent it to ${sends[0].sink}, outside a ` +
         `transaction. ${nameOf(update.event.host)} read the second copy too, and updated its state store.`
-  const steps = [
-    ...deliveries.flatMap(one => deliveryStorySteps(one, context)),
-    accessStoryStep(sends[0], context),
-    decisive(accessStoryStep(sends[1], context)),
-    ...(sends[1] === update ? [] : [accessStoryStep(update, context)]),
-  ]
-  return [{ cause: causeOf('store-updated-twice', text, { id: Number(input.id), ...record, place: sink }), steps }]
+  const cause = causeOf('store-updated-twice', text, { id: Number(input.id), ...record, place: sink })
+  return [claim(cause, sends[1], sends[0], update, ...deliveries.flatMap(one => readAndCommit(one, context)))]
 }

@@ -4,17 +4,13 @@
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
-import type { Stall } from '../../checkers/stall.ts'
 import { databaseOn } from '../../src/base/database-titles.ts'
-import { duration, timeSpan } from '../../src/base/words.ts'
+import { duration } from '../../src/base/words.ts'
 import { COMMIT_REQUEST } from '../../src/simulator/api/observations/service.ts'
 import { attemptText } from '../story/attempts.ts'
-import { withProgram } from '../story/host-names.ts'
 import { touchesSink } from '../story/row-match.ts'
 import { loggedErrors } from '../story/service-failures.ts'
 import { holdsLock } from '../story/service-queries.ts'
-import { accessStoryStep } from '../story/state-steps.ts'
-import { stepAt, untimedStep } from '../story/story.ts'
 import { type EventOfProcess, observedEvents, isSameProcess, requestTimes } from '../story/observed-events.ts'
 import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { neverResumed } from './fetch-controls.ts'
@@ -22,19 +18,18 @@ import { lateStart } from './late-start.ts'
 import { gaveUpOnCoordinator } from './lost-coordinator.ts'
 import { repeatedErrors } from './repeated-errors.ts'
 import { type Detector, faultsDuring, type FoundCause, type DetectorContext } from './detector.ts'
-import { decisiveAt, endOf, fieldsOf, NEVER_US, readStoryStep, SHUTDOWN_US, silentSince } from './stuck-records.ts'
+import { endOf, fieldsOf, NEVER_US, SHUTDOWN_US, silentSince, readBefore } from './stuck-records.ts'
 import { type StuckRecord, stuckRecordOf, stuckText } from './stuck-records.ts'
 import { type Failure, failuresIn } from './thrown-errors.ts'
 import { differingSubscriptions, topicOf, unreadFeed } from './unread-topics.ts'
+import { claim } from './proofs.ts'
 
 export const stuckPartitions: Detector = context => {
   if (context.finding.anomaly !== 'no-progress') return []
   const { unread = [], stall } = serviceEvidence(context.finding)
   const failures = failuresIn(context)
-  const found = [...failingProcess(failures, context), ...(stall === undefined ? [] : refusedStep(stall, context))]
   // A dead-lettered record does not block its partition.
-  if (stall?.refusal === undefined) found.push(...ofPartitions(unread, failures, context))
-  return found
+  return stall?.refusal === undefined ? ofPartitions(unread, failures, context) : []
 }
 
 function ofPartitions(
@@ -42,69 +37,36 @@ function ofPartitions(
   failures: readonly Failure[],
   context: DetectorContext,
 ): FoundCause[] {
-  const { stall } = serviceEvidence(context.finding)
+  const { stall, failedPrograms = [] } = serviceEvidence(context.finding)
   const topics = new Set(unread.map(({ partition }) => topicOf(partition)))
   const stuckRecords = unread.map(({ partition, offset }) => stuckRecordOf(partition, offset, failures, context))
   const unfetched = stuckRecords.flatMap(({ partition, reads }) => (reads.length === 0 ? partition : []))
-  return [
-    ...[...topics].flatMap(topic => unreadFeed(topic, context) ?? []),
+  const ofRecords = [
     ...(stall === undefined ? [] : unread.flatMap(position => lateStart({ id: stall.id, ...position }, context))),
     ...repeatedErrors(stuckRecords, failures, context),
-    ...stuckRecords.flatMap(stuck => waitsAt(stuck, stuckRecords, failures, context)),
-    ...stuckRecords.flatMap(stuck => neverResumed(stuck, context)),
+  ]
+  // A process that does not stay up also stops its consumer, and leaves topics unread and requests open.
+  if (stall?.evidence === 'exits' || failedPrograms.length > 0) return ofRecords
+  const hasStopped =
+    stall?.evidence === 'stopped-fetching' && stuckRecords.length > 0 && unfetched.length === stuckRecords.length
+  return [
+    ...ofRecords,
+    ...[...topics].flatMap(topic => unreadFeed(topic, context) ?? []),
+    ...stuckRecords.flatMap(stuck => [
+      ...waitsAt(stuck, stuckRecords, failures, context),
+      ...neverResumed(stuck, context),
+    ]),
     ...stoppedConsumer(failures, context),
-    ...(stall?.evidence === 'stopped-fetching' && unfetched.length === stuckRecords.length
-      ? [notFetching(stuckRecords[0]!)]
-      : []),
+    ...(hasStopped ? [notFetching(stuckRecords[0]!)] : []),
     ...gaveUpOnCoordinator(context),
     ...differingSubscriptions(unfetched, context),
-    ...stuckRecords.map(stuck => unexplainedStall(stuck, stall, context)),
   ]
 }
 
 /** Blames the consumer. The record was never fetched, so no handler can be blocked on it. */
 function notFetching(stuck: StuckRecord): FoundCause {
   const text = `${stuckText(stuck)}. The process runs, but its consumer sends no fetch or heartbeat.`
-  const step = { ...untimedStep({ code: 'cause' }, text), isDecisive: true } as const
-  return { cause: causeOf('consumer-stopped', text, fieldsOf(stuck)), steps: [step] }
-}
-
-function unexplainedStall(stuck: StuckRecord, stall: Stall | undefined, context: DetectorContext): FoundCause {
-  const point =
-    stall?.lastPoint === undefined ? '' : ` The last injection point of ${stall.id} was '${stall.lastPoint}'.`
-  const error = stall?.error === undefined ? '' : ` The service has had this error ${stall.times} times: ${stall.error}`
-  const batch =
-    stall?.evidence === 'repeats-batch'
-      ? ' Its batch outlasts `max.poll.interval.ms` or the session each time. Take fewer records at once.'
-      : ''
-  const [read] = stuck.reads.slice(-1).flatMap(last => readStoryStep(stuck, last, context))
-  const step = read ?? untimedStep({ code: 'cause' }, `${stuckText(stuck)}, which no instance fetches.`)
-  return {
-    cause: causeOf('stuck-partition', `${stuckText(stuck)}.${batch}${point}${error}`, fieldsOf(stuck)),
-    steps: [{ ...step, isDecisive: true }],
-  }
-}
-
-/** Explains a stall in which the service keeps rejecting requests or dead-lettering records. */
-function refusedStep({ id, isRequest, refusal, waitedMs }: Stall, context: DetectorContext): FoundCause[] {
-  if (isRequest !== true && refusal === undefined) return []
-  const { timeline, trace, attempts, nameOf } = context
-  const text =
-    refusal === undefined
-      ? `The service has refused request ${id}, or has not responded.`
-      : `The service has refused ${isRequest ? 'request' : 'record'} ${id}. After ${timeSpan(waitedMs)} without ` +
-        `faults (\`recoveryMs\`), new ones still end with ${refusal}.`
-  const exchange = (['service-requested', 'service-responded'] as const).flatMap(
-    kind => observedEvents(kind, 'call', timeline, trace).findLast(({ data }) => data.id === id) ?? [],
-  )
-  const observations = isRequest
-    ? exchange
-    : attempts.filter(({ ids, isWrite }) => isWrite && ids.includes(`${id}`)).slice(-1)
-  const steps = observations.map(({ index, event }) =>
-    stepAt({ code: 'cause' }, `${nameOf(event.host)} ${event.text}.`, index, event),
-  )
-  const decisive = { ...(steps.pop() ?? untimedStep({ code: 'cause' }, text)), isDecisive: true } as const
-  return [{ cause: causeOf(isRequest ? 'server-unavailable' : 'error-repeats', text, {}), steps: [...steps, decisive] }]
+  return claim(causeOf('consumer-stopped', text, fieldsOf(stuck)))
 }
 
 function waitsAt(
@@ -140,11 +102,9 @@ function waitsAt(
       : ' No fault has hit it, so it waits for something else, such as a lock.'
   const text = `${stuckText(stuck)}: the ${attemptText(waiting)} of ${who} has had no response for ${waited}.${why}`
   const evidence = { ...fieldsOf(stuck), operation: waiting.kind, text: waiting.detail }
-  const step = decisiveAt(`${who} begins its ${attemptText(waiting)}, which never returns.`, waiting)
   const { fix: timeout, ...cause } = causeOf('never-returns', text, evidence, (holder ?? waiting).event)
   const fix = holder ? OPEN_TRANSACTION_FIX : isLost ? timeout : undefined
-  const steps = [...readStoryStep(stuck, waiting, context), ...(holder ? [accessStoryStep(holder, context)] : []), step]
-  return [{ cause: { ...cause, ...(fix !== undefined && { fix }) }, steps }]
+  return [claim({ ...cause, ...(fix !== undefined && { fix }) }, waiting, readBefore(stuck, waiting), holder)]
 }
 
 /**
@@ -187,19 +147,6 @@ function lockHolder(waiting: ServiceAttempt, context: DetectorContext): ServiceA
   )
 }
 
-function failingProcess(failures: readonly Failure[], context: DetectorContext): FoundCause[] {
-  const { failedPrograms = [], stall } = serviceEvidence(context.finding)
-  const ofFailed = ({ event }: EventOfProcess): boolean =>
-    stall?.evidence === 'exits' ||
-    failedPrograms.some(name => context.nameOf(event.host) === withProgram(event.host, name))
-  const end = failures.findLast(one => one.how === 'ends with' && ofFailed(one))
-  if (end === undefined) return []
-  const thrown = failures.findLast(one => one.how !== 'ends with' && one.index < end.index && isSameProcess(one, end))
-  const text = `${context.nameOf(end.event.host)} ends with ${end.error}${thrown ? `, after ${thrown.error}` : ''}.`
-  const evidence = { end: end.error, error: thrown?.error ?? stall?.error ?? null }
-  return [{ cause: causeOf('process-fails', text, evidence, thrown?.source), steps: [decisiveAt(text, end)] }]
-}
-
 /**
  * Detects a consumer that stopped sending requests right after an error, or left its group. Silence alone is not
  * enough, because its handler may still be waiting.
@@ -234,10 +181,6 @@ function stoppedConsumer(failures: readonly Failure[], context: DetectorContext)
   if (!hasLeft && (sign === undefined || hasResumed || !isFromKafkaClient)) return []
   const [who, after] = [context.nameOf(join.event.host), sign === undefined ? '' : `, after ${sign.error}`]
   const text = `The consumer of ${who} stopped for ever${after}. The process went on without it.`
-  const stops = `The consumer of ${who} stops, and never fetches again${after}.`
-  const step = sign
-    ? decisiveAt(stops, sign)
-    : { ...untimedStep({ code: 'cause' }, stops), time, isDecisive: true as const }
   const evidence = { group: join.data.groupId, error: sign?.error ?? null }
-  return [{ cause: causeOf('consumer-stopped', text, evidence, sign?.source), steps: [step] }]
+  return [claim(causeOf('consumer-stopped', text, evidence, sign?.source), sign)]
 }

@@ -8,7 +8,6 @@ import { msToUs } from '../../src/base/time.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { hasSucceeded } from '../story/attempts.ts'
 import { containsRecord } from '../story/find-subject.ts'
-import { stepAt, type StoryStep } from '../story/story.ts'
 import {
   type EventOfProcess,
   type TracedEvent,
@@ -18,6 +17,7 @@ import {
 } from '../story/observed-events.ts'
 import { idAt, recordFrom, type DetectorContext } from './detector.ts'
 import type { Failure } from './thrown-errors.ts'
+import type { Fetch } from '../chain/effects.ts'
 
 /** The record at which the consumer of a partition is stuck. */
 export interface StuckRecord {
@@ -83,25 +83,6 @@ export const fieldsOf = ({ partition, offset, id }: StuckRecord): Cause['evidenc
   offset,
 })
 
-export const decisiveAt = (text: string, { index, event }: Pick<EventOfProcess, 'index' | 'event'>): StoryStep => ({
-  ...stepAt({ code: 'cause' }, text, index, event),
-  isDecisive: true,
-})
-
-/** Returns a step for the last time that the process read the record before the event `observed`. */
-export function readStoryStep(
-  { partition, offset, id, reads }: StuckRecord,
-  observed: EventOfProcess,
-  { nameOf, timeline }: DetectorContext,
-): StoryStep[] {
-  const read = reads.findLast(one => one.index <= observed.index && isSameProcess(one, observed))
-  if (read === undefined) return []
-  const content = timeline.partitions[partition]?.records[offset]
-  const record = id === undefined ? 'the record' : `record ${id},`
-  const text = `${nameOf(read.event.host)} reads ${record} at offset ${offset} of ${partition}`
-  return [stepAt({ code: 'polled' }, content ? `${text}: ${content}` : `${text}.`, read.index, read.event)]
-}
-
 /** Returns when the process stopped, or the end of the run if it never did. */
 export const endOf = (observed: EventOfProcess, { timeline, trace }: DetectorContext): number =>
   observedEvents('process-stopped', 'stopped', timeline, trace).find(
@@ -121,3 +102,7 @@ export function silentSince(observed: EventOfProcess, context: DetectorContext):
 
 export const hasStoppedAt = (observed: EventOfProcess, context: DetectorContext): boolean =>
   Math.abs((silentSince(observed, context) ?? Infinity) - observed.event.time) < SHUTDOWN_US
+
+/** Returns the last time that the process read the record before the event `observed`. */
+export const readBefore = ({ reads }: StuckRecord, observed: EventOfProcess): EventOfProcess | undefined =>
+  reads.findLast(one => one.index <= observed.index && isSameProcess(one, observed))

@@ -4,13 +4,9 @@ import { builtInEvidence, stateEvidenceOf } from '../../checkers/evidence/eviden
 import { attemptText } from '../story/attempts.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
 import { attemptsOnRow, touchesSink } from '../story/row-match.ts'
-import { changesNothing, isWriteStatement, isCommit } from '../story/service-queries.ts'
-import { howEnded } from '../story/service-run.ts'
-import { accessStoryStep, deliveryStorySteps } from '../story/state-steps.ts'
-import { stepAt, type StoryStep, untimedStep } from '../story/story.ts'
-import { observedEvents, isSameProcess } from '../story/observed-events.ts'
+import { changesNothing, isCommit } from '../story/service-queries.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
-import { claim } from './proofs.ts'
+import { claim, transactionEnd } from './proofs.ts'
 import type { Detector, DetectorContext } from './detector.ts'
 
 const EQUAL_REPEATS = {
@@ -42,11 +38,7 @@ export const uncommittedOutput: Detector = context => {
     const cause = causeOf('output-before-commit', text, evidence, output.event)
     const fix = `${cause.fix} ${output.kind === 'send' ? EQUAL_REPEATS.send : EQUAL_REPEATS.call}`
     const redelivery = again?.deliveries.find(({ input }) => input === delivery.input)
-    const reads = [...new Set([delivery, redelivery])].map(one => one && deliveryStorySteps(one, context)[0])
-    const writes = [write, again].map(one => one && accessStoryStep(one, context))
-    return [
-      claim({ ...cause, fix }, accessStoryStep(output, context), rollbackStep(write, context), ...writes, ...reads),
-    ]
+    return [claim({ ...cause, fix }, output, transactionEnd(write), write, again, delivery.start, redelivery?.start)]
   }
   return []
 }
@@ -107,34 +99,4 @@ function isRolledBack(write: ServiceAttempt, context: DetectorContext): boolean 
   if (retry !== undefined && (retry.error !== undefined || changesNothing(retry.query!))) return false
   const until = Math.min(restart?.time ?? Infinity, retry?.end?.event.time ?? Infinity)
   return commits.length > 0 && !commits.some(one => one.client === host && one.time >= time && one.time < until)
-}
-
-function rollbackStep(write: ServiceAttempt, { timeline, trace, nameOf }: DetectorContext): StoryStep {
-  const { number, queries } = write.transaction!
-  const [who, last] = [nameOf(write.event.host), queries.at(-1)!]
-  const fact = { code: 'transaction-ended' } as const
-  // A savepoint has recovered from an error that a successful write follows.
-  const lastWrite = queries.findLastIndex(({ data, end }) => isWriteStatement(data) && end?.data.error === null)
-  const failed = queries.slice(lastWrite + 1).find(one => typeof one.end?.data.error === 'string')?.end
-  if (failed !== undefined)
-    return stepAt(
-      fact,
-      `${who} gets the error ${failed.data.error}, and transaction ${number} is rolled back.`,
-      failed.index,
-      failed.event,
-    )
-  if (last.end?.data.isOpen === false)
-    return stepAt(fact, `${who} rolls transaction ${number} back.`, last.index, last.event)
-  const end = observedEvents('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, write))
-  const hasGoneOn = observedEvents('service-queried', 'database', timeline, trace).find(
-    one => one.index > last.index && isSameProcess(one, write),
-  )
-  if (end !== undefined && hasGoneOn === undefined)
-    return stepAt(
-      fact,
-      `${who} ${howEnded(end.event, trace)}, so the database rolls transaction ${number} back.`,
-      end.index,
-      end.event,
-    )
-  return untimedStep(fact, `${who} never commits transaction ${number}, so the database rolls it back.`)
 }

@@ -5,10 +5,10 @@ import { parseSink } from '../../src/base/sink-name.ts'
 import { listed } from '../../src/base/words.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { shownTime } from '../page/shown-time.ts'
-import { stepAt, type StoryStep, untimedStep } from '../story/story.ts'
 import { type TracedEvent, observedEvents } from '../story/observed-events.ts'
 import type { Detector, FoundCause, DetectorContext } from './detector.ts'
 import { endsWithRestart } from './service-predictions.ts'
+import { claim } from './proofs.ts'
 
 interface Subscription {
   readonly group: string
@@ -56,18 +56,10 @@ export function differingSubscriptions(unread: readonly string[], context: Detec
     const text = `In group ${group}, one member subscribed to ${listed(first)}, and another to ${listed(second)}.`
     const cause = causeOf('subscriptions-differ', text, { group, topics: [...first], otherTopics: [...second] })
     const proof = [first, second].map(topics => own.find(({ data }) => (data.topics ?? []).join() === topics.join())!)
-    return [{ cause, steps: joinSteps(proof, context) }]
+    return [claim(cause, ...proof.sort((a, b) => b.index - a.index))]
   }
   return []
 }
-
-/** Returns a step for each join, and marks the last one as the decisive step. */
-const joinSteps = (joins: readonly TracedEvent<'service-joins'>[], { nameOf }: DetectorContext): StoryStep[] =>
-  joins.map(({ index, event, data: { groupId, topics = [] } }) => {
-    const text = `${nameOf(event.host)} joins group ${groupId}${topics.length > 0 ? ` for ${listed(topics)}` : ''}.`
-    const isLast = joins.every(other => other.index <= index)
-    return { ...stepAt({ code: 'cause' }, text, index, event), ...(isLast && { isDecisive: true }) }
-  })
 
 /** Explains why no consumer reads a topic that the service's definition lists in `feeds`. */
 export function unreadFeed(topic: string, context: DetectorContext): FoundCause | undefined {
@@ -82,11 +74,7 @@ export function unreadFeed(topic: string, context: DetectorContext): FoundCause 
   if (joins.some(({ data }) => data.topics?.includes(topic) === true)) return undefined
   const read = [...new Set(working.flatMap(({ topics }) => topics))]
   const text = `No member of any group subscribed to ${topic}. The services read only ${listed(read)}.`
-  const steps = joinSteps(
-    working.map(({ join }) => join),
-    context,
-  )
-  return { cause: causeOf('topic-not-subscribed', text, { topic, subscribed: read }), steps }
+  return claim(causeOf('topic-not-subscribed', text, { topic, subscribed: read }), ...working.map(({ join }) => join))
 }
 
 /**
@@ -131,12 +119,5 @@ function younger(topic: string, { group, topics, join }: Subscription, context: 
   const text =
     `Topic ${topic} was created at ${shownTime(time)}, after group ${group} had subscribed to ${listed(topics)} at ` +
     `${shownTime(join.event.time)}. No member ever subscribed to it, so nobody reads it.`
-  return {
-    cause: causeOf('topic-after-subscription', text, { topic, group, subscribed: [...topics] }),
-    steps: [
-      ...joinSteps([join], context),
-      { ...untimedStep({ code: 'cause' }, `Topic ${topic} is created.`), time },
-      untimedStep({ code: 'cause' }, `No member of group ${group} ever subscribes to ${topic}.`),
-    ],
-  }
+  return claim(causeOf('topic-after-subscription', text, { topic, group, subscribed: [...topics] }), join)
 }

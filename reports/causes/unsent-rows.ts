@@ -6,13 +6,12 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { idsFound } from '../chain/input-trails.ts'
 import { attemptText, hasSucceeded } from '../story/attempts.ts'
 import { rowsChanged } from '../story/service-queries.ts'
-import { accessStoryStep, transactionEndStorySteps } from '../story/state-steps.ts'
 import { isSameProcess, processOf } from '../story/observed-events.ts'
 import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
 import { quoted } from './difference-text.ts'
 import { type Outbox, outboxOf, runsOf } from './outbox.ts'
 import { endOfProcess } from './process-ends.ts'
-import { claim, endStoryStep } from './proofs.ts'
+import { claim, transactionEnd } from './proofs.ts'
 import { usualLine } from './relays.ts'
 import type { Detector } from './detector.ts'
 
@@ -110,17 +109,6 @@ export const markedWithoutSend: Detector = context => {
     `${quoted(mark.contents[0]!)} ${how}.${end ? ` Then it ${end.text}.` : ''} ` +
     'The relay never came back to the row.'
   const line = usualLine(mark, attempts)
-  // A relay works for none of the records that its process happens to handle at that time.
-  const relayStep = (attempt: ServiceAttempt) => accessStoryStep({ ...attempt, deliveries: [] }, context)
-  return [
-    claim(
-      causeOf('marked-without-send', text, { id: Number(id), place: mark.sink }, line),
-      { ...relayStep(mark), source: line.source },
-      read && relayStep(read),
-      ...[row, send].map(one => one && accessStoryStep(one, context)),
-      // The response to the COMMIT may arrive after a mark that has seen the row.
-      ...(row.settledIndex < mark.index ? transactionEndStorySteps(row, context) : []),
-      end && endStoryStep(end, name, context),
-    ),
-  ]
+  const cause = causeOf('marked-without-send', text, { id: Number(id), place: mark.sink }, line)
+  return [claim(cause, mark, read, row, send, transactionEnd(row), end)]
 }

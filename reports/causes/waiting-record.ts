@@ -7,7 +7,6 @@ import { isSameProcess } from '../story/observed-events.ts'
 import { endOfProcess } from './process-ends.ts'
 import { claim } from './proofs.ts'
 import { type Detector, recordFields } from './detector.ts'
-import { decisiveAt } from './stuck-records.ts'
 
 export const waitingRecord: Detector = context => {
   const { finding, activity, timeline, trace } = context
@@ -25,6 +24,5 @@ export const waitingRecord: Detector = context => {
   const text =
     `${who} read ${activity.name}, and neither wrote its result nor committed its offset. In a control run with one ` +
     `more record, it made the ${attemptText(write)} only after that record had arrived.`
-  const step = decisiveAt(`${who} reads ${activity.name}, and keeps it until another record arrives.`, read)
-  return [claim(causeOf('waits-for-next-record', text, recordFields(activity), write.event), step)]
+  return [claim(causeOf('waits-for-next-record', text, recordFields(activity), write.event), read)]
 }

@@ -12,18 +12,13 @@ import { type RowActivity, rowActivity } from '../story/row-activity.ts'
 import { mayBelongTo, mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../story/attempt-log.ts'
 import { isInSink, setsActualValue } from '../story/row-match.ts'
 import { recordActivity } from '../story/service-run.ts'
-import {
-  accessStoryStep,
-  commitOf,
-  deliveryStorySteps,
-  failedStoryStep,
-  inputAccessStorySteps,
-} from '../story/state-steps.ts'
 import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { lostWork } from './lost-work.ts'
 import { markedBeforeWork } from './done-marker.ts'
 import { checkThenInsert, lostUpdate, staleCache } from './races.ts'
-import { decisive, type FoundCause, type DetectorContext } from './detector.ts'
+import type { FoundCause, DetectorContext } from './detector.ts'
+import { claim, readAndCommit } from './proofs.ts'
+import { commitOf } from '../story/service-commits.ts'
 
 type WriterDetector = (
   writer: ServiceInput,
@@ -81,19 +76,13 @@ const usedFallback: WriterDetector = (writer, row, context) => {
   const text =
     `${context.nameOf(write.event.host)} got ${error ?? 'no response'} from its ${attemptText(failed)}. ` +
     `It did not try again, and wrote the differing value for ${writer.name} to ${evidence.place}.`
-  return {
-    cause: causeOf(
-      'swallowed-error',
-      text,
-      { ...fieldsOf(writer, row), error },
-      (failed.event.source === null ? write : failed).event,
-    ),
-    steps: [
-      ...deliveryStorySteps(delivery, context),
-      failedStoryStep(failed, context),
-      decisive(accessStoryStep(write, context)),
-    ],
-  }
+  const cause = causeOf(
+    'swallowed-error',
+    text,
+    { ...fieldsOf(writer, row), error },
+    (failed.event.source === null ? write : failed).event,
+  )
+  return claim(cause, write, failed, ...readAndCommit(delivery, context))
 }
 
 /** Returns the pairs of writes that may have applied the same input twice. */
@@ -138,14 +127,8 @@ const appliedTwice: WriterDetector = (writer, row, context) => {
         : `the offset was not committed. Kafka delivered the record again, and ${context.nameOf(second.event.host)} ` +
           'repeated the write.')
     const code = difference !== 'repeated' ? 'applied-twice' : isRetry ? 'retried-write' : 'not-idempotent'
-    return {
-      cause: causeOf(code, text, fieldsOf(writer, row), second.event),
-      steps: [
-        ...[...new Set([delivery, again])].flatMap(one => deliveryStorySteps(one, context)),
-        accessStoryStep(first, context),
-        decisive(accessStoryStep(second, context)),
-      ],
-    }
+    const deliveries = [delivery, again].flatMap(one => readAndCommit(one, context))
+    return claim(causeOf(code, text, fieldsOf(writer, row), second.event), second, first, ...deliveries)
   }
   return undefined
 }
@@ -204,9 +187,5 @@ const lostWrite: WriterDetector = (writer, row, context) => {
     writes: [],
     isReportedSink: (other: string) => isInSink(other, sink),
   }
-  const late = failed.filter(({ deliveries }) => deliveries.length === 0).slice(-1)
-  return lostWork({ ...context, finding, attempts, activity }).map(({ cause, steps }) => {
-    const around = [...inputAccessStorySteps(writer, row, context), ...late.map(one => accessStoryStep(one, context))]
-    return { cause, steps: [...steps, ...around.filter(({ event }) => !steps.some(one => one.event === event))] }
-  })
+  return [...lostWork({ ...context, finding, attempts, activity })]
 }

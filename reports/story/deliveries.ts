@@ -33,9 +33,6 @@ export interface InputDelivery {
   readonly previousDelivery: InputDelivery | undefined
 }
 
-/** Whether the process has neither committed the input, nor responded to it, nor received it again. */
-export const neverEnds = ({ endIndex }: InputDelivery): boolean => endIndex === Infinity
-
 /** The beginning of a delivery. `sourceTopic` is the record's topic, or empty for an HTTP request. */
 type DeliveryStart = Pick<InputDelivery, 'record' | 'ids' | 'start'> & {
   readonly id: string

@@ -33,11 +33,3 @@ export function eventAt({ events }: Timeline, time: number, { kind, partition, h
     event.kind === kind && event.about.includes(partition) && event.host === (host ?? event.host)
   return eventsAt(events, time).find(index => isWanted(events[index]!)) ?? null
 }
-
-/**
- * Returns whether an event came too early to concern the finding's record, whose first step is at `since`. Earlier
- * client actions, offset commits and rebalances were about other records. Earlier events of brokers may still have led
- * to the failure.
- */
-export const predatesRecord = ({ host, kind, time }: TimelineEvent, since: number): boolean =>
-  time < since && (host.startsWith('client') || kind === 'committed-offset' || kind === 'group')

@@ -4,11 +4,9 @@
 import { faultBegunIn } from '../trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
-import { beginningOf, lastWhere } from '../trace/timeline/causes.ts'
 import { chainTo } from '../trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { isNotCoveredBy, stepAt, type StoryStep } from './story.ts'
-import { observedEvents } from './observed-events.ts'
 import { violationOf } from './violation.ts'
 import { type RunWithStory, whatBroke } from './what-broke.ts'
 
@@ -39,7 +37,7 @@ export function faultStorySteps(finding: Finding, run: FaultStepsRun): StoryStep
 }
 
 /**
- * Chooses the faults to show. Faults that caused an error in the story have priority. Then come the last faults in the
+ * Chooses the faults to show. They are the last faults in the
  * causal chain of the failure or, if there are none, those that hit a client around one of its steps.
  */
 function relevantFaults(finding: Finding, until: number, run: FaultStepsRun): number[] {
@@ -49,8 +47,6 @@ function relevantFaults(finding: Finding, until: number, run: FaultStepsRun): nu
     code === 'fault' && kind === 'fault' && time <= until ? [index] : [],
   )
   if (run.isMinimal === true || all.length <= FEW_FAULTS) return all
-  // A story that follows a causal chain already shows the faults that affected the chain.
-  if (story.some(({ isOnChain }) => isOnChain)) return faultsBehindErrors(run).filter(index => all.includes(index))
   const chain = chainTo(timeline, whatBroke(finding, run))
   const inChain = all.filter(index => chain.some(({ event }) => event === index))
   const isNear = (index: number): boolean => {
@@ -63,34 +59,7 @@ function relevantFaults(finding: Finding, until: number, run: FaultStepsRun): nu
       return isAffected && time >= fault.time - NEAR_US && time <= end + NEAR_US
     })
   }
-  const behindErrors = faultsBehindErrors(run).filter(index => all.includes(index))
-  const others = (inChain.length > 0 ? inChain : all.filter(isNear)).filter(index => !behindErrors.includes(index))
-  return [...others, ...behindErrors].slice(-FEW_FAULTS)
-}
-
-/**
- * Finds the faults that were active when a client got an injected error at a step of the story. They need their own
- * search, because a database fault names no client, and no Kafka message leads back to it.
- */
-function faultsBehindErrors({ timeline, trace, story }: FaultStepsRun): number[] {
-  const { events, faults } = timeline
-  const shown = story.flatMap(({ event }) => (event === null || events[event]!.kind === 'fault' ? [] : event))
-  const injectedErrors = observedEvents('dependency-failed', 'failed', timeline, trace).filter(({ index, data }) => {
-    // A step refers to the start of its operation, which is the client's last event before the error.
-    const last = lastWhere(events, index, ({ host, kind }) => host === data.client && kind !== 'fault')
-    return shown.includes(index) || shown.includes(last)
-  })
-  return faults
-    .filter(({ hosts, from, to }) =>
-      injectedErrors.some(({ event: { host, time } }) => hosts.includes(host) && from <= time && time <= (to ?? from)),
-    )
-    .map(fault => beginningOf(events, fault))
-}
-
-/** Returns whether a step is about a fault that one of the other steps already describes. */
-export function repeatsFault({ event }: StoryStep, others: readonly StoryStep[], timeline: Timeline): boolean {
-  const fault = timeline.events[event ?? -1]
-  return fault?.code === 'fault' && fault.kind === 'fault' && others.some(step => describesFault(step, fault, timeline))
+  return (inChain.length > 0 ? inChain : all.filter(isNear)).slice(-FEW_FAULTS)
 }
 
 /** A step also describes a fault if it shows the process stop or the SIGTERM that the fault caused. */

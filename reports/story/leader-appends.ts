@@ -16,8 +16,11 @@ export interface AppendedRecord extends PartitionOffset {
 export const topicOf = ({ partition }: Pick<PartitionOffset, 'partition'>): string =>
   partition.slice(0, partition.lastIndexOf('-'))
 
+const cache = new WeakMap<Timeline['partitions'], readonly AppendedRecord[]>()
+
 /** Returns the appends in chronological order. */
-export function leaderAppends({ partitions }: Timeline): AppendedRecord[] {
+export function leaderAppends({ partitions }: Timeline): readonly AppendedRecord[] {
+  if (cache.has(partitions)) return cache.get(partitions)!
   const appends: AppendedRecord[] = []
   for (const [partition, { replicas, contents }] of Object.entries(partitions))
     for (const [host, { batches }] of Object.entries(replicas))
@@ -26,6 +29,7 @@ export function leaderAppends({ partitions }: Timeline): AppendedRecord[] {
         contents[batch.crc]?.forEach((text, position) => {
           if (text !== null) appends.push({ partition, offset: batch.firstOffset + position, host, batch, text })
         })
+  cache.set(partitions, appends)
   return appends.sort((a, b) => a.batch.from - b.batch.from)
 }
 

@@ -6,7 +6,7 @@
 import { namesOf } from '../trace/words/known-names.ts'
 import { checkerStorySteps } from './checker-steps.ts'
 import { eventStoryStep, eventsUpTo, partitionStorySteps } from './partition-steps.ts'
-import type { StoryRun } from './complete-story.ts'
+import type { StoryRun } from './build-story.ts'
 import { sortSteps, isNotCoveredBy, type StoryStep } from './story.ts'
 import { isQuorumViolation, type MonitorFinding, violationsBefore } from './violation.ts'
 

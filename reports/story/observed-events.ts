@@ -76,6 +76,8 @@ export function clientActivity(timeline: Timeline, trace: ColumnarTrace): Client
   }
 }
 
+const cache = new WeakMap<readonly TimelineEvent[], Map<string, unknown>>()
+
 /**
  * Returns all traced observations of one kind. `eventKind` is the coarser kind of their events in the timeline, which
  * spares reading the other rows of the trace.
@@ -85,8 +87,12 @@ export function observedEvents<K extends ObservationKind>(
   eventKind: TimelineEvent['kind'],
   { events }: Timeline,
   trace: ColumnarTrace,
-): TracedEvent<K>[] {
+): readonly TracedEvent<K>[] {
+  const known = cache.get(events) ?? cache.set(events, new Map()).get(events)!
+  const key = `${kind} ${eventKind}`
+  if (known.has(key)) return known.get(key) as readonly TracedEvent<K>[]
   const found: TracedEvent<K>[] = []
+  known.set(key, found)
   events.forEach((event, index) => {
     const traced = event.kind === eventKind ? trace.at(event.row) : undefined
     if (traced?.type === 'observation' && traced.event.kind === kind)

@@ -2,10 +2,9 @@
  * Chooses the most relevant events of a run as extra steps, to fill the gaps in the checker's explanation of a failure.
  */
 import { partitionNameOf } from '../trace/words/phrases.ts'
-import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { isHarness } from './host-names.ts'
-import { firstEventFrom, predatesRecord } from './events-at.ts'
+import { firstEventFrom } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
 /** The priority of each kind of event, where higher comes first. Kinds that are not listed are never chosen. */
@@ -38,18 +37,11 @@ export interface RelevanceCriteria {
   readonly count: number
   /** The partition that the finding concerns, or null if any partition may be relevant. */
   readonly partition: string | null
-  /** The clients that appear in the story. Their rebalances are relevant too. */
-  readonly hosts: ReadonlySet<string>
   /** Returns whether the finding is about this name, such as a transactional id. Events about it rank higher. */
   readonly isNamed: (name: string) => boolean
   readonly nameOf: (host: string) => string
-  /** What clients did before this time does not concern the record. */
-  readonly since: number
   /** The steps that the story already has. */
   readonly existingSteps: readonly StoryStep[]
-  /** Returns whether the event with this index is known to have no part in the failure. */
-  readonly isIrrelevant: (event: number) => boolean
-  readonly trace: ColumnarTrace
 }
 
 export function relevantEventStorySteps(timeline: Timeline, criteria: RelevanceCriteria): StoryStep[] {
@@ -58,9 +50,8 @@ export function relevantEventStorySteps(timeline: Timeline, criteria: RelevanceC
   const shownTimes = new Set(criteria.existingSteps.map(({ time }) => time))
   for (let index = firstEventFrom(events, criteria.from); index < events.length; index++) {
     const event = events[index]!
-    if (event.time > criteria.to && !isLateFailure(index, events, criteria)) continue
-    if (shownTimes.has(event.time) || isCommitShown(event, criteria)) continue
-    if (predatesRecord(event, criteria.since) || criteria.isIrrelevant(index)) continue
+    if (event.time > criteria.to) break
+    if (shownTimes.has(event.time)) continue
     const priority = priorityOf(event, criteria, timeline)
     if (priority > 0) priorities.set(index, priority)
   }
@@ -76,66 +67,18 @@ export function relevantEventStorySteps(timeline: Timeline, criteria: RelevanceC
     if (times.has(time)) continue
     times.add(time)
     chosen.push(group)
-    const call = startOfSlowCall(group[0]!, events, criteria.trace)
-    if (call >= 0 && chosen.length < criteria.count) chosen.push([call])
   }
   return chosen.map(group => stepOf(group, events, criteria.nameOf))
 }
-
-const LATE_FAILURE_US = 3_000_000
-
-/**
- * Returns whether the event is a failed call that still counts although it comes after the period. A call may fail only
- * at its timeout, which in Kafka can be minutes after the steps of the story.
- */
-function isLateFailure(index: number, events: readonly TimelineEvent[], criteria: RelevanceCriteria): boolean {
-  if (!isFailedCall(events[index]!, criteria)) return false
-  if (events[index]!.time <= criteria.to + LATE_FAILURE_US) return true
-  return (events[startOfSlowCall(index, events, criteria.trace)]?.time ?? Infinity) <= criteria.to
-}
-
-const isFailedCall = ({ kind, host }: TimelineEvent, { hosts }: RelevanceCriteria): boolean =>
-  kind === 'failed' && hosts.has(host)
-
-/**
- * If the event is a call that failed long after it began, returns the index of its start, so that the story can show
- * both. Otherwise it returns -1.
- */
-function startOfSlowCall(index: number, events: readonly TimelineEvent[], trace: ColumnarTrace): number {
-  const { kind, row, host, time } = events[index]!
-  const ended = kind === 'failed' ? trace.at(row) : undefined
-  if (ended?.type !== 'observation' || ended.event.kind !== 'call-ended') return -1
-  const { id } = ended.event
-  return events.findIndex(event => {
-    if (event.kind !== 'call' || event.host !== host || event.time > time - SLOW_CALL_US) return false
-    const begun = trace.at(event.row)
-    return begun.type === 'observation' && begun.event.kind === 'call-begun' && begun.event.id === id
-  })
-}
-
-const SLOW_CALL_US = 300_000
-
-/** Returns whether the story already has this commit, for which the client and the coordinator each have an event. */
-const isCommitShown = ({ code, fields, host }: TimelineEvent, { existingSteps }: RelevanceCriteria): boolean =>
-  code === 'client-committed' &&
-  existingSteps.some(
-    step =>
-      (step.code === 'committed' || step.code === 'committed-back') &&
-      step.client === host &&
-      fields.offsets.some(entry => entry.offset === step.offset && partitionNameOf(entry) === step.partition),
-  )
 
 /**
  * Returns the event's priority, or 0 if it is irrelevant. An event's `weight` is 0 if it is routine, and at least 2 if
  * it is a key event.
  */
 function priorityOf(event: TimelineEvent, criteria: RelevanceCriteria, { partitions }: Timeline): number {
-  const { kind, weight, host, about, time, code, fields, involved } = event
+  const { kind, weight, host, about } = event
   const priority = PRIORITY_BY_KIND[kind] ?? 0
   if (priority === 0 || weight === 0 || isHarness(host)) return 0
-  // The client has an event of its own for the commit.
-  if (code === 'offset-committed' && fields.producerId < 0 && involved.some(client => criteria.hosts.has(client)))
-    return 0
   const eventPartitions = about.filter(name => partitions[name] !== undefined)
   if (criteria.partition !== null && eventPartitions.length > 0 && !eventPartitions.includes(criteria.partition))
     return 0
@@ -143,16 +86,10 @@ function priorityOf(event: TimelineEvent, criteria: RelevanceCriteria, { partiti
   // must not displace its key events.
   if (about.some(name => partitions[name] === undefined && criteria.isNamed(name)))
     return priority + (weight >= 2 ? 3 : 2)
-  if (isFailedCall(event, criteria) || (kind === 'stopped' && criteria.hosts.has(host))) return priority + 4
-  // Rebalances before the first step of the story are irrelevant.
-  const isRebalance =
-    kind === 'group' && criteria.hosts.has(host) && criteria.existingSteps.some(step => isNotAfter(step, time))
-  if (weight >= 2 || kind === 'retry' || isRebalance) return priority
+  if (weight >= 2 || kind === 'retry') return priority
   // Compaction and transaction markers are routine, so they are shown only if nothing better is found.
   return criteria.partition !== null && (kind === 'retention' || kind === 'transaction') ? 1 : 0
 }
-
-const isNotAfter = (step: StoryStep, time: number): boolean => step.time !== null && step.time <= time
 
 /** Groups events with the same text, such as the retries of a batch, or the deletion of a segment by all replicas. */
 function groupEqual(indices: readonly number[], events: readonly TimelineEvent[]): number[][] {

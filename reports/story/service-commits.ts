@@ -1,15 +1,16 @@
-/**
- * Finds the offset commit with which a service's process moved past a record, and describes its outcome for a story.
- */
+/** Finds the outcome of an offset commit, and the commit with which a process moved past a record. */
 import { COMMIT_REQUEST } from '../../src/simulator/api/observations/service.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import { requestedCommits } from './requested-commits.ts'
+import { requestedCommits, type RequestedCommit } from './requested-commits.ts'
 import type { PartitionOffset } from './find-subject.ts'
-import type { StoryFact } from './story.ts'
-import { type EventOfProcess, type TracedEvent, observedEvents, processOf } from './observed-events.ts'
+import { type EventOfProcess, type TracedEvent, observedEvents, isSameProcess } from './observed-events.ts'
+import { attemptLog } from './attempt-log.ts'
+import { eventsAt } from './events-at.ts'
+import type { InputDelivery } from './deliveries.ts'
+import type { ServiceRun } from './service-run.ts'
 
 export interface ServiceCommit extends TracedEvent<'service-commits'> {
   /** The offset to commit for the record's partition. */
@@ -24,8 +25,10 @@ export interface ServiceCommit extends TracedEvent<'service-commits'> {
   readonly isAborted: boolean
   /** Whether the commit may have taken effect, so that the group would resume after the record. */
   readonly mayHaveSucceeded: boolean
-  /** The number of rejected commits past the record, starting with this one. */
-  readonly refusals?: number
+  /** The index of the event with its response, if it got one. */
+  readonly ended: number | undefined
+  /** The index of the event of its step. The automatic commit of a script has an event only if it is stored. */
+  readonly toldAt: number | undefined
   /** The first commit past the record that was rejected before this one. */
   readonly refusedBefore?: ServiceCommit
 }
@@ -42,103 +45,93 @@ export function commitAfter(
   trace: ColumnarTrace,
   until = Infinity,
 ): ServiceCommit | undefined {
-  const isAfterRead = (other: EventOfProcess): boolean =>
-    other.index > read.index && other.index < until && processOf(other) === processOf(read)
-  const hostCommits = requestedCommits(timeline, trace).filter(commit => commit.event.host === read.event.host)
-  const requested = hostCommits.filter(isAfterRead)
-  const confirmations = observedEvents('client-committed', 'committed-offset', timeline, trace).filter(isAfterRead)
-  const refusals = observedEvents('service-refused', 'retry', timeline, trace).filter(isAfterRead)
-  const transactionEnds = [
-    ...observedEvents('client-transaction', 'transaction', timeline, trace),
-    ...observedEvents('client-transaction', 'failed', timeline, trace),
-  ]
-    .filter(change => isAfterRead(change) && change.data.phase !== 'begin')
-    .sort((a, b) => a.index - b.index)
-  const commits = requested
-    .filter(({ data }) => offsetOf(data, record) > record.offset)
-    .map((commit): ServiceCommit => {
-      const { groupId, transactionalId } = commit.data
-      const offset = offsetOf(commit.data, record)
-      const nextCommitIndex =
-        requested.find(({ index, data }) => index > commit.index && data.groupId === groupId)?.index ?? Infinity
-      const error =
-        commit.thrown ??
-        refusals.find(
-          ({ index, data }) =>
-            index > commit.index && index < nextCommitIndex && data.request === `${COMMIT_REQUEST} ${groupId}`,
-        )?.data.error
-      // A retry or a restarted process sends the same offsets, and what follows then belongs to that request.
-      const repeat = hostCommits.find(({ index, data }) => index > commit.index && offsetOf(data, record) === offset)
-      const isBeforeRepeat = ({ index }: { readonly index: number }): boolean =>
-        index > commit.index && index < (repeat?.index ?? Infinity)
-      const transactionEnd = transactionEnds.find(
-        ({ index, data }) => index > commit.index && data.transactionalId === transactionalId,
-      )
-      const isConfirmed =
-        transactionalId === null
-          ? error === undefined &&
-            confirmations.some(
-              confirmation => isBeforeRepeat(confirmation) && offsetOf(confirmation.data, record) === offset,
-            )
-          : error === undefined && transactionEnd?.data.phase === 'commit'
-      const isAborted = transactionEnd !== undefined && transactionEnd.data.phase !== 'commit'
-      const isStored = (timeline.groups[groupId]?.committed[record.partition] ?? []).some(
-        ([time, stored]) =>
-          time >= commit.event.time &&
-          time <= (repeat?.event.time ?? Infinity) &&
-          stored?.offset === offset &&
-          stored.by === commit.event.host,
-      )
-      return {
-        ...commit,
-        offset,
-        isConfirmed,
-        isStored,
-        error,
-        isAborted,
-        mayHaveSucceeded: error === undefined && !isAborted,
-      }
-    })
-  return chooseCommit(commits)
+  const commits = requestedCommits(timeline, trace)
+    .filter(one => one.index > read.index && one.index < until && isSameProcess(one, read))
+    .filter(({ data }) => offsetOf(data, record.partition) > record.offset)
+  const all: ServiceCommit[] = []
+  for (const commit of commits) {
+    const one = withOutcome(commit, record.partition, timeline, trace, until)
+    const refused = all.find(({ error }) => error !== undefined)
+    if (one.isConfirmed || (one.isStored && one.mayHaveSucceeded))
+      return refused ? { ...one, refusedBefore: refused } : one
+    all.push(one)
+  }
+  return all.find(({ error }) => error !== undefined) ?? all.find(({ mayHaveSucceeded }) => mayHaveSucceeded) ?? all[0]
 }
 
-function chooseCommit(commits: readonly ServiceCommit[]): ServiceCommit | undefined {
-  const successful = commits.find(commit => commit.isConfirmed || (commit.isStored && commit.mayHaveSucceeded))
-  const refused = commits.filter(({ error, index }) => error !== undefined && index < (successful?.index ?? Infinity))
-  const firstRefused = refused[0] && { ...refused[0], refusals: refused.length }
-  if (successful !== undefined)
-    return firstRefused === undefined ? successful : { ...successful, refusedBefore: firstRefused }
-  return firstRefused ?? commits.find(commit => commit.mayHaveSucceeded) ?? commits[0]
-}
-
-/** Returns the structured meaning of the commit's step. `isUndone` says that the record's side effect is missing. */
-export function commitFact(commit: ServiceCommit, { partition }: PartitionOffset, isUndone = false): StoryFact {
-  const { data, event, offset, isConfirmed, isStored, error } = commit
-  const hasSucceeded = isConfirmed || (error === undefined && data.transactionalId === null && isStored)
-  if (!hasSucceeded) return { code: 'commit-requested' }
-  return { code: 'committed', client: event.host, partition, offset, ...(isUndone && { leavesUndone: true }) }
-}
-
-/** Returns the words that follow the host's name. `offsetText` is a phrase such as `offset 5 of orders-0`. */
-export function commitText(
-  { data, isConfirmed, isStored, error, isAborted, refusals = 1 }: ServiceCommit,
-  offsetText: string,
-  record: string,
-): string {
-  if (isConfirmed) return `commits ${offsetText}: ${record} counts as done`
-  if (error !== undefined)
-    return `asks to commit ${offsetText}, but gets the error ${error}${refusals > 1 ? ` (${refusals} refusals)` : ''}`
-  if (data.transactionalId === null && isStored)
-    return `commits ${offsetText}, and gets no response: ${record} counts as done`
-  if (data.transactionalId === null) return `asks to commit ${offsetText}, and gets no response`
-  return (
-    `asks to commit ${offsetText} in a transaction, ` +
-    `${isAborted ? 'but it is aborted' : 'and never learns how it ends'}`
+/** Adds what became of a commit for one of its partitions. Events from the index `until` on do not count. */
+export function withOutcome(
+  commit: RequestedCommit,
+  partition: string,
+  timeline: Timeline,
+  trace: ColumnarTrace,
+  until = Infinity,
+): ServiceCommit {
+  const { groupId, transactionalId } = commit.data
+  const offset = offsetOf(commit.data, partition)
+  const follows = (one: EventOfProcess): boolean =>
+    one.index > commit.index && one.index < until && isSameProcess(one, commit)
+  const requested = requestedCommits(timeline, trace)
+  const next = requested.find(one => follows(one) && one.data.groupId === groupId)?.index ?? Infinity
+  const refusal = observedEvents('service-refused', 'retry', timeline, trace).find(
+    one => follows(one) && one.index < next && one.data.request === `${COMMIT_REQUEST} ${groupId}`,
   )
+  const error = commit.thrown ?? refusal?.data.error
+  // A retry or a restarted process sends the same offsets, and what follows then belongs to that request.
+  const repeat = requested.find(
+    ({ index, event, data }) =>
+      index > commit.index && event.host === commit.event.host && offsetOf(data, partition) === offset,
+  )
+  const confirmation = observedEvents('client-committed', 'committed-offset', timeline, trace).find(
+    one => follows(one) && one.index < (repeat?.index ?? Infinity) && offsetOf(one.data, partition) === offset,
+  )
+  const [transactionEnd] = (['transaction', 'failed'] as const)
+    .flatMap(
+      kind =>
+        observedEvents('client-transaction', kind, timeline, trace).find(
+          one => follows(one) && one.data.phase !== 'begin' && one.data.transactionalId === transactionalId,
+        ) ?? [],
+    )
+    .sort((a, b) => a.index - b.index)
+  const isAborted = transactionEnd !== undefined && transactionEnd.data.phase !== 'commit'
+  const stored = (timeline.groups[groupId]?.committed[partition] ?? []).find(
+    ([time, one]) =>
+      time >= commit.event.time &&
+      time <= (repeat?.event.time ?? Infinity) &&
+      one?.offset === offset &&
+      one.by === commit.event.host,
+  )
+  const isOfTimer = commit.event.code === 'call-begun' && commit.data.source === null
+  const storedAt =
+    stored && eventsAt(timeline.events, stored[0]).find(at => timeline.events[at]!.code === 'offset-committed')
+  return {
+    ...commit,
+    offset,
+    isConfirmed:
+      error === undefined &&
+      (transactionalId === null ? confirmation !== undefined : transactionEnd?.data.phase === 'commit'),
+    isStored: stored !== undefined,
+    error,
+    isAborted,
+    mayHaveSucceeded: error === undefined && !isAborted,
+    ended: (refusal ?? confirmation)?.index,
+    toldAt: isOfTimer ? (confirmation?.index ?? storedAt) : commit.index,
+  }
+}
+
+/** Returns the commit that ends a delivery, unless its process received the record again first. */
+export function commitOf(delivery: InputDelivery, run: ServiceRun): ServiceCommit | undefined {
+  const { input, topicAndProgram, record, start } = delivery
+  const redelivery = attemptLog(run).deliveries.find(
+    other =>
+      other.input === input &&
+      other.topicAndProgram === topicAndProgram &&
+      other.start.index > start.index &&
+      isSameProcess(other.start, start),
+  )
+  return record && commitAfter(start, record, run.timeline, run.trace, redelivery?.start.index)
 }
 
 /** Returns -1 if the commit does not include this partition. */
-const offsetOf = (
-  { offsets }: Pick<ObservationOf<'service-commits'>, 'offsets'>,
-  { partition }: PartitionOffset,
-): number => offsets.find(entry => partitionName(entry.topic, entry.partition) === partition)?.offset ?? -1
+const offsetOf = ({ offsets }: Pick<ObservationOf<'service-commits'>, 'offsets'>, partition: string): number =>
+  offsets.find(entry => partitionName(entry.topic, entry.partition) === partition)?.offset ?? -1

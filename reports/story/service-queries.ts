@@ -170,22 +170,15 @@ export function effectOf(query: Query, all: readonly Query[], losses: readonly P
 function writeOf(query: Query, all: readonly Query[], losses: readonly PowerLoss[]): ServiceWrite {
   const { index, event, data, end } = query
   const { outcome, loss } = effectOf(query, all, losses)
-  const outcomeText = outcome === undefined ? '' : `, but ${outcome}`
   return {
     index,
     event,
     template: templateOf(data),
     sink: sinkOf(data),
-    text: (name, again) =>
-      `writes ${name}${again} to ${databaseName(data)}${outcomeText}: ${resultText(data.sql, end)}`,
     isDone: outcome === undefined && loss === undefined,
     isUnchanged: end?.data.isUnchanged === true,
-    loss,
   }
 }
-
-const resultText = (sql: string, end: Query['end']): string =>
-  end === undefined || end.data.error !== null ? sql : `${sql} → ${end.data.result}`
 
 /** Returns the statement, and those that follow on its connection up to the end of its transaction. */
 export function restOfTransaction(query: Query, all: readonly Query[]): readonly Query[] {

@@ -9,13 +9,13 @@ import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
-import { endInDeploy } from './deploy-steps.ts'
 import type { PartitionOffset, SubjectRecord } from './find-subject.ts'
 import { isForwardedRecord } from './finding-fields.ts'
 import { type Query, queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
 import type { TracedEvent } from './observed-events.ts'
 import type { SentInput } from './input-steps.ts'
+import { exitText } from '../trace/words/deploys.ts'
 
 export interface ServiceRun {
   readonly finding: Finding
@@ -150,4 +150,16 @@ export function howEnded(event: TimelineEvent, trace: ColumnarTrace, tense: keyo
   const verbs = ENDINGS[tense]
   if (how === 'halt') return reason === 'shutdown' ? verbs.shutdown : `${verbs.halt} (${reason})`
   return how === 'shutdown' ? (endInDeploy(event, trace, verbs.halt) ?? verbs.shutdown) : verbs[how]
+}
+
+/** Returns a phrase such as `ends (exit code 143)` if a deploy stopped the process. */
+function endInDeploy(stop: TimelineEvent, trace: ColumnarTrace, verb?: string): string | undefined {
+  // The exit is traced at the same time as the stop, in an earlier row.
+  for (let row = stop.row; row >= 0; row--) {
+    const traced = trace.at(row)
+    if (traced.time < stop.time) break
+    if (traced.type === 'observation' && traced.event.kind === 'service-exited' && traced.node === stop.host)
+      return exitText(traced.event, verb)
+  }
+  return undefined
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the output records and HTTP calls of a service that contain the id of an input record, and describes each for a
- * story. `service-queries.ts` does the same for database statements.
+ * Finds the output records and HTTP calls of a service that contain the id of an input record. `service-queries.ts` does
+ * the same for database statements.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
@@ -9,7 +9,6 @@ import { hasName } from '../trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { refusalOf } from '../trace/words/services.ts'
 import type { PartitionOffset } from './find-subject.ts'
-import { producerText } from './leader-appends.ts'
 import { type StoredCopy, copiesOf } from './stored-copies.ts'
 import { type TracedEvent, observedEvents, processOf } from './observed-events.ts'
 
@@ -21,14 +20,10 @@ export interface ServiceWrite {
   readonly template: string
   /** The sink as findings name it, such as `topic bills`, `table bills` or `POST https://example.com/bills/{id}`. */
   readonly sink: string
-  /** Returns the words after the host's name, such as `writes record 17 again: it is stored in bills-0 at offset 7`. */
-  readonly text: (name: string, again: string) => string
   /** Whether the write took effect. */
   readonly isDone: boolean
   /** Whether the database responded that there was nothing to change. */
   readonly isUnchanged?: boolean
-  /** The power failure that lost the write after its commit. */
-  readonly loss?: TracedEvent<'machine-crash-loss'> | undefined
 }
 
 interface Send extends TracedEvent<'service-sent'> {
@@ -56,7 +51,6 @@ export function writesFor(
       event,
       template: `${method} ${url.replace(/\?.*/s, '')}`,
       sink: `${method} ${url.replace(/\?.*/s, '').replaceAll(id, '{id}')}`,
-      text: (name, again) => `calls ${method} ${url} for ${name}${again}${refusalOf(status, isRefused)}`,
       isDone: refusalOf(status, isRefused) === '',
     }))
   // A copy that was lost before its acknowledgement is left out, because a retry may have replaced it.
@@ -65,7 +59,7 @@ export function writesFor(
     partitions.every(partition => shownCopies.every(copy => copy.partition !== partition)),
   )
   return [
-    ...shownCopies.flatMap(copy => writeOfCopy(copy, shownCopies, sends)),
+    ...shownCopies.flatMap(copy => writeOfCopy(copy, sends)),
     ...unstored.slice(-1).map(unstoredWrite),
     ...calls,
   ].sort((a, b) => a.index - b.index)
@@ -98,15 +92,8 @@ const hasConfirmed = ({ event, confirmed }: Send, { partition, offset, time }: S
 
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
-const OUTCOME_TEXTS: Readonly<Record<StoredCopy['outcome'], (offsetText: string) => string>> = {
-  stored: offsetText => `it is stored in ${offsetText}`,
-  lost: offsetText => `it was stored in ${offsetText}, and then lost`,
-  aborted: offsetText => `it is stored in ${offsetText}, but its transaction is aborted`,
-  open: offsetText => `it is stored in ${offsetText}, but its transaction is never committed`,
-}
-
-function writeOfCopy(copy: StoredCopy, all: readonly StoredCopy[], sends: readonly Send[]): ServiceWrite[] {
-  const { partition, offset, time, outcome } = copy
+function writeOfCopy(copy: StoredCopy, sends: readonly Send[]): ServiceWrite[] {
+  const { partition, time, outcome } = copy
   // Prefer a match by acknowledgement, because the requests of several processes may arrive out of order.
   const send =
     sends.find(request => hasConfirmed(request, copy)) ??
@@ -114,11 +101,7 @@ function writeOfCopy(copy: StoredCopy, all: readonly StoredCopy[], sends: readon
   if (send === undefined) return []
   const { index, event } = send
   const topic = topicOf(partition)
-  // The producer's id and sequence matter only for a duplicate, where they show why the broker did not detect it.
-  const producer = all.some(other => other !== copy && topicOf(other.partition) === topic) ? producerText(copy) : ''
-  const text = (name: string, again: string): string =>
-    `writes ${name}${again}: ${OUTCOME_TEXTS[outcome](`${partition} at offset ${offset}${producer}`)}`
-  return [{ index, event, template: topic, sink: sinkName('topic', topic), text, isDone: outcome === 'stored' }]
+  return [{ index, event, template: topic, sink: sinkName('topic', topic), isDone: outcome === 'stored' }]
 }
 
 const unstoredWrite = ({ index, event, partitions }: Send): ServiceWrite => ({
@@ -126,6 +109,5 @@ const unstoredWrite = ({ index, event, partitions }: Send): ServiceWrite => ({
   event,
   template: partitions.map(topicOf).join(' '),
   sink: sinkName('topic', topicOf(partitions[0]!)),
-  text: (name, again) => `sends ${name}${again} to ${partitions.join(', ')}, but no broker stores it`,
   isDone: false,
 })

@@ -1,6 +1,6 @@
 /**
- * Defines the steps of a story, and sorts and deduplicates them. A story is the short list of events that explain a
- * failure, which a report shows under "What happened". `build-story.ts` assembles it.
+ * Defines the steps of a story, and sorts and deduplicates them. A story is the list of events that a report shows
+ * under "What happened". `build-story.ts` assembles it.
  *
  * The files of this folder share these terms:
  * - A finding is an anomaly that a checker or a monitor reports. Its `key` is usually a partition, such as `orders-0`.
@@ -60,6 +60,7 @@ export type StoryFact =
         | 'first-violation'
         | 'invoked'
         | 'isr-shrunk'
+        | 'left-out'
         | 'logged'
         | 'member-removed'
         | 'metadata-lost'
@@ -100,6 +101,10 @@ export type StoryStep = StoryFact & {
   readonly time: number | null
   /** The index of the step's event in the timeline, if it has one. */
   readonly event: number | null
+  /** The index of the event with the response to its request, if it got one. */
+  readonly end?: number
+  /** In the story of a user's code, the indices of all events that the step tells. */
+  readonly told?: readonly number[]
   /** The index of the step's operation in the history, if it has one. */
   readonly operation: number | null
   /** The line of the user's code, such as `billing.ts:48`, or null if the step is outside that code. */
@@ -110,7 +115,7 @@ export type StoryStep = StoryFact & {
   readonly staysWithNext?: true
   /** Marks the step that makes the failure inevitable. Every story has one, unless none of its steps has a time. */
   readonly isDecisive?: true
-  /** Marks a step of the causal chain (`reports/chain`). Such a step is never dropped to shorten the story. */
+  /** In the story of a user's code, marks a step from which the finding follows. The others are its context. */
   readonly isOnChain?: true
   /** Marks a step that shows how Kafka lost or duplicated the record on which the user's code failed. */
   readonly isOfKafka?: true
@@ -146,10 +151,6 @@ export function withoutRepeats(steps: readonly StoryStep[]): StoryStep[] {
       steps.some(other => other.isDecisive && isRepeatedBy(step, other)) ? { ...step, isDecisive: true } : step,
     )
 }
-
-/** Returns the zero-based positions of these steps in the story. */
-export const positionsIn = (story: readonly StoryStep[], steps: readonly StoryStep[]): number[] =>
-  story.flatMap((shown, position) => (steps.some(step => isRepeatedBy(shown, step)) ? [position] : []))
 
 /** Creates a step for the timeline event with this index. */
 export function stepAt(fact: StoryFact, text: string, index: number, { time, source }: TimelineEvent): StoryStep {
@@ -187,8 +188,7 @@ export function sortSteps(steps: readonly StoryStep[]): StoryStep[] {
   return keyed.map(({ step }) => step)
 }
 
-/** Orders added steps with the same time by their events. Steps of a causal chain are already in the right order. */
+/** Orders added steps with the same time by their events. */
 function eventOrder(a: StoryStep, b: StoryStep): number {
-  if (a.isOnChain && b.isOnChain) return 0
   return a.isAdded && b.isAdded && a.event !== null && b.event !== null ? a.event - b.event : 0
 }

@@ -45,7 +45,7 @@ export function toldCauses(causes: readonly Cause[] = []): ToldCause[] {
     return {
       code,
       texts: [...texts, ...more],
-      fix: own[0]!.fix,
+      fix: isSymptom(code) ? undefined : own[0]!.fix,
       isSymptom: isSymptom(code),
       docs: `kafka-trial/${entryOf(code)}`,
     }

@@ -1,6 +1,5 @@
 /** Summarizes a failure as text for the terminal or a test's error message, and as Markdown for CI services. */
 import { plainText } from '../../src/base/plain-text.ts'
-import { count } from '../../src/base/words.ts'
 import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
 import { faultList } from '../fault-sentence.ts'
 import { withLabels } from '../host-labels.ts'
@@ -16,7 +15,6 @@ import {
 } from './cause-lines.ts'
 import { markdownCode, markdownText } from './markdown.ts'
 import { counterexampleParts } from '../counterexample.ts'
-import { MAX_STORY_STEPS } from '../story/complete-story.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { withLine } from '../callers.ts'
 
@@ -26,8 +24,7 @@ import { withLine } from '../callers.ts'
  */
 export function terminalDigest(model: ReportModel, report: string | null, isVerbose = report === null): string {
   const { verdict, reproduce } = withLabels(model)
-  const steps = isVerbose ? verdict.whatHappened : mainSteps(verdict)
-  const omitted = verdict.whatHappened.length - steps.length
+  const steps = verdict.whatHappened
   const word = wordOf(verdict)
   const faults = faultList(model).length
   const tellsFaults = faults > 0 && steps.filter(({ text }) => text.startsWith('Fault: ')).length >= faults
@@ -41,8 +38,7 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
     ...counterexampleParts(verdict.counterexample).flatMap(part =>
       part.lines.map((line, index) => `  ${(index === 0 ? part.label : '').padEnd(8)}${line}`),
     ),
-    ...steps.map(step => `  ${verdict.whatHappened.indexOf(step) + 1}. ${withLine(step)}`),
-    ...(omitted === 0 ? [] : [`  … and ${count(omitted, 'more step')} in the report`]),
+    ...storyLines(steps),
     ...(isVerbose || !isExplained ? field('why', verdict.whyImpossible) : []),
     ...field('program', verdict.program?.text),
     ...causeLines(verdict.causes, isVerbose),
@@ -61,16 +57,20 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
   return plainText(lines.join('\n'))
 }
 
-/** Shortens a long story from its end, but keeps the evidence of the causes, and the decisive step with its lead-up. */
-function mainSteps({ whatHappened, causes = [] }: ReportModel['verdict']): readonly ReportStep[] {
-  // A chain has its own limit, and would not explain the failure with a gap in it.
-  if (whatHappened.some(({ isOnChain }) => isOnChain)) return whatHappened
-  const decisive = whatHappened.findIndex(({ isDecisive }) => isDecisive) + 1
-  const numbers = new Set([decisive - 2, decisive - 1, decisive].filter(number => number > 0))
-  for (const number of causes.flatMap(({ steps = [] }) => steps)) numbers.add(number)
-  for (let number = 1; numbers.size < MAX_STORY_STEPS; number++) numbers.add(number)
-  return whatHappened.filter((_, at) => numbers.has(at + 1))
+export const storyLines = (steps: readonly ReportStep[]): string[] => [
+  ...steps.map((step, index) => `${isMarked(step, steps) ? '>' : ' '} ${index + 1}. ${withLine(step)}`),
+  ...(steps.some(step => isMarked(step, steps)) ? ['  The finding follows from the steps with a ">".'] : []),
+]
+
+/** The story of the risk in a valid run, with its cause. */
+export function riskStoryLines(model: ReportModel): string[] {
+  const { verdict } = withLabels(model)
+  return [...storyLines(verdict.whatHappened), ...causeLines(verdict.causes, false)].map(plainText)
 }
+
+/** A mark says nothing if every step has it. */
+const isMarked = ({ isOnChain }: ReportStep, steps: readonly ReportStep[]): boolean =>
+  isOnChain === true && steps.some(step => step.isOnChain !== true)
 
 /** Returns both the short and the verbose text, for a failure that another thread or process may print. */
 export const digestTexts = (model: ReportModel, report: string | null) => ({
@@ -104,7 +104,10 @@ export function summaryMarkdown(model: ReportModel): string {
       ? ''
       : `What Kafka guarantees: ${markdownText(verdict.promise.text)} ([source](${verdict.promise.link}))`,
     '',
-    ...verdict.whatHappened.map((step, index) => `${index + 1}. ${markdownText(withLine(step))}`),
+    ...verdict.whatHappened.map((step, index, steps) => {
+      const text = markdownText(withLine(step))
+      return `${index + 1}. ${isMarked(step, steps) ? `**${text}**` : text}`
+    }),
     '',
     ...(verdict.whyImpossible === '' ? [] : [`Why that is wrong: ${markdownText(verdict.whyImpossible)}`, '']),
     ...(verdict.program === undefined ? [] : [`**Program at fault:** ${markdownText(verdict.program.text)}`, '']),

@@ -34,18 +34,17 @@ export class Announcer {
   }
 
   found(summary: TrialSummary): void {
-    const { failure, early } = summary
+    const { failure } = summary
     if (failure === undefined) return
     const { workload, home } = this.definitionOf(failure)
     const isBySeed = this.request.announcesSeeds === true
     const command = isBySeed ? undefined : shortCommand(failure, home)
-    // An experiment that replaces a random trial is announced only if it adds a cause.
-    const reason = reasonOf(workload.name, failure.finding, early?.causes[0]?.code)
+    const reason = reasonOf(workload.name, failure.finding)
     if (!this.reasons.has(reason)) {
       this.reasons.add(reason)
       this.announced.add(summary.index)
       this.printed.add(command)
-      this.output.warn(earlyLines(failure, workload, command, early?.causes, this.request.shrinkBudget > 0))
+      this.output.warn(earlyLines(failure, workload, command, this.request.shrinkBudget > 0))
     }
     this.tellWhyGoingOn(summary)
     this.update(summary)

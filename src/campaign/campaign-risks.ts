@@ -23,9 +23,7 @@ const OF_DAMAGE = { anomaly: 'limit-exceeded', conditions: {}, report: null }
 /** Only the cause tells that two losses are one mistake. A campaign does not find the cause of every duplicate. */
 const repeats = ({ anomaly, cause }: Risk, failure: DistinctFailure): boolean =>
   anomaly === failure.anomaly &&
-  (cause === undefined
-    ? anomaly === 'handled-twice'
-    : (failure.causes ?? []).some(({ code }) => code === cause && code !== 'first-difference'))
+  (cause === undefined ? anomaly === 'handled-twice' : (failure.causes ?? []).some(({ code }) => code === cause))
 
 /** Several probes may find one mistake, and shrinking does not always remove the conditions that it does not need. */
 function addsConditions(risk: Risk, other: Risk): boolean {

@@ -1,9 +1,9 @@
 /**
  * The lines that announce a failure as soon as it is confirmed. Shrinking it and telling its story may take minutes,
- * and a user or a CI job that ends the campaign meanwhile must be left with a command that reproduces it.
+ * and a user or a CI job that ends the campaign meanwhile must be left with a command that reproduces it. They name no
+ * cause, because shrinking may change that.
  */
-import type { Cause } from '../../checkers/catalogue/mistakes.ts'
-import { causeLines, closingLines, field } from '../../reports/text/cause-lines.ts'
+import { closingLines, field } from '../../reports/text/cause-lines.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { masked } from '../base/secrets/secrets.ts'
 import { seedOf } from './portable-seed.ts'
@@ -18,14 +18,14 @@ export function earlyLines(
   { finding, plan, origin }: Pick<SeededFailure, 'finding' | 'plan' | 'origin'>,
   workload: Workload,
   command: string | undefined,
-  causes: readonly Cause[] = [],
+
   willShrink = false,
 ): string {
   const title = masked(labelledTitle(finding, plan, workload.userCode)).replace(/\s+/g, ' ')
   const shown = title.length > LONGEST_TITLE ? `${title.slice(0, LONGEST_TITLE)}…` : title
   return [
     `found ${finding.anomaly} in ${workload.name}, seed ${seedOf({ ...plan, origin })}: ${shown}`,
-    ...causeLines(masked(causes), false),
+
     ...field('note', willShrink && command !== undefined ? 'This plan is not shrunk yet.' : null),
     ...(command === undefined ? [] : closingLines(null, command)),
   ].join('\n')

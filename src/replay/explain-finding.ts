@@ -33,7 +33,7 @@ export function explain(finding: Finding, { plan, references = [], ...seen }: Se
   const question = finding.known === undefined ? suiteQuestion(run) : undefined
   if (question !== undefined) {
     const causes = chainCauses(question, { ...run, recheck: userCode?.recheck })
-    return { program: undefined, told: finding, causes, sideBySide: undefined }
+    return { program: undefined, told: finding, causes, difference: undefined, sideBySide: undefined }
   }
   const program = programAtFault(run, userCode?.hosts)
   const told = program?.ownFinding ?? finding
@@ -41,7 +41,7 @@ export function explain(finding: Finding, { plan, references = [], ...seen }: Se
   const difference = first && second && firstDifference({ ...run, finding: told }, [first, second])
   const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
   const causes = program?.lacksId ? [] : findCauses({ ...run, finding: told, difference }, textOf)
-  return { program, told, causes, sideBySide: difference && sideBySide(difference, run.nameOf) }
+  return { program, told, causes, difference, sideBySide: difference && sideBySide(difference, run.nameOf) }
 }
 
 export function logOf({ plan, history, trace }: TracedReference, workload: Workload): ServiceLog {

@@ -38,6 +38,7 @@ import { withControls } from './cause-controls.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
 import { configOf, confirmLines, type Home, homeOf, pinned, reproduceLines, testOf } from './reproduce-lines.ts'
+import { riskFinding } from '../trial/users/damage-risks.ts'
 import { notesOf, noteTexts, warningTexts } from '../trial/users/notes.ts'
 import type { SeedOrigin } from './seed-origin.ts'
 import { userCodeOf } from './user-code.ts'
@@ -145,9 +146,8 @@ function toldRun(
 ): Told {
   try {
     const explained = subject && explain(subject, seen, workload)
-    const { told: finding, causes = [] } = explained ?? {}
-    const causeSteps = causes.flatMap(({ steps }) => steps)
-    return { ...explained, story: publishedStory({ ...input, finding, cause: causes[0]?.cause, causeSteps }) }
+    const { told: finding, causes = [], difference } = explained ?? {}
+    return { ...explained, story: publishedStory({ ...input, finding, causes, difference }) }
   } catch (error) {
     if (input.isShipped === true || error instanceof TrialError) throw error
     const warning = `The story and the cause are missing, which is a bug of Kafka Trial: ${String(error)}`
@@ -199,8 +199,10 @@ export function describeRun(
   const finding = findingOf(request, result)
   // The report of a valid run explains the known issue of Kafka that it showed, if any.
   const known = result.findings.find(({ status }) => status === 'known')
-  // The report of a session is also about anomalies that its settings allow.
-  const subject = finding ?? request.subject ?? known ?? (plan.served === undefined ? undefined : result.findings[0])
+  // That of a service tells the story of its risk, and that of a session the anomalies that its settings allow.
+  const risk = result.verdict === 'valid' ? riskFinding(plan.workload, result.results) : undefined
+  const subject =
+    finding ?? request.subject ?? risk ?? known ?? (plan.served === undefined ? undefined : result.findings[0])
   const checked = { findings: result.findings, history: result.history }
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
   const [{ userCode }, varied] = [workload, inVariant(workload, plan.variant)]

@@ -54,7 +54,7 @@ export function counterMonitor(
     const sum = table.outputOf(row)
     const seen = sum === 0 ? 0 : (sum as number) / (delta ?? 1)
     if (typeof sum !== 'number' || !Number.isInteger(seen) || seen < 0 || seen > most)
-      return wrong(row, 'No selection of the additions begun so far gives this sum.')
+      return wrong(row, 'The additions that had begun by then cannot add up to this sum.')
     if (seen > largest) largest = seen
     opens[seen] = Math.max(opens[seen]!, calls[row]!)
     if (seen > 0) closes[seen - 1] = Math.min(closes[seen - 1]!, returns[row]!)

@@ -26,6 +26,13 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     const text = loggedMessage(line)
     return { kind: 'note', weight: 1, text: `logs: ${text}`, label: label(text, 'log') }
   },
+  'service-used-file': ({ use, path, detail }) => ({
+    kind: 'call',
+    weight: 0,
+    text: `${use} the file ${shown(path)}${detail && (use === 'renames' ? ' to ' : ': ')}${shownWithin(detail.replace(/\s+/g, ' '), LONGEST_LINE)}`,
+    label: `${use} a file`,
+    about: [],
+  }),
   'service-threw': ({ error }) => ({
     kind: 'note',
     weight: 1,

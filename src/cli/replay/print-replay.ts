@@ -1,5 +1,6 @@
 /** Prints a replay for the terminal, and turns it into the outcome for reporters. */
-import { summaryMarkdown } from '../../../reports/text/terminal-digest.ts'
+import { hasRisk } from './recommend-campaign.ts'
+import { riskStoryLines, summaryMarkdown } from '../../../reports/text/terminal-digest.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { Outcome, OutcomeCase } from '../../base/outcome.ts'
 import { count, timeSpan } from '../../base/words.ts'
@@ -56,6 +57,7 @@ function printHeadline(replayed: Replayed, output: CliOutput): void {
   const headline = output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${workload}`)
   output.line(why === undefined ? headline : `${headline}  ${why}`)
   for (const line of warnings) output.line(output.style('yellow', line))
+  if (run !== undefined && hasRisk(replayed)) for (const line of riskStoryLines(run.model)) output.line(line)
 }
 
 function printChecked({ sideEffects, run }: Replayed, output: CliOutput): void {

@@ -1,4 +1,5 @@
 /** Recommends the whole campaign when a replay passes, because a change can spare one trial and leave the bug. */
+import { damageIn } from '../../trial/users/damage-risks.ts'
 import { isShipped } from '../../../workloads/index.ts'
 import type { ReplayTarget } from '../../campaign/replay/find-target.ts'
 import type { Replayed, ReplaySettings } from '../../campaign/replay/replayed.ts'
@@ -20,6 +21,8 @@ export function recommendCampaign(
   output: CliOutput,
 ): void {
   if (replayed.verdict !== 'valid' || replayed.failures.length > 0 || replayed.divergence !== undefined) return
+  // The risk is still there, so nothing has been fixed.
+  if (hasRisk(replayed)) return
   if (target.kind === 'plan' && (fixes.length > 0 || !mayTestFix(target.reproduction, replayed))) return
   const isolate = target.kind === 'service' && (target.isolate === true || flags.isolate === true)
   const switches = [...(isolate ? ['--isolate'] : []), ...(flags.allowRealServers ? ['--allow-real-servers'] : [])]
@@ -39,3 +42,6 @@ function mayTestFix(reproduction: Reproduction, { likeness }: Replayed): boolean
   if (reproduction.isGenerated === true) return !isShipped(reproduction.workload)
   return isPin(reproduction) && (reproduction.isReported !== undefined || likeness === 'other-code')
 }
+
+export const hasRisk = ({ verdict, run }: Replayed): boolean =>
+  verdict === 'valid' && run !== undefined && damageIn(run.result.results).length > 0

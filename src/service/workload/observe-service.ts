@@ -25,6 +25,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import type { Reader } from '../traffic/consumer-account.ts'
 import { OPERATIONS } from '../operation-log.ts'
 import { type FetchControl, NO_LINE, type OfLine } from '../../simulator/api/observations/service.ts'
+import { count } from '../../base/words.ts'
 
 /** The most characters of an error message that a trace keeps. */
 const LONGEST = 1_000
@@ -62,13 +63,17 @@ export function observeService(
       source: shown(at),
       ...(caughtBy && { caughtBy }),
     })
+  const usedFile: Surroundings['usedFile'] = (use, path, given) => {
+    const detail = typeof given === 'string' ? given && pathBelow(folder, given) : contentText(given)
+    env.observe({ kind: 'service-used-file', use, path: pathBelow(folder, path), detail, ...line() })
+  }
   const coverage = RUN_COVERAGE.of(outside)
   // Coverage rewrites the code, which would confuse a debugger. The baseline always has it, because variants need it.
   const isCounted = probe === undefined && (coverage.isSurveyed || !(env.isTraced || isInspected()))
   const watched: Partial<Surroundings> = {
     ...(isCounted && { coverage }),
     ...(watch && watching(watch, process)),
-    ...(env.isTraced && { threw }),
+    ...(env.isTraced && { threw, usedFile }),
     callsConsumer: (call, name, at) => void (at && sourceLocations.set(`${call} ${name}`, shown(at))),
     controlsFetch: control => noteControl(control, { env, outside }, line),
   }
@@ -98,6 +103,11 @@ export function observeService(
       env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line().source : null })
     },
   }
+}
+
+function contentText(bytes: Uint8Array): string {
+  const text = Buffer.from(bytes.subarray(0, LONGEST)).toString()
+  return text.includes('\0') ? count(bytes.length, 'byte') : `\`${text.trim()}${bytes.length > LONGEST ? '…' : ''}\``
 }
 
 function noteStatement(watch: ServiceWatch, statement: EndedStatement): void {

@@ -1,5 +1,5 @@
 /** Collects the damage that valid trials of a service have allowed. A campaign keeps the worst trial of each kind. */
-import type { CheckResult } from '../../../checkers/contract.ts'
+import type { CheckResult, Finding } from '../../../checkers/contract.ts'
 import { type AllowedDamage, USUAL_DAMAGE } from '../../../checkers/exemptions.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
@@ -36,3 +36,22 @@ export const damageLines = (service: string, damage: readonly AllowedDamage[] = 
     const fix = one.cause === undefined ? '' : ` The cause is ${one.cause}. ${MISTAKES[one.cause].fix}`
     return `risk of ${service}: ${one.text}.${fix} It is a failure with ${limitFor(one)}`
   })
+
+/** Returns the first risk of a valid trial as the subject of its report. */
+export function riskFinding(workload: string, results: readonly CheckResult[]): Finding | undefined {
+  const [risk] = damageIn(results)
+  if (risk === undefined) return undefined
+  const { limit, amount, id, text } = risk
+  return {
+    anomaly: 'limit-exceeded',
+    checker: workload,
+    status: 'allowed',
+    isUsers: true,
+    isBuiltIn: true,
+    guarantee: null,
+    title: `${text[0]!.toUpperCase()}${text.slice(1)}.`,
+    contradiction: `This is only a risk. It is a failure with \`${limitFor(risk)}\`.`,
+    evidence: { limit, amount, ...(id !== undefined && { id }) },
+    steps: [],
+  }
+}

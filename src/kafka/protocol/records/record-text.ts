@@ -2,7 +2,10 @@
 import { showInvisible } from '../../../base/plain-text.ts'
 import { mixBytes } from '../../../base/random.ts'
 import { decodeUtf8 } from '../../../base/utf8.ts'
+import { isSecretName } from '../../../base/secrets/env-file.ts'
 import { RECORD_IDS } from '../../../base/record-ids.ts'
+import { masked } from '../../../base/secrets/secrets.ts'
+import { shortened } from '../../../base/shortened.ts'
 
 /** Longest text of a record in characters. */
 const LONGEST = 200
@@ -13,6 +16,7 @@ export type Decoded = (bytes: Uint8Array, part: 'key' | 'value') => string | und
 /** Tells the keys and values of a trial apart, and shows no secret. */
 export const fingerprintOf = (bytes: Uint8Array): string => `${mixBytes(1, bytes)}/${mixBytes(2, bytes)}`
 
+const LONGEST_HEADER = 120
 const MAX_HIDDEN_IDS = 100
 
 interface Header {
@@ -21,8 +25,8 @@ interface Header {
 }
 
 /**
- * `user-17: {"amount":5}`; without a key only the value. An id that only a header or the rest of a long text has comes
- * after it: `[order-id: 1000017]`.
+ * `user-17: {"amount":5}`; without a key only the value. Its headers come after it, as in `[reason: timeout]`,
+ * and so does an id that only the rest of a long text has.
  */
 export function recordText(
   key: Uint8Array | null,
@@ -39,9 +43,15 @@ export function recordText(
     (part.match(RECORD_IDS) ?? []).filter(id => !seen.has(id) && seen.add(id))
   const hidden = [
     ...(shown === text ? [] : hiddenIn(text)),
-    ...headers.flatMap(header =>
-      hiddenIn(header.value === null ? '' : decodeUtf8(header.value)).map(id => `${showInvisible(header.key)}: ${id}`),
-    ),
+    ...headers.flatMap(header => {
+      const content = header.value === null ? 'null' : decodeUtf8(header.value)
+      // A trace does not know the credentials that records carry.
+      const whole = showInvisible(
+        `${header.key}: ${isSecretName(header.key) ? hiddenIn(content).join(' ') || '…' : content}`,
+      )
+      const cut = shortened(masked(whole), LONGEST_HEADER)
+      return [cut, ...(cut === whole ? [] : hiddenIn(whole).filter(id => !cut.includes(id)))]
+    }),
   ]
   return hidden.length === 0 ? shown : `${shown} [${hidden.slice(0, MAX_HIDDEN_IDS).join(', ')}]`
 }

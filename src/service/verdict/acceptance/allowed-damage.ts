@@ -296,7 +296,7 @@ export function checkDamage(all: readonly Damage[], limits: DamageLimits = {}) {
   const limitOf = (damage: Damage) => limits[damage.limit] ?? (isWrongResult(damage) ? 0 : undefined)
   const risks = all
     .filter(damage => limitOf(damage) === undefined && damage.amount > USUAL_DAMAGE[damage.limit])
-    .map(({ step: _step, account: _account, ...risk }): AllowedDamage => risk)
+    .map(({ step, account: _account, ...risk }): AllowedDamage => ({ ...risk, ...(step && { id: step.id }) }))
   const findings = all
     .filter(damage => damage.amount > (limitOf(damage) ?? Infinity))
     .map(({ limit, amount, text, step, account, accept }): UserFinding => {

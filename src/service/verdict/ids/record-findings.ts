@@ -54,7 +54,7 @@ export function lostRecord(
         ? `it only got as far as ${listed([...intermediate.keys()])}.`
         : 'no row, output record or successful HTTP call contains its id.'),
     because: [
-      `Kafka acknowledged it, in ${describeRecord(record!)}.`,
+      `The record is in ${describeRecord(record!)}, so it should have a result.`,
       handled,
       undeclaredNote(run).trim(),
       isFaultFree && !(source in baseline.usedBy) && ON_PURPOSE,
@@ -81,9 +81,7 @@ export function lostDeadLetter(step: ObservedStep, sink: string): ServiceFinding
   return {
     anomaly: 'never-handled',
     title: `The broken record ${step.id} of topic ${step.source} was lost on its way to ${sink}.`,
-    because:
-      `Kafka acknowledged it, in ${describeRecord(step.record!)}. ` +
-      `Without faults, the service keeps it in ${sink}.`,
+    because: `The record is in ${describeRecord(step.record!)}. ` + `Without faults, the service keeps it in ${sink}.`,
     ...evidenceAndRecords(step, { reached: [], missed: [sink] }),
   }
 }
@@ -114,7 +112,7 @@ function partlyHandledRecord(step: CheckedStep): ServiceFinding<'never-handled'>
     anomaly: 'never-handled',
     title: `Record ${id} of topic ${source} was handled only in part: ${whatIsMissing}.`,
     because:
-      `Kafka acknowledged it, in ${describeRecord(record!)}. In the baseline run, every ` +
+      `The record is in ${describeRecord(record!)}. In the baseline run, every ` +
       `${kind === undefined ? `record of ${source}` : 'such step'} reaches ` +
       `${missed.length === 1 ? missed[0] : 'these sinks, or one of them if they exclude each other'}.`,
     ...evidenceAndRecords(step, { reached, missed }),

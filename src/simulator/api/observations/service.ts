@@ -21,6 +21,8 @@ export type FetchControl = { readonly groupId: string; readonly topic: string } 
   | { readonly call: 'pause' | 'resume'; readonly partitions: readonly number[] | null }
 )
 
+export type FileUse = 'reads' | 'writes' | 'appends to' | 'renames' | 'removes'
+
 const MAX_UNCUT = 32_000
 
 /** Returns the field `uncut` for a text that is too long to be shown, so that reports can search a whole batch. */
@@ -30,6 +32,13 @@ export const uncutField = (text: string, shownLength: number): { readonly uncut?
 export type ServiceObservation =
   /** The service wrote a line to its output. */
   | { readonly kind: 'service-wrote'; readonly line: string; readonly source?: string | null }
+  /** It changes a file, or reads one that it has written. `detail` is the content, or the new path. */
+  | (OfLine & {
+      readonly kind: 'service-used-file'
+      readonly use: FileUse
+      readonly path: string
+      readonly detail: string
+    })
   /** It has read the stack of an error that has passed through the user's code, as it does to log the error. */
   | (OfLine & {
       readonly kind: 'service-threw'

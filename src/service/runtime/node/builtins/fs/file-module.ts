@@ -39,7 +39,7 @@ export function filesOf(
   withOwnDates: WithOwnDates,
 ): FileModules {
   const overlay = new Overlay(incarnation, folder)
-  const files = new OpenFiles(overlay, output)
+  const files = new OpenFiles(overlay, output, incarnation.surroundings.usedFile)
   const operations = operationsOf(overlay, files, randomSource, withOwnDates)
   const forms = formsOf(incarnation, operations)
   const { sync, later } = forms

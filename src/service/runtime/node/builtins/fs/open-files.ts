@@ -1,6 +1,7 @@
 /** Keeps the file descriptor table of a simulated service. Descriptors 0, 1 and 2 are stdin, stdout and stderr. */
 import { constants } from 'node:fs'
 import { DiskError, type File } from '../../../../../simulator/api/disk.ts'
+import type { Surroundings } from '../../../runtime.ts'
 import type { Output } from '../output.ts'
 import { fileError } from '../system-error.ts'
 import type { Overlay, PathLike } from './overlay.ts'
@@ -50,12 +51,16 @@ interface OpenFile {
 }
 
 export class OpenFiles {
+  /** Tells the trace what the service does with its files. */
+  readonly used: Surroundings['usedFile']
+
   private readonly overlay: Overlay
   private readonly output: Output
   private readonly open_ = new Map<number, OpenFile>()
   private next = FIRST
 
-  constructor(overlay: Overlay, output: Output) {
+  constructor(overlay: Overlay, output: Output, used?: Surroundings['usedFile']) {
+    this.used = used
     this.overlay = overlay
     this.output = output
   }
@@ -131,6 +136,7 @@ export class OpenFiles {
     if ((open.flags & (O_SYNC | O_DSYNC)) !== 0) file.persist()
     if (position === null || isAppended) open.position = at + bytes.length
     this.overlay.touch(open.path)
+    this.used?.(isAppended ? 'appends to' : 'writes', open.path, bytes)
     return bytes.length
   }
 

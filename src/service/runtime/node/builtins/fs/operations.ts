@@ -65,7 +65,7 @@ export function operationsOf(
   return {
     ...ofContent(overlay, files),
     ...ofOpenFiles(overlay, files),
-    ...ofNames(overlay, randomSource),
+    ...ofNames(overlay, files, randomSource),
     ...ofFolders(overlay),
     ...ofMetadata(overlay, files, withOwnDates),
   }
@@ -81,7 +81,9 @@ function ofContent(overlay: Overlay, files: OpenFiles) {
     const path = overlay.pathOf(from)
     if (path === '/dev/null' || path === '/dev/stdin') return decode(new Uint8Array(0), encoding)
     if (overlay.need(path, 'open') === 'directory') throw fileError('EISDIR', 'read')
-    return decode(overlay.read(path), encoding)
+    const bytes = overlay.read(path)
+    if (overlay.find(path) !== undefined) files.used?.('reads', path, bytes)
+    return decode(bytes, encoding)
   }
   const writeFile = (to: Target, data: Data, given?: WriteOptions | string | null): void => {
     if (typeof data !== 'string' && !ArrayBuffer.isView(data))
@@ -154,11 +156,14 @@ function ofOpenFiles(overlay: Overlay, files: OpenFiles) {
   }
 }
 
-function ofNames(overlay: Overlay, randomSource: RandomSource) {
+function ofNames(overlay: Overlay, files: OpenFiles, randomSource: RandomSource) {
   const refuseLink = (call: string) => (from: PathLike, to: PathLike) => {
     throw fileError('EPERM', call, String(from), String(to))
   }
-  const remove = (path: string): void => overlay.remove(path)
+  const remove = (path: string): void => {
+    overlay.remove(path)
+    files.used?.('removes', path, '')
+  }
   return {
     rename(from: PathLike, to: PathLike): void {
       const [source, target] = [overlay.pathOf(from), overlay.pathOf(to)]
@@ -169,6 +174,7 @@ function ofNames(overlay: Overlay, randomSource: RandomSource) {
       if (replaced === 'directory' && overlay.names(target).length > 0)
         throw fileError('ENOTEMPTY', 'rename', source, target)
       overlay.rename(source, target)
+      files.used?.('renames', source, target)
     },
     unlink(given: PathLike): void {
       const path = overlay.pathOf(given)

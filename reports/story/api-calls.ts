@@ -1,18 +1,9 @@
-/**
- * Builds the story of a consistency violation in a service's API. Each step shows a call, the instance that responded,
- * and how far that instance had read the log.
- */
-import { type ApiCall, callsIn } from '../../checkers/consistency/calls.ts'
-import type { Finding } from '../../checkers/contract.ts'
-import { callEvidenceOf } from '../../checkers/evidence/evidence.ts'
+/** Finds the response to a call of a service's API, and how far the instance had read the log by then. */
+import type { ApiCall } from '../../checkers/consistency/calls.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { masked } from '../../src/base/secrets/secrets.ts'
-import type { Json } from '../../src/history/operation.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { valueAt } from '../trace/timeline/track.ts'
-import { shownWithin } from '../trace/words/phrases.ts'
 import type { FindingRun } from './checker-steps.ts'
-import type { StoryStep } from './story.ts'
 import {
   type EventOfProcess,
   type TracedEvent,
@@ -20,6 +11,7 @@ import {
   isSameProcess,
   requestTimes,
 } from './observed-events.ts'
+import type { Fetch } from '../chain/effects.ts'
 
 type Run = Pick<FindingRun, 'timeline' | 'trace'>
 
@@ -37,10 +29,7 @@ export interface LogPosition {
   readonly wouldContinue: boolean
 }
 
-const MAX_TEXT_LENGTH = 120
 const MAX_POSITIONS = 2
-/** If a key has more calls than this, the story shows only those that the finding names. */
-const FEW_CALLS = 6
 
 /** Returns the event in which the service responded to the call with this id. */
 export const responseTo = (id: number, { timeline, trace }: Run): TracedEvent<'service-responded'> | undefined =>
@@ -105,49 +94,3 @@ export function positionText(id: number, run: Run): string | undefined {
 
 /** Caller 0 is the harness, which reads every key once more at the end. */
 export const callerName = ({ caller }: ApiCall): string => (caller === 0 ? 'final-reader' : `caller ${caller}`)
-
-const shownValue = (value: Json): string => shownWithin(JSON.stringify(masked(value)), MAX_TEXT_LENGTH)
-
-/** Returns a step for each call that shows the violation, or undefined if the finding is not about API calls. */
-export function apiCallStorySteps(finding: Finding, run: FindingRun): StoryStep[] | undefined {
-  const evidence = callEvidenceOf(finding)
-  if (evidence === undefined) return undefined
-  const ids = [...evidence.against, evidence.impossible].map(({ id }) => id)
-  const all = callsIn(run.history)
-  const hasOtherKeys = all.some(({ key }) => key !== evidence.key)
-  const violationIndex = all.find(({ id }) => id === evidence.id)!.completed.index
-  // A failed write that reached an instance is kept, because it may have taken effect despite the error.
-  const earlier = all.filter(({ key, final, invoked, completed, host, value }) => {
-    const cannotMatter = completed.type === 'fail' && (host === null || value === null)
-    return key === evidence.key && final === undefined && invoked.index < violationIndex && !cannotMatter
-  })
-  const calls = all.filter(call => ids.includes(call.id) || (earlier.length <= FEW_CALLS && earlier.includes(call)))
-  return calls
-    .sort((a, b) => a.completed.index - b.completed.index)
-    .map((call, position): StoryStep => {
-      // As in Jepsen, `f` is the name of the operation, and the type `info` means that its outcome is unknown.
-      const { id, f, key, value, result = null, host, invoked, completed } = call
-      const response = responseTo(id, run)
-      const overlaps = position > 0 && invoked.index < calls[position - 1]!.completed.index
-      const who = `${overlaps ? 'Meanwhile, ' : ''}${callerName(call)}`
-      const isResultShown = completed.type === 'ok' && (result !== null || id === evidence.id || value === null)
-      const how =
-        response === undefined || (completed.type === 'info' && !String(completed.error).startsWith('status'))
-          ? `gives no response (${completed.error})`
-          : `responds ${response.data.status}${isResultShown ? `: ${shownValue(result)}` : ''} (${positionText(id, run)})`
-      const creation = all.find(other => other.id === call.item)
-      const item = creation === undefined ? '' : ` for the item of ${creation.f} ${shownValue(creation.value)}`
-      const what = `${f}${value === null ? item : ` ${shownValue(value)}`}${hasOtherKeys ? ` on key ${key}` : ''}`
-      const unknown = completed.type === 'info' ? ', so the outcome is unknown' : ''
-      return {
-        code: 'request',
-        text: `${who} calls ${what}. ${host} ${how}${unknown}.`,
-        time: response?.event.time ?? completed.time,
-        event: response?.index ?? null,
-        operation: invoked.index,
-        source: response?.event.source ?? null,
-        isAdded: false,
-        ...(id === evidence.id && { isDecisive: true }),
-      }
-    })
-}

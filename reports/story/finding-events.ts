@@ -1,0 +1,236 @@
+/** Finds the events from which a finding about the user's code follows, and what the run lacks. */
+import { MAX_INPUTS } from './input-steps.ts'
+import { attemptLog, type ServiceAttempt, type ServiceLog } from './attempt-log.ts'
+import { attemptText, hasSucceeded } from './attempts.ts'
+import { builtInEvidence, callEvidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import { chainOf, type EffectChain, type FindingQuestion } from '../chain/chain.ts'
+import { checkerStorySteps } from './checker-steps.ts'
+import { clientActivity, observedEvents, type EventOfProcess } from './observed-events.ts'
+import { commitAfter } from './service-commits.ts'
+import { containsRecord, findSubject, type PartitionOffset } from './find-subject.ts'
+import { effectsOf, isRequest, isWrite } from '../chain/effects.ts'
+import { hasName } from '../trace/timeline/causes.ts'
+import { isHarness } from './host-names.ts'
+import { lateStartOf } from '../chain/positions.ts'
+import { listed } from '../../src/base/words.ts'
+import { operationOf } from '../chain/suite-question.ts'
+import { partitionNameOf } from '../trace/words/phrases.ts'
+import { removalOf, type FirstDifference } from './first-difference.ts'
+import { removalsOf } from './removals.ts'
+import { reportedIds, reportsMissingResult } from './finding-fields.ts'
+import { responseTo } from './api-calls.ts'
+import { resultOf } from './compare-runs.ts'
+import { serviceQuestion } from '../chain/service-question.ts'
+import { short, type UserRun } from './action.ts'
+import { untimedStep, type StoryStep } from './story.ts'
+
+const REFERENCE = 'a serial run without faults'
+
+export interface FindingEvents {
+  /** The indices of the events. */
+  readonly events: readonly number[]
+  /** The event at which the failure shows first, if that is known without a cause. */
+  readonly decisive?: number | undefined
+  /** The ids and values that the finding is about. A long list of records or rows shows these. */
+  readonly values: readonly string[]
+}
+
+export function findingEvents(question: FindingQuestion | undefined, run: UserRun): FindingEvents {
+  const parts =
+    question === undefined
+      ? [ofCalls(run), ofInputs(run), ofRecords(run), ofDifference(run)]
+      : [ofOperations(question, run)]
+  const named = checkerStorySteps(
+    { ...run.finding, steps: run.finding.steps.filter(({ time }) => time === undefined) },
+    run,
+  )
+  return {
+    events: [...parts.flatMap(({ events }) => events), ...named.flatMap(({ event }) => event ?? [])],
+    decisive: parts.find(({ decisive }) => decisive !== undefined)?.decisive,
+    values: [...new Set(parts.flatMap(({ values }) => values))],
+  }
+}
+
+const NONE: FindingEvents = { events: [], values: [] }
+
+/** A commit decides whether a record comes again. */
+function commitsAfter(read: EventOfProcess, record: PartitionOffset, { timeline, trace }: UserRun): number[] {
+  const commit = commitAfter(read, record, timeline, trace)
+  return [commit?.refusedBefore, commit].flatMap(one => one?.toldAt ?? [])
+}
+
+const eventsOfChain = ({ links }: EffectChain, run: UserRun): number[] =>
+  links.flatMap(({ effect, offsets: [offset] = [] }) => [
+    effect.index,
+    ...(effect.kind === 'fetch' && offset !== undefined
+      ? commitsAfter(effect, { partition: effect.partition, offset }, run)
+      : []),
+    ...(isRequest(effect)
+      ? [effect.send?.thrown?.index ?? [], isWrite(effect) && effect.attempt?.transaction ? effect.settled : []].flat()
+      : []),
+  ])
+
+function ofOperations(question: FindingQuestion, run: UserRun): FindingEvents {
+  const chain = chainOf(question, run, run.causes?.[0]?.trails)
+  const operations = chain.shown.map(operationOf)
+  const starts = chain.readers.flatMap(reader =>
+    chain.shown.flatMap(writer => lateStartOf(reader, writer, run)?.index ?? []),
+  )
+  const reader = chain.readers.at(-1) && operationOf(chain.readers.at(-1)!)
+  return {
+    events: [
+      ...eventsOfChain(chain, run),
+      ...starts,
+      ...operations.flatMap(({ begin, end }) => [begin.index, end?.index ?? begin.index]),
+    ],
+    decisive: (reader?.end ?? reader?.begin)?.index,
+    values: chain.shown.flatMap(({ origin }) => origin.values),
+  }
+}
+
+const exchangeOf = (ids: readonly string[], { timeline, trace }: UserRun): number[] =>
+  (['service-requested', 'service-responded'] as const)
+    .flatMap(kind => observedEvents(kind, 'call', timeline, trace))
+    .flatMap(({ index, data }) => (ids.includes(String(data.id)) ? index : []))
+
+function ofCalls(run: UserRun): FindingEvents {
+  const evidence = callEvidenceOf(run.finding)
+  if (evidence === undefined) return NONE
+  const ids = [...evidence.against, evidence.impossible].map(({ id }) => String(id))
+  return { events: exchangeOf(ids, run), decisive: responseTo(evidence.id, run)?.index, values: [] }
+}
+
+function ofInputs(run: UserRun): FindingEvents {
+  const { finding, timeline, trace } = run
+  const question = callEvidenceOf(finding) ? undefined : serviceQuestion({ ...run, cause: run.causes?.[0]?.cause })
+  const { stall } = serviceEvidence(finding)
+  const values = [
+    ...(question?.named.flatMap(({ origin }) => origin.values) ?? []),
+    ...(stall ? [String(stall.id)] : []),
+  ]
+  const chain = question && chainOf(question, run)
+  // A library that has left a record out, or sent it twice, has done so within a send of the chain.
+  const isInSend = ({ index, event }: EventOfProcess): boolean =>
+    chain?.links.some(
+      ({ effect }) => effect.kind === 'send' && effect.index < index && effect.event.host === event.host,
+    ) === true
+  const ofLibrary = [
+    ...observedEvents('service-records-dropped', 'failed', timeline, trace),
+    ...observedEvents('service-records-resent', 'retry', timeline, trace),
+  ].filter(isInSend)
+  return {
+    events: [
+      ...(chain ? eventsOfChain(chain, run) : []),
+      ...exchangeOf(values, run),
+      ...ofLibrary.map(({ index }) => index),
+    ],
+    values,
+  }
+}
+
+/** Returns the records that the finding names, and those at which partitions are stuck. */
+export function namedRecords({ finding, timeline, trace }: UserRun): PartitionOffset[] {
+  const { unread, limit } = builtInEvidence(finding)
+  if (unread !== undefined) return unread.map(({ partition, offset }) => ({ partition, offset }))
+  const subject =
+    limit === undefined ? findSubject(finding, clientActivity(timeline, trace).writes, timeline)?.record : undefined
+  return subject
+    ? [subject]
+    : (finding.records ?? []).slice(0, MAX_INPUTS).map(({ key, offset }) => ({ partition: key, offset }))
+}
+
+/** The reads and commits of the named records, and what the scripts of a workload did with their ids and rows. */
+function ofRecords(run: UserRun): FindingEvents {
+  const { finding, timeline, trace } = run
+  const { polls, writes } = clientActivity(timeline, trace)
+  const subject = finding.anomaly === 'no-progress' ? undefined : findSubject(finding, writes, timeline)
+  const values = [subject?.id ?? [], subject?.row ?? []].flat()
+  const ofScripts = effectsOf(run).filter(
+    one => isRequest(one) && one.attempt === undefined && values.some(value => hasName(one.given, value)),
+  )
+  const reads = namedRecords(run).flatMap(record => {
+    const own = polls.filter(poll => containsRecord(poll, record) && !isHarness(poll.event.host))
+    if (own.length > 0) return own.flatMap(poll => [poll.index, ...commitsAfter(poll, record, run)])
+    // No process got the record, so one may have begun after it, or a broker may have removed it first.
+    const resets = observedEvents('client-position-reset', 'polled', timeline, trace).filter(
+      ({ data, event }) =>
+        partitionNameOf(data) === record.partition && data.to > record.offset && !isHarness(event.host),
+    )
+    return [
+      ...resets.map(({ index }) => index),
+      ...removalsOf(record, timeline, trace)
+        .slice(0, 1)
+        .flatMap(({ event, how }) => (how === 'deleted' || how === 'compacted' ? event : [])),
+    ]
+  })
+  return { events: [...reads, ...ofScripts.map(({ index }) => index)], values }
+}
+
+function ofDifference(run: UserRun): FindingEvents {
+  const { difference, finding } = run
+  const [id] = reportsMissingResult(finding) ? reportedIds(finding) : []
+  const deleted = id === undefined ? undefined : removalOf(id, run, difference?.comparison.reference)
+  if (deleted !== undefined)
+    return { events: [deleted.stored.index, deleted.removal.index], decisive: deleted.removal.index, values: [] }
+  // The comparison counts writes, and would mistake a late retry for a duplicate.
+  if (difference === undefined || finding.anomaly === 'out-of-order') return NONE
+  const { kind, write, counterpart, reason, overwritten, delivery, input } = difference
+  const own = kind === 'missing' ? writesLike(difference, attemptLog(run)).at(-1) : write
+  const attempts = [
+    own,
+    kind === 'surplus' ? counterpart : undefined,
+    reason?.attempt,
+    reason?.racingWrite?.own,
+    overwritten,
+  ]
+  return {
+    events: [delivery?.start, ...attempts].flatMap(one => one?.index ?? []),
+    decisive: (reason?.attempt ?? own)?.index,
+    values: [input.id],
+  }
+}
+
+/** The writes of a run that are of the same kind as the one that differs, and for the same record. */
+const writesLike = ({ write, input: { id } }: FirstDifference, { attempts }: ServiceLog): ServiceAttempt[] =>
+  attempts.filter(
+    one =>
+      one.isWrite &&
+      one.writeKind === write.writeKind &&
+      (one.ids.includes(id) || one.deliveries.some(({ input }) => input.id === id)),
+  )
+
+/** Returns a sentence for the step of this event, if the same request has another result in the reference run. */
+export function referenceNote(event: number | null, { difference }: UserRun): string {
+  const { attempt, reference } = difference?.reason ?? {}
+  if (attempt?.index !== event || reference === undefined || !hasSucceeded(attempt)) return ''
+  const isChange = attempt.effect === 'none' && reference.isWrite && reference.effect === 'done'
+  const result = short(
+    resultOf(reference)
+      .replace(/^SELECT 1 (?=\{)/, '')
+      .replace(/^SELECT 0$/, 'no row'),
+  )
+  return ` In ${REFERENCE}, it ${isChange ? 'takes effect' : `returns ${result}`}.`
+}
+
+/** Says what never happens: that no process reads a named record, or makes a write of the reference run. */
+export function missingSteps(run: UserRun): StoryStep[] {
+  const { difference, timeline, trace } = run
+  const polls = clientActivity(timeline, trace).polls.filter(({ event }) => !isHarness(event.host))
+  // A finding may name an output, which no process is meant to read.
+  const isInput = ({ partition }: PartitionOffset): boolean =>
+    run.inputs?.some(({ record }) => record?.partition === partition) === true
+  const unread = namedRecords(run).filter(
+    record => isInput(record) && !polls.some(poll => containsRecord(poll, record)),
+  )
+  const where = listed(
+    unread.slice(0, MAX_INPUTS).map(({ partition, offset }) => `offset ${offset} of ${partition}`),
+    'or',
+  )
+  const steps = unread.length === 0 ? [] : [untimedStep({ code: 'record-missed' }, `No process reads ${where}.`)]
+  // A write that the run lacks for one record may be part of its write for several.
+  if (difference?.kind !== 'missing' || writesLike(difference, attemptLog(run)).length > 0) return steps
+  const { write, input } = difference
+  const what = write.query ? `runs \`${short(write.contents[0]!)}\`` : `makes the ${attemptText(write)}`
+  const text = `Only in ${REFERENCE}, the service ${what} for ${input.name}.`
+  return [...steps, { ...untimedStep({ code: 'not-written' }, text), source: write.event.source }]
+}

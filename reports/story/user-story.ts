@@ -1,0 +1,217 @@
+/**
+ * Builds the story of a user's code, be it a service, a module or the scripts of a workload. The story has all that the
+ * code did, with the results, and the faults. It marks the steps from which the finding follows, and folds repeats. Only
+ * a story that is still too long is a selection.
+ */
+import { LATE_US } from '../chain/effects.ts'
+import { actionOf, eventAction, type Action, type UserRun } from './action.ts'
+import { exchangeActions, joinedToInvocation, operationActions } from './operation-actions.ts'
+import { faultBegunIn } from '../trace/timeline/event-codes.ts'
+import { findingEvents, missingSteps, referenceNote } from './finding-events.ts'
+import { groupBy } from '../../src/base/group-by.ts'
+import { processActions } from './process-actions.ts'
+import { recordActions } from './record-actions.ts'
+import { requestActions } from './request-actions.ts'
+import { sentStorySteps } from './input-steps.ts'
+import { untimedStep, withoutRepeats, type StoryStep } from './story.ts'
+import type { FindingQuestion } from '../chain/chain.ts'
+
+/** A story with more steps than this is a selection. */
+export const MAX_STORY_STEPS = 25
+/** A selection is filled up to this length with the steps that are nearest to the marked ones. */
+const FILLED_STEPS = 16
+/** Up to this many faults all count, because the run may be the replay of a shrunk plan. */
+const FEW_FAULTS = 3
+
+/** If a story is too long, the actions with the highest rank stay. */
+const Rank = { Context: 0, Trouble: 1, Marked: 2, Required: 3 } as const
+
+interface RankedAction extends Action {
+  readonly rank: number
+}
+
+export function userStory(question: FindingQuestion | undefined, run: UserRun): StoryStep[] {
+  const { timeline, finding, causes = [] } = run
+  const found = findingEvents(question, run)
+  const proof = causes.flatMap(one => one.proof)
+  const actions = actionsOf(question, found.values, run)
+  // Any event can prove a cause, also one that would otherwise have no step.
+  const told = new Set(actions.flatMap(({ events }) => events))
+  const untold = [...new Set([...proof, ...found.events])].filter(
+    index => !told.has(index) && timeline.events[index] !== undefined,
+  )
+  const all = [...actions, ...untold.map(index => eventAction(index, run))].sort((a, b) =>
+    a.at === b.at ? 0 : a.at - b.at,
+  )
+
+  const decisive = causes[0]?.steps?.some(({ isDecisive }) => isDecisive) ? undefined : (proof[0] ?? found.decisive)
+  const [required, marked] = [new Set([...proof, decisive]), new Set(found.events)]
+  const isStall = finding.anomaly === 'no-progress'
+  const ranked = all.map((action): RankedAction => {
+    const { events, step, isTrouble = false, isRoutine = false } = action
+    if (step.isOnChain || events.some(index => required.has(index))) return { ...action, rank: Rank.Required }
+    // Any error may be what keeps a service from making progress.
+    const isMarked =
+      events.some(index => marked.has(index)) || (isStall && question === undefined && isTrouble && !isRoutine)
+    return { ...action, rank: isMarked ? Rank.Marked : isTrouble && !isRoutine ? Rank.Trouble : Rank.Context }
+  })
+  // What follows a wrong result cannot have led to it.
+  const end = question === undefined || isStall ? Infinity : (found.decisive ?? Infinity)
+  const kept = withFaults(ranked, run).filter(
+    ({ rank, isRoutine, at }) => rank >= Rank.Marked || (!isRoutine && at <= end),
+  )
+  const whole = folded(joined(kept, run), run)
+  const shown = whole.length <= MAX_STORY_STEPS ? whole : selected(whole)
+
+  const chosen = decisiveAmong(shown, decisive)
+  const steps = shown.map((action): StoryStep => {
+    const { isDecisive: _, isOnChain: __, ...step } = action.step
+    const isOnChain = action.rank >= Rank.Marked || action === chosen
+    return {
+      ...step,
+      text: step.text + referenceNote(step.event, run),
+      told: action.events,
+      ...(isOnChain && { isOnChain }),
+      ...(action === chosen && { isDecisive: true }),
+    }
+  })
+  const omitted = whole.length - shown.length
+  const rest = omitted === 0 ? [] : [untimedStep({ code: 'left-out' }, `${omitted} more steps are left out.`)]
+  return [...steps, ...rest]
+}
+
+function actionsOf(question: FindingQuestion | undefined, values: readonly string[], run: UserRun): Action[] {
+  const { timeline, causes = [] } = run
+  const own = [
+    ...requestActions(values, run),
+    ...recordActions(values, run),
+    ...operationActions(question, run),
+    ...exchangeActions(run),
+  ]
+  const actions = [...own, ...processActions(new Set(own.flatMap(({ events }) => events)), values, run)]
+  // A cause has steps of its own for what Kafka did to a record.
+  const told = new Set(actions.flatMap(({ events }) => events))
+  const ofKafka = withoutRepeats(causes.flatMap(({ steps = [] }) => steps))
+  const isTold = ({ event }: StoryStep): boolean => event !== null && told.has(event)
+  const withFlags = (action: Action): Action => {
+    const same =
+      ofKafka.find(({ event }) => event !== null && action.events.at(-1) === event) ??
+      ofKafka.find(({ event }) => event === action.at)
+    return same === undefined
+      ? action
+      : { ...action, step: { ...action.step, isOnChain: true, ...(same.isDecisive && { isDecisive: true }) } }
+  }
+  const others = [...sentStorySteps(run), ...ofKafka.filter(step => !isTold(step)), ...missingSteps(run)]
+  return [...others.map(step => actionOf({ ...step, isOnChain: true }, timeline)), ...actions.map(withFlags)]
+}
+
+/**
+ * Marks the faults that the failure needs. Of a plan that is not shrunk, those count that hit a process, or a server
+ * for which it was waiting, between its marked steps. So do the end of such a process, and its errors.
+ */
+function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: UserRun): RankedAction[] {
+  const { events } = timeline
+  const marked = actions.filter(({ rank, at }) => rank >= Rank.Marked && events[at] !== undefined)
+  const byHost = groupBy(marked, ({ at }) => events[at]!.host)
+  const lastAt = marked.at(-1)?.at ?? -1
+  const isFault = ({ at }: Action): boolean => events[at]?.kind === 'fault' || events[at]?.code === 'random-choice'
+  const needsAll = isMinimal === true || actions.filter(isFault).length <= FEW_FAULTS
+  const isBetween = (host: string, at: number): boolean => (byHost.get(host)?.[0]?.at ?? Infinity) < at && at < lastAt
+  const hasHit = (at: number): boolean => {
+    const { host, involved, time } = events[at]!
+    const until = timeline.faults.find(({ id, from }) => id === faultBegunIn(events[at]!) && from === time)?.to ?? time
+    const clients = [host, ...involved].filter(one => one.startsWith('client'))
+    const isAffected = ({ at: begin, step, isTrouble }: Action): boolean =>
+      isTrouble === true &&
+      (clients.length === 0 || clients.includes(events[begin]!.host)) &&
+      step.time! <= until &&
+      time <= (events[step.end ?? -1]?.time ?? step.time! + LATE_US)
+    const hasJustActed = (client: string): boolean =>
+      byHost.get(client)?.some(one => one.at < at && time - one.step.time! < LATE_US) === true
+    return clients.some(client => isBetween(client, at) || hasJustActed(client)) || marked.some(isAffected)
+  }
+  return actions.map(action => {
+    const { at, rank, step } = action
+    if (isFault(action))
+      return needsAll || hasHit(at)
+        ? { ...action, rank: Math.max(rank, needsAll ? Rank.Required : Rank.Marked) }
+        : action
+    return step.code === 'process-ended' && isBetween(events[at]!.host, at)
+      ? { ...action, rank: Math.max(rank, Rank.Marked) }
+      : action
+  })
+}
+
+function joined(actions: readonly RankedAction[], run: UserRun): RankedAction[] {
+  const all: RankedAction[] = []
+  for (const action of actions) {
+    const previous = all.at(-1)
+    const step = previous && (action.joinedTo?.(previous) ?? joinedToInvocation(previous, action, run))
+    if (step === undefined) all.push(action)
+    else
+      all[all.length - 1] = {
+        ...action,
+        step,
+        key: undefined,
+        events: [...previous!.events, ...action.events],
+        rank: Math.max(previous!.rank, action.rank),
+      }
+  }
+  return all
+}
+
+/** Of an action that recurs more than once, only the first and the last time stay, and those that prove a cause. */
+function folded(actions: readonly RankedAction[], { timeline }: UserRun): RankedAction[] {
+  const keyOf = ({ key, step }: Action): string => `${key ?? step.text} ${step.source}`
+  const repeats = groupBy(actions, keyOf)
+  return actions.flatMap(action => {
+    const same = repeats.get(keyOf(action))!
+    if (same.length <= 2 || action === same[0] || timeline.events[action.at]?.kind === 'fault') return action
+    const isLast = action === same.at(-1)
+    if (!isLast) return action.rank === Rank.Required ? action : []
+    const step = { ...action.step, text: `${action.step.text.replace(/\.$/, '')} (${same.length} times in all).` }
+    return {
+      ...action,
+      step,
+      rank: same.some(({ rank }) => rank >= Rank.Marked) ? Math.max(action.rank, Rank.Marked) : action.rank,
+    }
+  })
+}
+
+/** Keeps the marked actions, or the last of them if they are too many, and adds errors and other actions near them. */
+function selected(actions: readonly RankedAction[]): RankedAction[] {
+  const marked = actions.flatMap(({ rank, step }, position) =>
+    rank >= Rank.Marked && step.time !== null ? position : [],
+  )
+  const required = actions.flatMap(({ rank }, position) => (rank === Rank.Required ? position : []))
+  const distanceOf = (position: number): number =>
+    marked.length === 0
+      ? actions.length - position
+      : marked.reduce((least, one) => Math.min(least, Math.abs(one - position)), Infinity)
+  const order = actions
+    .map(({ rank }, position) => ({ position, rank, distance: distanceOf(position) }))
+    // An error far from all marked steps is about other input.
+    .map(one =>
+      one.rank === Rank.Trouble && marked.length > 0 && one.distance > FILLED_STEPS
+        ? { ...one, rank: Rank.Context }
+        : one,
+    )
+    .sort((a, b) => b.rank - a.rank || a.distance - b.distance || b.position - a.position)
+  const room = Math.max(required.length, Math.min(MAX_STORY_STEPS - 1, Math.max(FILLED_STEPS, marked.length)))
+  const kept = new Set(order.slice(0, room).map(({ position }) => position))
+  return actions.filter((_, position) => kept.has(position))
+}
+
+/** Without a cause or a wrong result, the last marked step that changes something is taken to be decisive. */
+function decisiveAmong(actions: readonly RankedAction[], event: number | undefined): RankedAction | undefined {
+  const timed = actions.filter(({ step }) => step.time !== null)
+  const marked = timed.filter(({ rank }) => rank >= Rank.Marked)
+  return (
+    timed.find(({ step }) => step.isDecisive) ??
+    timed.find(({ step }) => step.event === event) ??
+    timed.find(({ events }) => events.includes(event ?? -1)) ??
+    marked.findLast(({ step, isTrouble }) => isTrouble === true || step.code === 'written') ??
+    marked.findLast(({ step }) => step.code !== 'event') ??
+    timed.at(-1)
+  )
+}
