@@ -2,20 +2,25 @@
  * Detects a client library that reported a send as successful although it had dropped the missing record. Without this
  * detector, the failed request would look like an error that the service swallowed.
  */
-import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import { serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { isAboutId, reportsMissingResult, isUserAnomaly } from '../story/finding-fields.ts'
 import { isWriteMissing } from '../story/service-run.ts'
 import { copiesOf } from '../story/stored-copies.ts'
-import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
+import { type TracedEvent, observedEvents, isSameProcess, type EventOfProcess } from '../story/observed-events.ts'
 import { claim } from './proofs.ts'
 import type { Detector, FoundCause, DetectorContext } from './detector.ts'
+import type { StateEvidence } from '../../checkers/sinks.ts'
+import { attemptsOnRow, isInSink } from '../story/row-match.ts'
+import { effectsOf, isAcknowledged, isRequest } from '../chain/effects.ts'
 
 type Drop = TracedEvent<'service-records-dropped'>
 
 export const droppedByClient: Detector = context => {
   const { finding, activity, timeline, trace } = context
+  const state = stateEvidenceOf(finding)
+  if (state !== undefined) return droppedRow(state, context)
   // A user's own check does not say what is missing, so the record must have no side effect at all.
   const isLoss = isUserAnomaly(finding)
     ? activity !== undefined && isWriteMissing(activity, context)
@@ -23,9 +28,42 @@ export const droppedByClient: Detector = context => {
   if (!isLoss) return []
   for (const drop of observedEvents('service-records-dropped', 'failed', timeline, trace).toReversed()) {
     const id = drop.data.ids.find(one => isAboutId(finding, one))
-    if (id !== undefined && explainsLoss(drop, String(id), context)) return [causeFor(drop, id, context)]
+    if (id !== undefined && explainsLoss(drop, String(id), context))
+      return [
+        causeFor(
+          drop,
+          { id },
+          context.attempts.findLast(
+            one =>
+              one.sink === sinkName('topic', drop.data.topic) &&
+              one.ids.includes(String(id)) &&
+              isSameProcess(one, drop),
+          ),
+        ),
+      ]
   }
   return []
+}
+
+/** A record without an id is recognized by its values. Its last request has failed, and its send has then resolved. */
+function droppedRow(state: StateEvidence, context: DetectorContext): FoundCause[] {
+  const { timeline, trace } = context
+  const all = effectsOf(context)
+    .filter(isRequest)
+    .filter(({ send, attempt }) => send && attempt && isInSink(attempt.sink, state.place))
+  const onRow = attemptsOnRow(
+    all.map(({ attempt }) => attempt!),
+    state,
+  )
+  const sends = all.filter(({ attempt }) => onRow.includes(attempt!))
+  const last = sends.at(-1)
+  if (state.difference !== 'missing' || last === undefined || last.send!.thrown !== undefined) return []
+  if (sends.some(one => one.outcome === 'done' || isAcknowledged(one))) return []
+  const drop = observedEvents('service-records-dropped', 'failed', timeline, trace).find(
+    one =>
+      one.index > last.index && isSameProcess(one, last) && sinkName('topic', one.data.topic) === last.attempt!.sink,
+  )
+  return drop === undefined || isInFailedTransaction(drop, context) ? [] : [causeFor(drop, {}, last)]
 }
 
 function explainsLoss(drop: Drop, id: string, context: DetectorContext): boolean {
@@ -52,15 +90,12 @@ function isInFailedTransaction(drop: Drop, { timeline, trace }: DetectorContext)
   )
 }
 
-function causeFor(drop: Drop, id: number, { attempts }: DetectorContext): FoundCause {
+function causeFor(drop: Drop, named: { readonly id?: number }, send: EventOfProcess | undefined): FoundCause {
   const { software, topic } = drop.data
-
-  const send = attempts.findLast(
-    one => one.sink === sinkName('topic', topic) && one.ids.includes(String(id)) && isSameProcess(one, drop),
-  )
+  const record = named.id === undefined ? 'the missing record' : `the record for ${named.id}`
   const text =
-    `This is a bug of ${software}, not of your code. It retried a send to ${topic} without the record for ${id}, and ` +
+    `This is a bug of ${software}, not of your code. It retried a send to ${topic} without ${record}, and ` +
     `reported success. Its retry skips each broker that has responded, even one that should now get further records.`
-  const cause = causeOf('client-drops-records', text, { id, topic, client: 'kafkajs', software }, send?.event)
+  const cause = causeOf('client-drops-records', text, { ...named, topic, client: 'kafkajs', software }, send?.event)
   return claim(cause, drop, send)
 }

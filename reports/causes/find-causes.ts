@@ -127,7 +127,14 @@ export function findCauses(
   const named =
     state === undefined
       ? DETECTORS
-      : [() => stateCauses(state, context), storeUpdatedTwice, repeatedWrite, overtakenWrite, uncommittedOutput]
+      : [
+          () => stateCauses(state, context),
+          storeUpdatedTwice,
+          repeatedWrite,
+          overtakenWrite,
+          uncommittedOutput,
+          droppedByClient,
+        ]
   const claims = arrange(named).flatMap(detect => detect(context).filter(({ cause }) => isConfirmed(cause, context)))
   // Several mistakes end in a stale write, so it is the cause only if it explains all the other claims.
   const stale = claims.every(({ cause }) => refines('stale-write', cause.code)) ? staleWrite(context) : []

@@ -25,8 +25,7 @@ const SAME_KEY =
   'Send the same key at each delivery: derive it from the record, or store it first and send the stored one.'
 const COPIES =
   'A topic keeps both records, even if they have the same id. If its consumers discard copies by that id, declare ' +
-  "the topic with `delivery: 'at-least-once'`. Otherwise commit the record and the offset in one Kafka transaction " +
-  '(`sendOffsets`, or `exactly_once_v2` in Kafka Streams).'
+  "the topic with `delivery: 'at-least-once'`. Otherwise commit the record and the offset in one Kafka transaction."
 
 export const repeatedWork: Detector = context => {
   const { activity, finding } = context

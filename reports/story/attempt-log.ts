@@ -148,7 +148,12 @@ function effectFinder(queries: readonly Query[], { timeline, trace }: ObservedRu
       // Statements outside the transaction are needed only to work out what a power failure lost.
       const { outcome, loss, isUnknown, last } = effectOf(query, losses.length > 0 ? queries : statements, losses)
       const settledIndex = last.end?.index ?? last.index
-      if (loss !== undefined) return { effect: 'none', outcome: 'loses it in a power failure', settledIndex }
+      if (loss !== undefined)
+        return {
+          effect: 'none',
+          outcome: 'loses it in a power failure, because SQLite has not synced it',
+          settledIndex,
+        }
       return { effect: outcome === undefined ? 'done' : isUnknown ? 'unknown' : 'none', outcome, settledIndex }
     }
     const settledIndex = end?.index ?? index

@@ -2,7 +2,7 @@
 import { MAX_INPUTS } from './input-steps.ts'
 import { attemptLog, type ServiceAttempt, type ServiceLog } from './attempt-log.ts'
 import { attemptText, hasSucceeded } from './attempts.ts'
-import { builtInEvidence, callEvidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import { builtInEvidence, callEvidenceOf, serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { chainOf, type EffectChain, type FindingQuestion } from '../chain/chain.ts'
 import { checkerStorySteps } from './checker-steps.ts'
 import { clientActivity, observedEvents, type EventOfProcess } from './observed-events.ts'
@@ -38,7 +38,7 @@ export interface FindingEvents {
 export function findingEvents(question: FindingQuestion | undefined, run: UserRun): FindingEvents {
   const parts =
     question === undefined
-      ? [ofCalls(run), ofInputs(run), ofRecords(run), ofDifference(run)]
+      ? [ofCalls(run), ofInputs(run), ofRecords(run), ofRow(run), ofDifference(run)]
       : [ofOperations(question, run)]
   const named = checkerStorySteps(
     { ...run.finding, steps: run.finding.steps.filter(({ time }) => time === undefined) },
@@ -164,6 +164,32 @@ function ofRecords(run: UserRun): FindingEvents {
     ]
   })
   return { events: [...reads, ...ofScripts.map(({ index }) => index)], values }
+}
+
+/** Shorter values, such as amounts, are in unrelated rows too. */
+const SHORTEST_NAME = 5
+
+/** The requests that name the wrong row by one of its ids, or get it in their result. */
+function ofRow(run: UserRun): FindingEvents {
+  const cells = Object.values(stateEvidenceOf(run.finding)?.row ?? {})
+  const values = cells.filter(
+    (value): value is string => value !== null && value.length >= SHORTEST_NAME && /\d/.test(value),
+  )
+  const hasRow = (text: string): boolean => values.some(value => hasName(text, value))
+  const requests = observedEvents('service-requested', 'call', run.timeline, run.trace).filter(({ data }) =>
+    hasRow(`${data.path} ${data.body}`),
+  )
+  const effects = effectsOf(run).filter(one => isRequest(one) && hasRow(`${one.given} ${one.got}`))
+  return {
+    events: [
+      ...exchangeOf(
+        requests.map(({ data }) => String(data.id)),
+        run,
+      ),
+      ...effects.map(({ index }) => index),
+    ],
+    values,
+  }
 }
 
 function ofDifference(run: UserRun): FindingEvents {

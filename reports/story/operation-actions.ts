@@ -1,4 +1,5 @@
 /** Describes the operations of a property suite and the HTTP requests of a service, each with its result. */
+import { isDeepStrictEqual } from 'node:util'
 import { callsIn } from '../../checkers/consistency/calls.ts'
 import { shown, nameOfOperation, operationsIn, type SuiteOperation } from '../chain/operations.ts'
 import { LATE_US } from '../chain/effects.ts'

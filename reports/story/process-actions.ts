@@ -58,7 +58,15 @@ export function processActions(told: ReadonlySet<number>, values: readonly strin
     if (!hosts.has(event.host)) return []
     if (ALWAYS.has(event.code)) return action(event.kind === 'failed' || event.kind === 'retry')
     if (event.code === 'service-used-file') return [{ ...eventAction(index, run), isRoutine: index < start }]
-    if (event.code === 'service-signalled') return action()
+    if (event.code === 'service-signalled')
+      return isHitAt(event, run)
+        ? []
+        : [
+            actionAt({ code: 'deploy' }, `${run.nameOf(event.host)} ${event.text}`, {
+              index,
+              event: { ...event, source: null },
+            }),
+          ]
     if (event.code === 'process-stopped') return endActions(index, run)
     if (event.code === 'client-position-reset') return resetActions({ index, event }, event.fields, run)
     if (event.code !== 'client-transaction') return []
@@ -99,14 +107,16 @@ const isOfRequest = (index: number, { operation, client }: DependencyFailure, ru
       index < (one.ended ?? (one.attempt?.isInjected ? Infinity : 0)),
   )
 
+/** The step of a crash or a deploy already says that the process ends or gets SIGTERM. */
+const isHitAt = ({ host, time }: TimelineEvent, { timeline: { events } }: UserRun): boolean =>
+  eventsAt(events, time).some(
+    at => events[at]!.code === 'fault' && events[at]!.kind === 'fault' && events[at]!.host === host,
+  )
+
 function endActions(index: number, run: UserRun): Action[] {
   const { timeline, trace, nameOf } = run
   const event = timeline.events[index]!
-  const isCause = (one: TimelineEvent): boolean =>
-    one.code === 'fault' && one.kind === 'fault' && one.host === event.host
-  // The step of a crash already says that the process ends.
-  if (isEndOfTrial(index, run) || eventsAt(timeline.events, event.time).some(at => isCause(timeline.events[at]!)))
-    return []
+  if (isEndOfTrial(index, run) || isHitAt(event, run)) return []
   const exit = observedEvents('service-exited', 'note', timeline, trace).find(
     one => one.event.host === event.host && one.event.time === event.time,
   )
@@ -159,7 +169,8 @@ function callActions(told: ReadonlySet<number>, start: number, { timeline, trace
     // A commit that sends no request has nothing to commit.
     const isVain =
       /^(?:commit(?!Transaction)|close|onPartitions)/.test(call.data.call) ||
-      (/^(?:subscribe|assign|init)/.test(call.data.call) && atStart.has(call.event.text))
+      (/^(?:subscribe|assign)/.test(call.data.call) && atStart.has(call.event.text)) ||
+      (call.data.call === 'initTransactions' && call.index < start)
     return [{ ...action, isTrouble, isRoutine: !isTrouble && isVain }]
   })
   // The timeline has no event for the beginning of a poll.
@@ -223,15 +234,24 @@ function groupActions(start: number, run: UserRun): Action[] {
     const [who, list] = [nameOf(event.host), partitionList(partitions)]
     if (data.change === 'lost')
       return [{ ...actionAt({ code: 'revoked' }, `${who} learns that it has lost ${list}`, change), isTrouble: true }]
-    if (data.change !== 'assigned' || former === undefined) return []
-    const action = actionAt({ code: 'assigned' }, `${who} takes over ${list} from ${nameOf(former.event.host)}`, {
-      index,
-      event: { ...event, source: null },
-    })
-    // It matters only if the new owner reads the partition.
-    const isUsed = fetches.some(
+    if (data.change !== 'assigned') return []
+    const next = fetches.find(
       one => one.index > index && isSameProcess(one, change) && event.about.includes(one.partition),
     )
-    return [{ ...action, isRoutine: !isUsed }]
+    // A process that keeps its partition goes back to the committed offset.
+    const goesBack = fetches.some(
+      one =>
+        one.index < index &&
+        isSameProcess(one, change) &&
+        one.partition === next?.partition &&
+        one.lastOffset >= next.firstOffset,
+    )
+    if (former === undefined && !goesBack) return []
+    const text = former
+      ? `${who} takes over ${list} from ${nameOf(former.event.host)}`
+      : `${who} gets ${list} again in a rebalance`
+    const action = actionAt({ code: 'assigned' }, text, { index, event: { ...event, source: null } })
+    // It matters only if the new owner reads the partition.
+    return [{ ...action, isRoutine: next === undefined }]
   })
 }

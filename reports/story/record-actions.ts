@@ -82,7 +82,8 @@ function sendActions(request: UserRequest, values: readonly string[], run: UserR
   const response = responseText(request, who, run)
   const apart = actionAt(
     { code: 'appended' },
-    brokerText(request, `the ${records.length > 1 ? 'batch' : 'record'} of ${who}`, timeline) + response,
+    brokerText(request, `the ${records.length > 1 ? 'batch' : 'record'} of ${who}`, timeline, ` of ${target}`) +
+      response,
     action,
     index,
   )
@@ -116,10 +117,10 @@ const TRANSACTIONS: Partial<Record<BrokerAction['fate'], string>> = {
 }
 
 /** Says what the leader did with a send that it has accepted. */
-function brokerText(request: UserRequest, what: string, timeline: Timeline): string {
+function brokerText(request: UserRequest, what: string, timeline: Timeline, partition = ''): string {
   const { event, records, fate } = request.send!.action!
   const first = records[0]!
-  const where = offsets(first.offset, records.at(-1)!.offset)
+  const where = offsets(first.offset, records.at(-1)!.offset) + partition
   // The sequence numbers show why an idempotent producer has not prevented a second copy.
   const producer = first.batch.producerId >= 0 && isRepeated(first, timeline) ? producerText(first) : ''
   if (fate !== 'duplicate') return `${event.host} appends ${what} at ${where}${producer}${TRANSACTIONS[fate] ?? ''}`

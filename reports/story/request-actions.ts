@@ -58,12 +58,13 @@ function executionActions(request: UserRequest, later: readonly UserRequest[], r
   const { ran, error, ended, given, event: sent } = request
   const event = run.timeline.events[ran ?? -1]
   if (event?.code !== 'database-statement' || error !== undefined) return []
-  const isLate = event.time - sent.time >= LATE_US || later.some(one => (one.ran ?? Infinity) < ran!)
+  const isSlow = event.time - sent.time >= LATE_US
+  const isLate = isSlow || later.some(one => (one.ran ?? Infinity) < ran!)
   if (ended !== undefined && (!isLate || (isOfSession(request) && !isCommit(request.attempt!.query!)))) return []
   const when = isLate ? `only now, ${duration(event.time - sent.time)} after it was sent` : 'all the same'
   const text = `${event.host} runs the ${verbOf(request.attempt!.query!.data)} of ${run.nameOf(sent.host)} ${when} → ${short(event.fields.result)}`
   const action = actionAt({ code: 'event' }, text, { index: ran!, event }, request.index)
-  return [{ ...action, isRoutine: !isWrite(request) && ended === undefined, key: `${event.host} ${given}` }]
+  return [{ ...action, isRoutine: ended === undefined ? !isWrite(request) : !isSlow, key: `${event.host} ${given}` }]
 }
 
 /** Says how long a response has taken, or has been missing, if that is long. */

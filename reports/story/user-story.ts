@@ -107,7 +107,7 @@ function actionsOf(question: FindingQuestion | undefined, values: readonly strin
 
 /**
  * Marks the faults that the failure needs. Of a plan that is not shrunk, those count that hit a process, or a server
- * for which it was waiting, between its marked steps. So do the end of such a process, and its errors.
+ * for which it was waiting, between its marked steps. So does the end of such a process.
  */
 function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: UserRun): RankedAction[] {
   const { events } = timeline
@@ -117,6 +117,8 @@ function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: U
   const isFault = ({ at }: Action): boolean => events[at]?.kind === 'fault' || events[at]?.code === 'random-choice'
   const needsAll = isMinimal === true || actions.filter(isFault).length <= FEW_FAULTS
   const isBetween = (host: string, at: number): boolean => (byHost.get(host)?.[0]?.at ?? Infinity) < at && at < lastAt
+  const hasJustActed = (host: string, at: number): boolean =>
+    byHost.get(host)?.some(one => one.at < at && events[at]!.time - one.step.time! < LATE_US) === true
   const hasHit = (at: number): boolean => {
     const { host, involved, time } = events[at]!
     const until = timeline.faults.find(({ id, from }) => id === faultBegunIn(events[at]!) && from === time)?.to ?? time
@@ -126,9 +128,7 @@ function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: U
       (clients.length === 0 || clients.includes(events[begin]!.host)) &&
       step.time! <= until &&
       time <= (events[step.end ?? -1]?.time ?? step.time! + LATE_US)
-    const hasJustActed = (client: string): boolean =>
-      byHost.get(client)?.some(one => one.at < at && time - one.step.time! < LATE_US) === true
-    return clients.some(client => isBetween(client, at) || hasJustActed(client)) || marked.some(isAffected)
+    return clients.some(client => isBetween(client, at) || hasJustActed(client, at)) || marked.some(isAffected)
   }
   return actions.map(action => {
     const { at, rank, step } = action
@@ -136,7 +136,7 @@ function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: U
       return needsAll || hasHit(at)
         ? { ...action, rank: Math.max(rank, needsAll ? Rank.Required : Rank.Marked) }
         : action
-    return step.code === 'process-ended' && isBetween(events[at]!.host, at)
+    return step.code === 'process-ended' && (isBetween(events[at]!.host, at) || hasJustActed(events[at]!.host, at))
       ? { ...action, rank: Math.max(rank, Rank.Marked) }
       : action
   })

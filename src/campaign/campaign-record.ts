@@ -79,6 +79,8 @@ export class CampaignRecord {
   readonly hopelessWorkloads = new Set<string>()
   private hopeless: string | undefined
   private readonly toldEarly: ReportedFailure[] = []
+  /** The reasons of the reported failures, by their mistakes. */
+  private readonly mistakes = new Map<string, string>()
   private readonly replayed: string[] = []
 
   /** `fleet`: keeps the trials of a campaign on a fleet, in place of a file. */
@@ -283,8 +285,21 @@ export class CampaignRecord {
     for (const one of reported === undefined ? [] : [reported, ...(trial.furtherFailures ?? [])]) this.tell(one)
     const found =
       reported ??
-      (isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload, skipsWhatIf))
-    this.keep({ ...trial, [field]: { ...found, reason, isRepeated } })
+      (isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload, skipsWhatIf, reason))
+    this.keep({ ...trial, [field]: { reason, isRepeated, ...found } })
+  }
+
+  /**
+   * Returns the reason of an earlier failure with the same mistake, or else remembers this one. Trials are told apart
+   * by the causes that they have before shrinking, which may change them.
+   */
+  private sameMistake({ workload, causes: [cause] = [] }: ReportedFailure, { finding }: ShrunkFailure, reason: string) {
+    const key =
+      cause?.source === undefined
+        ? reasonOf(workload, finding, cause?.code)
+        : `${workload} ${cause.code} ${cause.source}`
+    const earlier = this.mistakes.get(key) ?? this.mistakes.set(key, reason).get(key)!
+    return earlier === reason ? undefined : earlier
   }
 
   private tell(failure: ReportedFailure): void {
@@ -311,13 +326,14 @@ export class CampaignRecord {
     failed: ShrunkFailure,
     workloadName: string,
     skipsWhatIf: boolean,
-  ): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'>> {
+    reason: string,
+  ): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'> | FoundFailure> {
     const { out, checkers, writesReports, keepsTraces } = this.request
     const { workload, home } = this.named(workloadName)
     let error: ExitCode | undefined
-    const printError = (reason: unknown): undefined => {
-      this.output.error(reason, this.isVerbose)
-      error = exitCodeOf(reason)
+    const printError = (thrown: unknown): undefined => {
+      this.output.error(thrown, this.isVerbose)
+      error = exitCodeOf(thrown)
     }
     const { failure, write, runFurther } = await reportFailure(failed, workload, {
       out,
@@ -326,10 +342,13 @@ export class CampaignRecord {
       campaignPage: this.request.campaignPage,
       home,
       checkers,
-    }).catch((reason: unknown) => {
-      printError(reason)
+    }).catch((thrown: unknown) => {
+      printError(thrown)
       return { failure: this.brief(failed, workloadName), write: () => undefined, runFurther: undefined }
     })
+    const earlier =
+      workload.isService === true && error === undefined ? this.sameMistake(failure, failed, reason) : undefined
+    if (earlier !== undefined) return { ...failure, report: null, reason: earlier, isRepeated: true }
     this.tell(failure)
     const isWritten = this.output.attempt(write)
     const renew = isWritten ? await runFurther?.({ skipsWhatIf }).catch(printError) : undefined

@@ -37,5 +37,5 @@ test('one false cause makes a report false, and a symptom is no cause', () => {
   const wallet = FAULTY_SERVICES.find(({ name }) => name === 'wallet')!
   expect(truthOf(['lost-update'], wallet)).toBe('true')
   expect(truthOf(['lost-update', 'dual-write'], wallet)).toBe('false')
-  expect(truthOf(['first-difference', 'overwritten'], wallet)).toBe('absent')
+  expect(truthOf(['overwritten'], wallet)).toBe('absent')
 })

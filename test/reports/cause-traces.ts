@@ -71,8 +71,8 @@ export function explain(
     ...run,
     plan: SMALL,
     history: [],
-    cause: causes[0],
-    causeSteps: found.flatMap(one => one.steps),
+    causes: found,
+    difference,
   })
   return { causes, story, decisive: story.find(({ isDecisive }) => isDecisive) }
 }

@@ -8,11 +8,11 @@ import { verdictHtml } from '../../reports/page/verdict-html.ts'
 import { type StoryStep, untimedStep } from '../../reports/story/story.ts'
 import { model } from './model.ts'
 
-const step = (event: number, text = ''): StoryStep => ({ ...untimedStep({ code: 'cause' }, text), time: event, event })
+const step = (...told: number[]): StoryStep => ({ ...untimedStep({ code: 'event' }, ''), told })
 
 const claim = (code: CauseCode, at = 1, evidence: Cause['evidence'] = {}): FoundCause => ({
   cause: causeOf(code, '', evidence),
-  steps: [{ ...step(at), isDecisive: true }],
+  proof: [at],
 })
 
 const permutations = <T>(items: readonly T[]): T[][] =>
@@ -28,7 +28,6 @@ it.each([
   ['refines the others', [claim('swallowed-error'), claim('write-not-awaited'), claim('commit-before-work')], [0]],
   ['refines another through a third', [claim('marked-done-before-work'), claim('commit-before-work')], [0]],
   ['is the earliest of its code', [claim('applied-twice', 2), claim('applied-twice', 1)], [1]],
-  ['has steps', [{ ...claim('swallowed-error'), steps: [] }, claim('commit-before-work')], [1]],
   ['has no rival', [claim('swallowed-error'), claim('commit-before-work'), claim('lost-update')], []],
 ])('chooses only a claim that %s, in any order', (_, claims, chosen) => {
   for (const order of permutations(claims)) expect(chooseClaims(order, false)).toEqual(chosen.map(at => claims[at]))
@@ -36,7 +35,7 @@ it.each([
 
 it('keeps one claim for each partition of a stall', () => {
   const at = (partition: string, code: CauseCode = 'poison-record', time = 1) => claim(code, time, { partition })
-  const claims = [at('a-0'), at('a-1'), at('a-1', 'poison-record', 2), at('a-2', 'stuck-partition')]
+  const claims = [at('a-0'), at('a-1'), at('a-1', 'poison-record', 2)]
   for (const order of permutations(claims)) expect(chooseClaims(order, true)).toEqual(claims.slice(0, 2))
 })
 
@@ -44,22 +43,19 @@ const [POISON, WAITS] = [
   claim('poison-record', 1, { partition: 'a-0' }),
   claim('never-returns', 1, { partition: 'a-1' }),
 ]
-const stuck = (partition: string) => claim('stuck-partition', 1, { partition })
 
 it.each([
-  ['partitions have different reasons', [POISON, WAITS, stuck('a-0')], [0, 1]],
-  ['a claim about the process is the rival of one', [POISON, WAITS, claim('process-fails')], [0]],
-  ['one record explains the end of the process', [POISON, stuck('a-1'), claim('process-fails')], [0]],
-  ['the process explains all partitions', [stuck('a-0'), stuck('a-1'), claim('process-fails')], [2]],
-  ['another topic is not read', [POISON, stuck('b-0'), claim('topic-not-subscribed', 1, { topic: 'b' })], [0, 2]],
+  ['partitions have different reasons', [POISON, WAITS], [0, 1]],
+  ['one record explains why the consumer has stopped', [POISON, claim('consumer-stopped')], [0]],
+  ['another topic is not read', [POISON, claim('topic-not-subscribed', 1, { topic: 'b' })], [0, 1]],
   ['a claim about its topic is a rival', [POISON, claim('topic-not-subscribed', 1, { topic: 'a' })], []],
 ])('chooses for each partition of a stall if %s', (_, claims, chosen) => {
   for (const order of permutations(claims)) expect(chooseClaims(order, true)).toEqual(chosen.map(at => claims[at]))
 })
 
 it('numbers the steps that prove a cause, and shows them on the page', () => {
-  const found = { ...claim('lost-update'), steps: [step(7), step(3)] }
-  const cause = withStepNumbers(found, [step(3, 'in other words'), step(5), step(7)])
+  const found = { ...claim('lost-update'), proof: [7, 3] }
+  const cause = withStepNumbers(found, [step(2, 3), step(5), step(7)])
   expect(cause.steps).toEqual([1, 3])
   expect(verdictHtml({ ...model(), verdict: { ...model().verdict, causes: [cause] } })).toContain('steps 1, 3')
 })

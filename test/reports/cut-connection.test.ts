@@ -65,7 +65,7 @@ function explain(handling: readonly Step[], end = trialEnds) {
   const found = findCauses(run, () => undefined)
   const cause = found[0]?.cause
   const plan = { ...SMALL, served: { epochMs: 0, inputs: [] } } as unknown as typeof SMALL
-  const story = buildStory({ ...run, plan, history: [], cause, causeSteps: found.flatMap(one => one.steps) })
+  const story = buildStory({ ...run, plan, history: [], causes: found })
   return { cause: cause?.code, codes: story.map(({ code }) => code) }
 }
 

@@ -55,7 +55,7 @@ function explain(finding: Partial<Finding>, steps: readonly Step[], serial: (var
     ),
   ).toEqual(found)
   const [cause] = found.map(one => one.cause)
-  const story = buildStory({ ...run, plan: SMALL, history: [], cause, causeSteps: found.flatMap(one => one.steps) })
+  const story = buildStory({ ...run, plan: SMALL, history: [], causes: found, difference })
   const outline = story.map(({ code, event }) => `${code} ${run.timeline.events[event ?? -1]?.host ?? ''}`.trim())
   return { difference, cause, story, outline }
 }

@@ -55,8 +55,7 @@ function explain(given: Pick<Finding, 'anomaly' | 'evidence'>, steps: readonly S
     ...seen,
     plan: SMALL,
     history: [],
-    cause,
-    causeSteps: found.flatMap(one => one.steps),
+    causes: found,
   })
   return { cause, story, decisive: steps[(story.find(({ isDecisive }) => isDecisive)?.time ?? 0) / 10_000 - 1] }
 }

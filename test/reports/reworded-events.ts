@@ -54,7 +54,7 @@ function explanations({ plan, result: { findings, history }, trace, isShipped }:
   const ofAnomalies = [...oneOfEach.values()].map(finding => {
     const run = { plan, finding, timeline, trace, history, isShipped, nameOf: hostNamer(plan) }
     const causes = findCauses(run, () => undefined)
-    const story = buildStory({ ...run, causeSteps: causes.flatMap(({ steps }) => steps) })
+    const story = buildStory({ ...run, causes })
     return {
       causes: causes.map(({ cause: { code, evidence } }) => ({ code, evidence })),
       story: story.map(step => ({ ...step, text: '' })),

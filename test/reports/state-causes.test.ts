@@ -72,7 +72,7 @@ function explain(evidence: Finding['evidence'], steps: readonly Step[], anomaly 
       detectors => detectors.toReversed(),
     ),
   ).toEqual(found)
-  const story = buildStory({ ...run, plan: SMALL, history: [], causeSteps: found.flatMap(one => one.steps) })
+  const story = buildStory({ ...run, plan: SMALL, history: [], causes: found })
   return { finding, codes: found.map(({ cause }) => cause.code), evidence: found[0]?.cause.evidence, story }
 }
 

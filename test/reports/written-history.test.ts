@@ -44,7 +44,7 @@ function explain(anomaly: string, evidence: Finding['evidence'], steps: readonly
   const run = { finding, trace, timeline: buildTimeline(trace, { servers: [], faults: [] }), nameOf: String }
   const found = findCauses(run, () => undefined)
   const cause = found[0]?.cause
-  const story = buildStory({ ...run, plan: SMALL, history: [], cause, causeSteps: found.flatMap(one => one.steps) })
+  const story = buildStory({ ...run, plan: SMALL, history: [], causes: found })
   const outline = story.map(
     ({ code, event, isDecisive }) => `${code} ${run.timeline.events[event ?? -1]?.host}${isDecisive ? '!' : ''}`,
   )

@@ -162,16 +162,17 @@ export class SuiteTrace {
     const timeline = buildTimeline(trace, { servers: [], faults: [] })
     const run = { plan: SMALL, finding, timeline, trace, history: this.history, nameOf: String, recheck, control }
     const [found] = chainCauses(suiteQuestion(run)!, run)
-    const story = buildStory({ ...run, cause: found?.cause, causeSteps: found?.steps ?? [] })
-    const events = story.flatMap(({ event }) => timeline.events[event ?? -1] ?? [])
+    const story = buildStory({ ...run, causes: found ? [found] : [] })
+    const marked = story.filter(({ isOnChain }) => isOnChain)
+    const events = marked.flatMap(({ event }) => timeline.events[event ?? -1] ?? [])
     return {
       cause: found?.cause.code,
       line: found?.cause.source,
       text: found?.cause.text,
       story,
       statements: events.flatMap(({ code, fields }) => (code === 'service-queried' ? fields.sql : [])),
-      /** The host and the code of each step. */
-      outline: story.map(({ code, event }) => `${timeline.events[event ?? -1]?.host ?? 'run'} ${code}`),
+      /** The host and the code of each marked step. */
+      outline: marked.map(({ code, event }) => `${timeline.events[event ?? -1]?.host ?? 'run'} ${code}`),
     }
   }
 }

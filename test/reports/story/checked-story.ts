@@ -1,10 +1,11 @@
 /**
  * Wraps `buildStory` with assertions. The test hooks substitute this file for `build-story.ts`, so that every story
- * that any test builds must follow four rules:
+ * that any test builds must follow these rules:
  * 1. It names the inputs that the finding is about.
  * 2. It shows every fault of a shrunk or small plan.
  * 3. It shows nothing twice.
- * 4. It has all the steps of the causes, and one decisive step: the one that the first cause marks.
+ * 4. It tells all events that prove a cause, and has one decisive step.
+ * 5. In the story of a user's code, each step has the time, the actor and the outcome of its event.
  */
 import assert from 'node:assert/strict'
 import { buildStory as build, type StoryInput } from '../../../reports/story/build-story.ts'
@@ -16,7 +17,7 @@ import type { Timeline, TimelineEvent } from '../../../reports/trace/timeline/ti
 
 export * from '../../../reports/story/build-story.ts'
 
-export interface RuleInput extends Pick<StoryInput, 'finding' | 'cause' | 'inputs' | 'causeSteps' | 'isMinimal'> {
+export interface RuleInput extends Pick<StoryInput, 'finding' | 'causes' | 'inputs' | 'isMinimal'> {
   readonly timeline: Pick<Timeline, 'events'>
 }
 
@@ -32,10 +33,10 @@ export function assertRules(story: readonly StoryStep[], input: RuleInput): void
 }
 
 export function brokenRules(story: readonly StoryStep[], input: RuleInput): string[] {
-  const { finding, timeline, inputs = [], causeSteps = [], isMinimal = false } = input
+  const { finding, timeline, inputs = [], causes = [], isMinimal = false } = input
   if (finding === undefined) return []
   const { events } = timeline
-  const ids = followedIds(finding, input.cause).filter(id => inputs.some(sent => String(sent.id) === id))
+  const ids = followedIds(finding, causes[0]?.cause).filter(id => inputs.some(sent => String(sent.id) === id))
   const unnamed = ids.filter(id => !story.some(({ text }) => hasName(text, id)))
 
   const until = violationOf(finding)?.time ?? Infinity
@@ -53,32 +54,44 @@ export function brokenRules(story: readonly StoryStep[], input: RuleInput): stri
     story.slice(0, position).some(({ time, text }) => time === step.time && text === step.text),
   )
 
-  const stops = causeSteps.flatMap(({ event }) => events[event ?? -1] ?? []).filter(({ kind }) => kind === 'stopped')
-  const repeatedCrashes = story.filter(step => {
-    const fault = faults.find(candidate => candidate === events[step.event ?? -1])
-    const isFromDraft = step.isAdded && !causeSteps.some(({ event }) => event === step.event)
-    return isFromDraft && stops.some(({ host, time }) => host === fault?.host && time === fault.time)
-  })
-
-  const isSame = (shown: StoryStep, step: StoryStep): boolean =>
-    shown.time === step.time &&
-    (shown.text === step.text ||
-      (step.event !== null && shown.event === step.event) ||
-      ('offset' in shown && 'offset' in step && shown.offset === step.offset))
-  const missingCauseSteps = causeSteps.filter(step => !story.some(shown => isSame(shown, step)))
+  const isOfUser = story.some(({ told }) => told !== undefined)
+  const untold = isOfUser
+    ? causes.flatMap(({ proof }) => proof).filter(index => !story.some(({ told }) => told?.includes(index)))
+    : []
   const decisive = story.filter(({ isDecisive }) => isDecisive)
-  const markedByCause = causeSteps.find(({ isDecisive }) => isDecisive)
-  const expectedCount = markedByCause !== undefined || story.some(({ time }) => time !== null) ? 1 : 0
-
   const broken = [
     ...unnamed.map(id => `No step names ${id}.`),
     ...missingFaults.map(({ text }) => `A fault is missing: ${text}`),
     ...repeated.map(({ text }) => `A step occurs twice: ${text}`),
-    ...repeatedCrashes.map(({ text }) => `The cause already tells this crash: ${text}`),
-    ...missingCauseSteps.map(({ text }) => `A step of the cause is missing: ${text}`),
+    ...untold.map(index => `No step tells event ${index}, which proves a cause.`),
+    ...(isOfUser ? story.flatMap(step => untruthsOf(step, events).map(what => `${what}: ${step.text}`)) : []),
   ]
-  if (decisive.length !== expectedCount) broken.push(`${decisive.length} steps are decisive.`)
-  if (markedByCause && !decisive.some(step => isSame(step, markedByCause)))
-    broken.push(`This step is not decisive: ${markedByCause.text}`)
+  if (decisive.length !== Number(story.some(({ time }) => time !== null)))
+    broken.push(`${decisive.length} steps are decisive.`)
   return broken
+}
+
+function untruthsOf({ text, time, event: index, end, isAdded }: StoryStep, events: Timeline['events']): string[] {
+  const [event, response] = [events[index ?? -1], events[end ?? -1]]
+  if (event === undefined || !isAdded) return []
+  const error =
+    response?.code === 'service-query-ended' || response?.code === 'service-refused' ? response.fields.error : null
+  const hasNoActor = ['fault', 'random-choice', 'client-committed', 'offset-committed', 'operation-recorded'].includes(
+    event.code,
+  )
+  const rules: [isTrue: boolean, what: string][] = [
+    [time === event.time, 'The time is not that of the event'],
+    [hasNoActor || text.includes(event.host), `The actor is ${event.host}`],
+    [error === null || text.includes(error.split(' ', 1)[0]!), `The outcome is the error ${error}`],
+    [error === null || !/which changes|takes effect/.test(text), 'A failed request has no effect'],
+    [
+      event.code !== 'service-queried' || response !== undefined || text.includes('no response'),
+      'There is no response',
+    ],
+    [
+      event.code !== 'service-queried' || response === undefined || !text.includes('but gets no response in'),
+      'There is a response',
+    ],
+  ]
+  return rules.flatMap(([isTrue, what]) => (isTrue ? [] : what))
 }

@@ -3,46 +3,29 @@
  * repeated.
  */
 import { describe, expect, it } from 'vitest'
-import { MAX_STORY_STEPS } from '../../../reports/story/complete-story.ts'
+import { MAX_STORY_STEPS } from '../../../reports/story/user-story.ts'
 import { type StoryStep, untimedStep, withoutRepeats } from '../../../reports/story/story.ts'
-import { LONG, NIGHTLY } from '../../long.ts'
+import { LONG } from '../../long.ts'
 import { storedPlan, tracedRun } from '../own-workloads.ts'
 import { lease, leaseWithChecker, windows } from './handover-workloads.ts'
 
-const withCodes = (story: readonly StoryStep[], ...codes: StoryStep['code'][]): StoryStep[] =>
-  story.filter(({ code, isDecisive }) => isDecisive === true || codes.includes(code))
+const has = (story: readonly StoryStep[], pattern: RegExp): number => story.findIndex(({ text }) => pattern.test(text))
 
 describe('the story of a workload', LONG, () => {
-  it("shows the revocation before a redelivery, and the record's commit only once", async () => {
+  it('shows how a partition passes to the consumer that reads its record again', async () => {
     const { story } = await tracedRun(storedPlan('revoked-window'), windows)
-    expect(withCodes(story, 'revoked', 'assigned', 'fenced', 'committed')).toMatchObject([
-      { code: 'revoked', source: expect.stringMatching(/handover-workloads\.ts:\d+$/) },
-      { code: 'assigned' },
-      { code: 'polled', isRepeat: true, isDecisive: true },
-      { code: 'committed', partition: 'amounts-0', offset: 10 },
-    ])
+    expect(has(story, /takes over amounts-0|gets amounts-0 again/)).toBeGreaterThan(0)
+    expect(story.findLastIndex(({ text }) => /reads .* again/.test(text))).toBeGreaterThan(
+      has(story, /takes over|in a rebalance/),
+    )
     expect(story.length).toBeLessThanOrEqual(MAX_STORY_STEPS)
   })
 
-  const HANDOVER = ['member-removed', 'assigned', 'producer-initialized', 'fenced', 'record-missed'] as const
-  const BEFORE_TICKET = [
-    { code: 'member-removed' },
-    { code: 'assigned' },
-    { code: 'producer-initialized' },
-    { code: 'fenced', client: 'client-1', fenced: 'client-2' },
-  ]
-
-  it('shows how a paused leader is replaced and then fences its successor', async () => {
-    const { story } = await tracedRun(storedPlan('lease-pause'), lease)
-    expect(withCodes(story, ...HANDOVER)).toMatchObject([
-      ...BEFORE_TICKET,
-      { code: 'sent', isRepeat: true, isDecisive: true },
-    ])
-  })
-
-  it('shows the same handover before an operation that a history checker rejects', NIGHTLY, async () => {
-    const { story } = await tracedRun(storedPlan('lease-pause'), leaseWithChecker)
-    expect(withCodes(story, ...HANDOVER)).toMatchObject([...BEFORE_TICKET, { code: 'returned', isDecisive: true }])
+  it.for([lease, leaseWithChecker])('shows how a paused leader fences its successor %#', async workload => {
+    const { story } = await tracedRun(storedPlan('lease-pause'), workload)
+    expect(has(story, /client-1 .*initTransactions/), story.map(({ text }) => text).join('\n')).toBeGreaterThan(
+      has(story, /^Fault: .*paused/),
+    )
   })
 })
 

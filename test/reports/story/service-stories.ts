@@ -17,12 +17,6 @@ export function textsOf(run: ServiceTrace, title: string, evidence: Finding['evi
     .map(({ text, source }) => (source === null ? text : `${text} ${source}`))
 }
 
-/** Returns the host and the code of each step. */
-export function outlineOf(run: ServiceTrace, title: string): string[] {
-  const { story, timeline } = runOf(run, title)
-  return story.map(({ code, event }) => `${timeline.events[event ?? -1]?.host ?? 'run'} ${code}`)
-}
-
 export const [NEVER, TWICE] = ['Record 1000017 was never handled.', 'Record 1000017 was handled twice.']
 
 export function runOf(
@@ -30,12 +24,13 @@ export function runOf(
   title: string,
   workload = SMALL.workload,
   evidence: Finding['evidence'] = { id: 1_000_017 },
+  isBuiltIn = true,
 ) {
   const finding: Finding = {
     anomaly: title.includes('twice') ? 'handled-twice' : 'never-handled',
     checker: workload,
     isUsers: true,
-    isBuiltIn: true,
+    ...(isBuiltIn && { isBuiltIn }),
     status: 'bad',
     title,
     guarantee: null,

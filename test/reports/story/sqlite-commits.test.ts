@@ -51,7 +51,7 @@ it(
       start('alone')
       await run(1)
       const timeline = buildTimeline(trace, { servers: [], faults: [] })
-      const kept = IDS.filter(id => queriesFor(String(id), timeline, trace).writes[0]!.loss === undefined)
+      const kept = IDS.filter(id => queriesFor(String(id), timeline, trace).writes[0]!.isDone)
       expect(kept).toEqual(JSON.parse(lines['alone']![1]!))
       counts.add(kept.length)
     }
