@@ -3,8 +3,7 @@
  * is reported with the first return that cannot be explained, and an order of the operations that returned before it,
  * if both can be found within the limits.
  */
-import { STATES_KEPT } from './longest-part.ts'
-import type { Json } from '../../src/history/operation.ts'
+import { possibleResults } from './possible-results.ts'
 import { conflictingReads } from './conflicting-reads.ts'
 import { describeState } from './model.ts'
 import { type OperationTable, NEVER } from './operation-table.ts'
@@ -98,9 +97,6 @@ export function decidePartition(
   }
 }
 
-/** Up to this length, a search adds the possible results to the finding of a monitor. */
-const FEW_OPERATIONS = 64
-
 function byMonitor(
   partition: KeyHistory,
   buildTransitions: () => Transitions,
@@ -111,18 +107,9 @@ function byMonitor(
   const { table } = partition
   const exact = verdict.first ? verdict : firstOf(partition, monitor, verdict)
   const until = table.returns[exact.impossible]!
-
+  const basis = common(partition, exact.impossible, exact.first, exact.why, exact.against)
   const explains = exact.order ?? (exact.first ? orderBefore(partition, monitor, until) : undefined)
   const order = explains?.() ?? (exact.first ? searchedBefore(partition, buildTransitions(), until, limits) : undefined)
-  // A monitor knows only one of the states that are possible.
-  const transitions = exact.first && partition.rows.length <= FEW_OPERATIONS ? buildTransitions() : undefined
-  const budget = Math.min(limits.budget, PREFIX_BUDGET)
-  const result = transitions && search(searchProblem(partition, transitions, NEVER), transitions, { ...limits, budget })
-  const isSame = result?.verdict === 'invalid' && result.isFirst && result.impossible === exact.impossible
-  const basis = {
-    ...common(partition, exact.impossible, exact.first, exact.why, exact.against),
-    ...(isSame && possibleResults(partition, transitions!, result)),
-  }
   if (order === undefined) return { ...basis, prefix: null, states: [] }
   return { ...basis, prefix: indicesOf(table, order), states: [describeState(table.model, stateAfter(table, order))] }
 }
@@ -178,7 +165,9 @@ function common(
   against: readonly number[],
 ): Omit<Counterexample, 'prefix' | 'states'> {
   const { table } = partition
+  const possible = first ? possibleResults(partition, impossible) : undefined
   return {
+    ...(possible && { possible }),
     key: table.keys.value(partition.key),
     impossible: infoOf(table, impossible),
     first,
@@ -190,33 +179,13 @@ function common(
 function found(
   partition: KeyHistory,
   transitions: Transitions,
-  result: SearchResult,
-): Pick<Counterexample, 'prefix' | 'states' | 'possible'> {
+  { order, states }: SearchResult,
+): Pick<Counterexample, 'prefix' | 'states'> {
   const { table } = partition
-  const { order, states } = result
   return {
-    ...possibleResults(partition, transitions, result),
     prefix: indicesOf(table, order),
     states: states.map(state => describeState(table.model, transitions.states[state])),
   }
-}
-
-/** If the operation reads the whole state, each state in which the search has tried it is a possible result. */
-function possibleResults(
-  { table }: KeyHistory,
-  transitions: Transitions,
-  { impossible, states }: SearchResult,
-): Pick<Counterexample, 'possible'> {
-  const { model } = table
-  const call = table.callOf(impossible)
-  const values = states.map(state => transitions.states[state] as Json)
-  const isRead =
-    model.changes?.(call) === false &&
-    values.every(
-      value =>
-        (value === null || typeof value !== 'object') && typeof value !== 'bigint' && model.step(value, call, value)[0],
-    )
-  return isRead && states.length > 0 && states.length < STATES_KEPT ? { possible: values } : {}
 }
 
 function stateAfter(table: OperationTable, order: Int32Array): unknown {

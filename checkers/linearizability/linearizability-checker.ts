@@ -22,6 +22,7 @@ export const LINEARIZABLE = 'linearizable'
 /** Of the operations that an order explains, the evidence lists only the last ones, at most this many. */
 const PREFIX_SHOWN = 64
 const STATES_SHOWN = 3
+const RESULTS_SHOWN = 6
 
 /**
  * Wraps a model as a checker for `checkers` of a workload. Its findings have the explanations of `trial check`.
@@ -147,8 +148,11 @@ function bodyOf({
 }
 
 /** Returns a clause such as `only 1 or 3 is possible`. */
-export const possibleText = (results: readonly Json[]): string =>
-  `only ${listed(results.map(one => show(one)).sort(new Intl.Collator('en', { numeric: true }).compare), 'or')} is possible`
+export function possibleText(results: readonly Json[]): string {
+  const texts = results.toSorted((a, b) => Number(a) - Number(b)).map(one => show(one))
+  const more = texts.length > RESULTS_SHOWN ? [`one of ${texts.length - RESULTS_SHOWN + 1} other results`] : []
+  return `only ${listed([...texts.slice(0, RESULTS_SHOWN - more.length), ...more], 'or')} is possible`
+}
 
 /** What can be explained before the wrong operation, and the state after that. */
 function before(operations: number, where: string, state: string): ExplanationStep[] {

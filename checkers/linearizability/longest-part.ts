@@ -1,7 +1,7 @@
 /** The longest part of a history that a search has explained so far, from which a counterexample is built. */
 import type { SearchSpace } from './search-space.ts'
 
-export const STATES_KEPT = 16
+const STATES_KEPT = 16
 
 export class LongestPart {
   /** Place in the order of returns of the first operation after this part. */

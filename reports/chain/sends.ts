@@ -39,6 +39,8 @@ export interface Send {
 
 /** The text of a call shows at least this many letters and digits of a long record. */
 const COMPARED = 24
+/** The text of a record in a log ends with its headers, which that of a call lacks. */
+const HEADERS = / \[[^[]*\]$/
 
 export function sendsIn(run: ObservedRun): UserRequest[] {
   const actions = groupBy(brokerActions(run), ({ client }) => client)
@@ -126,7 +128,9 @@ function sendsOfScripts({ timeline, trace }: ObservedRun, actions: ActionsByHost
       one.event.host === observed.event.host && one.target === target && one.letters === letters
     const until = calls.find(one => one.index > observed.index && isAlike(one))?.event.row ?? Infinity
     const own = (actions.get(observed.event.host) ?? []).flatMap(action => {
-      const records = action.records.filter(record => lettersOf(record.text) === letters)
+      const records = action.records.filter(record =>
+        [record.text, record.text.replace(HEADERS, '')].some(one => lettersOf(one) === letters),
+      )
       const isInTime = action.row > observed.event.row && action.row < until
       return isInTime && records.length > 0 && [action.partition, topicOf(action)].includes(target)
         ? { ...action, records }

@@ -51,7 +51,7 @@ export function actionAt(
 export function eventAction(
   index: number,
   { timeline, nameOf }: ServiceRun,
-  code: 'event' | 'logged' = 'event',
+  code: 'event' | 'logged' | 'written' | 'row-read' = 'event',
 ): Action {
   const event = timeline.events[index]!
   const isFault = event.kind === 'fault' || event.code === 'random-choice'

@@ -5,7 +5,7 @@ import { attemptText, hasSucceeded } from './attempts.ts'
 import { builtInEvidence, callEvidenceOf, serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { chainOf, type EffectChain, type FindingQuestion } from '../chain/chain.ts'
 import { checkerStorySteps } from './checker-steps.ts'
-import { clientActivity, observedEvents, type EventOfProcess } from './observed-events.ts'
+import { clientActivity, observedEvents, type EventOfProcess, isSameProcess } from './observed-events.ts'
 import { commitAfter } from './service-commits.ts'
 import { containsRecord, findSubject, type PartitionOffset } from './find-subject.ts'
 import { effectsOf, isRequest, isWrite } from '../chain/effects.ts'
@@ -19,10 +19,13 @@ import { removalOf, type FirstDifference } from './first-difference.ts'
 import { removalsOf } from './removals.ts'
 import { reportedIds, reportsMissingResult } from './finding-fields.ts'
 import { responseTo } from './api-calls.ts'
-import { resultOf } from './compare-runs.ts'
+import { resultOf, tokensOf } from './compare-runs.ts'
 import { serviceQuestion } from '../chain/service-question.ts'
 import { short, type UserRun } from './action.ts'
 import { untimedStep, type StoryStep } from './story.ts'
+import { confirmedCommits, fetchControlCalls } from './client-calls.ts'
+import { groupBy } from '../../src/base/group-by.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
 
 const REFERENCE = 'a serial run without faults'
 
@@ -38,7 +41,7 @@ export interface FindingEvents {
 export function findingEvents(question: FindingQuestion | undefined, run: UserRun): FindingEvents {
   const parts =
     question === undefined
-      ? [ofCalls(run), ofInputs(run), ofRecords(run), ofRow(run), ofDifference(run)]
+      ? [ofCalls(run), ofInputs(run), ofRecords(run), ofRow(run), ofDifference(run), ofRewind(run), ofStall(run)]
       : [ofOperations(question, run)]
   const named = checkerStorySteps(
     { ...run.finding, steps: run.finding.steps.filter(({ time }) => time === undefined) },
@@ -192,6 +195,35 @@ function ofRow(run: UserRun): FindingEvents {
   }
 }
 
+/** The highest commit, and the one that has gone back from it. */
+function ofRewind(run: UserRun): FindingEvents {
+  const { limit, amount = 0, topic = '', partition, offset = 0 } = builtInEvidence(run.finding)
+  if (limit !== 'rewoundOffsets') return NONE
+  const commits = confirmedCommits(run).filter(one => one.partition === partitionName(topic, Number(partition)))
+  const highest = commits.find(one => one.offset === offset + amount)
+  const back = commits.find(one => one.offset === offset && one.index > (highest?.index ?? Infinity))
+  return back === undefined ? NONE : { events: [highest!.index, back.index], decisive: back.index, values: [] }
+}
+
+/** A client that is told to stop at the end of the trial may get errors for this long. */
+const SHUTDOWN_US = 20_000_000
+
+/** The last pause of each stalled process, and the last request that a broker has refused since its last read. */
+function ofStall(run: UserRun): FindingEvents {
+  const { finding, timeline, trace } = run
+  if (finding.anomaly !== 'no-progress') return NONE
+  const { polls } = clientActivity(timeline, trace)
+  const stops = observedEvents('process-stopped', 'stopped', timeline, trace)
+  const refusals = observedEvents('service-refused', 'retry', timeline, trace).filter(
+    one =>
+      (stops.find(stop => isSameProcess(stop, one))?.event.time ?? timeline.end) - one.event.time >= SHUTDOWN_US &&
+      !polls.some(poll => poll.index > one.index && poll.event.host === one.event.host),
+  )
+  const lastOfEach = (all: readonly EventOfProcess[]): number[] =>
+    [...groupBy(all, ({ event }) => event.host).values()].map(own => own.at(-1)!.index)
+  return { events: [...lastOfEach(refusals), ...lastOfEach(fetchControlCalls(run))], values: [] }
+}
+
 function ofDifference(run: UserRun): FindingEvents {
   const { difference, finding } = run
   const [id] = reportsMissingResult(finding) ? reportedIds(finding) : []
@@ -225,8 +257,15 @@ const writesLike = ({ write, input: { id } }: FirstDifference, { attempts }: Ser
       (one.ids.includes(id) || one.deliveries.some(({ input }) => input.id === id)),
   )
 
-/** Returns a sentence for the step of this event, if the same request has another result in the reference run. */
+/** Returns a sentence for the step of this event, if the reference run has another result or other values there. */
 export function referenceNote(event: number | null, { difference }: UserRun): string {
+  if (difference?.kind === 'changed' && difference.write.index === event) {
+    const [own = [], usual = []] = [difference.write, difference.counterpart!].map(({ contents }) =>
+      tokensOf(contents.join()),
+    )
+    const changes = usual.flatMap((token, at) => (token === own[at] ? [] : `${token} instead of ${own[at]}`))
+    return own.length === usual.length ? ` In ${REFERENCE}, it has ${short(listed(changes))}.` : ''
+  }
   const { attempt, reference } = difference?.reason ?? {}
   if (attempt?.index !== event || reference === undefined || !hasSucceeded(attempt)) return ''
   const isChange = attempt.effect === 'none' && reference.isWrite && reference.effect === 'done'

@@ -27,10 +27,8 @@ import type { EventCode } from '../trace/timeline/event-codes.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 
-/** An action for a request may cover these events. If none does, they are steps of their own. */
+/** These events are steps in the words of the timeline. */
 const ALWAYS: ReadonlySet<EventCode> = new Set([
-  'database-read',
-  'database-written',
   'service-begins-at-end',
   'service-controls-fetch',
   'service-records-dropped',
@@ -56,6 +54,8 @@ export function processActions(told: ReadonlySet<number>, values: readonly strin
     if (event.code === 'offsets-removed') return action()
     if (event.code === 'dependency-failed') return isOfRequest(index, event.fields, run) ? [] : action(true)
     if (!hosts.has(event.host)) return []
+    if (event.code === 'database-read' || event.code === 'database-written')
+      return [eventAction(index, run, event.code === 'database-read' ? 'row-read' : 'written')]
     if (ALWAYS.has(event.code)) return action(event.kind === 'failed' || event.kind === 'retry')
     if (event.code === 'service-used-file') return [{ ...eventAction(index, run), isRoutine: index < start }]
     if (event.code === 'service-signalled')

@@ -23,6 +23,7 @@ function readActions(values: readonly string[], run: UserRun): Action[] {
   const { timeline, inputs = [], nameOf, programs } = run
   const appends = groupBy(leaderAppends(timeline), ({ partition, offset }) => `${partition} ${offset}`)
   const ids = new Map(inputs.map(({ id, record }) => [`${record?.partition} ${record?.offset}`, id]))
+  const isSuite = inputs.length === 0 && timeline.events.some(({ code }) => code === 'operation-recorded')
   const seen = new Set<string>()
   const phraseOf = (fetch: Fetch): string => {
     const { partition, firstOffset, lastOffset, event } = fetch
@@ -34,7 +35,7 @@ function readActions(values: readonly string[], run: UserRun): Action[] {
         timeline.partitions[partition]?.records[firstOffset + nth],
     )
     // The clients of a suite each read all records, whereas the processes of a service share them.
-    const reader = inputs.length > 0 ? (programs?.get(event.host) ?? '') : event.host
+    const reader = isSuite ? event.host : (programs?.get(event.host) ?? '')
     const records = keys.flatMap((key, nth) => (texts[nth] === undefined ? [] : `${reader} ${key} ${texts[nth]}`))
     const repeats = records.filter(one => seen.has(one)).length
     for (const one of records) seen.add(one)

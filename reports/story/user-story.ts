@@ -212,6 +212,7 @@ function decisiveAmong(actions: readonly RankedAction[], event: number | undefin
     timed.find(({ events }) => events.includes(event ?? -1)) ??
     marked.findLast(({ step, isTrouble }) => isTrouble === true || step.code === 'written') ??
     marked.findLast(({ step }) => step.code !== 'event') ??
+    marked.at(-1) ??
     timed.at(-1)
   )
 }

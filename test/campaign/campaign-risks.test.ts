@@ -42,7 +42,7 @@ it('shows a rewind and the copies that its seek has made as one risk', () => {
 
 it.each([
   ['poison-record', true],
-  ['stuck-partition', false],
+  ['overwritten', false],
 ])('names %s as the cause of a risk: %s', (cause, isNamed) => {
   expect(distinctRisks(outcomeWith([{ ...LOSS, cause }]))[0]!.text.includes(cause)).toBe(isNamed)
 })

@@ -51,7 +51,7 @@ const CASES: Readonly<Record<string, Case>> = {
     file: STALE,
     args: ['--model', 'register'],
     code: 1,
-    says: /nonlinearizable: No order of the operations explains the result of "read -> 1"/,
+    says: /nonlinearizable: read returned 1 .*; only .* is possible/,
   },
   'a stale read, by the search': { file: STALE, args: ['--model', 'register', '--engine', 'search'], code: 1 },
   'a budget of one step': {

@@ -31,17 +31,15 @@ let initialState
 
 // The parent asserts the rules of stories. It gets only what they need, because a timeline is large.
 const stories = []
-channel('kafka-trial:story').subscribe(
-  ({ story, input: { finding, timeline, inputs, causes = [], isMinimal } }) => {
-    if (finding === undefined) return
-    const isNeeded = ([at, { kind }]) => kind === 'fault' || story.some(({ event, end }) => event === at || end === at)
-    const events = Object.fromEntries([...timeline.events.entries()].filter(isNeeded))
-    // The evidence of a user's check may contain itself.
-    const evidence = finding.isBuiltIn ? finding.evidence : null
-    const proofs = causes.map(({ cause, proof }) => ({ cause, proof }))
- stories.push({ story, events, input: { finding: { ...finding, evidence }, inputs, causes: proofs, isMinimal } })
-  },
-)
+channel('kafka-trial:story').subscribe(({ story, input: { finding, timeline, inputs, causes = [], isMinimal } }) => {
+  if (finding === undefined) return
+  const isNeeded = ([at, { kind }]) => kind === 'fault' || story.some(({ event, end }) => event === at || end === at)
+  const events = Object.fromEntries([...timeline.events.entries()].filter(isNeeded))
+  // The evidence of a user's check may contain itself.
+  const evidence = finding.isBuiltIn ? finding.evidence : null
+  const proofs = causes.map(({ cause, proof }) => ({ cause, proof }))
+  stories.push({ story, events, input: { finding: { ...finding, evidence }, inputs, causes: proofs, isMinimal } })
+})
 
 process.on('disconnect', () => process.exit())
 process.on('message', async message => {

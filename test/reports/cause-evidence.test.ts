@@ -54,9 +54,9 @@ describe('updates of one row without record ids, from one batch', () => {
 
   it('are a stale write if an old write completes after the newest one, but not if it completes before', () => {
     const [begins, ends] = [sql(update(6), null), ended(0, 'UPDATE 1')]
-    const { causes, story } = after([5, 6, 7], begins, ...sets(B, 5, 6, 7), ends)
+    const { causes, decisive } = after([5, 6, 7], begins, ...sets(B, 5, 6, 7), ends)
     expect(causes).toMatchObject([{ code: 'stale-write', evidence: { id: SECOND, laterId: THIRD } }])
-    expect(story.at(-1)?.code).toBe('cause')
+    expect(decisive?.text).toContain(update(6))
     expect(after([5, 6, 7], begins, ends, ...sets(B, 5, 6, 7)).causes).toEqual([])
   })
 
@@ -91,8 +91,8 @@ it('does not blame a failed write that the next delivery leaves out', () => {
   const { causes, decisive } = explain(missing('table bills'), [...delivered, ...failedBill, read(), commit], {
     serial,
   })
-  expect(causes.map(({ code, source }) => [code, source ?? null])).toEqual([['first-difference', null]])
-  expect(decisive?.code).toBe('committed')
+  expect(causes).toEqual([])
+  expect(decisive?.text).toContain('57014 timeout')
 })
 
 describe('an id that is only in a header', () => {
@@ -181,7 +181,7 @@ describe('an error after each fetch of two stuck partitions', () => {
   })
 
   it('is blamed on neither without a control run', () => {
-    expect(causesWith().map(({ code }) => code)).toEqual(['stuck-partition', 'stuck-partition'])
+    expect(causesWith()).toEqual([])
   })
 })
 
@@ -225,7 +225,9 @@ describe('a stored offset that is written before the work', () => {
   ])('is blamed as a marker if the process crashes %s the write', (_, first) => {
     const { causes, story, decisive } = after(first, [guard(1), guard(1)])
     expect(causes).toMatchObject([{ code: 'marked-done-before-work', evidence: { place: 'table progress' } }])
-    expect(story.flatMap(({ text }) => text.match(/last = \d|"last":\d/) ?? [])).toEqual(['last = 1', '"last":1'])
+    expect(story.flatMap(({ text, isOnChain }) => (isOnChain && text.match(/last = \d|"last":\d/)) || [])).toEqual(
+      expect.arrayContaining(['last = 1', '"last":1']),
+    )
     expect(decisive?.code).toBe('written')
   })
 

@@ -66,17 +66,15 @@ describe('a cause whose prediction fails', () => {
     expect([codesWith(insert('bills', 1)), codesWith()]).toEqual([[code], []])
   })
 
-  it('is no unusable client if new processes stall too', () => {
+  it('is no poison record if the errors began with a refused request', () => {
     const refused = observe({ kind: 'service-refused', request: COMMIT_REQUEST, error: 'FENCED', source: null })
-    const steps = [...delivered, refused, throws, read(), throws, read(), throws]
-    const codesWith = (hasStalled: boolean) => codesOf(stall, steps, { control: () => controlRun([], hasStalled) })
-    expect([codesWith(false), codesWith(true)]).toEqual([['error-repeats'], ['stuck-partition']])
+    expect(codesOf(stall, [...delivered, refused, throws, read(), throws, read(), throws])).toEqual([])
   })
 
   it('is no poison record if its INSERT succeeded before the redelivery', () => {
     const round = [read(), insert('bills', null), fails('23505 duplicate key'), throws]
     const codesAfter = (...first: Step[]) => codesOf(stall, [...delivered, ...first, ...round, ...round, ...round])
-    expect([codesAfter(), codesAfter(insert('bills', 1))]).toEqual([['poison-record'], ['stuck-partition']])
+    expect([codesAfter(), codesAfter(insert('bills', 1))]).toEqual([['poison-record'], []])
   })
 
   it('is no poison record if no other record succeeds either', () => {
@@ -88,7 +86,7 @@ describe('a cause whose prediction fails', () => {
     expect([codesWith(true), codesWith(false, commit), codesWith(false)]).toEqual([
       ['poison-record'],
       ['poison-record'],
-      ['stuck-partition'],
+      [],
     ])
   })
 

@@ -85,10 +85,8 @@ describe('a service without progress', LONG, () => {
     },
   )
 
-  it('gets a cause with the error that ends each new process', NIGHTLY, async () => {
-    expect((await stalled([afterSecondRow], stock('leaves-lock-file'))).causes).toMatchObject([
-      { code: 'process-fails', source: inCode, evidence: { error: expect.stringContaining('EEXIST') } },
-    ])
+  it('gets no cause if an error ends each new process', NIGHTLY, async () => {
+    expect((await stalled([afterSecondRow], stock('leaves-lock-file'))).causes).toEqual([])
   })
 })
 

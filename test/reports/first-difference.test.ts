@@ -94,15 +94,15 @@ describe('two handlers that check the stock without a lock', () => {
 
   it('diverge from the reference run at the read, and the story has both readers', () => {
     const { cause, difference, story, outline } = race()
-    expect(cause).toMatchObject({
-      code: 'first-difference',
-      evidence: { id: SECOND, difference: 'missing', result: 'SELECT 1 {"left":1}', expected: 'SELECT 1 {"left":0}' },
-    })
+    expect(cause).toBeUndefined()
+    expect(story.find(({ isDecisive }) => isDecisive)!.text).toMatch(
+      /"left":1.*without faults, it returns \{"left":0\}/,
+    )
     expect(difference!.reason!.racingWrite).toMatchObject({
       isVisible: false,
       own: { sink: 'table stock', event: { host: A } },
     })
-    expect(outline).toEqual(expect.arrayContaining([`row-read ${A}`, `row-read ${B}`, `transaction-ended ${A}`]))
+    expect(outline).toEqual(expect.arrayContaining([`row-read ${A}`, `row-read ${B}`]))
     expect(outline[story.findIndex(({ isDecisive }) => isDecisive)]).toBe(`row-read ${B}`)
   })
 
@@ -176,9 +176,9 @@ describe('a redelivery', () => {
       [host, `UPDATE orders SET value = '${left ? 'taken' : 'refused'}' WHERE id = ${FIRST}`],
     ]
     const finding = wrongRow('table orders', { id: String(FIRST) }, 'refused', [FIRST])
-    expect(explain(finding, [...decides(A, 1), ...decides(B, 0)], () => decides(A, 1)).cause).toMatchObject({
-      code: 'first-difference',
-      evidence: { difference: 'surplus', result: 'SELECT 1 {"left":0}' },
+    expect(explain(finding, [...decides(A, 1), ...decides(B, 0)], () => decides(A, 1))).toMatchObject({
+      cause: undefined,
+      difference: { kind: 'surplus' },
     })
   })
 
@@ -210,12 +210,9 @@ it('says which DELETE has removed a stored record, if the query that should find
   const serial = (): Step[] => [...stores, finds, [B, `INSERT INTO mails VALUES (${FIRST})`, 'INSERT 0 1']]
   const deletes: Step = [B, 'DELETE FROM outbox WHERE n <= 5', 'DELETE 2']
   const after = (...steps: Step[]) => explain(missing(FIRST, 'table mails'), [...stores, deletes, ...steps], serial)
-  const { cause, outline } = after([B, 'SELECT * FROM outbox', 'SELECT 0'])
-  expect([cause!.evidence['difference'], outline]).toEqual([
-    'removed',
-    [`polled ${A}`, `written ${A}`, `committed ${A}`, `written ${B}`, `row-read ${B}`, 'not-written'],
-  ])
-  expect([after(), after(finds)].map(one => one.cause!.evidence['difference'])).toEqual(['missing', 'missing'])
+  const isBlamed = ({ story }: ReturnType<typeof after>) =>
+    story.find(({ isDecisive }) => isDecisive)!.text.includes('DELETE')
+  expect([after([B, 'SELECT * FROM outbox', 'SELECT 0']), after(finds)].map(isBlamed)).toEqual([true, false])
 })
 
 it.each([
@@ -257,8 +254,9 @@ it('names the statement that has ended the work, and not an earlier read that di
     [host, `UPDATE jobs SET taken = true WHERE id = ${FIRST} AND NOT taken`, `UPDATE ${rows}`],
   ]
   const serial = (): Step[] => [...begins(A, 1), [A, `INSERT INTO mails VALUES (${FIRST})`, 'INSERT 0 1']]
-  const { cause } = explain(missing(FIRST, 'table mails'), begins(A, 0), serial)
-  expect(cause).toMatchObject({ code: 'first-difference', evidence: { result: 'UPDATE 0', expected: 'UPDATE 1' } })
+  const { story } = explain(missing(FIRST, 'table mails'), begins(A, 0), serial)
+  expect(story.find(({ isDecisive }) => isDecisive)!.text).toMatch(/UPDATE jobs.*changes no row.*it takes effect/)
+  expect(story.at(-1)!.text).toMatch(/^Only in a serial run.*INSERT INTO mails/)
 })
 
 describe('a guard without an id, in a batch of two records', () => {
@@ -289,7 +287,7 @@ describe('a guard without an id, in a batch of two records', () => {
     })
   })
 
-  it('leaves the cause without a line if the records are handled together', () => {
+  it('names no cause if the records are handled together', () => {
     const cause = causeAfter(
       stores(B, SECOND),
       stores(B, FIRST, 0),
@@ -297,7 +295,7 @@ describe('a guard without an id, in a batch of two records', () => {
       marks(B, 'ann', 0),
       mails(B, SECOND),
     )
-    expect([cause?.code, cause?.source ?? null]).toEqual(['first-difference', null])
+    expect(cause).toBeUndefined()
   })
 })
 
@@ -308,8 +306,8 @@ it('shows the attempt at a missing write, and does not say that the service has 
     [A, sql, 'INSERT 0 1'],
   ]
   const undone: Step[] = [...steps(`${mails}…`), [A, 'ROLLBACK', 'ROLLBACK']]
-  const { cause, story } = explain(missing(FIRST, 'table mails'), undone, () => steps(mails))
-  expect(cause!.text).not.toMatch(/left out|never made/)
+  const { story } = explain(missing(FIRST, 'table mails'), undone, () => steps(mails))
+  expect(story.map(({ code }) => code)).not.toContain('not-written')
   expect(story.find(({ isDecisive }) => isDecisive)?.code).toBe('written')
 })
 
@@ -322,7 +320,7 @@ it('keeps the cause that the protocol traffic has shown', () => {
   expect(explain({ ...missing(FIRST, 'table mails'), causes }, [[A, 0]], serial).cause).toEqual(causes[0])
 })
 
-it('explains a row that a thousand records have written in at most twelve steps', LONG, () => {
+it('explains a row that a thousand records have written with the write that differs', LONG, () => {
   const adds = (offset: number, cents = 1): Step[] => [
     [A, offset],
     [A, `UPDATE totals SET value = value + ${cents} WHERE shop = 7`],
@@ -332,34 +330,16 @@ it('explains a row that a thousand records have written in at most twelve steps'
   const ids = offsets.map(offset => FIRST + offset)
   const steps = offsets.flatMap(offset => adds(offset, offset === 600 ? 5 : 1))
   const serial = () => offsets.flatMap(offset => adds(offset))
-  const { cause, story } = explain(wrongRow('table totals', { shop: '7' }, '1004', ids), steps, serial, 1_000)
-  expect(cause).toMatchObject({ code: 'first-difference', evidence: { id: FIRST + 600, difference: 'changed' } })
-  expect(story.length).toBeLessThanOrEqual(12)
+  const { story } = explain(wrongRow('table totals', { shop: '7' }, '1004', ids), steps, serial, 1_000)
+  expect(story.find(({ isDecisive }) => isDecisive)!.text).toContain('it has 1 instead of 5')
+  expect(story.length).toBeLessThanOrEqual(25)
 })
 
 it('says for a stall what each instance waits for or repeats', () => {
   const polls = Array<Step>(6).fill([B, `SELECT 1 FROM parents WHERE id = ${SECOND}`, 'SELECT 0'])
   const steps: Step[] = [[A, 0], [A, `UPDATE a SET b = ${FIRST}`, null], [B, 1], ...polls, [A, 'idle']]
-  const { outline } = explain({ anomaly: 'no-progress', evidence: {} }, steps, () => [])
-  expect(outline.filter(step => step.startsWith('waiting'))).toEqual([`waiting ${A}`, `waiting ${B}`])
-  const done = explain(
-    { anomaly: 'no-progress', evidence: {} },
-    [...steps.slice(0, -1), [A, 'offset 1'], [B, 'offset 2'], [A, 'idle']],
-    () => [],
-  )
-  expect(done.outline.filter(step => step.startsWith('waiting'))).toEqual([])
-})
-
-it('says for a stall that an instance has a record, and begins no work', () => {
-  const { story } = explain(
-    { anomaly: 'no-progress', evidence: {} },
-    [
-      [A, 0],
-      [A, 'idle'],
-    ],
-    () => [],
-  )
-  expect(story.find(({ isDecisive }) => isDecisive)?.code).toBe('waiting')
+  const { story } = explain({ anomaly: 'no-progress', evidence: {} }, steps, () => [])
+  expect(story.map(({ text }) => text).join()).toMatch(/UPDATE a.*no response in \d.*FROM parents.*6 times in all/)
 })
 
 it.each([

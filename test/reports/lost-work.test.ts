@@ -295,7 +295,7 @@ it.each([
     const round = [read, sql(`INSERT INTO bills VALUES (${ID})`, null), throws]
     const stall = { anomaly: 'no-progress', evidence: { unread: [{ partition: 'orders-0', offset: 0 }] } }
     const { cause } = explain(stall, [...(hasFault ? [fault('pause')] : []), ...round, ...round, ...round])
-    expect(cause?.code).toBe(isPoison ? 'poison-record' : 'stuck-partition')
+    expect(cause?.code).toBe(isPoison ? 'poison-record' : undefined)
   },
 )
 

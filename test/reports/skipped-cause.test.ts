@@ -25,7 +25,7 @@ it('names the begin at the end of a partition', () => {
   const reads = [{ data, index: 0, event: { host: 'client-3', time: 1 } }]
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const found = beganAtEnd({ finding, timeline, trace, reads, nameOf: String } as unknown as DetectorContext)
-  expect(found[0]!.steps).toMatchObject([{ event: 0, isDecisive: true }])
+  expect(found[0]!.proof).toEqual([0])
   expect(found).toMatchObject([
     {
       cause: {

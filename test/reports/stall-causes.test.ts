@@ -59,10 +59,8 @@ describe('a simulated service', LONG, () => {
     ])
   })
 
-  it('repeats an error that was injected, although that blames the connection', async () => {
-    expect(await causesOf(stock('never-rolls-back', 'connection lost'), [secondWrite('deadlock')])).toMatchObject([
-      { code: 'error-repeats', evidence: { offset: 1 } },
-    ])
+  it('has no cause if it repeats an injected error, although that blames the connection', async () => {
+    expect(await causesOf(stock('never-rolls-back', 'connection lost'), [secondWrite('deadlock')])).toEqual([])
   })
 })
 

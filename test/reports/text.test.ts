@@ -79,14 +79,14 @@ describe('the terminal digest', () => {
     expect(summaryMarkdown(report)).not.toContain('impossible')
   })
 
-  it('shows a witness as seen, and twelve steps at most', () => {
+  it('shows a witness as seen, with all its steps', () => {
     const { verdict } = model()
     const whatHappened = Array.from({ length: 20 }, (_, index) => ({ text: `step ${index}` }))
     const lines = terminalDigest({ ...model(), verdict: { ...verdict, excuse: 'allowed', whatHappened } }, 'r').split(
       '\n',
     )
     expect(lines[0]).toMatch(/^SEEN lost-write/)
-    expect(lines.filter(line => /^ {2}\d+\. /.test(line))).toHaveLength(12)
+    expect(lines.filter(line => /^ {2}\d+\. /.test(line))).toHaveLength(20)
   })
 
   it('of a real failure names its token and its anomaly', NIGHTLY, async () => {
@@ -186,13 +186,9 @@ describe('JUnit XML', () => {
   })
 })
 
-it('prints the decisive step of a story that is too long for the terminal', () => {
-  const whatHappened = Array.from({ length: 30 }, (_, at) => ({
-    text: 'x',
-    ...(at === 28 && { isDecisive: true as const }),
-  }))
-  const numbers = terminalDigest({ ...model(), verdict: { ...model().verdict, whatHappened } }, 'a.html').match(
-    /\d+(?=\. x)/g,
-  )!
-  expect([numbers.length, numbers.at(-1)]).toEqual([12, '29'])
+it('marks the steps from which the finding follows, unless it follows from all', () => {
+  const linesOf = (...whatHappened: { text: string; isOnChain?: true }[]) =>
+    terminalDigest({ ...model(), verdict: { ...model().verdict, whatHappened } }, 'a.html').match(/^.*\. x$/gm)
+  expect(linesOf({ text: 'x' }, { text: 'x', isOnChain: true })).toEqual(['  1. x', '> 2. x'])
+  expect(linesOf({ text: 'x', isOnChain: true })).toEqual(['  1. x'])
 })

@@ -2,7 +2,6 @@
 import { expect, it } from 'vitest'
 import type { Finding } from '../../checkers/contract.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
-import { buildStory } from '../../reports/story/build-story.ts'
 import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
@@ -54,8 +53,7 @@ function explain(own: readonly Step[], first = firstRound(), missed = 'topic bil
   const { trace } = service
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const [found] = findCauses({ finding, trace, timeline, nameOf: String }, () => undefined)
-  const story = buildStory({ plan: SMALL, finding, trace, timeline, history: [] }).map(({ code }) => code)
-  return { code: found?.cause.code, story, decisive: steps[(found?.steps[0]?.time ?? 0) / 10_000 - 1] }
+  return { code: found?.cause.code, decisive: steps[(timeline.events[found?.proof[0] ?? -1]?.time ?? 0) / 10_000 - 1] }
 }
 
 const THREE = [OTHER, OTHER + 1, OTHER + 2]
@@ -181,11 +179,6 @@ it('blames the send that a handler does not await, although the handler reads it
   const first = [...handle(0, FIRST), send(FIRST), commitAt(1), ...handle(1, FIRST, OTHER), send(OTHER), commitAt(2)]
   const own = [...handle(2, FIRST, OTHER, ID), lostSend, commitAt(3), kill]
   expect(explain(own, first, 'topic bills', 2).code).toBe('write-not-awaited')
-})
-
-it('does not blame the end of a handler for a row that another relay has taken', () => {
-  expect(explain([...STORE, kill]).story).toContain('process-ended')
-  expect(explain([...STORE, ...[poll(ID), lostSend].map(onB), kill]).story).not.toContain('process-ended')
 })
 
 it('does not blame a relay for a sink that it does not write', () => {

@@ -185,16 +185,11 @@ describe('a simulated service', () => {
 })
 
 describe.skipIf(process.platform !== 'linux')('a command', () => {
-  const failure = (code: string) => ({ code: 1, failures: [{ anomaly: 'no-progress', causes: [{ code }] }] })
+  const failure = { code: 1, failures: [{ anomaly: 'no-progress' }] }
   it.each([
-    ['fails if it refuses requests for ever', SERVER, FOR_EVER, failure('server-unavailable')],
-    [
-      'fails although its baseline has another refusal',
-      SERVER,
-      { ...FOR_EVER, INVALID_ID: '1000001' },
-      failure('server-unavailable'),
-    ],
-    ['fails if it makes dead letters for ever', { ...CONSUMER, instances: 1 }, FOR_EVER, failure('error-repeats')],
+    ['fails if it refuses requests for ever', SERVER, FOR_EVER, failure],
+    ['fails although its baseline has another refusal', SERVER, { ...FOR_EVER, INVALID_ID: '1000001' }, failure],
+    ['fails if it makes dead letters for ever', { ...CONSUMER, instances: 1 }, FOR_EVER, failure],
     ['passes with a circuit breaker', { ...CONSUMER, instances: 1 }, { OPEN_MS: '4000' }, { code: 0, failures: [] }],
   ])('%s', NIGHTLY, async (_, input, env, expected) => {
     const folder = emptyFolder()

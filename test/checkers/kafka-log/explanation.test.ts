@@ -132,7 +132,7 @@ describe('an explanation', () => {
 
   it('says how a send ended', () => {
     const aborted = only(h => h.send(1, 'a', 'fail').poll(2, '0:a'), 'aborted-read')
-    expect(texts(aborted)[1]).toBe('The send fails, and record a was not written: MESSAGE_TOO_LARGE.')
+    expect(texts(aborted)[1]).toBe('The producer learns that record a was not written: MESSAGE_TOO_LARGE.')
     const unknown = only(h => h.send(1, 'a', 'info').poll(2, '0:a 1:a'), 'duplicate')
     expect(texts(unknown)[1]).toBe('The outcome for record a is unknown: TIMED_OUT.')
     const open = only(h => h.send(1, 'a', 'open').poll(2, '0:a 1:a'), 'duplicate')

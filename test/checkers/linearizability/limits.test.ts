@@ -264,7 +264,7 @@ describe('the checker', () => {
     expect(result.findings[0]).toMatchObject({
       anomaly: 'nonlinearizable',
       status: 'bad',
-      title: 'No order of the operations explains the result of "read -> 1" (process 3) on key "x".',
+      title: 'read returned 1 (process 3) on key "x"; only 2 is possible.',
       evidence: { key: 'x', first: true, impossible: { index: 4 }, prefix: { length: 2, end: [0, 2] }, states: ['2'] },
     })
     expect(result.findings[0]!.steps.at(-1)).toEqual({

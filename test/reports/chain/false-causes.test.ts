@@ -44,9 +44,9 @@ describe('a lost write without a response', () => {
   it('was awaited if its send threw before the operation returned', () => {
     const trace = added().send(1, '8', null)
     trace.run.observe(trace.now, 'client-1', thrown)
-    const { cause, outline } = lossOf(trace.end(1))
+    const { cause, story } = lossOf(trace.end(1))
     expect(cause).toBe('swallowed-error')
-    expect(outline).toContain('client-1 query-failed')
+    expect(story.find(({ text }) => text.includes('ECONNREFUSED'))?.isOnChain).toBe(true)
   })
 
   it('was not awaited if its send threw only afterwards', () => {

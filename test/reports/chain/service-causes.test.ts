@@ -22,7 +22,7 @@ describe('a record whose call fails for ever', () => {
   function stalled(status: number, failsAlone: boolean, method?: string) {
     const call = { kind: 'service-called', method: 'POST', body: '' } as const
     const run = new ServiceTrace()
-      .observe(1_000, A, { ...call, url: 'https://login.example/token', source: 'a.js:8' })
+      .observe(1_000, A, { ...call, url: 'https://login.example/token', source: 'a.js:18' })
       .write(2_000, 'client-1', 'orders', 0, `${ID}`)
     if (method !== undefined)
       run.observe(5_000, A, { ...call, method, url: 'https://flags.example/', source: 'a.js:9' })
@@ -39,15 +39,18 @@ describe('a record whose call fails for ever', () => {
 
   it.each([
     [401, true, 'poison-record', 'a.js:24'],
-    [401, false, 'expired-credential', 'a.js:8'],
-    [500, false, 'stuck-partition', undefined],
+    [401, false, 'expired-credential', 'a.js:18'],
   ])('with status %d, and failing in a new process: %s, gets %s', (status, failsAlone, code, source) => {
     expect(stalled(status, failsAlone).map(cause => [cause.code, cause.source])).toEqual([[code, source]])
   })
 
+  it('gets no cause for another status', () => {
+    expect(stalled(500, false)).toEqual([])
+  })
+
   it('names a call as the login only if no other call could be it', () => {
-    expect(stalled(401, false, 'GET')).toMatchObject([{ code: 'expired-credential', source: 'a.js:8' }])
-    expect(stalled(401, false, 'POST')).toMatchObject([{ code: 'stuck-partition' }])
+    expect(stalled(401, false, 'GET')).toMatchObject([{ code: 'expired-credential', source: 'a.js:18' }])
+    expect(stalled(401, false, 'POST')).toEqual([])
   })
 })
 
@@ -89,5 +92,8 @@ it('prints a cause once, and a symptom without advice', () => {
       false,
     ).map(line => line.trim().split(' ')[0])
   expect(labelsOf(['poison-record', 'A', {}, 'a.js:1'], ['poison-record', 'B', {}, 'a.js:1'])).toEqual(['cause', 'fix'])
-  expect(labelsOf(['first-difference', 'A', {}])).toEqual(['seen'])
+  expect(labelsOf(['overwritten', 'A', {}])).toEqual(['seen'])
+  // A stored report may have a code that has been deleted since.
+  const stored = { code: 'error-repeats' as never, text: 'A', fix: 'B', evidence: {} }
+  expect(causeLines([stored])).toEqual(['  seen    A', '  docs    kafka-trial/docs/guides/common-mistakes.md'])
 })

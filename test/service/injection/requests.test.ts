@@ -57,7 +57,7 @@ describe.skipIf(process.platform !== 'linux')('a real process that takes request
   it('fails if it refuses every request after a fault', NIGHTLY, async () => {
     const fields = `recoveryMs: 3000, outageMs: 1000, env: { REFUSES: '1' }, requests: [{ path: '/bookings' }]`
     const { code, failures } = await run(fields, '--faults', 'refuse', '--rounds', '1')
-    expect({ code, failures }).toMatchObject({ code: 1, failures: [{ causes: [{ code: 'server-unavailable' }] }] })
+    expect({ code, failures }).toMatchObject({ code: 1, failures: [{ anomaly: 'no-progress' }] })
   })
 
   it('passes if it awaits its write, also at a port of its own and with the steps of entities', NIGHTLY, async () => {

@@ -60,9 +60,9 @@ it('explains an oversold stock by the other reader, and keeps the digests of the
   const plan = { ...(await planOfSeed('1', options, workload)), conditions: {} }
   const { digests } = await runTrial(plan, workload)
   const { model, story } = await traceRun({ plan, token: undefined, expected: digests }, workload)
-  expect(model.verdict.causes).toMatchObject([
-    { code: 'first-difference', source: expect.stringMatching(/stockroom.cjs:11$/) },
-  ])
-  expect(story.filter(({ code }) => code === 'row-read')).toHaveLength(2)
+  expect(story.find(({ isDecisive }) => isDecisive)).toMatchObject({
+    source: expect.stringMatching(/stockroom.cjs:11$/),
+    text: expect.stringContaining('In a serial run without faults'),
+  })
   expect(model.sideBySide!.failing.columns).toHaveLength(2)
 })

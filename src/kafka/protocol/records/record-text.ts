@@ -4,7 +4,6 @@ import { mixBytes } from '../../../base/random.ts'
 import { decodeUtf8 } from '../../../base/utf8.ts'
 import { isSecretName } from '../../../base/secrets/env-file.ts'
 import { RECORD_IDS } from '../../../base/record-ids.ts'
-import { masked } from '../../../base/secrets/secrets.ts'
 import { shortened } from '../../../base/shortened.ts'
 
 /** Longest text of a record in characters. */
@@ -16,6 +15,8 @@ export type Decoded = (bytes: Uint8Array, part: 'key' | 'value') => string | und
 /** Tells the keys and values of a trial apart, and shows no secret. */
 export const fingerprintOf = (bytes: Uint8Array): string => `${mixBytes(1, bytes)}/${mixBytes(2, bytes)}`
 
+/** The trial adds this header to each record, to recognize it. */
+const TRIAL_HEADER = /^(?:trial-)?id: (?:\d+\/(?:\d+|-)|null)$/
 const LONGEST_HEADER = 120
 const MAX_HIDDEN_IDS = 100
 
@@ -49,8 +50,10 @@ export function recordText(
       const whole = showInvisible(
         `${header.key}: ${isSecretName(header.key) ? hiddenIn(content).join(' ') || '…' : content}`,
       )
-      const cut = shortened(masked(whole), LONGEST_HEADER)
-      return [cut, ...(cut === whole ? [] : hiddenIn(whole).filter(id => !cut.includes(id)))]
+      const cut = shortened(whole, LONGEST_HEADER)
+      return TRIAL_HEADER.test(whole)
+        ? []
+        : [cut, ...(cut === whole ? [] : hiddenIn(whole).filter(id => !cut.includes(id)))]
     }),
   ]
   return hidden.length === 0 ? shown : `${shown} [${hidden.slice(0, MAX_HIDDEN_IDS).join(', ')}]`
