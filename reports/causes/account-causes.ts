@@ -5,7 +5,7 @@ import type { AccountEvidence } from '../../checkers/evidence/of-services.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import type { Detector, DetectorContext } from './detector.ts'
-import { claim, type Proof } from './proofs.ts'
+import { claim, type ProvingEvent } from './proofs.ts'
 
 export const accountCause = ({ cause, text, source, fix }: AccountEvidence, evidence: Cause['evidence']): Cause => ({
   ...causeOf(cause, `${text}.`, evidence, source),
@@ -16,7 +16,7 @@ export const accountCause = ({ cause, text, source, fix }: AccountEvidence, evid
 export function accountProof(
   { cause, host, time }: AccountEvidence,
   { timeline, trace }: DetectorContext,
-): Proof | undefined {
+): ProvingEvent | undefined {
   const isCommit = cause === 'commit-omits-partition'
   if (!isCommit && cause !== 'new-group-id') return undefined
   return observedEvents(isCommit ? 'service-commits' : 'service-joins', 'call', timeline, trace).findLast(

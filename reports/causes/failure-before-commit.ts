@@ -5,7 +5,7 @@ import type { RecordActivity } from '../story/service-run.ts'
 import { observedEvents, isSameProcess, type EventOfProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
 import { droppingReset } from './dropping-reset.ts'
-import { hasLines, beginningOfFault, type Proof } from './proofs.ts'
+import { hasLines, beginningOfFault, type ProvingEvent } from './proofs.ts'
 import { isRelayed } from './relays.ts'
 import type { Sample } from './samples.ts'
 import { faultsDuring, inputAt, recordBefore, type DetectorContext } from './detector.ts'
@@ -16,7 +16,7 @@ import { errorDuring } from '../story/service-failures.ts'
 export interface FailureBeforeCommit {
   readonly text: string
   readonly error: string | null
-  readonly at: Proof & Partial<Pick<EventOfProcess, 'event'>>
+  readonly at: ProvingEvent & Partial<Pick<EventOfProcess, 'event'>>
   /** The run shows only that a response is missing, and not that the process has noticed it. */
   readonly isPresumed?: boolean
 }

@@ -18,26 +18,26 @@ export const isAutomatic = ({ data }: ServiceCommit, context: DetectorContext): 
   data.source === null && hasLines(context)
 
 /** A request, a read, a commit or any other event of the timeline. */
-export interface Proof {
+export interface ProvingEvent {
   readonly index: number
   readonly toldAt?: number | undefined
 }
 
 /** @param proof the mistake takes effect at the first of these events */
-export const claim = (cause: Cause, ...proof: (Proof | undefined)[]): FoundCause => ({
+export const claim = (cause: Cause, ...proof: (ProvingEvent | undefined)[]): FoundCause => ({
   cause,
   proof: [...new Set(proof.flatMap(one => (one === undefined ? [] : (one.toldAt ?? one.index))))],
 })
 
-export const beginningOfFault = ({ id }: FaultSpan, { timeline: { events } }: DetectorContext): Proof => ({
+export const beginningOfFault = ({ id }: FaultSpan, { timeline: { events } }: DetectorContext): ProvingEvent => ({
   index: events.findIndex(event => faultBegunIn(event) === id),
 })
 
 /** Returns the read of a delivery, and the commit that has ended it. */
-export const readAndCommit = (delivery: InputDelivery, context: DetectorContext): (Proof | undefined)[] => [
+export const readAndCommit = (delivery: InputDelivery, context: DetectorContext): (ProvingEvent | undefined)[] => [
   delivery.start,
   commitOf(delivery, context),
 ]
 
 /** Returns the COMMIT that makes a write visible to others. */
-export const transactionEnd = ({ transaction }: ServiceAttempt): Proof | undefined => transaction?.queries.at(-1)
+export const transactionEnd = ({ transaction }: ServiceAttempt): ProvingEvent | undefined => transaction?.queries.at(-1)

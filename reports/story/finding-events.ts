@@ -26,6 +26,7 @@ import { untimedStep, type StoryStep } from './story.ts'
 import { confirmedCommits, fetchControlCalls } from './client-calls.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { requestedCommits } from './requested-commits.ts'
 
 const REFERENCE = 'a serial run without faults'
 
@@ -80,13 +81,21 @@ function ofOperations(question: FindingQuestion, run: UserRun): FindingEvents {
     chain.shown.flatMap(writer => lateStartOf(reader, writer, run)?.index ?? []),
   )
   const reader = chain.readers.at(-1) && operationOf(chain.readers.at(-1)!)
+  // An input without an output could have come again until its offset was committed.
+  const input =
+    run.finding.anomaly === 'missing-output' ? operations.find(({ invoked }) => invoked.f === 'input') : undefined
+  const commit =
+    input &&
+    requestedCommits(run.timeline, run.trace).find(
+      one => one.index > input.begin.index && isSameProcess(one, input.begin) && one.data.source !== null,
+    )
   return {
     events: [
       ...eventsOfChain(chain, run),
       ...starts,
       ...operations.flatMap(({ begin, end }) => [begin.index, end?.index ?? begin.index]),
     ],
-    decisive: (reader?.end ?? reader?.begin)?.index,
+    decisive: (commit ?? reader?.end ?? reader?.begin)?.index,
     values: chain.shown.flatMap(({ origin }) => origin.values),
   }
 }
@@ -154,6 +163,7 @@ function ofRecords(run: UserRun): FindingEvents {
   const reads = namedRecords(run).flatMap(record => {
     const own = polls.filter(poll => containsRecord(poll, record) && !isHarness(poll.event.host))
     if (own.length > 0) return own.flatMap(poll => [poll.index, ...commitsAfter(poll, record, run)])
+    if (finding.records === undefined && !isOfInput(record, run)) return []
     // No process got the record, so one may have begun after it, or a broker may have removed it first.
     const resets = observedEvents('client-position-reset', 'polled', timeline, trace).filter(
       ({ data, event }) =>
@@ -277,15 +287,16 @@ export function referenceNote(event: number | null, { difference }: UserRun): st
   return ` In ${REFERENCE}, it ${isChange ? 'takes effect' : `returns ${result}`}.`
 }
 
+/** A finding may also name an output, which no process is meant to read. */
+const isOfInput = ({ partition }: PartitionOffset, { inputs = [] }: UserRun): boolean =>
+  inputs.some(({ record }) => record?.partition === partition)
+
 /** Says what never happens: that no process reads a named record, or makes a write of the reference run. */
 export function missingSteps(run: UserRun): StoryStep[] {
   const { difference, timeline, trace } = run
   const polls = clientActivity(timeline, trace).polls.filter(({ event }) => !isHarness(event.host))
-  // A finding may name an output, which no process is meant to read.
-  const isInput = ({ partition }: PartitionOffset): boolean =>
-    run.inputs?.some(({ record }) => record?.partition === partition) === true
   const unread = namedRecords(run).filter(
-    record => isInput(record) && !polls.some(poll => containsRecord(poll, record)),
+    record => isOfInput(record, run) && !polls.some(poll => containsRecord(poll, record)),
   )
   const where = listed(
     unread.slice(0, MAX_INPUTS).map(({ partition, offset }) => `offset ${offset} of ${partition}`),

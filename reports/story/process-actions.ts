@@ -49,8 +49,11 @@ export function processActions(told: ReadonlySet<number>, values: readonly strin
   const own = events.flatMap((event, index): Action[] => {
     if (told.has(index)) return []
     const action = (isTrouble = false): Action[] => [{ ...eventAction(index, run), isTrouble }]
-    if (event.kind === 'fault' || event.code === 'random-choice')
-      return event.code === 'fault' || event.code === 'random-choice' ? action() : []
+    if (event.code === 'random-choice') return action()
+    if (event.kind === 'fault')
+      return event.code === 'fault'
+        ? [{ ...eventAction(index, run), events: [index, ...effectsOfFault(event, run)] }]
+        : []
     if (event.code === 'offsets-removed') return action()
     if (event.code === 'dependency-failed') return isOfRequest(index, event.fields, run) ? [] : action(true)
     if (!hosts.has(event.host)) return []
@@ -74,7 +77,14 @@ export function processActions(told: ReadonlySet<number>, values: readonly strin
     const isImplied =
       event.kind !== 'failed' &&
       (index < start || events.some(({ code, host }) => code === 'call-begun' && host === event.host))
-    return isImplied ? [] : action(event.kind === 'failed')
+    if (isImplied) return []
+    const code = event.fields.phase === 'initialized' ? 'producer-initialized' : 'event'
+    return [
+      {
+        ...actionAt({ code }, `${run.nameOf(event.host)} ${event.text}`, { index, event }),
+        isTrouble: event.kind === 'failed',
+      },
+    ]
   })
   // Only the finding knows of a consumer that has left its group because it polled too slowly, or of a topic's return.
   const steps = run.finding.steps.filter(({ event }) => event?.kind === 'mark' || event?.kind === 'topic-created')
@@ -111,6 +121,13 @@ const isOfRequest = (index: number, { operation, client }: DependencyFailure, ru
 const isHitAt = ({ host, time }: TimelineEvent, { timeline: { events } }: UserRun): boolean =>
   eventsAt(events, time).some(
     at => events[at]!.code === 'fault' && events[at]!.kind === 'fault' && events[at]!.host === host,
+  )
+
+const effectsOfFault = ({ host, time }: TimelineEvent, { timeline: { events } }: UserRun): number[] =>
+  eventsAt(events, time).filter(
+    at =>
+      events[at]!.host === host &&
+      ['process-stopped', 'service-signalled', 'service-exited'].includes(events[at]!.code),
   )
 
 function endActions(index: number, run: UserRun): Action[] {
@@ -159,16 +176,12 @@ function callActions(told: ReadonlySet<number>, start: number, { timeline, trace
     const failure = `, which fails with ${short(error ?? '')}${definite ? '' : ', and may still have taken effect'}`
     const outcome =
       end === undefined ? ', which never returns' : error !== null ? failure : result && ` → ${short(result)}`
-    const action = actionAt(
-      { code: 'client-call' },
-      `${nameOf(call.event.host)} ${call.event.text}${outcome}`,
-      call,
-      end?.index,
-    )
+    const code = call.data.call === 'initTransactions' ? 'producer-initialized' : 'client-call'
+    const action = actionAt({ code }, `${nameOf(call.event.host)} ${call.event.text}${outcome}`, call, end?.index)
     const isTrouble = end === undefined || error !== null
-    // A commit that sends no request has nothing to commit.
+    // A commit without a request has nothing to commit, and the rows of a transaction are steps of their own.
     const isVain =
-      /^(?:commit(?!Transaction)|close|onPartitions)/.test(call.data.call) ||
+      /^(?:commit(?!Transaction)|close|shutDown|onPartitions|transaction|sql)/.test(call.data.call) ||
       (/^(?:subscribe|assign)/.test(call.data.call) && atStart.has(call.event.text)) ||
       (call.data.call === 'initTransactions' && call.index < start)
     return [{ ...action, isTrouble, isRoutine: !isTrouble && isVain }]

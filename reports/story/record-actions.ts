@@ -78,8 +78,21 @@ function sendActions(request: UserRequest, values: readonly string[], run: UserR
     const own = actionAt({ code: 'written' }, sends + rest, request, ended, ...others)
     return { ...own, step: { ...own.step, ...(ended !== undefined && { end: ended }) }, isTrouble: error !== undefined }
   }
+  const end = timeline.events[ended ?? -1]
+  const offset =
+    end?.code === 'service-stored'
+      ? end.fields.firstOffset
+      : end?.code === 'call-ended'
+        ? /\d+$/.exec(end.fields.result)?.[0]
+        : undefined
   if (action === undefined)
-    return [sent(isAcknowledged(request) ? ', which is acknowledged' : `, but gets ${error ?? 'no response'}`)]
+    return [
+      sent(
+        isAcknowledged(request)
+          ? `, which is acknowledged${offset === undefined ? '' : ` at offset ${offset}`}`
+          : `, but gets ${error ?? 'no response'}`,
+      ),
+    ]
   const response = responseText(request, who, run)
   const apart = actionAt(
     { code: 'appended' },

@@ -26,6 +26,9 @@ const FEW_FAULTS = 3
 /** If a story is too long, the actions with the highest rank stay. */
 const Rank = { Context: 0, Trouble: 1, Marked: 2, Required: 3 } as const
 
+/** With these steps, work passes from one process to another. They rank as high as errors. */
+const HANDOVER_CODES: ReadonlySet<StoryStep['code']> = new Set(['assigned', 'deploy', 'producer-initialized'])
+
 interface RankedAction extends Action {
   readonly rank: number
 }
@@ -53,10 +56,20 @@ export function userStory(question: FindingQuestion | undefined, run: UserRun): 
     // Any error may be what keeps a service from making progress.
     const isMarked =
       events.some(index => marked.has(index)) || (isStall && question === undefined && isTrouble && !isRoutine)
-    return { ...action, rank: isMarked ? Rank.Marked : isTrouble && !isRoutine ? Rank.Trouble : Rank.Context }
+    return {
+      ...action,
+      rank: isMarked
+        ? Rank.Marked
+        : (isTrouble || HANDOVER_CODES.has(step.code)) && !isRoutine
+          ? Rank.Trouble
+          : Rank.Context,
+    }
   })
   // What follows a wrong result cannot have led to it.
-  const end = question === undefined || isStall ? Infinity : (found.decisive ?? Infinity)
+  const end =
+    question === undefined || isStall
+      ? Infinity
+      : found.events.reduce((last, index) => Math.max(last, index), found.decisive ?? Infinity)
   const kept = withFaults(ranked, run).filter(
     ({ rank, isRoutine, at }) => rank >= Rank.Marked || (!isRoutine && at <= end),
   )

@@ -25,5 +25,5 @@ it('names the caller of a helper for HTTP in the cause and in its step', LONG, a
   const line = { source: expect.stringMatching(/helper.cjs:5$/), callers: [expect.stringMatching(/helper.cjs:16$/)] }
   expect(causes).toMatchObject([{ code: 'swallowed-error', ...line }])
   expect(model.verdict.whatHappened).toContainEqual(expect.objectContaining(line))
-  expect(terminalDigest(model, null).match(/helper.cjs:16/g)).toHaveLength(2)
+  expect(terminalDigest(model, null).match(/^(?:>.*503| +cause).*helper.cjs:16/gm)).toHaveLength(2)
 })

@@ -107,7 +107,7 @@ describe('a repeated record', LONG, () => {
         { code: 'not-idempotent', fix: expect.stringContaining('at-least-once'), evidence: { place: 'topic bills' } },
       ],
     })
-    expect(story).toContain('bills-0 at offset 3')
+    expect(story).toMatch(/to bills-0\. broker-\d appends it at offset 3/)
   })
 
   variants.each([

@@ -54,5 +54,5 @@ it('a seek of kafkajs is named with its line, in the risk and in the story of it
   const line = (number: number) => expect.stringContaining(`notices.mjs:${number}`)
   expect(damageIn(result.results)).toMatchObject([{ limit: 'rewoundOffsets', cause: 'seeks-back', text: line(19) }])
   expect(causes).toMatchObject([{ code: 'seeks-back', source: line(19) }])
-  expect(model.verdict.whatHappened.at(-1)).toMatchObject({ source: line(21) })
+  expect(model.verdict.whatHappened).toContainEqual(expect.objectContaining({ source: line(21), isOnChain: true }))
 })

@@ -75,7 +75,7 @@ describe('a deploy', LONG, () => {
     expect(anomalies).toEqual(['never-handled'])
     const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
     const story = buildStory({ plan, finding: result.findings[0], timeline, trace, history: result.history })
-    const signal = story.findIndex(({ event }) => event !== null && timeline.events[event]!.label === 'gets SIGTERM')
+    const signal = story.findIndex(({ text }) => text.includes('SIGTERM'))
     const end = story.findIndex(({ source }) => source === 'programs/alarms.cjs:30')
     expect(signal).toBeGreaterThan(0)
     expect(end).toBeGreaterThan(signal)

@@ -51,8 +51,8 @@ it('starts from the lost record, and treats a kill and the hold of its HTTP call
 
   const run = await traceRun(failure, workload)
   const told = run.story.flatMap(({ event }) => run.timeline.events[event ?? -1] ?? [])
-  // The step in which the process is killed tells the fault.
-  expect(told.filter(({ code, kind }) => code === 'fault' || kind === 'stopped')).toMatchObject([{ kind: 'stopped' }])
+  // The step of the fault tells that the process is killed.
+  expect(told.filter(({ code, kind }) => code === 'fault' || kind === 'stopped')).toMatchObject([{ kind: 'fault' }])
   expect(faultList(run.model)).toMatchObject([{ need: 'needed' }])
   expect(run.model.firedFaults).toHaveLength(1)
   expect(switchables(run).filter(({ kind }) => kind === 'fault')).toMatchObject([{ planWithout: { faults: [] } }])

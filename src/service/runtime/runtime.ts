@@ -2,7 +2,7 @@
  * Defines the interface between a trial and the runtime that runs the service under test inside the simulation. The
  * runtime implements `ServiceRuntime`, and the trial gives each process its `Surroundings`.
  */
-import type { FileUse } from '../../simulator/api/observations/service.ts'
+import type { FileAccess } from '../../simulator/api/observations/service.ts'
 import type { CrashCause } from '../../../workloads/user/operations/crashes.ts'
 import type { MessageGate } from '../../../workloads/injection/failing-connection.ts'
 import type { Micros } from '../../base/time.ts'
@@ -193,7 +193,7 @@ export interface Surroundings {
   /** Is called when the service reads the stack of an error that has passed through this line of the user's code. */
   threw?(error: string, line: CodeLine, caughtBy?: string): void
   /** Is called when the service changes a file, or reads one that it has written. */
-  usedFile?(use: FileUse, path: string, detail: Uint8Array | string): void
+  usedFile?(use: FileAccess, path: string, detail: Uint8Array | string): void
   /** Is called when a call to a native add-on is refused, after which the service differs from production. */
   refused?(sentence: string): void
   /** Is called when a broker closes a connection because it does not support the version of a request. */

@@ -19,7 +19,7 @@ async function explained(definition: Partial<WorkloadDefinition>) {
   const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, families: [], workload: workload.name }, workload)
   const { model, story } = await traceRun({ plan, token: undefined }, workload)
   const { verdict } = model
-  const codes = story.map(({ code }) => code)
+  const codes = story.filter(({ isOnChain }) => isOnChain).map(({ code }) => code)
   return { anomaly: verdict.anomaly, causes: (verdict.causes ?? []).map(({ code }) => code), codes }
 }
 

@@ -95,18 +95,19 @@ it.each([
   expect(trace.checkedBy({ name: 'set' }).cause).toBe(cause)
 })
 
-it('shows statements in the order in which the database ran them', () => {
+it('shows a statement that the database ran after a later one', () => {
   const [ADD, READ] = ['UPDATE counter SET n = n + 3', 'SELECT n FROM counter']
   const trace = new SuiteTrace().invoke(1, 'add', 3).sql(1, ADD, null)
   trace.invoke(2, 'add', 4).sql(2, READ, 'SELECT 1 {"n":0}').end(2).ran(1, ADD)
-  expect(trace.refused().statements).toEqual([READ, ADD])
+  expect(trace.refused().story.at(-1)!.text).toMatch(/^postgres runs the UPDATE of client-1/)
 })
 
 it('shows a statement that has waited for a lock after the one that releases it at the same time', () => {
   const [TAKE, RELEASE] = ['UPDATE locks SET owner = 3', 'DELETE FROM locks WHERE owner = 4']
   const trace = new SuiteTrace().invoke(1, 'add', 3).sql(1, TAKE, null).invoke(2, 'add', 4).sql(2, RELEASE, null)
   const time = trace.now
-  expect(trace.ran(2, RELEASE, time).ran(1, TAKE, time).refused().statements).toEqual([RELEASE, TAKE])
+  const { story } = trace.ran(2, RELEASE, time).ran(1, TAKE, time).refused()
+  expect(story.flatMap(({ text }) => /^postgres runs the (\w+)/.exec(text)?.[1] ?? [])).toEqual(['DELETE', 'UPDATE'])
 })
 
 describe("the cause of a finding of the user's check", () => {

@@ -12,7 +12,7 @@ it.each([true, false])(
           yield { anomaly: 'unpaid', title: `${rowOf(value)} is open.`, ...(hasRecords && { records: [record] }) }
     })
     const { story } = await tracedRun(storedPlan('never-billed'), workload)
-    expect(story.filter(({ code }) => code === 'committed')).toMatchObject([
+    expect(story.filter(({ code, isOnChain }) => code === 'committed' && isOnChain)).toMatchObject([
       { offset: 1, source: expect.stringMatching(/own-workloads\.ts:\d+$/) },
     ])
     expect(story.filter(({ isDecisive }) => isDecisive)).toMatchObject([

@@ -54,7 +54,11 @@ describe('ordered', () => {
     expect(finding.evidence).toMatchObject({ id: ids[1], later: { id: ids[2] }, key: 'k1' })
     const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: [] })
     const story = buildStory({ plan, finding, timeline, trace, history: [] })
-    expect(story.map(({ code, text }) => [code, ...ids.filter(id => text.includes(String(id)))])).toEqual([
+    expect(
+      story
+        .filter(({ isOnChain }) => isOnChain)
+        .map(({ code, text }) => [code, ...ids.filter(id => text.includes(String(id)))]),
+    ).toEqual([
       ['polled', ids[1], ids[2]],
       ['written', ids[2]],
       ['written', ids[1]],

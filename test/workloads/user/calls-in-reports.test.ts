@@ -87,12 +87,14 @@ describe.each([
 ])('the report of a workload in %s', (file, types) => {
   it('tells the poll, the commit, and the crash before the write, each with its line', LONG, async () => {
     const { run, lineOf } = await traced(file, code(types))
-    const told = run.story.map(({ text, source }) => [text, source])
+    const told = run.story.flatMap(({ text, source, isOnChain }) =>
+      isOnChain || text.includes('never') ? [[text, source]] : [],
+    )
     expect(told.slice(-4)).toEqual([
-      ['client-3 (billing) gets record 2 from poll().', lineOf('poll')],
-      ['client-3 (billing) commits offset 2 of orders-0 for group billing: record 2 counts as done.', lineOf('commit')],
-      ['client-3 (billing) dies in transaction(), before it has written anything for record 2.', lineOf('transaction')],
-      ['No client stores a result for record 2.', null],
+      [expect.stringMatching(/reads offset 1 of orders-0, record 2/), lineOf('poll')],
+      ['client-3 (billing) commits offset 2 of orders-0.', lineOf('commit')],
+      ['client-3 (billing) calls transaction(), which never returns.', lineOf('transaction')],
+      [expect.stringMatching(/^Fault: /), null],
     ])
     const calls = withCalls([], run.trace)
     expect(calls.filter(({ to }) => to === null).map(({ f, source }) => [f, source])).toEqual([

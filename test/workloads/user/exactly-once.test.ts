@@ -127,11 +127,11 @@ describe('the checker of two topics', () => {
     })
   })
 
-  it('names that record by its id in every step of the story', LONG, async () => {
+  it('names that record by its id in the marked steps of the story', LONG, async () => {
     const [plan, workload] = trialOf(copier('after an early commit'))
     const { story, inputs } = await traceRun({ plan, token: undefined }, workload)
-    const names = story.flatMap(({ text }) => text.match(/record (?:at offset )?\d+/g) ?? [])
-    expect(names.length).toBeGreaterThan(2)
+    const names = story.flatMap(({ text, isOnChain }) => (isOnChain && text.match(/record (?:at offset )?\d+/g)) || [])
+    expect(names.length).toBeGreaterThan(1)
     expect(new Set(names)).toEqual(new Set([`record ${inputs![0]!.id}`]))
   })
 

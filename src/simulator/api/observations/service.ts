@@ -21,7 +21,7 @@ export type FetchControl = { readonly groupId: string; readonly topic: string } 
   | { readonly call: 'pause' | 'resume'; readonly partitions: readonly number[] | null }
 )
 
-export type FileUse = 'reads' | 'writes' | 'appends to' | 'renames' | 'removes'
+export type FileAccess = 'reads' | 'writes' | 'appends to' | 'renames' | 'removes'
 
 const MAX_UNCUT = 32_000
 
@@ -35,7 +35,7 @@ export type ServiceObservation =
   /** It changes a file, or reads one that it has written. `detail` is the content, or the new path. */
   | (OfLine & {
       readonly kind: 'service-used-file'
-      readonly use: FileUse
+      readonly use: FileAccess
       readonly path: string
       readonly detail: string
     })
