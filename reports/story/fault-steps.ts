@@ -11,7 +11,7 @@ import { violationOf } from './violation.ts'
 import { type RunWithStory, whatBroke } from './what-broke.ts'
 
 /** Up to this many faults are all shown, because the run may be the replay of a shrunk plan. */
-const FEW_FAULTS = 3
+export const FEW_FAULTS = 3
 /** A step this close to a fault may have been affected by it. */
 const NEAR_US = 1_000_000
 

@@ -141,14 +141,19 @@ function ofInputs(run: UserRun): FindingEvents {
 }
 
 /** Returns the records that the finding names, and those at which partitions are stuck. */
-export function namedRecords({ finding, timeline, trace }: UserRun): PartitionOffset[] {
+export function namedRecords({ finding, timeline, trace, inputs = [] }: UserRun): PartitionOffset[] {
   const { unread, limit } = builtInEvidence(finding)
   if (unread !== undefined) return unread.map(({ partition, offset }) => ({ partition, offset }))
-  const subject =
-    limit === undefined ? findSubject(finding, clientActivity(timeline, trace).writes, timeline)?.record : undefined
-  return subject
-    ? [subject]
-    : (finding.records ?? []).slice(0, MAX_INPUTS).map(({ key, offset }) => ({ partition: key, offset }))
+  const { polls, writes } = clientActivity(timeline, trace)
+  const subject = limit === undefined ? findSubject(finding, writes, timeline) : undefined
+  if (subject?.record) return [subject.record]
+  const given = (finding.records ?? []).map(({ key, offset }) => ({ partition: key, offset }))
+  if (given.length > 0 || finding.isBuiltIn || subject !== undefined) return given.slice(0, MAX_INPUTS)
+  // The finding names no input. Shrinking has left few, or else those that came again are the most likely.
+  const all = inputs.flatMap(({ record }) => record ?? [])
+  const isRepeated = (record: PartitionOffset): boolean =>
+    polls.filter(poll => containsRecord(poll, record) && !isHarness(poll.event.host)).length > 1
+  return (all.length <= MAX_INPUTS ? all : all.filter(isRepeated)).slice(0, MAX_INPUTS)
 }
 
 /** The reads and commits of the named records, and what the scripts of a workload did with their ids and rows. */

@@ -47,9 +47,13 @@ export function sentStorySteps(run: UserRun): StoryStep[] {
   const { finding, inputs = [] } = run
   const ids = followedIds(finding, run.causes?.[0]?.cause)
   const records = ids.length > 0 ? [] : namedRecords(run)
-  const isNamed = ({ id, record }: SentInput): boolean =>
-    ids.includes(String(id)) ||
-    records.some(({ partition, offset }) => partition === record?.partition && offset === record?.offset)
+  // The finding may name a copy that a retry has appended, which has the same contents.
+  const keyOf = ({ partition, offset }: PartitionOffset): string =>
+    `${partition} ${run.timeline.partitions[partition]?.records[offset] ?? offset}`
+  const isAt = ({ record }: SentInput): boolean =>
+    records.some(({ partition, offset }) => partition === record?.partition && offset === record.offset)
+  const isCopied = ({ record }: SentInput): boolean => record !== null && records.map(keyOf).includes(keyOf(record))
+  const isNamed = ids.length > 0 ? ({ id }: SentInput) => ids.includes(String(id)) : inputs.some(isAt) ? isAt : isCopied
   return inputs
     .filter(input => !input.isRequest && isNamed(input))
     .slice(0, MAX_INPUTS)

@@ -26,6 +26,7 @@ import type { DependencyFailure } from '../../src/simulator/api/observations/dep
 import type { EventCode } from '../trace/timeline/event-codes.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
+import { FEW_FAULTS } from './fault-steps.ts'
 
 /** These events are steps in the words of the timeline. */
 const ALWAYS: ReadonlySet<EventCode> = new Set([
@@ -46,10 +47,14 @@ export function processActions(told: ReadonlySet<number>, values: readonly strin
   const { events } = run.timeline
   const hosts = userHosts(run)
   const start = firstInputIn(run)
+  // A plan that is not shrunk has hundreds of short delays and the like.
+  const needsChoices =
+    (run.isMinimal === true && run.plan.choices.mode === 'explicit') ||
+    events.filter(({ code }) => code === 'random-choice').length <= FEW_FAULTS
   const own = events.flatMap((event, index): Action[] => {
     if (told.has(index)) return []
     const action = (isTrouble = false): Action[] => [{ ...eventAction(index, run), isTrouble }]
-    if (event.code === 'random-choice') return action()
+    if (event.code === 'random-choice') return [{ ...eventAction(index, run), isRoutine: !needsChoices }]
     if (event.kind === 'fault')
       return event.code === 'fault'
         ? [{ ...eventAction(index, run), events: [index, ...effectsOfFault(event, run)] }]

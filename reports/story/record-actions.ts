@@ -1,5 +1,13 @@
 /** Describes the records that the user's code reads and sends, what the brokers do with them, and its offset commits. */
-import { LATE_US, effectsOf, isAcknowledged, isLate, type Fetch, type UserRequest } from '../chain/effects.ts'
+import {
+  LATE_US,
+  effectsOf,
+  isAcknowledged,
+  isLate,
+  type Fetch,
+  type UserRequest,
+  isRequest,
+} from '../chain/effects.ts'
 import { actionAt, actionOf, itemsText, short, type Action, type UserRun } from './action.ts'
 import { duration, listed } from '../../src/base/words.ts'
 import { groupBy } from '../../src/base/group-by.ts'
@@ -16,6 +24,7 @@ import type { Timeline } from '../trace/timeline/timeline.ts'
 export const recordActions = (values: readonly string[], run: UserRun): Action[] => [
   ...readActions(values, run),
   ...effectsOf(run).flatMap(one => (one.kind === 'send' ? sendActions(one, values, run) : [])),
+  ...lossActions(values, run),
   ...commitActions(run),
 ]
 
@@ -101,28 +110,32 @@ function sendActions(request: UserRequest, values: readonly string[], run: UserR
     action,
     index,
   )
-  const loss =
-    action.fate === 'lost'
-      ? [
-          actionOf(
-            lastCopyStoryStep(action.records[0]!, `No broker has ${itemsText(records, values)} any more.`, timeline),
-            timeline,
-          ),
-        ]
-      : []
-  const losses = loss.map(one => ({ ...one, events: [...one.events, index] }))
   // The trace shows the retry of a workload's own producer only where a broker has accepted it.
   if (index === action.index)
-    return [{ ...apart, step: { ...apart.step, text: `${apart.step.text} Its producer has retried it.` } }, ...losses]
+    return [{ ...apart, step: { ...apart.step, text: `${apart.step.text} Its producer has retried it.` } }]
   const isInterrupted = timeline.events
     .slice(index, action.index)
     .some(({ kind, code, host }) => kind === 'fault' || (code === 'service-sent' && host !== event.host))
   return isInterrupted || action.event.time - event.time >= LATE_US
-    ? [sent(''), apart, ...losses]
-    : [
-        sent(`. ${brokerText(request, records.length > 1 ? 'them' : 'it', timeline)}${response}`, action.index),
-        ...losses,
-      ]
+    ? [sent(''), apart]
+    : [sent(`. ${brokerText(request, records.length > 1 ? 'them' : 'it', timeline)}${response}`, action.index)]
+}
+
+/** Shows where the last replica loses records that the user's code has sent. */
+function lossActions(values: readonly string[], run: UserRun): Action[] {
+  const lost = effectsOf(run)
+    .filter(isRequest)
+    .filter(({ send }) => send?.action?.fate === 'lost')
+  const stepOf = (send: UserRequest, meaning = '') =>
+    lastCopyStoryStep(send.send!.action!.records[0]!, meaning, run.timeline)
+  return [...groupBy(lost, send => `${stepOf(send).time} ${stepOf(send).text}`).values()].map(sends => {
+    const records = itemsText(
+      sends.flatMap(({ send }) => send!.records),
+      values,
+    )
+    const action = actionOf(stepOf(sends[0]!, `No broker has ${records} any more.`), run.timeline)
+    return { ...action, events: [...action.events, ...sends.map(({ index }) => index)] }
+  })
 }
 
 const TRANSACTIONS: Partial<Record<BrokerAction['fate'], string>> = {
@@ -157,7 +170,11 @@ function commitActions(run: UserRun): Action[] {
   const { timeline, trace, nameOf } = run
   // Only if other events have lines does a commit without one come from the library.
   const hasLines = effectsOf(run).some(({ event }) => event.source !== null)
-  const last = new Map<string, string>()
+  const fetches = groupBy(
+    effectsOf(run).filter(one => one.kind === 'fetch'),
+    ({ partition }) => partition,
+  )
+  const last = new Map<string, { readonly offset: number; readonly index: number }>()
   return requestedCommits(timeline, trace).flatMap(requested => {
     const { data, event } = requested
     if (data.offsets.length === 0) return []
@@ -177,10 +194,18 @@ function commitActions(run: UserRun): Action[] {
       : ({ code: 'commit-requested' } as const)
     const told = { index: toldAt, event: { ...timeline.events[toldAt]!, source: data.source } }
     const action = actionAt(fact, text, told, ended)
-    // A client that commits from a timer repeats its offsets, also those at which it has begun.
-    const positions = data.offsets.map(one => [`${data.groupId} ${partitionNameOf(one)}`, String(one.offset)] as const)
-    const isRoutine = positions.every(([key, offset]) => (last.get(key) ?? '0') === offset) && data.source === null
-    if (isDone) for (const [key, offset] of positions) last.set(key, offset)
+    // A loop or a timer repeats its offsets while no records come, also those at which the consumer has begun.
+    const isRepeat = (one: (typeof data.offsets)[number]): boolean => {
+      const { offset = 0, index = -1 } = last.get(`${data.groupId} ${partitionNameOf(one)}`) ?? {}
+      return (
+        offset === one.offset &&
+        !fetches.get(partitionNameOf(one))?.some(fetch => fetch.index > index && fetch.index < commit.index)
+      )
+    }
+    const isRoutine = data.offsets.every(isRepeat) && (isDone || data.source === null)
+    if (isDone)
+      for (const one of data.offsets)
+        last.set(`${data.groupId} ${partitionNameOf(one)}`, { offset: one.offset, index: commit.index })
     return {
       ...action,
       step: { ...action.step, ...(ended !== undefined && { end: ended }) },

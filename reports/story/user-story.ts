@@ -15,14 +15,12 @@ import { requestActions } from './request-actions.ts'
 import { sentStorySteps } from './input-steps.ts'
 import { untimedStep, withoutRepeats, type StoryStep } from './story.ts'
 import type { FindingQuestion } from '../chain/chain.ts'
+import { FEW_FAULTS } from './fault-steps.ts'
 
 /** A story with more steps than this is a selection. */
 export const MAX_STORY_STEPS = 25
 /** A selection is filled up to this length with the steps that are nearest to the marked ones. */
 const FILLED_STEPS = 16
-/** Up to this many faults all count, because the run may be the replay of a shrunk plan. */
-const FEW_FAULTS = 3
-
 /** If a story is too long, the actions with the highest rank stay. */
 const Rank = { Context: 0, Trouble: 1, Marked: 2, Required: 3 } as const
 
@@ -127,7 +125,8 @@ function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: U
   const marked = actions.filter(({ rank, at }) => rank >= Rank.Marked && events[at] !== undefined)
   const byHost = groupBy(marked, ({ at }) => events[at]!.host)
   const lastAt = marked.at(-1)?.at ?? -1
-  const isFault = ({ at }: Action): boolean => events[at]?.kind === 'fault' || events[at]?.code === 'random-choice'
+  const isFault = ({ at, isRoutine }: Action): boolean =>
+    !isRoutine && (events[at]?.kind === 'fault' || events[at]?.code === 'random-choice')
   const needsAll = isMinimal === true || actions.filter(isFault).length <= FEW_FAULTS
   const isBetween = (host: string, at: number): boolean => (byHost.get(host)?.[0]?.at ?? Infinity) < at && at < lastAt
   const hasJustActed = (host: string, at: number): boolean =>
@@ -186,7 +185,7 @@ function folded(actions: readonly RankedAction[], { timeline }: UserRun): Ranked
     return {
       ...action,
       step,
-      rank: same.some(({ rank }) => rank >= Rank.Marked) ? Math.max(action.rank, Rank.Marked) : action.rank,
+      rank: same.slice(1).some(({ rank }) => rank >= Rank.Marked) ? Math.max(action.rank, Rank.Marked) : action.rank,
     }
   })
 }

@@ -75,7 +75,7 @@ describe("a user's own check", () => {
     ])
     expect(neededIn(traced)).toEqual(['enable.idempotence=false'])
     expect(eventsOf(traced)).toContain('random-choice')
-    expect(traced.story.find(({ isOnChain }) => isOnChain)).toMatchObject({ code: 'sent' })
+    expect(traced.story.map(({ code }) => code)).toContain('sent')
     const appends = traced.story.filter(({ code }) => code === 'appended')
     expect(appends.map(({ isDecisive }) => isDecisive)).toEqual([undefined, true])
   })

@@ -17,5 +17,5 @@ it('shows both sequence numbers, and does not name kafkajs, if the service sends
   const { anomaly, causes, story } = await run('a', [], billing('twice'))
   expect(anomaly).toBe('handled-twice')
   expect(causes.map(({ code }) => code)).not.toContain('client-repeats-records')
-  expect(sequencesIn(story).slice(0, 2)).toEqual([0, 1])
+  expect(sequencesIn(story.replace(/^.*`tick`.*$/gm, '')).slice(0, 2)).toEqual([0, 1])
 })

@@ -58,7 +58,7 @@ const pool = (commitsEarly: boolean): Partial<WorkloadDefinition> => ({
 it('names a commit past a record that was still being processed', async () => {
   const { causes, codes } = await explained(pool(true))
   expect(causes).toEqual(['commit-past-work'])
-  expect(codes.filter(code => code === 'committed' || code === 'written')).toEqual(['written', 'committed'])
+  expect(codes.filter(code => code === 'committed' || code === 'written')).toEqual(['written', 'committed', 'written'])
 })
 
 it('names no commit if the script may have skipped the record on purpose', async () => {

@@ -76,9 +76,14 @@ function untruthsOf({ text, time, event: index, end, isAdded }: StoryStep, event
   if (event === undefined || !isAdded) return []
   const error =
     response?.code === 'service-query-ended' || response?.code === 'service-refused' ? response.fields.error : null
-  const hasNoActor = ['fault', 'random-choice', 'client-committed', 'offset-committed', 'operation-recorded'].includes(
-    event.code,
-  )
+  const hasNoActor = [
+    'fault',
+    'random-choice',
+    'client-committed',
+    'offset-committed',
+    'operation-recorded',
+    'leader-elected',
+  ].includes(event.code)
   const rules: [isTrue: boolean, what: string][] = [
     [time === event.time, 'The time is not that of the event'],
     [hasNoActor || text.includes(event.host), `The actor is ${event.host}`],

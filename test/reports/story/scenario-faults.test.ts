@@ -17,7 +17,7 @@ it(
     expect
       .soft(model.picture!.bars.filter(({ isFault }) => isFault).map(({ f }) => f))
       .toEqual([expect.stringContaining('InitProducerId'), expect.stringContaining('EndTxn')])
-    const { source } = story.findLast(({ code }) => code === 'producer-initialized')!
+    const { source } = story.find(({ code }) => code === 'producer-initialized')!
     expect(source).toMatch(/handover-workloads\.ts:102$/)
   },
 )

@@ -15,8 +15,6 @@ it.each([true, false])(
     expect(story.filter(({ code, isOnChain }) => code === 'committed' && isOnChain)).toMatchObject([
       { offset: 1, source: expect.stringMatching(/own-workloads\.ts:\d+$/) },
     ])
-    expect(story.filter(({ isDecisive }) => isDecisive)).toMatchObject([
-      { code: hasRecords ? 'committed' : 'process-ended' },
-    ])
+    expect(story.filter(({ isDecisive }) => isDecisive)).toMatchObject([{ code: 'committed' }])
   },
 )

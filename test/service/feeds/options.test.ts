@@ -58,12 +58,7 @@ describe('ordered', () => {
       story
         .filter(({ isOnChain }) => isOnChain)
         .map(({ code, text }) => [code, ...ids.filter(id => text.includes(String(id)))]),
-    ).toEqual([
-      ['polled', ids[1], ids[2]],
-      ['written', ids[2]],
-      ['written', ids[1]],
-      ['committed', ids[2]],
-    ])
+    ).toEqual([['polled', ...ids], ['written', ids[2]], ['written', ids[1]], ['committed']])
   })
 
   const TABLE = 'CREATE TABLE parcels (parcel TEXT PRIMARY KEY, step INTEGER)'
