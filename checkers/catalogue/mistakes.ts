@@ -72,7 +72,7 @@ export const MISTAKES = {
   'response-before-write': {
     harm: 'loss',
     evidence: 'A request got its 2xx before its send, statement or call had a response, and that write was then lost.',
-    fix: 'Await the write before the response, or use an outbox. ',
+    fix: 'Await the write before the response, or use an outbox.',
   },
   'dual-write': {
     harm: 'loss',
@@ -97,7 +97,7 @@ export const MISTAKES = {
       'A send, statement or call for the record failed, and the process committed its offset, or sent a 2xx, all the same.',
     fix:
       'Neither the handler nor its framework may drop the error: the record must come again or go to a dead-letter ' +
-      'topic, and a request must fail. ',
+      'topic, and a request must fail.',
   },
   'marked-done-before-work': {
     harm: 'loss',

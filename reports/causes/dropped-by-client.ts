@@ -11,16 +11,16 @@ import { copiesOf } from '../story/stored-copies.ts'
 import { type TracedEvent, observedEvents, isSameProcess, type EventOfProcess } from '../story/observed-events.ts'
 import { claim } from './proofs.ts'
 import type { Detector, FoundCause, DetectorContext } from './detector.ts'
-import type { StateEvidence } from '../../checkers/sinks.ts'
-import { attemptsOnRow, isInSink } from '../story/row-match.ts'
+import { isInSink, namingValues } from '../story/row-match.ts'
 import { effectsOf, isAcknowledged, isRequest } from '../chain/effects.ts'
+import { hasName } from '../trace/timeline/causes.ts'
 
 type Drop = TracedEvent<'service-records-dropped'>
 
 export const droppedByClient: Detector = context => {
   const { finding, activity, timeline, trace } = context
   const state = stateEvidenceOf(finding)
-  if (state !== undefined) return droppedRow(state, context)
+  if (state !== undefined) return state.difference === 'missing' ? droppedByValues([state.place], context) : []
   // A user's own check does not say what is missing, so the record must have no side effect at all.
   const isLoss = isUserAnomaly(finding)
     ? activity !== undefined && isWriteMissing(activity, context)
@@ -42,22 +42,23 @@ export const droppedByClient: Detector = context => {
         ),
       ]
   }
-  return []
+  return serviceEvidence(finding).missed === undefined ? [] : droppedByValues(serviceEvidence(finding).missed!, context)
 }
 
 /** A record without an id is recognized by its values. Its last request has failed, and its send has then resolved. */
-function droppedRow(state: StateEvidence, context: DetectorContext): FoundCause[] {
+function droppedByValues(sinks: readonly string[], context: DetectorContext): FoundCause[] {
   const { timeline, trace } = context
-  const all = effectsOf(context)
+  const values = namingValues(context)
+  const sends = effectsOf(context)
     .filter(isRequest)
-    .filter(({ send, attempt }) => send && attempt && isInSink(attempt.sink, state.place))
-  const onRow = attemptsOnRow(
-    all.map(({ attempt }) => attempt!),
-    state,
-  )
-  const sends = all.filter(({ attempt }) => onRow.includes(attempt!))
+    .filter(
+      ({ send, attempt }) =>
+        attempt &&
+        sinks.some(sink => isInSink(attempt.sink, sink)) &&
+        send?.records.some(text => values.length > 0 && values.every(value => hasName(text, value))),
+    )
   const last = sends.at(-1)
-  if (state.difference !== 'missing' || last === undefined || last.send!.thrown !== undefined) return []
+  if (last === undefined || last.send!.thrown !== undefined) return []
   if (sends.some(one => one.outcome === 'done' || isAcknowledged(one))) return []
   const drop = observedEvents('service-records-dropped', 'failed', timeline, trace).find(
     one =>

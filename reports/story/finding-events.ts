@@ -2,7 +2,7 @@
 import { MAX_INPUTS } from './input-steps.ts'
 import { attemptLog, type ServiceAttempt, type ServiceLog } from './attempt-log.ts'
 import { attemptText, hasSucceeded } from './attempts.ts'
-import { builtInEvidence, callEvidenceOf, serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { builtInEvidence, callEvidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { chainOf, type EffectChain, type FindingQuestion } from '../chain/chain.ts'
 import { checkerStorySteps } from './checker-steps.ts'
 import { clientActivity, observedEvents, type EventOfProcess, isSameProcess } from './observed-events.ts'
@@ -27,6 +27,7 @@ import { confirmedCommits, fetchControlCalls } from './client-calls.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { requestedCommits } from './requested-commits.ts'
+import { namingValues } from './row-match.ts'
 
 const REFERENCE = 'a serial run without faults'
 
@@ -184,15 +185,9 @@ function ofRecords(run: UserRun): FindingEvents {
   return { events: [...reads, ...ofScripts.map(({ index }) => index)], values }
 }
 
-/** Shorter values, such as amounts, are in unrelated rows too. */
-const SHORTEST_NAME = 5
-
-/** The requests that name the wrong row by one of its ids, or get it in their result. */
+/** The requests that name the wrong row or the input by one of its values, or get that in their result. */
 function ofRow(run: UserRun): FindingEvents {
-  const cells = Object.values(stateEvidenceOf(run.finding)?.row ?? {})
-  const values = cells.filter(
-    (value): value is string => value !== null && value.length >= SHORTEST_NAME && /\d/.test(value),
-  )
+  const values = namingValues(run)
   const hasRow = (text: string): boolean => values.some(value => hasName(text, value))
   const requests = observedEvents('service-requested', 'call', run.timeline, run.trace).filter(({ data }) =>
     hasRow(`${data.path} ${data.body}`),

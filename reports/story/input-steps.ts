@@ -4,11 +4,13 @@
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { callEvidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
-import type { PartitionOffset } from './find-subject.ts'
+import { type PartitionOffset, containsRecord } from './find-subject.ts'
 import { reportedIds } from './finding-fields.ts'
 import { type StoryStep, untimedStep } from './story.ts'
 import { namedRecords } from './finding-events.ts'
 import { short, type UserRun } from './action.ts'
+import { clientActivity } from './observed-events.ts'
+import { isHarness } from './host-names.ts'
 
 /** A record or an HTTP request that the trial has sent to the user's code. */
 export interface SentInput {
@@ -53,12 +55,19 @@ export function sentStorySteps(run: UserRun): StoryStep[] {
   const isAt = ({ record }: SentInput): boolean =>
     records.some(({ partition, offset }) => partition === record?.partition && offset === record.offset)
   const isCopied = ({ record }: SentInput): boolean => record !== null && records.map(keyOf).includes(keyOf(record))
+  // The step of a read shows the contents.
+  const { polls } = clientActivity(run.timeline, run.trace)
+  const isRead = (record: PartitionOffset | null): boolean =>
+    record !== null && polls.some(poll => containsRecord(poll, record) && !isHarness(poll.event.host))
   const isNamed = ids.length > 0 ? ({ id }: SentInput) => ids.includes(String(id)) : inputs.some(isAt) ? isAt : isCopied
   return inputs
     .filter(input => !input.isRequest && isNamed(input))
     .slice(0, MAX_INPUTS)
-    .map(({ id, text, host, time, operation }) => ({
-      ...untimedStep({ code: 'sent' }, `${host} sends record ${id} to ${short(text)}`),
+    .map(({ id, text, host, time, operation, record }) => ({
+      ...untimedStep(
+        { code: 'sent' },
+        `${host} sends record ${id} to ${isRead(record) ? `${record!.partition}.` : short(text)}`,
+      ),
       host,
       time,
       operation,

@@ -8,7 +8,9 @@ import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Attempt } from './attempts.ts'
 import { sinksOf, readsFrom } from './service-queries.ts'
-import { idsIn } from './observed-events.ts'
+import { idsIn, observedEvents } from './observed-events.ts'
+import { reportedIds } from './finding-fields.ts'
+import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 
 type Cell = readonly [column: string, value: string]
 
@@ -93,4 +95,22 @@ export function attemptsOnRow<T extends Attempt>(
       withCells(mostComplete.sameKind, known).length > matchCount ? [] : withCells(sameKind, known),
     )
     .sort((a, b) => a.index - b.index)
+}
+
+/** Shorter values, such as amounts, are in unrelated rows too. */
+const SHORTEST_NAME = 5
+
+/**
+ * Returns the values that identify what a finding is about, such as `parcel-31`: those of its wrong row, or those that
+ * only its request has. A service need not store the id that the trial has given to a request.
+ */
+export function namingValues({ finding, timeline, trace }: ServiceRun): string[] {
+  const [id] = reportedIds(finding)
+  const row = stateEvidenceOf(finding)?.row
+  const requests = observedEvents('service-requested', 'call', timeline, trace).map(({ data }) => data)
+  const valuesOf = (isOwn: boolean): string[] =>
+    requests.flatMap(one => ((String(one.id) === id) === isOwn && `${one.path} ${one.body}`.match(/[\w-]+/g)) || [])
+  const others = new Set(valuesOf(false))
+  const values = row === undefined ? valuesOf(true).filter(value => !others.has(value)) : Object.values(row)
+  return values.filter((value): value is string => value !== null && value.length >= SHORTEST_NAME && /\d/.test(value))
 }

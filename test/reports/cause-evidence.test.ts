@@ -235,3 +235,15 @@ describe('a stored offset that is written before the work', () => {
     expect(after(marks(1), [guard(1)]).causes).toEqual([])
   })
 })
+
+it('blames kafkajs for a record that it has left out, although only the body of its request names it', () => {
+  const batches = [{ topic: 'parcels', partition: 0, records: ['parcel-31'] }]
+  const causesOf = (body: string) =>
+    explain(missing('topic parcels'), [
+      observe({ kind: 'service-requested', id: ID, method: 'POST', path: '/', body }),
+      observe({ kind: 'service-sent', id: 0, batches, source: 'a.js:22' }),
+      observe({ kind: 'service-records-dropped', software: 'kafkajs 2.2.4', topic: 'parcels', records: 1, ids: [] }),
+    ]).causes
+  expect(causesOf('{"parcel":"parcel-31"}')).toMatchObject([{ code: 'client-drops-records', source: 'a.js:22' }])
+  expect(causesOf('{"parcel":"parcel-32"}')).toEqual([])
+})
