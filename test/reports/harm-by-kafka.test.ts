@@ -26,7 +26,7 @@ describe("a user's own check", () => {
       },
     ])
     expect(neededIn(traced)).toEqual(['acks=1'])
-    expect(eventsOf(traced)).toEqual(expect.arrayContaining(['fault', 'log-append', 'leader-elected']))
+    expect(eventsOf(traced)).toEqual(expect.arrayContaining(['fault', 'call-begun', 'leader-elected']))
     expect(decisiveOf(traced)).toEqual(['log-truncate'])
     const broke = whatBroke(traced.finding!, { ...traced, history: traced.result.history })
     expect(broke.map(index => traced.timeline.events[index]!.code)).toEqual(['leader-elected', 'log-truncate'])
