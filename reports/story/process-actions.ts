@@ -81,7 +81,9 @@ export function processActions(told: ReadonlySet<number>, values: readonly strin
     // A script's own calls show the beginning and the end of its transactions.
     const isImplied =
       event.kind !== 'failed' &&
-      (index < start || events.some(({ code, host }) => code === 'call-begun' && host === event.host))
+      (index < start ||
+        (event.fields.phase !== 'initialized' &&
+          events.some(({ code, host }) => code === 'call-begun' && host === event.host)))
     if (isImplied) return []
     const code = event.fields.phase === 'initialized' ? 'producer-initialized' : 'event'
     return [
@@ -181,14 +183,18 @@ function callActions(told: ReadonlySet<number>, start: number, { timeline, trace
     const failure = `, which fails with ${short(error ?? '')}${definite ? '' : ', and may still have taken effect'}`
     const outcome =
       end === undefined ? ', which never returns' : error !== null ? failure : result && ` → ${short(result)}`
-    const code = call.data.call === 'initTransactions' ? 'producer-initialized' : 'client-call'
-    const action = actionAt({ code }, `${nameOf(call.event.host)} ${call.event.text}${outcome}`, call, end?.index)
+
+    const action = actionAt(
+      { code: 'client-call' },
+      `${nameOf(call.event.host)} ${call.event.text}${outcome}`,
+      call,
+      end?.index,
+    )
     const isTrouble = end === undefined || error !== null
-    // A commit without a request has nothing to commit, and the rows of a transaction are steps of their own.
+    // A commit without a request has nothing to commit. What the other calls achieve has steps of its own.
     const isVain =
-      /^(?:commit(?!Transaction)|close|shutDown|onPartitions|transaction|sql)/.test(call.data.call) ||
-      (/^(?:subscribe|assign)/.test(call.data.call) && atStart.has(call.event.text)) ||
-      (call.data.call === 'initTransactions' && call.index < start)
+      /^(?:commit(?!Transaction)|close|shutDown|onPartitions|initTransactions|transaction|sql)/.test(call.data.call) ||
+      (/^(?:subscribe|assign)/.test(call.data.call) && atStart.has(call.event.text))
     return [{ ...action, isTrouble, isRoutine: !isTrouble && isVain }]
   })
   // The timeline has no event for the beginning of a poll.

@@ -2,6 +2,7 @@
  * Finds the statements, sends and calls that concern one row of a sink (a table, topic, Redis key or HTTP endpoint), by
  * the values that identify the row.
  */
+import type { ServiceRun } from './service-run.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { isSameSink, parseSink } from '../../src/base/sink-name.ts'

@@ -4,7 +4,7 @@ import { stripVTControlCharacters } from 'node:util'
 /** Longer lines are hard to read, even if the terminal has room for them. */
 export const MAX_COLUMNS = 120
 /** The number of a step, or a label such as `cause`, with the spaces around it. */
-const LABEL = /^ +(?:\d+\. |[a-z]+(?: [a-z]+)? {2,})/
+const LABEL = /^[ >] *(?:\d+\. |[a-z]+(?: [a-z]+)? {2,})/
 /** One of the forms of `commandName` after a label or a colon, with its colour and the rest of the line. */
 const COMMAND = /(?<=^|: | {2})(?:\p{Cc}\[\d+m)*(?:(?:npx )?(?:kafka-)?trial|node (?:'[^']*'|\S+\.js)) .*/u
 /** Commands and quoted code count as one word, so that they can be copied. */

@@ -23,7 +23,7 @@ describe('the story of a workload', LONG, () => {
 
   it.for([lease, leaseWithChecker])('shows how a paused leader fences its successor %#', async workload => {
     const { story } = await tracedRun(storedPlan('lease-pause'), workload)
-    expect(has(story, /client-1 .*initTransactions/), story.map(({ text }) => text).join('\n')).toBeGreaterThan(
+    expect(has(story, /client-1 .*gets a producer id/), story.map(({ text }) => text).join('\n')).toBeGreaterThan(
       has(story, /^Fault: .*paused/),
     )
   })
