@@ -16,7 +16,7 @@ import {
   topicOf,
 } from '../story/leader-appends.ts'
 import { lostRecordStorySteps } from '../story/lost-record.ts'
-import { markAsKafkaSteps, stepAt, type StoryStep } from '../story/story.ts'
+import { stepAt, type StoryStep, withDecisive } from '../story/story.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
 import type { Detector, FoundCause, DetectorContext } from './detector.ts'
@@ -73,7 +73,7 @@ function explained(name: string, append: AppendedRecord, context: DetectorContex
     ...randomFaultStorySteps([append.host], send.sentAt, decisive.time!, timeline),
     ...ends,
   ]
-  return causes.map(cause => ({ cause, proof: [], steps: markAsKafkaSteps(steps, decisive) }))
+  return causes.map(cause => ({ cause, proof: [], steps: withDecisive(steps, decisive) }))
 }
 
 /** Returns undefined if the record was sent by the trial itself rather than by the user's code. */

@@ -18,13 +18,13 @@ import {
   sequenceOf,
   topicOf,
 } from '../story/leader-appends.ts'
-import { markAsKafkaSteps } from '../story/story.ts'
 import { isHarness } from '../story/host-names.ts'
 import { observedEvents, idsIn, type ClientActivity, clientActivity } from '../story/observed-events.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
 import { type Detector, faultsDuring, type FoundCause, type DetectorContext } from './detector.ts'
 import { claim } from './proofs.ts'
+import { withDecisive } from '../story/story.ts'
 
 type Copies = readonly [first: AppendedRecord, second: AppendedRecord]
 type Sends = readonly [first: BatchSend, retry: BatchSend]
@@ -165,7 +165,7 @@ function withCopies(
 ): FoundCause {
   const again = appendStoryStep(copies[1], `${name} again`, timeline)
   const reads = copies.flatMap(copy => polls.find(one => containsRecord(one, copy))?.index ?? [])
-  const steps = markAsKafkaSteps([appendStoryStep(copies[0], name, timeline), again], again)
+  const steps = withDecisive([appendStoryStep(copies[0], name, timeline), again], again)
   return { ...found, proof: [...found.proof, ...reads], steps }
 }
 

@@ -117,13 +117,10 @@ export type StoryStep = StoryFact & {
   readonly isDecisive?: true
   /** In the story of a user's code, marks a step from which the finding follows. The others are its context. */
   readonly isOnChain?: true
-  /** Marks a step that shows how Kafka lost or duplicated the record on which the user's code failed. */
-  readonly isOfKafka?: true
 }
 
-/** Marks all the steps as showing what Kafka did to the record, and the given step as decisive. */
-export const markAsKafkaSteps = (steps: readonly StoryStep[], decisive: StoryStep): StoryStep[] =>
-  steps.map(step => ({ ...step, isOfKafka: true, ...(step === decisive && { isDecisive: true }) }))
+export const withDecisive = (steps: readonly StoryStep[], decisive: StoryStep): StoryStep[] =>
+  steps.map(step => (step === decisive ? { ...step, isDecisive: true } : step))
 
 /**
  * Returns whether `b` repeats `a`. This is not symmetric: a step with the code `event` repeats a more specific step

@@ -1,6 +1,6 @@
 /**
- * Finds the events that directly caused a violation, such as the truncation of a committed record. `trial why` traces
- * these events back to the faults.
+ * Finds the events that directly caused an anomaly of Kafka, such as the truncation of a committed record. Its story
+ * shows the faults to which these events lead back.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
@@ -20,25 +20,16 @@ export interface RunWithStory extends FindingRun {
 
 /** Returns the events' indices in chronological order, or an empty list if no event shows what broke. */
 export function whatBroke(finding: Finding, run: RunWithStory): number[] {
-  const { timeline, story, trace } = run
-  const kafkaSteps = story.filter(({ isOfKafka, isDecisive, code }) => isOfKafka && (isDecisive || code === 'elected'))
-  if (kafkaSteps.some(({ event }) => event !== null)) return kafkaSteps.flatMap(({ event }) => event ?? [])
+  const { timeline, trace } = run
   const removed = findRemoved(finding, timeline, trace)
   if (removed !== undefined && removed.late !== null)
     return lateReplicaEvents(removed.removals[0]!, removed.late, timeline)
   const lost = lostRecordEvents(finding, timeline)
   if (lost.length > 0) return lost
-  // A user's own check gives only a sentence. The story shows what became of the record or database row that it names.
-  if (finding.key === undefined && (finding.evidence === null || showsPoll(story, timeline)))
-    return lastClientEvents(story, timeline)
   const found = [duplicateAppend(finding, timeline), lastCheckerEvent(finding, run)].find(index => index >= 0)
   const all = [removed?.removals[0]?.event ?? -1, found ?? -1].filter(index => index >= 0)
   return [...new Set(all)].sort((a, b) => a - b)
 }
-
-/** Returns whether the story shows a client receiving records. */
-const showsPoll = (story: readonly StoryStep[], { events }: Timeline): boolean =>
-  story.some(({ event }) => event !== null && events[event]!.code === 'client-polled')
 
 /** Brokers removed the record while a replica was away. That replica never copied it, and later became leader. */
 function lateReplicaEvents({ event }: Removal, late: LateReplica, timeline: Timeline): number[] {
@@ -69,53 +60,6 @@ function lostRecordEvents({ key, offset }: Finding, { partitions, events }: Time
   const elected = eventAt(electedAt, ({ kind, about }) => kind === 'elected' && about.includes(key))
   return [eventAt(gone.time, isRemoval), elected].filter(index => index >= 0)
 }
-
-/**
- * Returns a client's last action on the record, and the end of its process if that followed soon. If the story contains
- * reads of the user's database, it returns all of the story's database events instead.
- */
-function lastClientEvents(story: readonly StoryStep[], { events }: Timeline): number[] {
-  const databaseEvents = story.flatMap(({ event }) =>
-    event !== null && events[event]!.kind === 'database' ? [event] : [],
-  )
-  // Among database events, only reads have the `weight` 0, which marks an event as routine.
-  if (databaseEvents.some(event => events[event]!.weight === 0)) return databaseEvents
-  const steps = story.filter(
-    ({ event }) => event !== null && !isHarness(events[event]!.host) && events[event]!.kind !== 'fault',
-  )
-  // Steps after a client's death only reveal the loss. They did not cause it.
-  const death = steps.findLastIndex(({ event }) => isClientEnd(events[event!]!))
-  const step = death < 0 ? steps.at(-1) : (lastOnSameHost(steps.slice(0, death), steps[death]!, events) ?? steps[death])
-  if (step?.event == null) return []
-  const last = step.event
-  const { host, time } = events[last]!
-  // For a commit, `host` may be the coordinator. The step still has the client that committed.
-  const stopped = events.findIndex(
-    event =>
-      event.kind === 'stopped' &&
-      (event.host === host || involves(step, events[last]!, event.host)) &&
-      event.time >= time &&
-      event.time < time + STOP_WITHIN_US,
-  )
-  return stopped < 0 || stopped === last ? [last] : [last, stopped]
-}
-
-function involves(step: StoryStep, { involved }: TimelineEvent, host: string): boolean {
-  if (step.code === 'event' || step.code === 'member-removed') return involved.includes(host)
-  if (step.code === 'checker') return step.host === host
-  return ('client' in step && step.client === host) || ('owner' in step && step.owner === host)
-}
-
-const isClientEnd = ({ kind, host }: TimelineEvent): boolean => kind === 'stopped' && host.startsWith('client')
-
-/** Returns the last of these steps that is on the same host as `other`. */
-const lastOnSameHost = (
-  steps: readonly StoryStep[],
-  other: StoryStep,
-  events: readonly TimelineEvent[],
-): StoryStep | undefined => steps.findLast(({ event }) => events[event!]!.host === events[other.event!]!.host)
-
-const STOP_WITHIN_US = 1_000_000
 
 /** Returns the index of the event that appended the last copy of a duplicated record, or -1. */
 function duplicateAppend({ key, evidence }: Finding, { partitions, events }: Timeline): number {

@@ -1,6 +1,5 @@
 /** Tests the reports of users' code that has failed because Kafka lost a record or appended it twice. */
 import { describe, expect, it } from 'vitest'
-import { whatBroke } from '../../reports/story/what-broke.ts'
 import type { TracedRun } from '../../src/replay/failure-report.ts'
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import type { Plan } from '../../src/plan/plan.ts'
@@ -28,8 +27,6 @@ describe("a user's own check", () => {
     expect(neededIn(traced)).toEqual(['acks=1'])
     expect(eventsOf(traced)).toEqual(expect.arrayContaining(['fault', 'call-begun', 'leader-elected']))
     expect(decisiveOf(traced)).toEqual(['log-truncate'])
-    const broke = whatBroke(traced.finding!, { ...traced, history: traced.result.history })
-    expect(broke.map(index => traced.timeline.events[index]!.code)).toEqual(['leader-elected', 'log-truncate'])
   })
 
   it('gets the cause that acks=0 has lost the record', LONG, async () => {
