@@ -56,24 +56,13 @@ export function observeService(
     if (watch !== undefined) noteStatement(watch, statement)
     probe?.queried(statement)
   }
-  const threw = (error: string, at: CodeLine, caughtBy?: string): void =>
-    void env.observe({
-      kind: 'service-threw',
-      error: shortened(error.split('\n', 1)[0]!, LONGEST),
-      source: shown(at),
-      ...(caughtBy && { caughtBy }),
-    })
-  const usedFile: Surroundings['usedFile'] = (use, path, given) => {
-    const detail = typeof given === 'string' ? given && pathBelow(folder, given) : contentText(given)
-    env.observe({ kind: 'service-used-file', use, path: pathBelow(folder, path), detail, ...line() })
-  }
   const coverage = RUN_COVERAGE.of(outside)
   // Coverage rewrites the code, which would confuse a debugger. The baseline always has it, because variants need it.
   const isCounted = probe === undefined && (coverage.isSurveyed || !(env.isTraced || isInspected()))
   const watched: Partial<Surroundings> = {
     ...(isCounted && { coverage }),
     ...(watch && watching(watch, process)),
-    ...(env.isTraced && { threw, usedFile }),
+    ...(env.isTraced && tracing(env, folder, line)),
     callsConsumer: (call, name, at) => void (at && sourceLocations.set(`${call} ${name}`, shown(at))),
     controlsFetch: control => noteControl(control, { env, outside }, line),
   }
@@ -101,6 +90,22 @@ export function observeService(
     wrote(text: string): void {
       if (watch !== undefined) for (const log of [watch.log, process.output]) log.push(text)
       env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line().source : null })
+    },
+  }
+}
+
+function tracing(env: ClientContext['env'], folder: string, line: () => OfLine): Partial<Surroundings> {
+  return {
+    threw: (error, at, caughtBy) =>
+      void env.observe({
+        kind: 'service-threw',
+        error: shortened(error.split('\n', 1)[0]!, LONGEST),
+        source: `${pathBelow(folder, at.path)}:${at.line}`,
+        ...(caughtBy && { caughtBy }),
+      }),
+    usedFile(use, path, given) {
+      const detail = typeof given === 'string' ? given && pathBelow(folder, given) : contentText(given)
+      env.observe({ kind: 'service-used-file', use, path: pathBelow(folder, path), detail, ...line() })
     },
   }
 }
