@@ -37,10 +37,26 @@ function withRanks(lines: readonly string[]): string[] {
   return lines.map(line => line.replace(TIME, time => `time ${times.indexOf(time)}`))
 }
 
+/**
+ * A real server may give several results. For example, an aborted transaction wakes its waiters before it releases its
+ * predicate locks. The simulation must give one of these results.
+ */
+const MAX_REAL_RUNS = 4
+
+async function compareWithReal(real: RealSessions, schedule: Schedule, simulated: readonly string[]) {
+  for (let runs = 1; ; runs++) {
+    const { lines, hasRace } = await real.run(schedule)
+    const expected = withRanks(lines)
+    const actual = withRanks(simulated.slice(0, lines.length))
+    const at = expected.findIndex((line, step) => line !== actual[step])
+    if (at < 0 || runs === MAX_REAL_RUNS) return { lines, hasRace: hasRace || runs > 1, expected, actual, at }
+  }
+}
+
 export interface Comparison {
   /** For each schedule that differs, its steps up to the first difference. */
   readonly differences: readonly string[]
-  /** How many steps were compared, how many left a statement waiting, and how many schedules ended at a race. */
+  /** How many steps were compared, how many left a statement waiting, and how many schedules had a race. */
   readonly counts: Readonly<Record<'steps' | 'waits' | 'races', number>>
   readonly errorCodes: readonly string[]
 }
@@ -53,15 +69,16 @@ export async function compareSchedules(count: number): Promise<Comparison> {
   const counts = { steps: 0, waits: 0, races: 0 }
   const errorCodes = new Set<string>()
   for (const [index, schedule] of fc.sample(schedules, count).entries()) {
-    const { lines, hasRace } = await real.run(schedule)
-    const expected = withRanks(lines)
     await database.addEngines()
-    const actual = withRanks((await simulate(database, schedule)).slice(0, lines.length))
+    const { lines, hasRace, expected, actual, at } = await compareWithReal(
+      real,
+      schedule,
+      await simulate(database, schedule),
+    )
     counts.steps += lines.length
     counts.waits += lines.filter(line => line.includes(' waits')).length
     counts.races += Number(hasRace)
     for (const [code] of lines.join().matchAll(/(?<="ERROR",")\w+/g)) errorCodes.add(code)
-    const at = expected.findIndex((line, step) => line !== actual[step])
     if (at < 0) continue
     const title = `schedule ${index}, beside ${schedule.others} other connections, ${schedule.isolation}:`
     differences.push([title, ...expected.slice(0, at), `real: ${expected[at]}`, `simulated: ${actual[at]}`].join('\n'))
