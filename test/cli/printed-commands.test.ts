@@ -160,6 +160,7 @@ describe.each([
 
   it('the commands for a run work after it', runner === 'Vitest' ? NIGHTLY : {}, async () => {
     expect(await run(cwd, 'npx trial trace latest')).toMatchObject({ code: 0 })
+    expect(await run(cwd, 'npx trial why latest')).toMatchObject({ text: expect.stringContaining('speaker was wrong') })
     expect(await run(cwd, 'npx trial replay latest --step')).toMatchObject({ code: 64 })
     expect(await run(cwd, 'npx trial shrink latest --shrink-budget 2')).toMatchObject(FAILED)
     expect(await run(cwd, 'npx trial replay latest')).toMatchObject(FAILED)

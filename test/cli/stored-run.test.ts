@@ -29,7 +29,7 @@ function project(): string {
 describe('the run folder of a failure', LONG, () => {
   const cwd = project()
   const repeated = new Map<string, string>()
-  const COMMANDS = ['trace --all --host broker-1', 'trace --all --messages --reporter jsonl']
+  const COMMANDS = ['why', 'trace --all --host broker-1', 'trace --all --messages --reporter jsonl']
   let folder: string
   beforeAll(async () => {
     expect(await trial(cwd, 'run', ...SMALL, '--no-shrink')).toMatchObject({ code: 1 })

@@ -37,7 +37,8 @@ export async function simulate(
     // A number that the user gives is not cut short for long runs.
     const budget = runs === undefined ? undefined : { runs, events: Number.POSITIVE_INFINITY }
     // A test shows its failure only afterwards, and further runs would stop at the user's breakpoints.
-    const runsFurther = !prepared.isKept && !isTest
+    // Those of a service take longer than the replay itself, so they are made only on request.
+    const runsFurther = !prepared.isKept && !isTest && (workload.isService !== true || runs !== undefined)
     const whatIf = runsFurther ? await runWhatIf(run, workload, budget) : undefined
     const point = runsFurther ? await findRegressionPoint(run, workload) : undefined
     output.attempt(() => prepared.write(whatIf, point))

@@ -70,7 +70,7 @@ export function defineReplay(command: Command): void {
     .option('--exact', 'run the plan only as written: do not move its faults when your code has changed')
     .option(
       '--what-if <N>',
-      'runs without one fault or operation that the report compares, at most; default: 8, and fewer of long runs',
+      'runs without one fault or operation that the report compares, at most; default: 8, fewer of long runs, and none of a service',
     )
     .option('--write <FILE>', 'write the plan with its digests as a .trial.json file')
     .addOption(clusterBugOption())
