@@ -20,13 +20,14 @@ export const showInStacks = (file: string, map?: CodeMap): void => void files.se
 export const loadedFileCount = (): number => files.size
 
 /** Returns the frames of the callers of `to`, innermost first. */
-function callsOf(to: Function, limit = MAX_CALLS): readonly NodeJS.CallSite[] {
+export function callsOf(to: Function, limit = MAX_CALLS): readonly NodeJS.CallSite[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   const holder: { stack?: readonly NodeJS.CallSite[] } = {}
   Object.assign(Error, { prepareStackTrace: (_: Error, calls: unknown) => calls, stackTraceLimit: limit })
   try {
     Error.captureStackTrace(holder, to)
-    return holder.stack!
+    // The stack is a text if this interrupts the formatting of another, as the search for an endless loop may.
+    return Array.isArray(holder.stack) ? holder.stack : []
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   }

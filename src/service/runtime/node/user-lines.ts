@@ -11,7 +11,7 @@ import { RUNNING_CODE, type RunningCodeListener } from '../../../base/running-co
 import { type Micros, US_PER_SECOND } from '../../../base/time.ts'
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
 import type { CodeLine } from '../runtime.ts'
-import { inSource, loadedFileCount } from './stacks.ts'
+import { callsOf, inSource, loadedFileCount } from './stacks.ts'
 import { type Runner, runningProcess } from './thread.ts'
 
 /** This stack depth is enough to get past the frames of libraries. */
@@ -80,14 +80,8 @@ export function recentLine(): CodeLine | undefined {
 
 /** Returns the innermost line of the user's code on the stack, which includes awaiting async functions. */
 export function lineOnStack(): CodeLine | undefined {
-  const { prepareStackTrace, stackTraceLimit } = Error
-  Error.stackTraceLimit = DEEPEST
-  Error.prepareStackTrace = (_, sites) => sites
-  const sites = new Error('the current call').stack as unknown as readonly NodeJS.CallSite[]
-  Error.prepareStackTrace = prepareStackTrace
-  Error.stackTraceLimit = stackTraceLimit
   const lines: CodeLine[] = []
-  for (const site of sites) {
+  for (const site of callsOf(lineOnStack, DEEPEST)) {
     const path = site.getFileName()
     if (path == null || !isUserPath(path)) continue
     const line = inSource(site).getLineNumber() ?? 0
