@@ -23,12 +23,15 @@ it.each([
   ['store poll send mark', false],
   ['store poll send poll', false],
   ['poll send store mark poll', false],
+  ['store poll sendWithoutId mark poll', true],
+  ['store poll sendWithoutId mark poll store sendWithoutId mark poll', false],
 ])('%s is a relay: %s', (events, isRelay) => {
   const outside = new Map()
   const [rows, { writes }] = [ROW_WRITES.of(outside), OPERATIONS.of(outside)]
   for (const [time, event] of events.split(' ').entries()) {
     const sql = SQL[event]
-    if (sql === undefined) writes.push({ sink: 'topic out', ids: new Set([FIRST_ID]), hasChanged: true, time })
+    const ids = new Set(event === 'send' ? [FIRST_ID] : [])
+    if (sql === undefined) writes.push({ sink: 'topic out', ids, hasChanged: true, time })
     else {
       const statement = classifyStatement(sql, 'postgres')
       rows.ran(outside, { statement, ids: () => idsIn(sql), error: undefined, hasChanged: true }, time)
