@@ -49,7 +49,7 @@ main { padding: 0 16px 60px; max-width: 1760px; margin: auto; }
 aside { min-width: 0; }
 #app { scroll-margin-top: 4px; }
 .block { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 4px 16px 14px;
-  margin-top: 18px; }
+  margin-top: 18px; scroll-margin-top: 8px; }
 .block > h2 { font-size: 15px; color: var(--ink); margin: 10px 0; }
 `
 
