@@ -113,7 +113,7 @@ main { max-width: 1100px; }
 .sweep { overflow-x: auto; }
 .plain td.number, .plain th.number { width: 90px; }
 .sweep td, .sweep th { overflow-wrap: normal; }
-.sweep td:last-child:not(.number):not(:empty) { min-width: 16ch; }
+.conditions td:last-child { min-width: 40ch; }
 .sweep [scope=row] { min-width: 16ch; }
 .columns { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(400px, 100%), 1fr)); gap: 12px 28px;
   align-items: start; }

@@ -44,7 +44,7 @@ export function conditionsHtml({ title, columns, rows, notes }: ConditionTable):
     `<td>${text && `<span class="${CLASSES[at]}">${sentence(text)}</span>`}</td>`
   return [
     `<section class="block"><h2>${escapeHtml(title)}</h2>`,
-    `<div class="sweep" role="region" aria-label="${escapeHtml(title)}" tabindex="0"><table class="plain">`,
+    `<div class="sweep" role="region" aria-label="${escapeHtml(title)}" tabindex="0"><table class="plain conditions">`,
     `<thead><tr>${columns.map(name => `<th scope="col">${name}</th>`).join('')}</tr></thead><tbody>`,
     ...rows.map(([name, ...cells]) => `<tr><th scope="row">${name}</th>${cells.map(cell).join('')}</tr>`),
     '</tbody></table></div>',
