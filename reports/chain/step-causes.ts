@@ -40,24 +40,37 @@ export function stepCauses(story: readonly StoryStep[], run: Run): StepCauses[] 
   return story.map((step, index): StepCauses => {
     const { actor, origin, uses } = footprints[index]!
     // A story ends with its finding, which follows from all the steps that the story has marked.
-    const isConclusion = index >= lastTimed
-    const isLinked = (earlier: number): boolean => {
-      const other = footprints[earlier]!
-      if (isConclusion && (!hasMarks || story[earlier]!.isOnChain || other.origin === 'fault')) return true
+    const isConclusion = index >= lastTimed && (!hasMarks || step.isOnChain === true || step.time === null)
+    const until = endTimeOf(step, run.timeline)
+    const isLinked = (other: Footprint, position: number): boolean => {
+      const { time, isOnChain } = story[position]!
+      const isFault = other.origin === 'fault'
+      // A fault that begins after a request may still decide its response.
+      if (position >= index && !(isFault && until !== undefined && (time ?? Infinity) <= until)) return false
+      if (isConclusion && (!hasMarks || isOnChain || isFault)) return true
       if (origin === 'input') return false
       return (actor !== undefined && other.actor === actor) || other.changes.some(name => uses.includes(name))
     }
-    const time = step.time ?? run.timeline.end
-    const isBeforeFaults = time < firstFault || (time === firstFault && index < firstFaultStep)
-    const linked = origin === 'fault' ? [] : [...ancestors.keys()].filter(isLinked)
-    const indirect = new Set(linked.flatMap(earlier => [...ancestors[earlier]!]))
+    const time = until ?? step.time ?? run.timeline.end
+    const isBeforeFaults = time < firstFault || (time === firstFault && until === undefined && index < firstFaultStep)
+    const linked = footprints.flatMap((other, position) =>
+      origin !== 'fault' && isLinked(other, position) ? position : [],
+    )
+    const indirect = new Set(linked.flatMap(position => [...(ancestors[position] ?? [])]))
     ancestors.push(new Set([...linked, ...indirect]))
+    // A story may leave out the sending of a record that its finding is not about.
+    const shownOrigin = linked.length === 0 && readsInput(step, run) ? 'input' : origin
     return {
       follows: linked.filter(earlier => !indirect.has(earlier)).map(earlier => earlier + 1),
-      ...(origin && { origin }),
+      ...(shownOrigin && { origin: shownOrigin }),
       ...(isBeforeFaults && { isBeforeFaults }),
     }
   })
+}
+
+/** The time of a request's response, or the end of the run for a statement without one. Other steps take no time. */
+function endTimeOf({ event, end }: StoryStep, { events, end: runEnd }: Timeline): number | undefined {
+  return events[end ?? -1]?.time ?? (events[event ?? -1]?.code === 'service-queried' ? runEnd : undefined)
 }
 
 function footprintOf(step: StoryStep, story: readonly StoryStep[], earlier: readonly Footprint[], run: Run): Footprint {
@@ -69,16 +82,22 @@ function footprintOf(step: StoryStep, story: readonly StoryStep[], earlier: read
     const stored = Object.entries(timeline.partitions).filter(([, { replicas }]) => hit.some(host => host in replicas))
     const databases = hit.some(host => databaseOn(host) !== undefined) ? [DATABASE] : []
     const begun = earlier.flatMap(({ actor = '', uses, changes }) => (hit.includes(actor) ? [...uses, ...changes] : []))
-    const changes = [...hit, ...stored.map(([name]) => name), ...databases, ...begun]
+    const changes = [...hit, ...stored.map(([name]) => name), ...databases, ...begun.filter(name => name !== DATABASE)]
     return { actor: undefined, origin: 'fault', uses: [], changes }
   }
   const actor = step.host ?? event?.host
   const isNamed = (name: string): boolean => hasName(step.text, name)
-  const named = [...(event?.about ?? []), ...(step.about ?? []), ...Object.keys(timeline.partitions).filter(isNamed)]
+  const partitions = Object.keys(timeline.partitions).filter(isNamed)
+  const about = [...(event?.about ?? []), ...(step.about ?? []), ...partitions]
+  // The commits of a group for different partitions are independent of each other.
+  const named = event?.code === 'service-commits' ? about.filter(name => name in timeline.partitions) : about
   const own = (event && requestFootprint(event)) ?? { uses: named, changes: isRead(step, event) ? [] : named }
   // An acknowledgement, for example, names no partition. It is about that of its request.
-  const inherited = own.uses.length === 0 ? (earlier.findLast(one => one.actor === actor)?.changes ?? []) : []
-  const hosts = timeline.hosts.map(({ name }) => name).filter(name => name === actor || isNamed(name))
+  const inherited =
+    own.uses.length === 0 && actor !== undefined ? (earlier.findLast(one => one.actor === actor)?.changes ?? []) : []
+  // The step of a client quotes the user's data, in which the name of a host means nothing.
+  const isOfClient = actor?.startsWith('client') === true
+  const hosts = timeline.hosts.map(({ name }) => name).filter(name => name === actor || (!isOfClient && isNamed(name)))
   const origin = isInput(step, story, run) ? 'input' : undefined
   const changes = origin === 'input' && named.length === 0 ? partitionsNamedIn(step.text, timeline) : own.changes
   return { actor, origin, uses: [...own.uses, ...inherited, ...hosts], changes }
@@ -123,6 +142,20 @@ function isInput(step: StoryStep, story: readonly StoryStep[], { timeline, histo
   if (f === 'input') return true
   const isInvocation = type === 'invoke' && f !== 'output' && code !== 'returned'
   return isInvocation && story.find(other => other.operation === operation) === step
+}
+
+/** Returns whether the step reads a record that the trial has sent. */
+function readsInput({ event: index }: StoryStep, { timeline, history }: Run): boolean {
+  const event = timeline.events[index ?? -1]
+  if (event?.code !== 'client-polled') return false
+  return history.some(({ type, f, value }) => {
+    // An acknowledged send is `[['send', partition, [offset, id]]]`.
+    const [, name, record] = type === 'ok' && f === 'send' ? [Object(value)[0]].flat() : []
+    const offset = Number(Object(record)[0])
+    return event.fields.partitions.some(
+      one => `${one.topic}-${one.partition}` === name && one.firstOffset <= offset && offset <= one.lastOffset,
+    )
+  })
 }
 
 /** A producer is given only a topic, and chooses the partition later. */

@@ -19,7 +19,7 @@ export interface WhyChain {
 export function whyChain(causes: readonly StepCauses[], number: number): WhyChain {
   const reached = new Set([number])
   for (const later of reached) for (const earlier of causes[later - 1]!.follows) reached.add(earlier)
-  const numbers = [...reached].sort((a, b) => b - a)
+  const numbers = [number, ...[...reached].slice(1).sort((a, b) => b - a)]
   const { origin, isBeforeFaults } = causes[number - 1]!
   if (origin === 'fault') return { numbers, ending: 'This step is a fault that the trial injected.' }
   if (origin === 'input' && numbers.length === 1) return { numbers, ending: 'This step is an input.' }

@@ -18,7 +18,7 @@ export function panelsHtml(model: ReportModel, lists: PageLists | null): string 
   const hasReplicas = model.realKafka?.logs.length !== 0
   const panels: readonly (readonly [id: string, title: string, html: string])[] = [
     ['step', 'Step', lists === null ? '' : '<div id="step-at-cursor"><p>This needs JavaScript.</p></div>'],
-    ['picture', picture?.cycle ? 'Cycle' : 'Order of operations', drawn ?? ''],
+    ['picture', picture?.cycle ? 'Cycle' : 'Order', drawn ?? ''],
     ['input', 'Input', listHtml(lists?.input)],
     ['logs', 'Partitions', hasReplicas ? `<div id="logs-at-cursor">${logsHtml(model.partitions)}</div>` : ''],
     ['database', 'Database', listHtml(lists?.rows)],

@@ -115,7 +115,7 @@ function operationRequests({ operation, code, text }: StoryStep, run: Run): numb
 }
 
 function withRecordOf(acknowledged: Operation | undefined, requests: readonly number[], run: Run): number[] {
-  const [, partition, record] = Object(acknowledged?.value)[0] ?? []
+  const [, partition, record] = [Object(acknowledged?.value)[0]].flat()
   const offset: unknown = Object(record)[0]
   const checksums = Object.values(run.timeline.partitions[partition]?.replicas ?? {})
     .flatMap(({ batches }) => batches)

@@ -145,7 +145,8 @@ function promiseHtml({ verdict, isOwnAnomaly, historyChecker, picture, hostLabel
   }
   const issue = `known issue of Kafka${knownIssue === undefined ? '' : ` (<code>${escapeHtml(knownIssue)}</code>)`}`
   const isKnown = excuse === 'known' ? ` A ${issue} breaks this; the trial counts as valid.` : ''
-  if (promise !== null) return `<b>Kafka guarantees:</b> ${promised}${isKnown}`
+  const whose = findAnomaly(anomaly)?.checker === 'defineService' ? 'Expected of your code' : 'Kafka guarantees'
+  if (promise !== null) return `<b>${whose}:</b> ${promised}${isKnown}`
   if (isKnown !== '') return `This is a ${issue}; the trial counts as valid.`
   if (badge === 'VALID') return 'No guarantee was broken.'
   if (anomaly === 'client-error') return 'This is an error in your own code, not a broken guarantee of Kafka.'

@@ -6,13 +6,16 @@ import { withLabels } from '../host-labels.ts'
 import type { ReportModel } from '../report-model.ts'
 
 /**
- * Explains the last step of the story that has this virtual time, or else its last step with any time.
+ * Explains the last step of the story that has this virtual time, or else the step that it concludes with.
  * @returns undefined if there is no such step, or if an earlier version wrote the report
  */
 export function whyLines(model: ReportModel, time?: number): string[] | undefined {
   const { whatHappened: steps, whatBroke } = withLabels(model).verdict
   const causes = steps.flatMap(({ why }) => why ?? [])
-  const index = steps.findLastIndex(step => step.time !== undefined && step.time === (time ?? step.time))
+  const hasMarks = steps.some(({ isOnChain }) => isOnChain)
+  const index = steps.findLastIndex(step =>
+    time !== undefined ? step.time === time : hasMarks ? step.isOnChain : step.time !== undefined,
+  )
   if (index < 0 || causes.length < steps.length) return undefined
   const { numbers, ending } = whyChain(causes, index + 1)
   const width = Math.max(...steps.map(step => formatTime(step.time ?? 0).length))

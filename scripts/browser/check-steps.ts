@@ -128,7 +128,7 @@ const REQUESTS = [
   [/^\S+ commits offset/, /^(?:OffsetCommit|TxnOffsetCommit|EndTxn) /],
 ] as const
 
-function checkRequest({ messages, request, exchange, arrows }: Shown, { text }: ReportStep, where: string): void {
+function checkRequest({ messages, request, exchange, arrows }: Shown, { text, time }: ReportStep, where: string): void {
   assert.doesNotMatch(exchange, /<\d+ bytes|bytes of another protocol/, `${where} shows no raw bytes`)
   assert.equal(arrows > 0, messages.length > 0, `${where} has an arrow if it has a message`)
   if (text.startsWith('Fault')) assert.equal(exchange, '', `${where} is a fault, and has no request`)
@@ -142,7 +142,8 @@ function checkRequest({ messages, request, exchange, arrows }: Shown, { text }: 
   const id = api && /^\S+ (?:sends|reads) record (\d{7})\b/.exec(text)?.[1]
   if (id) assert.ok(exchange.includes(id), `${where} shows the message with record ${id}`)
   const statement = /\b(?:INSERT INTO|UPDATE|DELETE FROM|SELECT) \S+/.exec(text)?.[0]
-  if (statement !== undefined)
+  // A step without a time may quote a statement of the reference run.
+  if (statement !== undefined && time !== undefined)
     assert.ok(request?.includes(statement.replace(/\W+$/, '')), `${where} shows its statement`)
 }
 
