@@ -13,14 +13,7 @@ const OF_CONTROLLER: ReadonlySet<TimelineEvent['code']> = new Set([
 ])
 
 /** These steps are about clients and topics, although their events may happen on a server. */
-const NOT_OF_SERVERS: ReadonlySet<StoryStep['code']> = new Set([
-  'cause',
-  'committed',
-  'committed-back',
-  'member-removed',
-  'partition-added',
-  'rebalance',
-])
+const NOT_OF_SERVERS: ReadonlySet<StoryStep['code']> = new Set(['cause', 'committed'])
 
 function hostsIn(step: StoryStep, events: Timeline['events']): readonly string[] {
   if (step.code === 'elected') return [step.leader]
@@ -48,7 +41,7 @@ export function involvedParts(
     const { code, event: index, isAdded } = step
     const event = events[index ?? -1]
     if (event === undefined) return false
-    if (event.kind === 'quorum' || (code !== 'partition-added' && OF_CONTROLLER.has(event.code))) return true
+    if (event.kind === 'quorum' || OF_CONTROLLER.has(event.code)) return true
     // A network partition may cut off the controllers, and a known issue of Kafka may be one of theirs.
     const isCut = event.code === 'fault' && event.fields.fault === 'partition'
     return !isOfUser && (isCut || (code === 'checker' && isAdded))

@@ -16,7 +16,7 @@ import { programsOf, withProgram, isHarness } from './host-names.ts'
 import type { SentInput } from './input-steps.ts'
 import { leaderChangeStorySteps } from './leader-changes.ts'
 import { monitorStory } from './monitor-steps.ts'
-import { withOutputs } from './output-steps.ts'
+import { withOutputs, withSkippedInput } from './output-steps.ts'
 import { findRemoved, type RecordRemovals, removedRecordStorySteps } from './removed-record.ts'
 import { sequenceResetStorySteps } from './sequence-reset.ts'
 import { sentRecordStorySteps } from './sent-record.ts'
@@ -83,7 +83,7 @@ export function buildStory(input: StoryInput): StoryStep[] {
 /** Drafts a story from the checker's steps, the steps about the record, the faults and the most relevant events. */
 function draftStory(run: StoryRun): StoryStep[] {
   const { finding, timeline, trace, history, nameOf } = run
-  const explanation = withoutLateCauses(checkerStorySteps(finding, run))
+  const explanation = withSkippedInput(withoutLateCauses(checkerStorySteps(finding, run)), finding, run)
   const fromChecker = withOutputs(explanation, history, finding.anomaly === 'duplicate-output')
   const names = namesInSteps(finding, explanation, timeline)
   const isNamed = (name: string): boolean => names.has(name)

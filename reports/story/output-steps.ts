@@ -5,6 +5,11 @@
  */
 import { inputName } from '../../checkers/collections/exactly-once-checker.ts'
 import type { Operation } from '../../src/history/operation.ts'
+import type { Finding } from '../../checkers/contract.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
+import type { FindingRun } from './checker-steps.ts'
+import { eventsAt } from './events-at.ts'
+import { appendStoryStep, leaderAppends } from './leader-appends.ts'
 import type { StoryStep } from './story.ts'
 
 /**
@@ -23,6 +28,28 @@ export function withOutputs(
   return [...attempts]
     .flatMap(([step, replacements]) => (replacements.length === 0 ? [step] : replacements))
     .map(step => (isDuplicate && step === second ? { ...step, isDecisive: true } : step))
+}
+
+/**
+ * Tells when an input without an output was appended, and which commit went past it. A pipeline records its inputs at
+ * the end of the trial, so the time of the checker's step about the input is not that of the write.
+ */
+export function withSkippedInput(steps: StoryStep[], finding: Finding, { timeline, history }: FindingRun): StoryStep[] {
+  const { input } = evidenceOf(finding)
+  if (finding.anomaly !== 'missing-output' || !Array.isArray(input)) return steps
+  const append = leaderAppends(timeline).findLast(one => one.partition === input[0] && one.offset === input[1])
+  if (append === undefined) return steps
+  const { partition, offset } = append
+  const commits = Object.entries(timeline.groups).flatMap(([group, { committed }]): StoryStep[] => {
+    const [time, commit] = committed[partition]?.find(([, one]) => one !== null && one.offset > offset) ?? []
+    if (time === undefined || !commit?.by) return []
+    const text = `${commit.by} commits offset ${commit.offset} of ${partition} for group ${group}, which is past that input.`
+    const event = eventsAt(timeline.events, time).find(at => timeline.events[at]!.code === 'offset-committed') ?? null
+    const fact = { code: 'committed', client: commit.by, partition, offset: commit.offset } as const
+    return [{ ...fact, text, time, event, operation: null, source: null, isAdded: true }]
+  })
+  const others = steps.filter(({ operation }) => history[operation ?? -1]?.f !== 'input')
+  return [appendStoryStep(append, 'the input', timeline), ...commits, ...others]
 }
 
 function attemptStorySteps(invocation: Operation | undefined, history: readonly Operation[]): StoryStep[] {

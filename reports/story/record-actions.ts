@@ -33,6 +33,9 @@ function readActions(values: readonly string[], run: UserRun): Action[] {
   const appends = groupBy(leaderAppends(timeline), ({ partition, offset }) => `${partition} ${offset}`)
   const ids = new Map(inputs.map(({ id, record }) => [`${record?.partition} ${record?.offset}`, id]))
   const isSuite = inputs.length === 0 && timeline.events.some(({ code }) => code === 'operation-recorded')
+  const groups = Object.entries(timeline.groups)
+  const groupsOf = (host: string): string =>
+    groups.flatMap(([id, { members }]) => (Object.values(members).some(one => one.host === host) ? id : [])).join()
   const seen = new Set<string>()
   const phraseOf = (fetch: Fetch): string => {
     const { partition, firstOffset, lastOffset, event } = fetch
@@ -43,8 +46,8 @@ function readActions(values: readonly string[], run: UserRun): Action[] {
         appends.get(key)?.findLast(one => one.batch.from <= event.time && fetch.hasBrought(one))?.text ??
         timeline.partitions[partition]?.records[firstOffset + nth],
     )
-    // The clients of a suite each read all records, whereas the processes of a service share them.
-    const reader = isSuite ? event.host : (programs?.get(event.host) ?? '')
+    // The clients of a suite each read all records, whereas the processes of a service share them within a group.
+    const reader = isSuite ? event.host : `${programs?.get(event.host) ?? ''} ${groupsOf(event.host)}`
     const records = keys.flatMap((key, nth) => (texts[nth] === undefined ? [] : `${reader} ${key} ${texts[nth]}`))
     const repeats = records.filter(one => seen.has(one)).length
     for (const one of records) seen.add(one)

@@ -29,14 +29,10 @@ export type StoryFact =
   | { readonly code: 'checker' | 'event' }
   | { readonly code: 'elected'; readonly leader: string }
   | {
-      readonly code: 'committed' | 'committed-back'
+      readonly code: 'committed'
       readonly client: string
       readonly partition: string
       readonly offset: number
-      /** The member that owns the partition at the time of the commit, if it is not the committer. */
-      readonly owner?: string
-      /** The record's side effect is missing, and this commit prevents its redelivery. */
-      readonly leavesUndone?: true
     }
   | { readonly code: 'fenced'; readonly client: string; readonly fenced: string }
   | { readonly code: 'record-committed'; readonly isr: readonly number[] }
@@ -62,31 +58,23 @@ export type StoryFact =
         | 'isr-shrunk'
         | 'left-out'
         | 'logged'
-        | 'member-removed'
         | 'metadata-lost'
         | 'not-written'
         | 'output-begun'
         | 'output-written'
-        | 'overtaken'
-        | 'partition-added'
         | 'process-ended'
-        | 'process-restarted'
         | 'producer-initialized'
         | 'query-failed'
-        | 'rebalance'
-        | 'record-held'
         | 'record-lost'
         | 'record-missed'
         | 'record-removed'
         | 'renumbered'
         | 'request'
-        | 'retried'
         | 'returned'
         | 'revoked'
         | 'row-read'
         | 'session-expired'
         | 'state-forgotten'
-        | 'transaction-ended'
         | 'waiting'
         | 'written'
     }

@@ -1,4 +1,5 @@
 /** Workloads of a user with checks of their own, and the reports of their stored plans. */
+import type { Finding } from '../../checkers/contract.ts'
 import { fileURLToPath } from 'node:url'
 import { traceRun } from '../../src/replay/failure-report.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
@@ -15,9 +16,9 @@ const SIZE = { operations: 0, faults: 0, servers: 0, partitions: 0, virtualUs: 0
 export const storedPlan = (name: string): Plan =>
   readPlanFile(fileURLToPath(new URL(`plans/${name}.trial.json`, import.meta.url))).plan
 
-export async function tracedRun(plan: Plan, workload: Workload) {
+export async function tracedRun(plan: Plan, workload: Workload, subject?: Finding) {
   const request = { plan, token: undefined, before: SIZE, after: SIZE, executions: 0, cutShort: false, remaining: [] }
-  const run = await traceRun(request, workload)
+  const run = await traceRun({ ...request, ...(subject && { subject }) }, workload)
   expectSameWhenReworded({ ...run, isShipped: false })
   return run
 }

@@ -7,6 +7,8 @@ import { LONG } from '../long.ts'
 import { runUnder } from './conditions/run-under.ts'
 import { damageIn } from '../../src/trial/users/damage-risks.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
+import { decodeToken } from '../../src/plan/token/token.ts'
+import { tracedRun } from '../reports/own-workloads.ts'
 import { run } from '../reports/planted-mistakes.ts'
 
 afterAll(removeFolders)
@@ -23,7 +25,7 @@ const notices = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
   })
 const REFUSED = [{ fault: 'refuse', point: 'before POST /push' }] as const
 
-it('good records among the dead letters are a risk, whose token fails with the limit', LONG, async () => {
+it('good records among the dead letters are a risk with a story, whose token fails with the limit', LONG, async () => {
   const sinks = { 'topic error-log': { role: 'dead-letter' } } as const
   const [out, scenario] = [emptyFolder(), `refuse ${REFUSED[0].point}`]
   const { valid, damage, sideEffects } = await runTrials({
@@ -35,6 +37,8 @@ it('good records among the dead letters are a risk, whose token fails with the l
   })
   const amount = sideEffects!.steps!['dead-letter']!
   expect([valid, damage, sideEffects!.unfed]).toMatchObject([1, [{ limit: 'deadLetters', amount }], ['recalls']])
+  const { story } = await tracedRun(decodeToken(damage![0]!.token!).plan, notices('', { sinks }))
+  expect(story.map(({ text }) => text)).toContainEqual(expect.stringContaining('error-log'))
   const workloads = [notices('', { sinks, limits: { deadLetters: amount - 1 } })]
   await expect(replayToken(damage![0]!.token!, { expect: 'valid', workloads, out })).rejects.toThrow('limit-exceeded')
 })
