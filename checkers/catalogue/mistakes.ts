@@ -291,7 +291,8 @@ export const MISTAKES = {
     fix: 'Look for new topics from time to time, and then subscribe again or restart.',
   },
   'topic-not-subscribed': {
-    evidence: 'No member of any group ever subscribed to a topic in `feeds`.',
+    evidence:
+      'No member of any group ever subscribed to a topic in `feeds`, also in a run with other records and no faults.',
     fix: 'Subscribe to the topic, or correct its name in `feeds`.',
   },
   'subscriptions-differ': {

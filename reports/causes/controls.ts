@@ -21,6 +21,8 @@ export type Control =
 export interface ControlRun {
   /** Whether the service has committed an offset beyond the first record of any partition. */
   readonly hasCommitted?: boolean
+  /** The topics to which the members of its groups have subscribed. */
+  readonly subscribed?: readonly string[]
   readonly attempts: readonly Attempt[]
   readonly inputs: readonly SentInput[]
   readonly hasStalled: boolean
@@ -36,6 +38,13 @@ export function hasCommitted(trace: ColumnarTrace): boolean {
     if (event?.kind === 'service-commits' && event.offsets.some(({ offset }) => offset > 0)) return true
   }
   return false
+}
+
+export function subscribedTopics(trace: ColumnarTrace): readonly string[] {
+  const topics: string[] = []
+  for (const one of trace)
+    if (one.type === 'observation' && one.event.kind === 'service-joins') topics.push(...(one.event.topics ?? []))
+  return topics
 }
 
 export const hasWritten = ({ attempts }: ControlRun, id: number): boolean =>

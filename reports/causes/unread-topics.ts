@@ -7,6 +7,7 @@ import type { Timeline } from '../trace/timeline/timeline.ts'
 import { shownTime } from '../page/shown-time.ts'
 import { type TracedEvent, observedEvents } from '../story/observed-events.ts'
 import type { Detector, FoundCause, DetectorContext } from './detector.ts'
+import { hasCommitted } from './controls.ts'
 import { endsWithRestart } from './service-predictions.ts'
 import { claim } from './proofs.ts'
 
@@ -72,6 +73,10 @@ export function unreadFeed(topic: string, context: DetectorContext): FoundCause 
     return younger(topic, earlier.find(one => matches(topic, one, context)) ?? earlier[0]!, context)
   const joins = observedEvents('service-joins', 'call', context.timeline, context.trace)
   if (joins.some(({ data }) => data.topics?.includes(topic) === true)) return undefined
+  // A process that hangs in its start may only not have come to the subscription.
+  const other = context.control?.({ kind: 'other-records' })
+  const hasWorked = hasCommitted(context.trace) || context.attempts.some(({ isWrite }) => isWrite)
+  if (other === undefined ? !hasWorked : other.subscribed?.includes(topic) === true) return undefined
   const read = [...new Set(working.flatMap(({ topics }) => topics))]
   const text = `No member of any group subscribed to ${topic}. The services read only ${listed(read)}.`
   return claim(causeOf('topic-not-subscribed', text, { topic, subscribed: read }), ...working.map(({ join }) => join))

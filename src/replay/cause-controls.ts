@@ -1,5 +1,11 @@
 /** Makes the control runs that the detectors of causes ask for. They change the cause, and never the verdict. */
-import { type AskControl, type Control, type ControlRun, hasCommitted } from '../../reports/causes/controls.ts'
+import {
+  type AskControl,
+  type Control,
+  type ControlRun,
+  hasCommitted,
+  subscribedTopics,
+} from '../../reports/causes/controls.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { inVariant } from '../../workloads/in-variant.ts'
 import { TrialError } from '../base/trial-error.ts'
@@ -52,6 +58,7 @@ async function runControl(control: Control, original: Plan, workload: Workload):
     const { history, findings, verdict } = await runTrial(plan, workload, { trace })
     return {
       hasCommitted: hasCommitted(trace),
+      subscribed: subscribedTopics(trace),
       attempts: logOf({ plan, history, trace }, varied).attempts,
       inputs: sentInputs(plan, varied, history),
       isValid: verdict === 'valid',

@@ -112,6 +112,13 @@ describe('a feed that nobody reads', LONG, () => {
     ])
   })
 
+  it('is not blamed on a subscription that the service makes with other input', async () => {
+    expect(await runWith('refunds', {}, { SUBSCRIBES_LATER: 'yes' })).toMatchObject({
+      anomaly: 'no-progress',
+      causes: [],
+    })
+  })
+
   it('is blamed on two members of one group with different subscriptions', NIGHTLY, async () => {
     const { causes } = await runWith('refunds', {}, { SHARES_GROUP: 'yes' })
     expect(causes[0]).toMatchObject({ code: 'subscriptions-differ', evidence: { group: 'billing' } })

@@ -108,8 +108,10 @@ const HANDLERS = {
   },
 }
 
-async function consumeRefunds() {
-  const other = kafka.consumer({ groupId: 'billing', sessionTimeout: 6000, rebalanceTimeout: 6000 })
+let refunds
+
+async function consumeRefunds(groupId = 'billing') {
+  const other = kafka.consumer({ groupId, sessionTimeout: 6000, rebalanceTimeout: 6000 })
   await other.subscribe({ topic: 'refunds', fromBeginning: true })
   await other.run({ eachMessage: ({ message }) => bill(message.value) })
 }
@@ -121,6 +123,7 @@ async function consume() {
   await consumer.run({
     autoCommit: false,
     eachMessage: async ({ topic, partition, message: { key, value, offset } }) => {
+      if (process.env.SUBSCRIBES_LATER && String(key) !== 'right') refunds ??= consumeRefunds('refunds')
       const commit = (step = 1) => consumer.commitOffsets([{ topic, partition, offset: `${Number(offset) + step}` }])
       await (HANDLERS[process.env.HANDLER ?? key] ?? HANDLERS.right)(value, commit, { topic, partition, offset })
     },
