@@ -30,9 +30,16 @@ export function withEntityKeys(run: RunObservation): RunObservation {
   })
   const followed = (effects: readonly SideEffect[]) =>
     withOwners(withoutReferences(effects, referrers, writes), ownerOf)
+  const all = [...run.effects, ...(run.forwarded ?? [])]
+  const owners = new Set(all.map(({ text }) => (idsIn(text).size === 0 ? ownerOf?.(text) : undefined)))
+  const foundByKey = new Set(run.steps.flatMap(({ follows }) => (follows && owners.has(follows) ? follows : [])))
   return {
     ...run,
-    steps: run.steps.map(step => (referrers.has(step.id) ? { ...step, isReferenced: true } : step)),
+    steps: run.steps.map(step => ({
+      ...step,
+      ...(referrers.has(step.id) && { isReferenced: true as const }),
+      ...(foundByKey.has(step.id) && { isFoundByKey: true as const }),
+    })),
     writes,
     effects: followed(run.effects),
     forwarded: followed(run.forwarded ?? []),

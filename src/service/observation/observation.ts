@@ -64,6 +64,8 @@ export interface ObservedStep extends StepOrigin {
   readonly isWaiting?: boolean
   /** A later step of its entity contains its id, so a row or record with that id may belong to either. */
   readonly isReferenced?: true
+  /** Its entity has later steps, and a side effect with only the key of that entity is counted for this one. */
+  readonly isFoundByKey?: true
   /** The record's value was enlarged by the condition `recordSize`. */
   readonly isLarge?: true
 }

@@ -56,6 +56,13 @@ describe.each([
     expect(await worstReportOf([rooms(nameOf, {}, 'twice'), upTo(6)])).toBe('handled-twice')
   })
 
+  it('does not let the event of a record stand for one that its request lacks even without faults', async () => {
+    const model = rooms(nameOf)
+    const handle: Model['handle'] = (step, world) =>
+      model.handle(step.n === 2 ? { ...step, fault: 'no event' } : step, world)
+    expect(await worstReportOf([{ ...model, handle }, upTo(6)])).toBe('never-handled')
+  })
+
   it('does not let the dead letter of a record excuse the loss of its request', async () => {
     expect(await worstReportOf([rooms(nameOf), [0, 1, [2, 'drop'], [3, 'park']]])).toBe('never-handled')
   })

@@ -84,6 +84,15 @@ export function missedSinksOf(steps: readonly StepWithSinks[], all: readonly Ste
   })
 }
 
+/** Returns the later steps that write the id or key of one of these, and whose effects would pass for its own. */
+function laterSteps(steps: readonly ObservedStep[], run: RunObservation): readonly ObservedStep[] {
+  const ids = new Set(steps.flatMap(({ id, isReferenced, isFoundByKey }) => (isReferenced || isFoundByKey ? id : [])))
+  const byId = new Map<number | undefined, ObservedStep>(run.steps.map(step => [step.id, step]))
+  const isLater = (step: ObservedStep | undefined): boolean =>
+    step?.follows !== undefined && (ids.has(step.follows) || isLater(byId.get(step.follows)))
+  return run.steps.filter(step => isLater(step) && !steps.some(({ id }) => id === step.id))
+}
+
 /**
  * Returns the sinks that a timer or a relay fills without ids. A write after the commit suggests that. Runs without
  * some steps decide it: the steps that seem to write nothing have an effect, or those that seem to write have none.
@@ -101,7 +110,7 @@ export async function relayedSinks(run: RunObservation, runs: ReferenceRuns, sin
       ofTimers.has(sink) || writes.some(({ time }) => from <= time && time <= committedAt)
     if (!suspects.some(mayBeWrittenLater)) continue
     const controls = new ControlRuns(run, runs, sinks, [sink])
-    if (!hasNoEffect(await controls.effectOf(suspects))) relayed.add(sink)
+    if (!hasNoEffect(await controls.effectOf(suspects, laterSteps(suspects, run)))) relayed.add(sink)
     else if (ofTimers.has(sink)) {
       const writers = steps.filter(
         one =>

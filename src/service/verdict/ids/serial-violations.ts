@@ -79,13 +79,16 @@ async function findMissed(
     !sinks.of(sink).optional &&
     !sinks.of(sink).allowed.includes('never-handled') &&
     !cachedTopics.some(({ topic }) => topic === sink)
+  // A result with the id or the key of a request may be that of a later step of its entity.
+  const mayLack = ({ step: { id }, sink }: MissedSink): boolean => {
+    const step = byId.get(id)
+    return step !== undefined && (!step.results.has(sink) || (step.isReferenced ?? step.isFoundByKey) === true)
+  }
   /** @param timed a run that waits for each step, so that control runs can be compared with it */
   const missedIn = async (run: RunObservation, timed: RunObservation, relayed: ReadonlySet<string>) => {
     const own = isFailedRun(run) ? [] : stepsWithSinks(run, sinks, relayed)
     const all = [...stepsWithSinks(baseline, sinks, relayed), ...own]
-    const found = missedSinksOf(own, all).filter(
-      one => isRequired(one.sink) && byId.get(one.step.id)?.results.has(one.sink) === false && !isFiltered(one, all),
-    )
+    const found = missedSinksOf(own, all).filter(one => isRequired(one.sink) && mayLack(one) && !isFiltered(one, all))
     const missed: MissedSink[] = []
     for (const alike of groupBy(found, ({ step, sink }) => `${kindOf(step)} ${sink}`).values())
       if (!(await hasRelayedAlternative(alike[0]!, timed, relayed, { runs, sinks }))) missed.push(...alike)
