@@ -150,6 +150,18 @@ export function withTimestamps(order: Order, all: readonly ObservedStep[]): Orde
   })
 }
 
+/** Sends the records in the order of their timestamps, of which no two are then equal. Requests keep their places. */
+export function byTimestamp(order: Order): Order {
+  const records = order.filter(({ timestamp }) => timestamp !== undefined).sort((a, b) => a.timestamp! - b.timestamp!)
+  let latest = -Infinity
+  return order.map(step => {
+    if (step.timestamp === undefined) return step
+    const record = records.shift()!
+    latest = Math.max(record.timestamp!, latest + 1)
+    return { ...record, at: step.at, timestamp: latest }
+  })
+}
+
 /** @param waits tells whether a step stays after the earlier steps of its entity, even if it may have overtaken them */
 function inOrder(
   steps: readonly ObservedStep[],

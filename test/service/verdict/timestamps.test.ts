@@ -29,3 +29,26 @@ it.each<[string, readonly number[], (n: number) => string, string]>([
   }
   expect(await outcomeOf({ ...model, handle }, deliveries)).toBe(expected)
 })
+
+it.each([
+  ['an older record', [1, 9, 3, 10]],
+  ['a record of the same millisecond', [1, 2, 2, 3]],
+])('a service that takes %s of another key for a repeat loses a part of its total', async (_, timestamps) => {
+  const model: Model = {
+    step: n => ({ timestamp: timestamps[n], key: `shop-${n}` }),
+    handle({ n, id, timestamp, fault }, world) {
+      const time = fault === 'trial' ? timestamps[n]! : (timestamp ?? world.now)
+      world.transaction = id
+      world.claim('seen', id)
+      if (time <= (world.memory[0] ?? -1)) return
+      world.memory[0] = time
+      world.add('totals', 'tea', 5)
+    },
+  }
+  expect(
+    await outcomeOf(
+      model,
+      upTo(4).map(n => [n, 'trial']),
+    ),
+  ).toBe('wrong-state')
+})

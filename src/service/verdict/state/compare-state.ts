@@ -11,7 +11,13 @@
 import { differenceKey } from './state-uncertainty.ts'
 import { invariant } from '../../../base/assert.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
-import { areWritesAttributed, oppositeOrders, ordersFor, withTimestamps } from '../../baseline/commit-order.ts'
+import {
+  areWritesAttributed,
+  byTimestamp,
+  oppositeOrders,
+  ordersFor,
+  withTimestamps,
+} from '../../baseline/commit-order.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
@@ -219,11 +225,18 @@ class StateComparison implements ComparedState {
   /**
    * The timestamps of the records may decide a result, as when the newest one wins. The run is quick and in virtual
    * time, so that no record is as old as a fault has made it: a service that drops old records must not be excused.
+   * If the timestamps make it skip a write, that write must be one that a newer record replaces. The records are then
+   * sent from the oldest to the newest.
    */
   private async tryTimestamps(suspects: Suspects): Promise<void> {
     const { order, trial } = this.references
     if (trial.realTime !== undefined || !trial.steps.some(({ timestamp }) => timestamp)) return
-    const run = await this.references.quick(withTimestamps(order, trial.steps))
+    const stamped = withTimestamps(order, trial.steps)
+    const asSent = await this.references.quick(stamped)
+    const changesIn = ({ writes }: RunObservation, sink: string): number =>
+      writes.filter(write => write.hasChanged && isSameSink(this.sinks.endpointOf(write.sink), sink)).length
+    const skips = [...suspects.keys()].some(sink => changesIn(asSent, sink) < changesIn(this.expected, sink))
+    const run = skips ? await this.references.quick(byTimestamp(stamped)) : asSent
     if ([...suspects.keys()].some(sink => this.differencesFrom(run, sink).length === 0)) this.addOrder(run)
   }
 
