@@ -9,6 +9,7 @@ import type { ConsumerRecord } from '../kafka/client/completed-fetch.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
 import { encodedIds, isText, mayHideIds, possibleIds, textOfBytes } from './feeds/encoded-ids.ts'
 import { serializedNumber } from './feeds/serialized-numbers.ts'
+import { unpacked } from './packed-body.ts'
 import type { HttpRequest } from './runtime/runtime.ts'
 import type { Micros } from '../base/time.ts'
 import { IDEMPOTENCY_HEADER } from '../base/idempotency-header.ts'
@@ -140,7 +141,9 @@ function fieldsOfCall({ url, headers, body, bytes }: HttpRequest): NonNullable<S
 }
 
 /** The sink of a call is its method and URL without ids and query, so that the calls for all records share one sink. */
-export function sideEffectOfCall(call: HttpRequest): SideEffect {
+export function sideEffectOfCall(sent: HttpRequest): SideEffect {
+  const { plain } = unpacked(sent) ?? {}
+  const call = plain === undefined ? sent : { ...sent, bytes: plain, body: plain.toString() }
   const { method, url, headers, body, bytes } = call
   const path = withoutIds(withIdsUnescaped(url.replace(/\?.*/s, '')))
   return {

@@ -129,10 +129,11 @@ export class World {
       method,
       url,
       headers,
-      body: typeof body === 'string' ? body : JSON.stringify(body),
+      body: typeof body === 'string' || Buffer.isBuffer(body) ? body.toString() : JSON.stringify(body),
+      ...(Buffer.isBuffer(body) && { bytes: body }),
     })
     this.sent.push({ ...call, time: this.now, process: `${this.process}` })
-    this.wrote(this.sent.at(-1)!.sink, body)
+    this.wrote(call.sink, Buffer.isBuffer(body) ? call.text : body)
   }
 
   /** Records a write that the sink has refused. */

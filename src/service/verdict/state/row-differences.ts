@@ -28,6 +28,8 @@ export interface RowDifference {
   readonly laterMs?: number
   /** Set if the rows differ in a text with a random part: how much larger its sum is, or 0 if that is not known. */
   readonly sumGrowth?: number
+  /** Set for an id that is repeated within a batch: it may be a part of the name of that batch instead. */
+  readonly mayNameBatch?: true
 }
 
 /** Returns the expected and the actual row, as far as they exist. */

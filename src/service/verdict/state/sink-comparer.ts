@@ -18,6 +18,7 @@ import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
 import { isStored } from '../../side-effects.ts'
+import { hasBinaryBatches, repeatsInBatches } from './batch-contents.ts'
 import {
   equalRecords,
   lacksStoredValue,
@@ -163,6 +164,7 @@ export class SinkComparer {
       ...this.hiddenLosses(sink, expected, actual, rows),
       ...this.withClocks(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
       ...this.changedTexts(sink, expected, actual),
+      ...this.repeatsInBatches(sink, actual),
       ...this.changedHeaders(sink, expected, actual),
     ]
     this.cachedDifferences.set(model, [...earlier, [expected, actual, found]])
@@ -234,6 +236,18 @@ export class SinkComparer {
       faultFree,
       this.sinks.of(sink).ignore,
     )
+  }
+
+  hasBinaryBatches(sink: string, run: RunObservation): boolean {
+    return hasBinaryBatches(this.rowsOf(run, sink), this.sinks.of(sink).ignore)
+  }
+
+  /** Items and latest values are compared as rows, which shows a repeat among them. */
+  private repeatsInBatches(sink: string, run: RunObservation): readonly RowDifference[] {
+    const [faultFree] = this.batched.get(sink) ?? []
+    if (faultFree === undefined || this.excluded.has(sink) || (this.modelOf(sink).method ?? 'sums') !== 'sums')
+      return []
+    return repeatsInBatches(faultFree, this.rowsOf(run, sink), this.sinks.of(sink).ignore)
   }
 
   private changedTexts(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {

@@ -4,8 +4,8 @@
  */
 import { createHmac, randomBytes } from 'node:crypto'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import zlib from 'node:zlib'
 import { declaredCredentialsIn } from '../../../../base/secrets/credentials.ts'
+import { unpacked } from '../../../packed-body.ts'
 import { isOpenHeader, schemeOf } from '../../../shown-headers.ts'
 import { idsIn, withIdsUnescaped } from '../../../side-effects.ts'
 import { Masks } from '../../../secrets/masks.ts'
@@ -25,12 +25,6 @@ const KEY_NAME = 'kafka-trial:fingerprint-key'
  */
 const KEY = (getEnvironmentData(KEY_NAME) as string | undefined) ?? randomBytes(32).toString('hex')
 setEnvironmentData(KEY_NAME, KEY)
-
-const CODINGS = new Map([
-  ['gzip', [zlib.gunzipSync, zlib.gzipSync]],
-  ['deflate', [zlib.inflateSync, zlib.deflateSync]],
-  ['br', [zlib.brotliDecompressSync, zlib.brotliCompressSync]],
-])
 
 /**
  * Maps masked headers to the original call. A recording in memory shares these header objects; a stored one does not.
@@ -85,18 +79,8 @@ function fingerprint(value: string): string {
 }
 
 function withBody(call: Call, change: (text: string) => string): Call {
-  const { plain, pack } = unpacked(call)
+  const { plain = call.bytes, pack } = unpacked(call) ?? {}
   const changed = Buffer.from(change(plain.toString('latin1')), 'latin1')
   const bytes = changed.equals(plain) ? call.bytes : (pack?.(changed) ?? changed)
   return { ...call, bytes, body: bytes.toString() }
-}
-
-function unpacked({ headers, bytes }: Call) {
-  const [unpack, pack] = CODINGS.get(headers['content-encoding']?.toLowerCase() ?? '') ?? []
-  try {
-    return { plain: unpack?.(bytes) ?? bytes, pack }
-  } catch {
-    // The body is not compressed as its header says, so it is treated as plain.
-    return { plain: bytes, pack: undefined }
-  }
 }
