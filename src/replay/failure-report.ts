@@ -44,7 +44,7 @@ import type { SeedOrigin } from './seed-origin.ts'
 import { userCodeOf } from './user-code.ts'
 import { counterexampleOf, sentInputs } from './counterexample.ts'
 import { explain } from './explain-finding.ts'
-import type { TracedReference } from '../trial/running-trial.ts'
+import type { TracedContinuation, TracedReference } from '../trial/running-trial.ts'
 import { portableSeedOf } from './portable-seed.ts'
 
 /** What is known about a trial before its run for the report. */
@@ -85,6 +85,8 @@ export interface ReportRequest {
   readonly origin?: SeedOrigin | undefined
   /** Two reference runs to compare the run with. Absent: they are made, if the runtime can repeat the run. */
   readonly references?: readonly TracedReference[] | undefined
+  /** The run that was checked in place of the trial. `traceRun` makes it. */
+  readonly continued?: TracedContinuation | undefined
   /** Gives the control runs that decide between causes. `traceRun` makes them. */
   readonly control?: AskControl | undefined
   /** Only of real processes: the sentences on the failing experiment, and the command that runs it again. */
@@ -97,7 +99,10 @@ export interface ReportRequest {
   }
 }
 
-type PassedOn = Pick<ReportRequest, 'file' | 'origin' | 'checkers' | 'repeated' | 'references' | 'control'>
+type PassedOn = Pick<
+  ReportRequest,
+  'file' | 'origin' | 'checkers' | 'repeated' | 'references' | 'control' | 'continued'
+>
 
 export interface TracedRun extends PassedOn {
   readonly plan: Plan
@@ -164,7 +169,9 @@ export async function traceRun(
   const { plan, expected } = request
   const trace = new ColumnarTrace()
   const made: TracedReference[] = []
+  let continued: TracedContinuation | undefined
   const result = await runAttributed(plan, workload, {
+    onContinued: run => void (continued = run),
     trace,
     ...(request.references === undefined && { references: made }),
     observers,
@@ -184,7 +191,7 @@ export async function traceRun(
   }
   const references = request.references ?? made
   return withControls(plan, workload, control =>
-    describeRun({ ...request, references, control }, workload, result, trace),
+    describeRun({ ...request, references, control, continued }, workload, result, trace),
   )
 }
 
@@ -192,11 +199,14 @@ export async function traceRun(
 export function describeRun(
   request: ReportRequest,
   workload: Workload,
-  result: TrialResult,
-  trace: ColumnarTrace,
+  ofTrial: TrialResult,
+  traceOfTrial: ColumnarTrace,
 ): TracedRun {
   const { plan, token, expected, home = homeOf(workload, undefined), removed, followed } = request
-  const finding = findingOf(request, result)
+  const finding = findingOf(request, ofTrial)
+  const continued = finding?.isBuiltIn === true ? request.continued : undefined
+  const result = continued ? { ...ofTrial, history: continued.history } : ofTrial
+  const { trace = traceOfTrial, addedSteps = [] } = continued ?? {}
   // The report of a valid run explains the known issue of Kafka that it showed, if any.
   const known = result.findings.find(({ status }) => status === 'known')
   // That of a service tells the story of its risk, and that of a session the anomalies that its settings allow.
@@ -206,9 +216,11 @@ export function describeRun(
   const checked = { findings: result.findings, history: result.history }
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
   const [{ userCode }, varied] = [workload, inVariant(workload, plan.variant)]
-  const applied = applyConditions(plan, varied.facts)
+  const planned = applyConditions(plan, varied.facts)
+  const applied = continued ? { ...planned, operations: [...planned.operations, ...addedSteps] } : planned
   const inputs = sentInputs(applied, varied, result.history)
-  const { references, control } = request
+  // A control run changes the plan, which lacks the new steps.
+  const { references, control } = continued ? { ...request, control: undefined } : request
   const seen = { plan: applied, timeline, trace, history: result.history, inputs, references, control }
   const ofStory = { ...seen, ...checked, isShipped: isShipped(workload), isMinimal: isMinimal(request) }
   const { program, sideBySide, causes = [], story, warnings: untold = [] } = toldRun(subject, seen, ofStory, varied)
@@ -294,7 +306,8 @@ function notesAndWarnings({ results, verdict }: TrialResult): { notes: string[];
   return { notes: noteTexts(notes), warnings: warningTexts(notes) }
 }
 
-const passedOn = ({ file, origin, checkers, repeated, references, control }: ReportRequest): PassedOn => ({
+const passedOn = ({ file, origin, checkers, repeated, references, control, continued }: ReportRequest): PassedOn => ({
+  ...(continued && { continued }),
   ...(control && { control }),
   ...(references && { references }),
   ...(origin && { origin }),

@@ -114,11 +114,14 @@ async function whyUntested(
 
 /** A failure from a plan file or a seed gets a token too, so that its report is of use without the file. */
 function withToken(run: TracedRun, request: ReportRequest, workload: Workload): TracedRun {
-  const { plan, result, finding, trace, references, control } = run
+  const { plan, result, finding, trace, references, control, continued } = run
   if (run.token !== undefined || finding === undefined) return run
   const token = tokenOf(plan, result.digests, finding, unfiredFaults(plan, result))
   if (token === undefined) return run
-  return { ...describeRun({ ...request, token, references, control }, workload, result, trace), isTokenNew: true }
+  return {
+    ...describeRun({ ...request, token, references, control, continued }, workload, result, trace),
+    isTokenNew: true,
+  }
 }
 
 const pinOf = (reproduction: Reproduction): Pin => ({

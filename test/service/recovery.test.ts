@@ -3,10 +3,12 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { inputGroups } from '../../src/config/input.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { scenarioOf } from '../../src/plan/sweep/scenario.ts'
 import { decodeToken } from '../../src/plan/token/token.ts'
+import { traceRun } from '../../src/replay/failure-report.ts'
 import type { ServiceOptions } from '../../src/service/definition/definition.ts'
 import { defineService } from '../../src/service/workload/define-service.ts'
 import { RECOVERY_INPUT } from '../../src/service/workload/recovery-steps.ts'
@@ -107,6 +109,13 @@ describe('a simulated service', () => {
     const { outcome, result, reason } = await tried({ ...input, instances: 1 }, { OPEN_MS: '100000', ...env }, 1)
     expect(result.history.filter(({ f, type }) => f === 'request' && type === 'ok')).toEqual([])
     expect(outcome, reason).toMatchObject({ verdict, anomalies })
+  })
+
+  it('has the story of a new step that it drops', LONG, async () => {
+    const { plan, workload, result } = await tried({ ...SERVER, instances: 1 }, { OPEN_MS: '100000', DROPS: '1' }, 1)
+    const { story, finding } = await traceRun({ plan, token: undefined, expected: result.digests }, workload)
+    const id = String(serviceEvidence(finding!).id)
+    expect(story.filter(({ text, time }) => text.includes(id) && time !== null)).not.toEqual([])
   })
 
   it('fails if it makes dead letters for ever', LONG, async () => {

@@ -5,7 +5,7 @@ import type { ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
 import { credentialsOfRun } from '../secrets/run-credentials.ts'
 import { MAX_BODY, shownBody } from '../shown-body.ts'
 import { shownHeaders } from '../shown-headers.ts'
-import { CALLER_HOST, REPEATED_REQUESTS, SENT_REQUESTS } from './sent-requests.ts'
+import { CALLER_HOST, RECOVERY_HOST, REPEATED_REQUESTS, SENT_REQUESTS } from './sent-requests.ts'
 import { decodeResponse, isAccepted } from './http-messages.ts'
 import { LOAD_BALANCER } from './load-balancer.ts'
 import { shortened } from '../../base/shortened.ts'
@@ -19,7 +19,9 @@ export function observeRequests(
   return {
     listens: port => LOAD_BALANCER.of(outside).add({ program: name, env, port }),
     followAccepted(connection) {
-      if (connection.peer !== CALLER_HOST) return undefined
+      // The new steps after a trial are only shown. They must not make a traced run differ from others.
+      const isOfTrial = connection.peer === CALLER_HOST
+      if (!isOfTrial && !(connection.peer === RECOVERY_HOST && env.isTraced)) return undefined
       const request = SENT_REQUESTS.in(outside).get(connection.id) ?? REPEATED_REQUESTS.in(outside).get(connection.id)
       if (request === undefined) return undefined
       const { id, method } = request
@@ -28,7 +30,7 @@ export function observeRequests(
       let pieces: Uint8Array[] | undefined = []
       return {
         received() {
-          onRequest(id)
+          if (isOfTrial) onRequest(id)
           const shown = env.isTraced && { headers: shownHeaders(request.headers) }
           env.observe({
             kind: 'service-requested',

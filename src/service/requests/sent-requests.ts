@@ -7,6 +7,8 @@ import type { SentRequest } from '../../../workloads/user/scripts/sent-request.t
 import type { Outcome } from './exchange.ts'
 
 export const CALLER_HOST = 'client-caller'
+/** The machine that sends new steps after the faults of a trial. */
+export const RECOVERY_HOST = 'client-recovery'
 /** The requests, by the id of their connection. */
 export const SENT_REQUESTS = new OutsideKey('service-requests', () => new Map<number, SentRequest>())
 /** The second attempts of requests, by the id of their connection. */

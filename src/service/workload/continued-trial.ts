@@ -3,7 +3,7 @@
  * check of its recovery has repeated it and sent new steps after the faults. That longer run is checked in its place.
  */
 import type { ControlRuns, FinishedRun, RunToCheck, StateCheck } from '../../../workloads/contract.ts'
-import { optionalKey } from '../../../workloads/outside.ts'
+import { CONTINUED_TRIAL, continuedRuns } from '../../../workloads/continued-trial.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { observeRun } from '../observation/observe-run.ts'
@@ -13,8 +13,6 @@ import { COMPARISON } from '../verdict/comparison.ts'
 import { RECOVERY_VERDICT } from '../verdict/progress/recovery.ts'
 import { RECOVERY_INPUT, stepsOf } from './recovery-steps.ts'
 import type { SimulatedReferences } from './simulated-references.ts'
-
-const CONTINUED_RUN = optionalKey<FinishedRun>('service-continued-run')
 
 export async function compareContinuedTrial(
   definition: ResolvedService,
@@ -28,20 +26,13 @@ export async function compareContinuedTrial(
   if (!(definition.defaultCheck || observed.gotInput) || !whyRequestsFailed(definition, outside, true)) return
   const { run, given } = continued
   const addedSteps = stepsOf(RECOVERY_INPUT.in(given)!.series)
-  const withAddedSteps: ControlRuns = {
-    ...runs,
-    plannedOrder: undefined,
-    inputKey: () => runs.inputKey() + JSON.stringify(addedSteps),
-    serial: (options, more) => runs.serial({ ...options, addedSteps }, more),
-    again: more => runs.again(new Map([...given, ...more])),
-  }
-  const longer = observeRun(definition, run)
+  const [longer, withAddedSteps] = [observeRun(definition, run), continuedRuns(runs, { given, addedSteps })]
   COMPARISON.set(run.outside, await compareRun(definition, longer, references.of(longer, withAddedSteps), stateCheck))
-  CONTINUED_RUN.set(outside, run)
+  CONTINUED_TRIAL.set(outside, { run, given, addedSteps })
 }
 
 /** A continued run keeps what was found out about the trial itself, such as the result of the user's `check`. */
 export function runToCheck(trial: RunToCheck): RunToCheck {
-  const continued = CONTINUED_RUN.in(trial.outside)
+  const continued = CONTINUED_TRIAL.in(trial.outside)?.run
   return continued === undefined ? trial : { ...continued, outside: new Map([...trial.outside, ...continued.outside]) }
 }

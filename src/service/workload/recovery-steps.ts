@@ -11,8 +11,7 @@ import { hasSingleRecords, type InputDefinition, newEntity } from '../input/gene
 import { serviceInput } from '../input/service-input.ts'
 import { routeNames } from '../requests/http-messages.ts'
 import { apiOf, isCall } from '../api/service-api.ts'
-
-export const RECOVERY_HOST = 'client-recovery'
+import { RECOVERY_HOST } from '../requests/sent-requests.ts'
 
 /**
  * When the rounds begin, as fractions of `recoveryMs`. There are many, because a correct service may fail once for each

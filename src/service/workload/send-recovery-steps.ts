@@ -12,10 +12,10 @@ import type { ClientSpec } from '../../config/workload.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { isAccepted } from '../requests/http-messages.ts'
-import { sentRequests } from '../requests/sent-requests.ts'
+import { RECOVERY_HOST, sentRequests } from '../requests/sent-requests.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { RECOVERY_HOST, RECOVERY_INPUT, type RecoveryInput, stepsOf } from './recovery-steps.ts'
+import { RECOVERY_INPUT, type RecoveryInput, stepsOf } from './recovery-steps.ts'
 import { StepSender } from './step-sender.ts'
 
 const PHASE = optionalKey<'sending' | 'sent'>('service-recovery-phase')
@@ -39,6 +39,7 @@ export function awaitsRecoverySteps(context: ClientContext, definition: Resolved
   const producer: ClientSpec = { host: RECOVERY_HOST, kind: 'producer', config }
   context.addClient!(RECOVERY_HOST, function* (env, recorder) {
     const own = { ...context, env, recorder, spec: producer, operations }
+    if (env.isTraced) TRIAL_FEEDS.in(outside)!.observeSends(env, operations)
     const sender = new StepSender(own, definition, TRIAL_FEEDS.in(outside)!)
     yield* all(input.series.map((_, index) => spawned(env, 'recovery', sendSeries(own, sender, input, index))))
     yield* sender.close()

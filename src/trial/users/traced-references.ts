@@ -1,11 +1,13 @@
-/** The reference runs with which the report of a simulated service compares its failure. */
+/** Makes the further runs that the report of a simulated service needs: its reference runs, and its continued run. */
 import { callEvidenceOf } from '../../../checkers/evidence/evidence.ts'
+import { CONTINUED_TRIAL, continuedRuns } from '../../../workloads/continued-trial.ts'
 import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
 import { EXCEEDED_LIMIT, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import { masked } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
-import type { RunningTrial, RunOptions, TracedReference } from '../running-trial.ts'
+import type { RunningTrial, RunOptions } from '../running-trial.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { controlRuns } from './control-runs.ts'
 
@@ -22,12 +24,21 @@ export const needsReferences = ({ served }: Plan, { findings, drained }: TrialRe
   drained &&
   findings.some(one => one.isUsers && one.status === 'bad' && one.anomaly !== 'no-progress' && !callEvidenceOf(one))
 
-export async function tracedReferences(
+export async function traceFurtherRuns(
   { plan, workload }: RunningTrial,
-  finished: FinishedRun,
+  { finished, result }: { readonly finished: FinishedRun; readonly result: TrialResult },
+  { references, onContinued }: RunOptions,
   run: Run,
-): Promise<readonly TracedReference[]> {
-  const references: TracedReference[] = []
+): Promise<void> {
+  // Only the built-in checks see the new steps.
+  const isBuiltIn = result.findings.some(one => one.isBuiltIn === true && one.status === 'bad')
+  const continued = isBuiltIn ? CONTINUED_TRIAL.in(finished.outside) : undefined
+  if (continued !== undefined && onContinued !== undefined) {
+    const trace = new ColumnarTrace()
+    const { history } = await run(plan, workload, continued.given, { trace })
+    onContinued({ history: masked(history), trace, addedSteps: continued.addedSteps })
+  }
+  if (references === undefined) return
   const runs = controlRuns(plan, workload, async (other, given) => {
     const trace = new ColumnarTrace()
     const reference = await run(other, workload, given, { trace })
@@ -36,10 +47,9 @@ export async function tracedReferences(
     return reference
   })
   try {
-    await workload.repeatSerially?.(finished, runs)
+    await workload.repeatSerially?.(continued?.run ?? finished, continued ? continuedRuns(runs, continued) : runs)
   } catch (error) {
     // The failure is certain, and must get its report also if the service cannot run serially.
     if (!(error instanceof TrialError)) throw error
   }
-  return references
 }
