@@ -20,6 +20,7 @@ export default {
     'test/service/programs/{dispatcher,notifier,operations*}.mjs',
     'test/**/*.{test,e2e}.ts',
     'test/setup/{build.ts,progress.ts,runner.ts,*.mjs}',
+    'test/reports/story/checked-story.ts',
   ],
   project: [
     '{src,checkers,workloads,reports,bench,test,scripts}/**/*.{ts,tsx,mjs}',

@@ -175,7 +175,7 @@ function retriedWithoutIdempotence(
   facts: ClientActivity,
   context: DetectorContext,
 ): FoundCause[] {
-  const [first, second] = copies
+  const [first] = copies
   const sends = copies.every(({ batch }) => batch.producerId < 0) ? retryOf(copies, context) : undefined
   if (sends === undefined) return []
   const [send, retry] = sends

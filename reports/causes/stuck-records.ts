@@ -17,7 +17,6 @@ import {
 } from '../story/observed-events.ts'
 import { idAt, recordFrom, type DetectorContext } from './detector.ts'
 import type { Failure } from './thrown-errors.ts'
-import type { Fetch } from '../chain/effects.ts'
 
 /** The record at which the consumer of a partition is stuck. */
 export interface StuckRecord {

@@ -31,7 +31,7 @@ export interface FindingQuestion {
 }
 
 /** A link of the chain. `trail` is undefined for a request that no operation or input has made. */
-export interface ChosenLink extends TrailLink {
+interface ChosenLink extends TrailLink {
   readonly trail: Trail | undefined
 }
 

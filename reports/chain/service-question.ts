@@ -21,7 +21,7 @@ export type InputRun = ServiceRun & { readonly cause?: Cause | undefined }
 const MAX_ROW_WRITES = 4
 
 /** The sinks that have the wrong state, or that lack the input. If the finding names none, every sink counts. */
-export function isInQuestion({ attempt }: UserRequest, { finding }: ServiceRun): boolean {
+function isInQuestion({ attempt }: UserRequest, { finding }: ServiceRun): boolean {
   const { place: reportedSink, missed } = serviceEvidence(finding)
   const sinks = Array.isArray(missed) ? missed : typeof reportedSink === 'string' ? [reportedSink] : undefined
   return sinks?.some(sink => attempt !== undefined && touchesSink(attempt, String(sink))) ?? true

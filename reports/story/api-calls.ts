@@ -11,7 +11,6 @@ import {
   isSameProcess,
   requestTimes,
 } from './observed-events.ts'
-import type { Fetch } from '../chain/effects.ts'
 
 type Run = Pick<FindingRun, 'timeline' | 'trace'>
 

@@ -40,10 +40,10 @@ export interface RowWrite {
   readonly source: string | null
 }
 
-export type RowRead = Omit<RowWrite, 'previous'>
+type RowRead = Omit<RowWrite, 'previous'>
 
 /** An SQL statement that found or changed no row (`result` is null), or read rows without a known key. */
-export interface ExecutedStatement {
+interface ExecutedStatement {
   readonly index: number
   readonly event: TimelineEvent
   readonly sql: string

@@ -5,7 +5,6 @@
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from './observed-events.ts'
-import type { Txn } from '../../src/kafka/protocol/zookeeper/transactions.ts'
 
 export interface RequestedCommit extends TracedEvent<'service-commits'> {
   /** The error with which the call of a script has ended. */

@@ -57,7 +57,7 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
   return plainText(lines.join('\n'))
 }
 
-export const storyLines = (steps: readonly ReportStep[]): string[] => [
+const storyLines = (steps: readonly ReportStep[]): string[] => [
   ...steps.map((step, index) => `${isMarked(step, steps) ? '>' : ' '} ${index + 1}. ${withLine(step)}`),
   ...(steps.some(step => isMarked(step, steps)) ? ['  The finding follows from the steps with a ">".'] : []),
 ]

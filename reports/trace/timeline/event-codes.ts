@@ -26,10 +26,6 @@ export const isComeback = ({ code, incarnation }: CodedEvent): boolean =>
 export const groupLeftIn = ({ code, fields }: CodedEvent): string | undefined =>
   code === 'member-left' || (code === 'member-assigned' && fields.epoch < 0) ? fields.groupId : undefined
 
-/** The rebalance that the event begins; undefined for other events. */
-export const rebalanceIn = ({ code, fields }: CodedEvent): ObservationOf<'group-state'> | undefined =>
-  code === 'group-state' && fields.to === 'PreparingRebalance' ? fields : undefined
-
 /** The id of the fault that begins with the event; undefined for other events. */
 export const faultBegunIn = ({ code, fields }: CodedEvent): number | undefined =>
   code === 'fault' && fields.phase === 'start' ? fields.id : undefined

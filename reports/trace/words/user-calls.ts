@@ -2,7 +2,7 @@
 import type { UserCallObservation } from '../../../src/simulator/api/observations/user-call.ts'
 import { label, shown, unlisted, type WordsFor } from './phrases.ts'
 
-export const failedCallText = (call: string, error: string): string => `${call}() fails with ${shown(error)}`
+const failedCallText = (call: string, error: string): string => `${call}() fails with ${shown(error)}`
 
 export const USER_CALL_WORDS: WordsFor<UserCallObservation> = {
   'call-begun': ({ call, given }) => {

@@ -32,7 +32,7 @@ export function assertRules(story: readonly StoryStep[], input: RuleInput): void
   assert.deepEqual(violations, [], [...violations, input.finding?.title, ...story.map(({ text }) => text)].join('\n'))
 }
 
-export function brokenRules(story: readonly StoryStep[], input: RuleInput): string[] {
+function brokenRules(story: readonly StoryStep[], input: RuleInput): string[] {
   const { finding, timeline, inputs = [], causes = [], isMinimal = false } = input
   if (finding === undefined) return []
   const { events } = timeline
