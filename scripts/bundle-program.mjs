@@ -50,14 +50,27 @@ function writeSmaller(chunk, map) {
   writeFileSync(`${path}.map`, JSON.stringify(withLinesOnly(map, chunk.code, widths)))
 }
 
+/**
+ * Zod is bundled, because its hundred files take 50 ms to load in each thread. It keeps its settings on `globalThis`, so
+ * the copy gets an object of its own: the package changes no global, and shares nothing with the zod of a tested service.
+ */
+const privateZod = {
+  name: 'private-zod',
+  transform: {
+    filter: { id: /node_modules[\\/]zod[\\/]/, code: 'globalThis' },
+    handler: code => ({ code: `const globalThis = {};${code}`, map: null }),
+  },
+}
+
 const program = await rolldown({
   input: Object.fromEntries(
     ENTRIES.map(name => [name, join(ROOT, `${name}.ts`)]).filter(([, path]) => existsSync(path)),
   ),
   platform: 'node',
   tsconfig: false,
-  // Packages are loaded from node_modules.
-  external: /^[^./](?!:)/,
+  // Other packages are loaded from node_modules.
+  external: /^(?!zod\/)[^./](?!:)/,
+  plugins: [privateZod],
   transform: { target: 'es2022' },
   // The source maps name each module's file, so the code needs no comment with that name.
   experimental: { attachDebugInfo: 'none' },

@@ -17,7 +17,7 @@ import { type BankAnswer, balancesOf, BankReads, isNegative } from './bank-reads
 import { unknownFunction } from './recorded-values.ts'
 import { coded } from '../verdict.ts'
 import { IGNORED, type ResultType } from '../result-types.ts'
-import { isFields } from '../../src/base/value-checks.ts'
+import { isFields } from '../../src/base/kinds.ts'
 
 export interface BankOptions {
   readonly total?: Amount

@@ -1,7 +1,7 @@
 /** Passes operations to the reader of history files as JSON Lines, so that it completes and validates them alike. */
 import { inspect } from 'node:util'
 import { TrialError } from '../../src/base/trial-error.ts'
-import { isFields } from '../../src/base/value-checks.ts'
+import { isFields } from '../../src/base/kinds.ts'
 import { type ByteSource, piecesSource } from '../../src/history/byte-source.ts'
 import { MAX_VALUE_DEPTH } from '../../src/history/validate.ts'
 

@@ -3,7 +3,7 @@
  * in all of Kafka's messages.
  */
 import { partitionName } from '../../../src/base/partition-name.ts'
-import type { Fields } from '../../../src/base/value-checks.ts'
+import type { Fields } from '../../../src/base/kinds.ts'
 import type { Frame } from '../../../src/simulator/api/network.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { errorName } from '../../../src/kafka/protocol/errors.ts'

@@ -1,5 +1,5 @@
 /** What requests and responses say about each partition: offsets, records, epochs and ISRs. */
-import type { Fields } from '../../../src/base/value-checks.ts'
+import type { Fields } from '../../../src/base/kinds.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import type {
   AlterPartitionRequestPartitionData,

@@ -1,6 +1,6 @@
 /** Finds the calls with which a service has logged in during a try. Each process repeats them, so they are no results. */
 import { groupBy } from '../../base/group-by.ts'
-import { isFields } from '../../base/value-checks.ts'
+import { isFields } from '../../base/kinds.ts'
 import { jsonIn, Responses } from '../../service/feeds/responses.ts'
 import { idsIn, sideEffectOfCall } from '../../service/side-effects.ts'
 import type { Observed } from './draft.ts'

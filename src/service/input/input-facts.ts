@@ -19,7 +19,7 @@ import { hasSingleRecords, type InputDefinition, newEntity } from './generate-en
 import { serviceInput } from './service-input.ts'
 import { recordOfStep } from './step-messages.ts'
 import { sampleStepsOf } from '../feeds/samples/sampled-input.ts'
-import { isFields } from '../../base/value-checks.ts'
+import { isFields } from '../../base/kinds.ts'
 import { parseExactly } from '../../base/exact-json.ts'
 
 /** An arbitrary may generate entities with other steps each time. */
