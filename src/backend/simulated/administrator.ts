@@ -19,6 +19,8 @@ export class Administrator implements AdminPort {
   private readonly controllers: readonly string[]
   /** For each admin machine that has been added, whether a task is running on it. */
   private readonly isBusy = new Map<string, boolean>()
+  /** For each admin machine, the process that it was last given and that has not ended by itself. */
+  private readonly unfinished = new Map<string, (env: Env) => void>()
   /** Changes of topics, quotas and replicas that the administrator has yet to request. */
   private readonly configChanges: PlannedConfigChange[] = []
   /** Requested quotas, each with its latest value. */
@@ -64,7 +66,7 @@ export class Administrator implements AdminPort {
     if (this.leaderOperator === undefined) {
       const port = this.cluster.metadata === 'zookeeper' ? BROKER_PORT : CONTROLLER_PORT
       this.simulation.addMachine(ELECTION_HOST)
-      this.simulation.machine(ELECTION_HOST).start(env => (this.leaderOperator = new LeaderOperator(env, port)))
+      this.start(ELECTION_HOST, env => (this.leaderOperator = new LeaderOperator(env, port)))
     }
     const orders = moves.map(move => ({ ...move, replicas: move.replicas.map(host => this.idOf(host)) }))
     this.leaderOperator!.move(controller, orders)
@@ -101,6 +103,17 @@ export class Administrator implements AdminPort {
     }
   }
 
+  /** A fault that follows a request can crash its sender, also an administrator, whose work then begins again. */
+  restart(host: string): void {
+    const main = this.unfinished.get(host)
+    if (main !== undefined) this.simulation.machine(host).start(main)
+  }
+
+  private start(host: string, main: (env: Env) => void): void {
+    this.unfinished.set(host, main)
+    this.restart(host)
+  }
+
   private ask(change: PlannedConfigChange): void {
     this.configChanges.push(change)
     this.alterConfigs()
@@ -123,7 +136,7 @@ export class Administrator implements AdminPort {
 
   /** Runs a task as the process of a machine, unless one is already running. The process stops when the task ends. */
   private operate(host: string, task: (env: Env) => Task<void>, stopped?: () => void): void {
-    const { simulation, isBusy } = this
+    const { simulation, isBusy, unfinished } = this
     if (isBusy.get(host) === true) return
     if (!isBusy.has(host)) simulation.addMachine(host)
     isBusy.set(host, true)
@@ -131,12 +144,13 @@ export class Administrator implements AdminPort {
     function* run(env: Env): Task<void> {
       yield* task(env)
       simulation.schedule(1, () => {
+        unfinished.delete(host)
         machine.stop()
         isBusy.set(host, false)
         stopped?.()
       })
     }
-    machine.start(env => env.spawn('operator', run(env)))
+    this.start(host, env => env.spawn('operator', run(env)))
   }
 
   private idOf(host: string): number {

@@ -1,7 +1,7 @@
 /**
  * The administrator that changes topic configurations and client quotas (`kafka-configs.sh --alter`), one after
  * another, and repeats each until the cluster has accepted it, at most `MAX_ATTEMPTS` times. It also requests moves of
- * replicas to other log directories, once each. Runs on its own machine, which no fault affects.
+ * replicas to other log directories, once each.
  */
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
@@ -19,7 +19,7 @@ export type PlannedConfigChange =
   | { readonly clientId: string | null; readonly name: string; readonly value: number | null }
   | ReplicaMove
 
-/** Takes changes from `changes` until it is empty. The caller may add changes meanwhile. */
+/** Removes each change from `changes` when it is done, so that it outlasts a crash. The caller may add more meanwhile. */
 export function* alterConfigs(
   env: Env,
   bootstrapServers: readonly string[],
@@ -38,7 +38,8 @@ export function* alterConfigs(
     socketConnectionSetupTimeoutMs: 500,
     metadataMaxAgeMs: 500,
   })
-  for (let change = changes.shift(); change !== undefined; change = changes.shift()) {
+  for (; changes.length > 0; changes.shift()) {
+    const change = changes[0]!
     if ('logDir' in change) {
       const [moved] = yield* admin.alterReplicaLogDirs([change])
       if (moved?.ok === true) env.observe({ kind: 'mark', name: 'replica-move-begun' })

@@ -1,7 +1,7 @@
 /**
  * The administrator that moves leaderships: it reorders the replicas of partitions, and requests the election of the
  * preferred leaders (`kafka-reassign-partitions.sh`, `kafka-leader-election.sh`). It talks to the active controller
- * itself (KIP-919), sends each request once, and runs on its own machine, which no fault affects.
+ * itself (KIP-919), and sends each request once.
  */
 import type { Task } from '../../base/task.ts'
 import { electLeadersRequest, reassignmentsRequest } from '../../kafka/client/partition-calls.ts'

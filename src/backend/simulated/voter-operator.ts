@@ -1,5 +1,5 @@
 /**
- * Two administrators, each on its own machine, which no fault affects. The first raises the metadata version after a
+ * Two administrators, each on its own machine. The first raises the metadata version after a
  * rolling upgrade. The second changes the voters of the metadata quorum (`kafka-metadata-quorum.sh add-controller`
  * and `remove-controller`), one change at a time: it tries one controller after another until the leader reports
  * success, or that the change was already made.

@@ -26,6 +26,7 @@ import { diskId } from '../../simulator/kernel/disk-id.ts'
 import { Simulation } from '../../simulator/kernel/simulation.ts'
 import type { TraceSink } from '../../simulator/trace/trace.ts'
 import type { Backend } from '../backend.ts'
+import { RESERVED_HOSTS } from '../reserved-hosts.ts'
 import { Administrator } from './administrator.ts'
 import { StrayClient } from './stray/stray-client.ts'
 import { Supervisor } from './supervisor.ts'
@@ -166,7 +167,7 @@ export class World implements WorldPort {
     const machine = this.simulation.machine(host)
     const spec = this.specs.get(host)
     if (machine.isRunning) return
-    if (spec === undefined) return this.startClient(host)
+    if (spec === undefined) return RESERVED_HOSTS.includes(host) ? this.admin.restart(host) : this.startClient(host)
     this.onStopped.delete(host)
     const cluster = { ...this.cluster, server: { ...this.cluster.server, ...this.overrides.get(host) } }
     machine.start(env => this.handles.set(host, this.backend.startServer(env, cluster, spec)))

@@ -1,5 +1,5 @@
 /**
- * The client of the fault `bad-requests`. It runs on a machine of its own, which no fault affects, and reports each bad
+ * The client of the fault `bad-requests`. It runs on a machine of its own, and reports each bad
  * request that gets a response without an error.
  */
 import { BROKER_PORT, brokersOf, type ClusterConfig } from '../../../config/cluster.ts'
