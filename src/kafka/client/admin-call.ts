@@ -130,10 +130,13 @@ export class AdminCaller {
         }
       }
       const groups = new Map<number, { node: BrokerNode; pending: Pending<Item, Value>[] }>()
+      let lacksBroker = false
       for (const pending of open) {
         if (pending.result !== undefined) continue
         const node = call.node(pending.item)
-        if (node === undefined) {
+        // A bootstrap server has a negative id. It does not replace known brokers that only throttle the client.
+        if (node === undefined || (node.id < 0 && this.metadata.isThrottled)) {
+          lacksBroker = true
           // Metadata from before the call may lack a topic that exists by now.
           const errorCode = this.metadata.updateVersion > updateVersion ? call.lookupError?.(pending.item) : undefined
           if (errorCode === undefined) this.metadata.requestUpdate()
@@ -148,8 +151,9 @@ export class AdminCaller {
       const left = open.filter(pending => pending.result === undefined)
       const delay = Math.min(Math.max(this.backoff.delay(round, call.apiKey), turns.next()), deadline - this.env.now())
       if (left.length === 0 || delay <= 0) continue
+      if (lacksBroker && this.metadata.isThrottled) yield* this.metadata.waitForBroker(delay)
       // Items that were never sent lack only a known broker, so new metadata ends the delay.
-      if (call.locate === undefined && left.every(pending => pending.attempts === 0))
+      else if (call.locate === undefined && left.every(pending => pending.attempts === 0))
         yield* this.metadata.nextUpdate(delay).wait()
       else yield* this.env.sleep(delay).wait()
     }

@@ -76,6 +76,7 @@ export class ClusterMetadata {
   /** Number of successive responses that changed nothing; it determines the backoff. */
   private equivalentAnswers = 0
   private picks = 0
+  private pendingCalls = 0
   private isClosed = false
 
   constructor(env: Env, rpc: BrokerRpc, config: MetadataConfig) {
@@ -251,6 +252,29 @@ export class ClusterMetadata {
     return this.leastLoadedOf([...this.nodesById.values()]) ?? this.leastLoadedOf(this.bootstrap)
   }
 
+  /** True when no known broker can take a request, and at least one of them throttles this client. */
+  get isThrottled(): boolean {
+    const { rpc } = this
+    const nodes = [...this.nodesById.values()]
+    return (
+      nodes.some(({ host, port }) => rpc.isReady(host, port) && rpc.backoffLeft(host, port) > 0) &&
+      !nodes.some(({ host, port }) => rpc.canSend(host, port))
+    )
+  }
+
+  /**
+   * Sleeps, and lets no update begin meanwhile: a pending call gets the next free broker before the update does
+   * (KafkaAdminClient#maybeDrainPendingCalls). Otherwise each update would begin another throttle time.
+   */
+  *waitForBroker(delay: Micros): Task<void> {
+    this.pendingCalls++
+    try {
+      yield* this.env.sleep(delay).wait()
+    } finally {
+      this.pendingCalls--
+    }
+  }
+
   private leastLoadedOf(nodes: readonly BrokerNode[]): BrokerNode | undefined {
     if (nodes.length === 0) return undefined
     const start = below(this.env.draw('least-loaded-node', this.picks++), nodes.length)
@@ -277,7 +301,7 @@ export class ClusterMetadata {
         yield* this.wakeup.waitUntil(due)
         continue
       }
-      const node = this.leastLoadedNode()
+      const node = this.pendingCalls > 0 ? undefined : this.leastLoadedNode()
       if (node === undefined) {
         // `turns`: with a backoff of 0 this loop would stop virtual time (turns.ts).
         yield* this.env.sleep(Math.max(msToUs(this.config.reconnectBackoffMs), turns.next())).wait()
