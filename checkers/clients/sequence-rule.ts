@@ -98,20 +98,24 @@ export class SequenceRule {
         if (errorCode === ErrorCode.NONE || !refusesBeforeAppend(errorCode)) continue
         const own = this.attempts.get(this.wire.clientOf(exchange))
         const key = this.wire.keyOf(topic, index)
-        // A broker that does not know the producer has none of its batches, and expects sequence number 0.
+        const attempts = own?.get(key) ?? []
+        const refused = attempts.find(one => one.exchange === exchange)
+        // No record of a fenced epoch is acknowledged any more, whatever its sequence number. The Java client gives
+        // the numbers of the refused batch to the next (TxnPartitionEntry#adjustSequencesDueToFailedBatch).
+        const isFenced = errorCode === ErrorCode.INVALID_PRODUCER_EPOCH || errorCode === ErrorCode.PRODUCER_FENCED
         const isKept = (one: Attempt): boolean =>
-          one.exchange !== exchange && errorCode !== ErrorCode.UNKNOWN_PRODUCER_ID
-        own?.set(key, (own.get(key) ?? []).filter(isKept))
+          one.exchange !== exchange && !(isFenced && refused !== undefined && haveOneEpoch(one, refused))
+        // A broker that does not know the producer has none of its batches, and expects sequence number 0.
+        own?.set(key, errorCode === ErrorCode.UNKNOWN_PRODUCER_ID ? [] : attempts.filter(isKept))
       }
   }
 }
 
 const mayConflict = (a: Attempt, b: Attempt): boolean =>
-  a.sequence < b.end &&
-  b.sequence < a.end &&
-  crcOf(a.bytes, 0) !== crcOf(b.bytes, 0) &&
-  producerEpochOf(a.bytes, 0) === producerEpochOf(b.bytes, 0) &&
-  producerIdOf(a.bytes, 0) === producerIdOf(b.bytes, 0)
+  a.sequence < b.end && b.sequence < a.end && crcOf(a.bytes, 0) !== crcOf(b.bytes, 0) && haveOneEpoch(a, b)
+
+const haveOneEpoch = (a: Attempt, b: Attempt): boolean =>
+  producerEpochOf(a.bytes, 0) === producerEpochOf(b.bytes, 0) && producerIdOf(a.bytes, 0) === producerIdOf(b.bytes, 0)
 
 /** Empty for bytes that are no records, which a broker refuses. */
 function namesIn({ bytes }: Attempt): readonly string[] {

@@ -203,7 +203,7 @@ describe('the position of a consumer', () => {
 })
 
 describe('a sequence number', () => {
-  const { REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, UNKNOWN_PRODUCER_ID, NONE } = ErrorCode
+  const { REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH, NONE } = ErrorCode
   const timedOut = (kind?: ClientKind): Client => new Client(kind).produce(['a'], REQUEST_TIMED_OUT)
 
   it('must not carry another record after a timeout', () => {
@@ -214,6 +214,11 @@ describe('a sequence number', () => {
 
   it('stays taken when only a later attempt is refused', () => {
     expect(timedOut().produce(['a'], NOT_ENOUGH_REPLICAS).produce(['b'], NONE).broken).toEqual(['sequence-reused'])
+  })
+
+  it('stays taken when another epoch is fenced', () => {
+    const client = timedOut().produce(['c'], INVALID_PRODUCER_EPOCH, { producerId: 8 })
+    expect(client.produce(['b'], NONE).broken).toEqual(['sequence-reused'])
   })
 
   const SAME = { producerId: 7, producerEpoch: 0 }
@@ -232,6 +237,7 @@ describe('a sequence number', () => {
     ['in a new epoch', timedOut().produce(['b'], NONE, { producerEpoch: 1 })],
     ['with another producer id', timedOut().produce(['b'], NONE, { producerId: 8 })],
     ['if the broker does not know the producer', timedOut().produce(['a'], UNKNOWN_PRODUCER_ID).produce(['b'], NONE)],
+    ['in a fenced epoch', timedOut().produce(['a'], INVALID_PRODUCER_EPOCH).produce(['b'], INVALID_PRODUCER_EPOCH)],
     ['after a refusal', new Client().produce(['a'], NOT_ENOUGH_REPLICAS).produce(['b'], NONE)],
   ])('may be used again %s', (_, client) => expect(client.broken).toEqual([]))
 })
