@@ -39,6 +39,10 @@ export const onReplicaState: Dependence = (finding, mechanism) => {
   return broker === mechanism.node
 }
 
+/** The finding is about a response of the node that showed the mechanism, and was sent at that time. */
+export const onOwnResponse: Dependence = (finding, mechanism, seen) =>
+  onReplicaState(finding, mechanism, seen) && onWrongResponse(finding, mechanism, seen)
+
 /** The monitor has traced the finding to a loss in the offsets topic that did not precede the mechanism. */
 export const onLossAfterCompaction: Dependence = (finding, { coordinatorTopic, since }) =>
   coordinatorTopic === '__consumer_offsets' && Number(evidenceOf(finding).lostAt ?? -1) >= since

@@ -1,5 +1,13 @@
 /** Kinds of harm that several known issues do, each with the anomalies that can follow from it. */
-import { type Dependence, onDamage, onLostRecords, onReplicaState, onTransaction } from './dependence.ts'
+import {
+  type Dependence,
+  onDamage,
+  onLostRecords,
+  onOpenTransaction,
+  onOwnResponse,
+  onReplicaState,
+  onTransaction,
+} from './dependence.ts'
 
 export interface Harm {
   readonly anomalies: readonly string[]
@@ -108,6 +116,13 @@ export const WRONG_OUTCOME = [
   'duplicate-output',
   'missing-output',
   'unexpected-output',
+]
+
+/** What can follow when a leader confirms a marker that it has lost. The next marker ends that transaction too. */
+export const LOSS_OF_MARKER = [
+  harm(onOwnResponse, [], ['stores-decisions']),
+  harm(onTransaction, [...WRONG_OUTCOME, 'aborted-read']),
+  harm(onOpenTransaction, ['no-progress']),
 ]
 
 /** Anomalies that can follow when a transaction coordinator does not know a transaction, or its outcome. */

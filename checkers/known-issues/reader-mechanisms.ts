@@ -23,6 +23,17 @@ export function readerMechanisms(cluster: ClusterObservations): Detectors {
           `epoch ${event.found} ends at ${event.endOffset}, and checks only the offset,`,
       }
     },
+    'client-validation-skipped': event => {
+      if (!run.hasReadOldLog(event)) return undefined
+      return {
+        issue: 'validation-ignores-epoch',
+        offsets: [event.position, event.position],
+        keys: [keyOf(event)],
+        text:
+          `knows the leader of epoch ${event.leaderEpoch}, reads up to offset ${event.position - 1} from an earlier ` +
+          'fetch, and does not validate that position,',
+      }
+    },
     'timestamp-hidden': (event, node) => {
       const isDeleted = run.matchesBelowLogStart(event, node)
       if (!isDeleted && !run.matchesEmptiedSegment(event, node)) return undefined

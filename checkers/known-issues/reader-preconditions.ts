@@ -95,6 +95,12 @@ export class ReaderPreconditions {
     return epochs.length > 1 && event.found < event.epoch && epochs.some(epoch => epoch <= event.found)
   }
 
+  /** A leader before the one that the consumer knows wrote the last record that the consumer has read. */
+  hasReadOldLog(event: ObservationOf<'client-validation-skipped'>): boolean {
+    const { position, epoch, leaderEpoch } = event
+    return epoch < leaderEpoch && this.epochsAt(event, position - 1).has(epoch)
+  }
+
   /** The replica still has a segment with a matching record below its log start. */
   matchesBelowLogStart(event: ObservationOf<'timestamp-hidden'>, node: string): boolean {
     const { loaded = 0, moves = [] } = this.starts.get(`${node} ${keyOf(event)}`) ?? {}

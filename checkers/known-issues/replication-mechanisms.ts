@@ -4,6 +4,7 @@
  */
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { type Detection, type Detectors, type InPartition, keyOf, type Until } from './detector.ts'
+import { LOSS_OF_MARKER } from './harms.ts'
 import type { ClusterObservations } from './observed-cluster.ts'
 
 export function watermarkMechanisms(cluster: ClusterObservations): Detectors {
@@ -73,27 +74,32 @@ export function watermarkMechanisms(cluster: ClusterObservations): Detectors {
 
 export function replicationMechanisms(cluster: ClusterObservations): Detectors {
   const { replicas, logs } = cluster
-  /** By host: when a request handler was first held up between its append and the purgatory. */
+  /** By host, and whether it wrote markers: when a handler was first held up between its append and the purgatory. */
   const stalledAt = new Map<string, number>()
   return {
     ...unsafeCommits(cluster),
     'thread-stalled': ({ point }, node, time) => {
-      if (point === 'produce-appended' && !stalledAt.has(node)) stalledAt.set(node, time)
+      const isMarker = point === 'write-marker' || point === 'markers-written'
+      const key = `${node} ${isMarker}`
+      if ((isMarker || point === 'produce-appended') && !stalledAt.has(key)) stalledAt.set(key, time)
     },
     // A request that already waits in the purgatory fails when its broker becomes a follower.
     'truncated-append-acknowledged': (event, node) => {
+      const isMarker = event.isMarker === true
+      const since = stalledAt.get(`${node} ${isMarker}`) ?? Infinity
       const isTruncated = replicas
         .of(event, node)
         .truncations.some(
           ({ endOffset, previousEnd, time }) =>
-            endOffset <= event.offset && event.offset < previousEnd && time >= (stalledAt.get(node) ?? Infinity),
+            endOffset <= event.offset && event.offset < previousEnd && time >= since,
         )
       if (!isTruncated) return undefined
       return {
         issue: 'truncated-append-acknowledged',
         offsets: [event.offset, event.offset],
         keys: [keyOf(event)],
-        text: `acknowledges offset ${event.offset} for a record that it has truncated since,`,
+        ...(isMarker && { onlyCauses: LOSS_OF_MARKER }),
+        text: `acknowledges offset ${event.offset} for a ${isMarker ? 'marker' : 'record'} that it has truncated since,`,
       }
     },
     'joins-with-deleted-records': (event, node) => {

@@ -119,6 +119,14 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
       `${event.divergence < 0 ? '' : `, from offset ${event.divergence} on`}`,
     label: label(`log differs at ${Math.max(0, event.divergence)}`, 'detects truncation'),
   }),
+  'client-validation-skipped': event => ({
+    kind: 'polled',
+    weight: 1,
+    text:
+      `reaches offset ${event.position} of ${partitionNameOf(event)} with records from before leader epoch ` +
+      `${event.leaderEpoch}, and does not validate that position`,
+    label: label(`skips validation at ${event.position}`, 'no validation'),
+  }),
   'client-epoch-ignored': event => ({
     kind: 'polled',
     weight: 2,

@@ -99,11 +99,14 @@ const issues = [
       'After a leader change, a consumer asks the new leader where its last leader epoch ends. It checks only the ' +
       'offset in the response, not the epoch. If an unclean election has restored an older but longer log, the ' +
       'consumer continues in the middle of records that it has never read.',
-    notes: 'The validation is that of KIP-320.',
+    notes:
+      'The validation is that of KIP-320. A second cause, which was not reproduced on real brokers: a consumer that ' +
+      'knows the new leader still returns records that it has fetched from the old one, and does not validate the ' +
+      'position after them.',
     inZooKeeperMode: CLIENTS_OF_4_3,
     link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/SubscriptionState.java',
-    methods: ['SubscriptionState#maybeCompleteValidation'],
-    plans: ['known-validation-ignores-epoch'],
+    methods: ['SubscriptionState#maybeCompleteValidation', 'FetchCollector#fetchRecords'],
+    plans: ['known-validation-ignores-epoch', 'known-validation-skips-buffered-records'],
     upstream: {
       status: 'not-found',
       searched: 'maybeCompleteValidation, truncation not detected, smaller epoch with larger end offset',
@@ -223,10 +226,12 @@ const issues = [
       'A request handler appends a record and is held up before its request waits in the purgatory. Meanwhile the ' +
       'broker becomes a follower, truncates the record, and becomes leader again. The request then checks only that ' +
       'the broker leads and that the high watermark has passed the offset, and succeeds.',
-    notes: 'One thread must be paused during two changes of the leader, while the others go on.',
+    notes:
+      'One thread must be paused during two changes of the leader, while the others go on. A transaction marker can ' +
+      'be lost in the same way.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/cluster/Partition.scala',
     methods: ['ReplicaManager#appendRecords', 'Partition#checkEnoughReplicasReachOffset'],
-    plans: ['known-truncated-append-acknowledged'],
+    plans: ['known-truncated-append-acknowledged', 'known-truncated-marker-acknowledged'],
     upstream: {
       status: 'not-found',
       searched: 'DelayedProduce, leader epoch not checked, truncation, re-elected leader',

@@ -42,6 +42,7 @@ export interface FetchedPartition {
   readonly key: string
   readonly topic: string
   readonly fetchOffset: number
+  readonly currentLeaderEpoch?: number
 }
 
 export interface FetchReadOptions {
@@ -81,6 +82,8 @@ export class CompletedFetch {
   readonly partition: number
   readonly data: FetchResponsePartitionData
   readonly fetchOffset: number
+  /** The leader epoch of the request; -1: unknown. */
+  readonly currentLeaderEpoch: number
   /** The broker that sent the response. */
   readonly nodeId: number
   nextFetchOffset: number
@@ -105,7 +108,7 @@ export class CompletedFetch {
   private pendingError: CorruptBatchError | undefined = undefined
 
   constructor(
-    { topic, key, fetchOffset }: FetchedPartition,
+    { topic, key, fetchOffset, currentLeaderEpoch = -1 }: FetchedPartition,
     topicId: string,
     data: FetchResponsePartitionData,
     options: FetchReadOptions,
@@ -116,6 +119,7 @@ export class CompletedFetch {
     this.partition = data.partitionIndex
     this.data = data
     this.fetchOffset = fetchOffset
+    this.currentLeaderEpoch = currentLeaderEpoch
     this.nextFetchOffset = fetchOffset
     this.nodeId = options.nodeId
     this.options = options

@@ -154,6 +154,7 @@ export class Fetcher {
       if (fetch.nextFetchOffset > state.position!.offset) {
         state.position = { offset: fetch.nextFetchOffset, offsetEpoch: fetch.lastEpoch, leader: state.position!.leader }
         advanced = true
+        if (fetch.currentLeaderEpoch < state.position.leader.epoch) this.advancedInOldLog(state)
       }
       if (fetch.epochChanges.length > 0) {
         epochChanges = [...epochChanges, ...fetch.epochChanges]
@@ -163,6 +164,23 @@ export class Fetcher {
     }
     this.buffer.push(...later)
     return { records, advanced, epochChanges }
+  }
+
+  /**
+   * The position has passed records of an earlier leader, which the current leader may lack. Kafka's client does not
+   * validate it, because it has seen the change of the leader already (FetchCollector#fetchRecords).
+   */
+  private advancedInOldLog(state: FetchState): void {
+    const position = state.position!
+    if (this.env.fixes.has('validation-ignores-epoch')) return state.seekUnvalidated(position)
+    this.env.observe({
+      kind: 'client-validation-skipped',
+      topic: state.topic,
+      partition: state.partition,
+      position: position.offset,
+      epoch: position.offsetEpoch,
+      leaderEpoch: position.leader.epoch,
+    })
   }
 
   private readReplica(state: FetchState, leader: BrokerNode, now: Micros): BrokerNode {

@@ -201,6 +201,12 @@ const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...ot
     [stalls],
   ],
   [
+    'truncated-append-acknowledged',
+    { kind: 'truncated-append-acknowledged', ...WHERE, offset: 4, isMarker: true },
+    [{ kind: 'thread-stalled', point: 'markers-written' }, truncates],
+    [stalls, truncates],
+  ],
+  [
     'deleted-records-return',
     { kind: 'joins-with-deleted-records', ...WHERE, brokerId: 2, logStartOffset: 0, leaderStart: 5 },
     [logStart(5), onBroker2(applied(1, 2))],

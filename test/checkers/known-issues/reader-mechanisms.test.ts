@@ -58,6 +58,15 @@ it('a consumer that looks at the offset alone may read on in another log, and no
   )
 })
 
+it('a consumer skips a validation only after records of an earlier leader', () => {
+  const detected = (epoch: number, leaderEpoch: number): number =>
+    new Recorded()
+      .wrote(10, { leaderEpoch: 2 })
+      .see({ kind: 'client-validation-skipped', topic: 'orders', partition: 0, position: 11, epoch, leaderEpoch }).seen
+      .list.length
+  expect([detected(2, 3), detected(2, 2), detected(1, 3)]).toEqual([1, 0, 0])
+})
+
 it('a timestamp is hidden only by a matching record in a segment that remains below the log start', () => {
   const detected = (timestamp: number, isDeleted = false) => {
     const removed = isDeleted ? [{ baseOffset: 0, nextOffset: 1, largestTimestamp: 50, sizeInBytes: 1 }] : []

@@ -35,6 +35,7 @@ import type { VerificationGuard } from '../../storage/verification.ts'
 import type { PartitionOperation } from '../add-partitions-sender.ts'
 import { isExact, namedTopic, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
+import { commitCheck } from '../commit-check.ts'
 import { DelayedProduce, pendingAppend } from '../delayed-produce.ts'
 import type { PendingAppend } from '../delayed-produce.ts'
 import type { Partition } from '../replication/partition.ts'
@@ -232,20 +233,7 @@ function appendOne(
   const { info, highWatermarkAdvanced } = partition.appendAsLeader(records, acks, 'client', { guard })
   const requiredOffset = info.lastOffset + 1
   const { topicId, topic: name, partition: index } = partition
-  const { lastOffset: offset } = info
-  const epoch = partition.log.epochAt(offset)
-  // While the request is parked, the partition may leave this broker or be replaced by another object.
-  const check = (): number | undefined => {
-    const current = context.replicas.find(topicId, index)
-    if (current === undefined) return context.replicas.absence(topicId, index)
-    const errorCode = current.checkEnoughReplicasReachOffset(requiredOffset)
-    if (errorCode !== ErrorCode.NONE || epoch === undefined) return errorCode
-    if ((current.log.epochAt(offset) ?? epoch) === epoch) return errorCode
-    // Known issue truncated-append-acknowledged: Kafka does not ask whose record is at that offset now.
-    if (context.env.fixes.has('truncated-append-acknowledged')) return ErrorCode.NOT_LEADER_OR_FOLLOWER
-    context.env.observe({ kind: 'truncated-append-acknowledged', topic: name, topicId, partition: index, offset })
-    return errorCode
-  }
+  const check = commitCheck(context, partition, info.lastOffset, 'records')
   return {
     topicId,
     name,

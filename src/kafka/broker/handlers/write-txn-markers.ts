@@ -15,6 +15,7 @@ import type { WriteTxnMarkersRequestWritableTxnMarker } from '../../protocol/gen
 import { buildEndTxnMarker } from '../../protocol/records/control-records.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
+import { commitCheck } from '../commit-check.ts'
 import { DelayedProduce, pendingAppend } from '../delayed-produce.ts'
 import type { PendingAppend } from '../delayed-produce.ts'
 import type { Partition } from '../replication/partition.ts'
@@ -116,12 +117,7 @@ function writeOne(context: BrokerContext, marker: Marker, topic: string, index: 
     })
     // -1: acks=all, so the leader rejects the marker if its ISR is below min.insync.replicas.
     const { info, highWatermarkAdvanced } = partition.appendAsLeader(bytes, -1, 'coordinator', { transactionVersion })
-    const { topicId } = partition
-    const required = info.lastOffset + 1
-    const pending = pendingAppend(required, () => {
-      const current = context.replicas.find(topicId, index)
-      return current === undefined ? ErrorCode.NOT_LEADER_OR_FOLLOWER : current.checkEnoughReplicasReachOffset(required)
-    })
+    const pending = pendingAppend(info.lastOffset + 1, commitCheck(context, partition, info.lastOffset, 'marker'))
     return { ...named, errorCode: ErrorCode.NONE, pending, partition, highWatermarkAdvanced }
   } catch (error) {
     if (!(error instanceof ApiError)) throw error

@@ -92,7 +92,7 @@ export type BrokerObservation =
    */
   | (Replica & { readonly kind: 'watermark-left-behind'; readonly offset: number })
   /** The known issue of this name: a leader acknowledges its append at `offset`, where it now has another record. */
-  | (Replica & { readonly kind: 'truncated-append-acknowledged'; readonly offset: number })
+  | (Replica & { readonly kind: 'truncated-append-acknowledged'; readonly offset: number; readonly isMarker?: true })
   /**
    * Known issue deposed-leader-resets-readers: a leader responded that its log ends below `offset`, or that it does
    * not know `epoch` (-1: none in the request).

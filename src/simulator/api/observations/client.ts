@@ -191,6 +191,18 @@ export type ClientObservation =
       readonly endOffset: number
     }
   /**
+   * Known issue validation-ignores-epoch: the consumer knows the leader of `leaderEpoch`, and reaches `position` with
+   * records that it fetched before. `epoch`: that of the last of them.
+   */
+  | {
+      readonly kind: 'client-validation-skipped'
+      readonly topic: string
+      readonly partition: number
+      readonly position: number
+      readonly epoch: number
+      readonly leaderEpoch: number
+    }
+  /**
    * Known issue offsets-by-name: a classic consumer commits an offset of the topic with this id (`commit`), takes a
    * committed offset as its position (`start`), or gets its first records behind it from a topic with this id (`read`).
    */
