@@ -27,7 +27,7 @@ export function failureConditions(plan: Plan, areNeeded = false): { readonly whe
     ...(entries.length === 0 ? [] : [`conditions: { ${entries.map(([name]) => `${name}: false`).join(', ')} }`]),
   ].join(', ')
   const text = areNeeded
-    ? `It happens when ${when}. Only if production never has that: \`${off}\``
+    ? `It happens when ${when}. To stop testing that, which may hide a bug: \`${off}\``
     : `In this run ${when}.`
   return { when: { conditions, ...(variant !== undefined && { variant }), text, off } }
 }

@@ -69,7 +69,7 @@ class UniqueIdsCheck implements HistoryCheck {
       steps: returned
         .slice(0, 4)
         .map(event => this.events.step(event, `Process ${this.processes.at(event)} gets ${show(id)}.`)),
-      contradiction: 'Each id is generated only once.',
+      contradiction: 'No id may be generated twice.',
     }
   }
 }

@@ -116,7 +116,7 @@ describe('the end of a trial', () => {
 
   it('reports a service that is not started again, or that exits for ever, as one without progress', LONG, async () => {
     for (const text of [await outcome('exits', { restart: 'never' }), await outcome('is-poisoned')]) {
-      expect(text).toMatch(/no-progress +The services never read all records of orders-0/)
+      expect(text).toMatch(/no-progress +The services never finished all records of orders-0/)
       expect(text).toMatch(/copier ended .*exit code/)
     }
   })

@@ -62,7 +62,7 @@ export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): 
 }
 
 function stallTitle(neverRead: readonly string[], failedPrograms: readonly string[]): string {
-  if (neverRead.length > 0) return `The services never read all records of ${neverRead.join(', ')}.`
+  if (neverRead.length > 0) return `The services never finished all records of ${neverRead.join(', ')}.`
   if (failedPrograms.length > 0)
     return `The services did not stay up: all processes of ${failedPrograms.join(' and ')} ended with an error.`
   return 'The group of the services was still in a rebalance when their time was over.'
