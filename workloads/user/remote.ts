@@ -23,4 +23,6 @@ export interface RemoteChecker {
 }
 
 export const REMOTE_GENERATORS = new WeakMap<object, GeneratedOperations>()
+/** The checkers of which any function is remote, be it only `concerns`. */
+export const CALLS_OTHER_THREAD = new WeakSet<object>()
 export const REMOTE_CHECKERS = new WeakMap<object, RemoteChecker>()

@@ -13,7 +13,8 @@ import { defaultJobs, type SimulatedOptions } from '../../campaign/subjects/simu
 import { type SharedService, shareService } from '../../service/workload/portable-service.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { seedOf } from '../../replay/portable-seed.ts'
-import { guardThread } from './loop-guard.ts'
+import { guardThread } from '../../campaign/subjects/core/loop-guard.ts'
+import { watchProcessEnd } from './process-end.ts'
 import { ProcessorShare } from './processor-share.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
 
@@ -55,12 +56,12 @@ function inTestThread({ workloads }: CampaignRequest): Executor {
   return async (...given) => {
     const share = new ProcessorShare()
     const { name } = workloads[0]!
-    const guard = guardThread()
-    const execute = inProcessExecutor(workloads, (job, origin) =>
-      guard.begins(`seed ${seedOf({ ...job, origin })} of ${name}`),
-    )
+    const guards = [guardThread(), watchProcessEnd()]
+    const execute = inProcessExecutor(workloads, (job, origin) => {
+      for (const guard of guards) guard.begins(`seed ${seedOf({ ...job, origin })} of ${name}`)
+    })
     await execute(...given).finally(() => {
-      guard.end()
+      for (const guard of guards) guard.end()
       share.end()
     })
   }

@@ -1,4 +1,6 @@
 /** The replay behind `trial replay`, `trial client TOKEN`, `trial corpus run` and `replayToken`. */
+import { isShipped } from '../../../workloads/index.ts'
+import { guardThread } from '../subjects/core/loop-guard.ts'
 import type { CampaignOutput } from '../subjects/core/output.ts'
 import type { ReplayTarget } from './find-target.ts'
 import type { Replayed, ReplaySettings } from './replayed.ts'
@@ -12,8 +14,11 @@ export async function replay(
 ): Promise<Replayed> {
   settings.signal?.throwIfAborted()
   if (target.kind === 'plan') {
-    target.reproduction.workload.setup?.allow(settings.switches)
-    return simulate(target.reproduction, settings, output)
+    const { workload } = target.reproduction
+    workload.setup?.allow(settings.switches)
+    const guard = isShipped(workload) ? undefined : guardThread()
+    guard?.begins(`the replay of ${workload.name}`)
+    return simulate(target.reproduction, settings, output).finally(guard?.end)
   }
   // The runtime for real processes takes a while to load.
   const { replayLibrary, replayService } = await import('./real-processes.ts')

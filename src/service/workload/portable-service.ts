@@ -4,7 +4,12 @@
  */
 import type { Checker } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { REMOTE_CHECKERS, REMOTE_GENERATORS, type RemoteChecker } from '../../../workloads/user/remote.ts'
+import {
+  CALLS_OTHER_THREAD,
+  REMOTE_CHECKERS,
+  REMOTE_GENERATORS,
+  type RemoteChecker,
+} from '../../../workloads/user/remote.ts'
 import {
   hasCheck,
   type HistoryChecker,
@@ -13,6 +18,7 @@ import {
 } from '../../../workloads/user/scripts/history-checkers.ts'
 import { findingsOnRecheck } from '../../../workloads/user/scripts/recheck.ts'
 import { wrongResultsFor } from '../../../workloads/user/scripts/result-mistakes.ts'
+import { withinCheckTime } from '../../../workloads/user/scripts/run-check.ts'
 import { outcomeOfChecker } from '../../../workloads/user/scripts/run-checkers.ts'
 import type { UserOperation } from '../../../workloads/user/scripts/user-history.ts'
 import { isDate, isPlainObject, isRegExp } from '../../base/kinds.ts'
@@ -21,6 +27,7 @@ import type { InputOperation } from '../../config/input.ts'
 import type { History } from '../../history/operation.ts'
 import { withFixedLocale } from '../../simulator/api/node/locale.ts'
 import type { ServiceOptions } from '../definition/definition.ts'
+import { followTimeZone } from '../runtime/node/thread.ts'
 import { DEFINED_SERVICES, serviceIn } from './define-service.ts'
 
 type Group = readonly InputOperation[]
@@ -42,8 +49,8 @@ export interface PortableService {
 
 export interface SharedService {
   readonly portable: PortableService
-  /** Serves a call of a worker's copy. */
-  respond(call: ClosureCall): unknown
+  /** Serves the calls of the workers' copies one at a time, so that asynchronous checks do not overlap. */
+  respond(call: ClosureCall): Promise<unknown>
 }
 
 type Closures = ReturnType<typeof closuresOf>
@@ -58,9 +65,14 @@ export function shareService(workload: Workload): SharedService | string {
   const why = whyNotData({ ...options, checkers: ofCheckers?.map(({ data }) => data) }, '')
   if (why !== undefined) return why
   const closures = closuresOf(workload, checkers ?? [])
+  let latest: Promise<unknown> = Promise.resolve()
   return {
     portable: { folder: defined.folder, options, hasGenerator: generator !== undefined, checkers: ofCheckers },
-    respond: ([name, ...given]) => Reflect.apply(closures[name], undefined, given),
+    respond([name, ...given]) {
+      const response = latest.then(() => Reflect.apply(closures[name], undefined, given) as unknown)
+      latest = response.catch(() => {})
+      return response
+    },
   }
 }
 
@@ -92,18 +104,26 @@ function closuresOf({ generated }: Workload, checkers: readonly WorkloadChecker[
   const checkerAt = (index: number): HistoryChecker => checkers[index] as HistoryChecker
   return {
     generate: generated?.generate as NonNullable<typeof generated>['generate'],
-    added: generated?.added as NonNullable<typeof generated>['added'],
+    added: (client: string, id: number, seed: number) => asInTrial(async () => generated!.added(client, id, seed)),
     /** @param path the index of the candidate at each step of shrinking */
     candidate: (group: Group, path: readonly number[]): Group | undefined =>
       path.reduce<Shrinkable<Group> | undefined>(candidateAt, generated!.regenerate(group))?.value,
     concerns: (index: number, invocation: UserOperation) =>
-      withFixedLocale(async () => Boolean(checkerAt(index).concerns!(invocation))),
-    wrongResults: (index: number, operations: History) => wrongResultsFor(checkerAt(index), operations),
+      limited(() => Boolean(checkerAt(index).concerns!(invocation))),
+    wrongResults: (index: number, operations: History) => limited(() => wrongResultsFor(checkerAt(index), operations)),
     check: (index: number, operations: History, subject: string) =>
-      withFixedLocale(() => outcomeOfChecker(checkerAt(index), operations, subject)),
-    recheck: (index: number, operations: History) => findingsOnRecheck(checkerAt(index), operations),
+      asInTrial(() => outcomeOfChecker(checkerAt(index), operations, subject)),
+    recheck: (index: number, operations: History) => limited(() => findingsOnRecheck(checkerAt(index), operations)),
   }
 }
+
+/** Gives a closure the locale and the time zone that it has in a replay. */
+function asInTrial<T>(run: () => Promise<T>): Promise<T> {
+  followTimeZone()
+  return withFixedLocale(run)
+}
+
+const limited = <T>(run: () => T): Promise<T> => asInTrial(() => withinCheckTime(async () => run()))
 
 function candidateAt(parent: Shrinkable<Group> | undefined, index: number): Shrinkable<Group> | undefined {
   let left = index
@@ -156,13 +176,13 @@ function remoteChecker(portable: PortableChecker, index: number, call: Caller): 
   if (typeof data === 'string') return data
   const concerns = (invocation: UserOperation): boolean => call('concerns', index, invocation)
   const checker = { ...data, ...(hasConcerns && { concerns }) } as WorkloadChecker & object
+  if (hasConcerns === true || withEvents !== undefined) CALLS_OTHER_THREAD.add(checker)
   if (withEvents === undefined) return checker
-  const own = { ...checker, check: unreachable } as HistoryChecker
-  REMOTE_CHECKERS.set(own, {
+  REMOTE_CHECKERS.set(Object.assign(checker, { check: unreachable }), {
     needsEvents: withEvents,
     wrongResults: operations => call('wrongResults', index, operations),
     check: (operations, subject) => call('check', index, operations, subject),
     recheck: operations => call('recheck', index, operations),
   } satisfies RemoteChecker)
-  return own
+  return checker
 }

@@ -63,12 +63,26 @@ it('an endless loop in the replay of an earlier failure is located, too', NIGHTL
   expect(stdout + stderr).toMatch(/still in client.mjs:1\n1 earlier failure: 1 unknown/)
 })
 
+it('an endless loop in a replay is located before its process ends', NIGHTLY, async () => {
+  const cwd = configProject('defineService({ ...IDS, generator })', 'for (;;);')
+  const { stderr } = await trialInNewProcess(cwd, 'replay', '1ra4zrnlkp', '--workload', 'ids')
+  expect(stderr).toMatch(/the replay of ids: your code .* still in client.mjs:4\./)
+})
+
 it('a leak is not blamed on the harness', LONG, async () => {
   const leak = 'for (const kept = []; ; ) kept.push(await new Promise(done => setTimeout(done, 1, Array(1e6).fill(1))))'
   const { stderr } = await runSuite(suiteProject(suiteOf(''), leak), '--max-old-space-size=250')
   expect(stderr).toMatch(/1 of 1 trials are unknown.*ran out of memory: the tested code/)
   expect(stderr).toMatch(/seed \w+_s\w+/)
   expect(stderr).not.toContain('harness')
+})
+
+it("a leak in the test's own thread ends its process with the seed", LONG, async () => {
+  const workload =
+    "defineWorkload({ name: 'own', clients: { async leak() { for (const kept = []; ; ) kept.push(Array(1e6).fill(1)) } } })"
+  const cwd = suiteProject(`await runTrials({ ...SMALL, workload: ${workload} })`)
+  const { stderr } = await runSuite(cwd, '--max-old-space-size=250')
+  expect(stderr).toMatch(/heap out of memory[^]*has ended during seed \w+_s\w+ of own/)
 })
 
 it('`process.exit` in a checker ends neither the test nor its thread', LONG, async () => {

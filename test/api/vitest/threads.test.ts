@@ -8,7 +8,7 @@ import { progressPrinter } from '../../../src/api/vitest/test-progress.ts'
 import { whyInTestThread } from '../../../src/api/vitest/test-threads.ts'
 import { defineService, defineWorkload } from '../../../src/index.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
-import { LONG } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 import { runSuite, suiteProject } from './suite-project.ts'
 
 afterAll(removeFolders)
@@ -58,6 +58,38 @@ it('verdicts, tokens and the first failure are the same in three threads, in one
   })
   expect({ ...one, started: 3 }).toEqual(three)
   expect({ ...inTest, started: 3 }).toEqual(three)
+})
+
+it('a definition stays as it was, although its options are changed for another one', LONG, async () => {
+  const source = `const options = { ...IDS, generator, checkers: [{ name: 'never', check: () => false }] }
+    const workload = defineService(options)
+    options.checkers = ['unique-ids']
+    await runTrials({ ...SMALL, workload, seeds: 1, shrinkBudget: 0 })`
+  expect((await runSuite(suiteProject(source))).stderr).toContain('FAIL check-failed')
+})
+
+it('checks of several threads do not overlap, and have the time zone of a replay', LONG, async () => {
+  const source = `process.env.TZ = 'Asia/Tokyo'
+    new Date(0).getHours()
+    let running = 0
+    async function check() {
+      if (running++ > 0 || new Date(0).getHours() !== 0) throw new Error(running + ' checks at ' + new Date(0))
+      await new Promise(resolve => setTimeout(resolve, 1_000))
+      running--
+    }
+    const workload = defineService({ ...IDS, generator, checkers: [{ name: 'alone', check }] })
+    await runTrials({ ...SMALL, workload, seeds: 4, jobs: 2 })`
+  const { code, stderr } = await runSuite(suiteProject(source))
+  expect(code, stderr).toBe(0)
+})
+
+it('the wait for the checks of other threads does not count towards the time limit of a check', NIGHTLY, async () => {
+  const source = `const waitsMs = [32_000, 32_000]
+    const check = () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, waitsMs.pop() ?? 0)
+    const workload = defineService({ ...IDS, generator, checkers: [{ name: 'slow', check }] })
+    await runTrials({ ...SMALL, workload, seeds: 2, jobs: 2 })`
+  const { code, stderr } = await runSuite(suiteProject(source))
+  expect(code, stderr).toBe(0)
 })
 
 const MODULE = {

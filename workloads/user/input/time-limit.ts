@@ -1,21 +1,17 @@
 /** Ends a generator that never gives a value, such as an arbitrary whose `filter` rejects everything. */
-import { createContext, Script } from 'node:vm'
 import { isInspected } from '../../../src/base/debugging.ts'
+import { runWithin } from '../../../src/base/real-timeout.ts'
 import { GeneratorError } from './input-errors.ts'
 
 const GENERATED_WITHIN_MS = 5_000
 
-const RUN = new Script('run()')
-let context: { run?: () => void } | undefined
 let isLimited = false
 
-/** Only the timeout of `vm` can end synchronous code. @returns false if it has ended the code */
+/** @returns false if the limit has ended the code */
 function endsInTime(run: () => void): boolean {
-  context ??= createContext()
-  context.run = run
   isLimited = true
   try {
-    RUN.runInContext(context, { timeout: GENERATED_WITHIN_MS, displayErrors: false })
+    runWithin(GENERATED_WITHIN_MS, run)
     return true
   } catch (error) {
     if ((error as NodeJS.ErrnoException | undefined)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return false

@@ -1,10 +1,9 @@
 /** Calls a user's check as fast-check calls a predicate, and turns whatever it does into findings. */
 import { AssertionError } from 'node:assert'
 import { stripVTControlCharacters } from 'node:util'
-import { runInNewContext } from 'node:vm'
 import { CHECK_FAILED } from '../../../checkers/check-failed.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
-import { withinRealTime } from '../../../src/base/real-timeout.ts'
+import { runWithin, withinRealTime } from '../../../src/base/real-timeout.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { JudgedTrial, UserCheck, UserFinding } from './finished-trial.ts'
@@ -29,14 +28,20 @@ const RETURNED_FALSE: UserFinding = {
 export const runCheck = (name: string, check: UserCheck, trial: JudgedTrial): Promise<readonly UserFinding[]> =>
   findingsOfCall(`the check of workload '${name}'`, () => check(trial))
 
+/** Only the timeout of `vm` can end synchronous code that never returns. */
+export const withinCheckTime = <T>(run: () => Promise<T>): Promise<T> =>
+  isInspected() ? run() : withinRealTime(runWithin(CHECKED_WITHIN_MS, run), CHECKED_WITHIN_MS)
+
 /**
  * @param subject names the user's function in errors
  * @param isWorded whether an error already says what the user must change
+ * @param limit calls the check
  */
 export async function findingsOfCall(
   subject: string,
   check: () => unknown,
   isWorded = (_error: unknown): boolean => false,
+  limit = withinCheckTime,
 ): Promise<readonly UserFinding[]> {
   const refuse = (what: string): never => {
     throw new TrialError('config', `${subject} ${what}`, HINT)
@@ -44,10 +49,7 @@ export async function findingsOfCall(
   const findings: UserFinding[] = []
   let returned: unknown
   try {
-    // Only the timeout of `vm` can end synchronous code that never returns.
-    const run = (): Promise<unknown> => collect(check(), findings)
-    const limited = (): Promise<unknown> => runInNewContext('run()', { run }, { timeout: CHECKED_WITHIN_MS })
-    returned = await withoutExit(() => (isInspected() ? run() : withinRealTime(limited(), CHECKED_WITHIN_MS)))
+    returned = await withoutExit(() => limit(() => collect(check(), findings)))
   } catch (error) {
     if (isWorded(error)) throw error
     if (fieldOf(error, 'code') === 'ERR_SCRIPT_EXECUTION_TIMEOUT')

@@ -26,7 +26,7 @@ import {
   type WorkloadChecker,
 } from './history-checkers.ts'
 import { isPipelineChecker } from './pipeline-checker.ts'
-import { findingsOfCall } from './run-check.ts'
+import { findingsOfCall, type withinCheckTime } from './run-check.ts'
 import { coded, firstReason, reasonIn, reworded, type UnknownReason } from '../../../checkers/verdict.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 import { withFinalOperations } from '../operations/final-operations.ts'
@@ -36,7 +36,7 @@ import type { UserCode } from '../../contract.ts'
 import { INSTANT_FAULT } from '../../../checkers/linearizability/model-events.ts'
 import { CLIENT_ENDED } from '../../../src/history/history-recorder.ts'
 import { type ResultMistake, wrongResultsFor } from './result-mistakes.ts'
-import { REMOTE_CHECKERS } from '../remote.ts'
+import { CALLS_OTHER_THREAD, REMOTE_CHECKERS } from '../remote.ts'
 import { lostContentIn } from '../input/stored-data.ts'
 
 /** The indices of the invocations that `context.record` added. The history does not mark them, to keep its digest. */
@@ -78,6 +78,7 @@ export async function runCheckers(
   const verdicts: CheckersVerdict[] = checkers
     .filter(isPipelineChecker)
     .map(checker => checkPipeline(checker, DRAINED_LOG.in(outside)))
+  const isRemote = operationCheckers(checkers).some(one => CALLS_OTHER_THREAD.has(one))
   for (const checker of operationCheckers(checkers).flatMap(one => withFinalOperations(one, outside))) {
     const subject = `the checker '${checker.name}' of workload '${workload}'`
     let operations: History = []
@@ -91,7 +92,8 @@ export async function runCheckers(
       // A copy: the checker may sort or change it, and the report is made from the history.
       return REMOTE_CHECKERS.get(checker)?.check(shown, subject) ?? runChecker(checker, structuredClone(shown), subject)
     }
-    const outcome = await outcomeOfCall(subject, check)
+    // The other thread limits its own calls, and the wait for it must not count.
+    const outcome = await outcomeOfCall(subject, check, isRemote ? run => run() : undefined)
     const result = isResult(outcome) ? outcome : undefined
     const own = isResult(outcome) ? [] : outcome
     const findings = [
@@ -108,14 +110,18 @@ export async function runCheckers(
   }
 }
 
-async function outcomeOfCall(subject: string, check: () => unknown): Promise<CheckResult | readonly UserFinding[]> {
+async function outcomeOfCall(
+  subject: string,
+  check: () => unknown,
+  limit?: typeof withinCheckTime,
+): Promise<CheckResult | readonly UserFinding[]> {
   let result: CheckResult | undefined
   const keepResult = (outcome: unknown): unknown => (isResult(outcome) ? void (result = outcome) : outcome)
   const call = (): unknown => {
     const outcome = check()
     return isPromise(outcome) ? outcome.then(keepResult) : keepResult(outcome)
   }
-  const findings = await findingsOfCall(subject, call, isMisfit)
+  const findings = await findingsOfCall(subject, call, isMisfit, limit)
   return result ?? findings
 }
 

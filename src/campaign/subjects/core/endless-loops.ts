@@ -76,17 +76,19 @@ function sampleThread(id: number, onSample: (sample: Sample) => void): () => voi
  */
 export function watchForLoop(id: number, onLoop: (place: string) => void, maxSeconds = MAX_BUSY_SECONDS): () => void {
   let first: (Sample & { readonly at: number }) | undefined
-  let line: RunningCode['line']
+  // A single sample may fall on the head of a function that resumes, or on a helper of the loop.
+  const samplesAt = new Map<string, number>()
   let due: NodeJS.Immediate | undefined
   const stop = sampleThread(id, ({ code, busySeconds }) => {
     if (code === undefined || code.progress !== first?.code?.progress) {
       first = { code, busySeconds, at: performance.now() }
-      line = undefined
+      samplesAt.clear()
     }
-    line = code?.line ?? line
+    const here = code?.line && `${relative('.', code.line.path)}:${code.line.line}`
+    if (here !== undefined) samplesAt.set(here, (samplesAt.get(here) ?? 0) + 1)
     const seconds = Math.min(busySeconds - first.busySeconds, (performance.now() - first.at) / 1_000)
     if (due !== undefined || seconds < maxSeconds) return
-    const place = line === undefined ? 'a library' : `${relative('.', line.path)}:${line.line}`
+    const [place = 'a library'] = [...samplesAt].sort(([, a], [, b]) => b - a)[0] ?? []
     // A session must not be closed while it delivers a message.
     due = setImmediate(onLoop, place)
   })

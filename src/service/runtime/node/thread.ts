@@ -194,3 +194,8 @@ function setTimeZone(timeZone: string): void {
   if (zone === timeZone && process.env['TZ'] === timeZone) return
   process.env['TZ'] = zone = timeZone
 }
+
+/** Takes over the time zone that the trials of another thread have set. */
+export function followTimeZone(): void {
+  if (process.env['TZ'] !== undefined) setTimeZone(process.env['TZ'])
+}

@@ -7,12 +7,22 @@ export class Progress {
   /** Shared with the worker, which raises it. */
   readonly steps = new Int32Array(new SharedArrayBuffer(4))
   private seen = 0
+  private isWaiting = false
   private started = Date.now()
   private since = Date.now()
   private lookedAt = Date.now()
 
   begin(): void {
     this.started = this.since = this.lookedAt = Date.now()
+  }
+
+  /** A worker that waits for this thread does not hang. */
+  waitsFor<T>(response: Promise<T>): Promise<T> {
+    this.isWaiting = true
+    return response.finally(() => {
+      this.isWaiting = false
+      this.since = this.lookedAt = Date.now()
+    })
   }
 
   /** Wall time from `begin` to the last advance of virtual time. */
@@ -24,7 +34,8 @@ export class Progress {
   stillMs(): number {
     const now = Date.now()
     const steps = Atomics.load(this.steps, 0)
-    this.since = steps === this.seen ? this.since + Math.max(0, now - this.lookedAt - LONGEST_GAP_MS) : now
+    const isStill = steps === this.seen && !this.isWaiting
+    this.since = isStill ? this.since + Math.max(0, now - this.lookedAt - LONGEST_GAP_MS) : now
     this.seen = steps
     this.lookedAt = now
     return now - this.since

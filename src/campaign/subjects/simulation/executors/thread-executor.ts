@@ -16,7 +16,7 @@ import type { CampaignHost, Executor } from './executor.ts'
 import { WorkerPool } from './worker-pool.ts'
 import { coded } from '../../../../../checkers/verdict.ts'
 import { findWorkload } from '../../../../../workloads/index.ts'
-import type { SharedService } from '../../../../service/workload/portable-service.ts'
+import type { ClosureCall, SharedService } from '../../../../service/workload/portable-service.ts'
 import { loopText, watchForLoop } from '../../core/endless-loops.ts'
 import { serveCalls } from './blocking-calls.ts'
 import { Progress } from './progress.ts'
@@ -138,8 +138,12 @@ class WorkerLoop {
     this.worker.on('message', this.onMessage)
     this.worker.on('error', this.onError)
     this.worker.on('exit', this.onExit)
-    const own = service && { service: service.portable, line: serveCalls(service.respond) }
-    const message: ToWorker = { options, interrupted, progress: this.progress.steps, own }
+    const { progress } = this
+    const own = service && {
+      service: service.portable,
+      line: serveCalls((call: ClosureCall) => progress.waitsFor(service.respond(call))),
+    }
+    const message: ToWorker = { options, interrupted, progress: progress.steps, own }
     this.worker.postMessage(message, own && [own.line.port])
   }
 
@@ -175,12 +179,7 @@ class WorkerLoop {
       this.beforeProbe = undefined
       // The worker may be replaced before the response comes.
       const { worker, progress } = this
-      // A worker that waits for earlier trials does not hang.
-      const waiting = setInterval(() => Atomics.add(progress.steps, 0, 1), LOOK_EVERY_MS).unref()
-      host
-        .onFailure(message.failed)
-        .finally(() => clearInterval(waiting))
-        .then(mayShrink => this.send({ mayShrink }, worker), this.fail)
+      progress.waitsFor(host.onFailure(message.failed)).then(mayShrink => this.send({ mayShrink }, worker), this.fail)
     } else {
       const { result } = message
       if ((result.failure ?? result.clusterBug) === undefined) this.slowestMs = Math.max(this.slowestMs, result.wallMs)

@@ -1,11 +1,11 @@
 /**
- * Guards trials that run in the test's own thread. An endless loop there also stops the timeouts of the test runner, so
- * another thread watches for one.
+ * Guards replays, and trials that run in the test's own thread. An endless loop there also stops the timeouts of the
+ * test runner, so another thread watches for one.
  */
 import { threadId, Worker } from 'node:worker_threads'
-import { isInspected } from '../../base/debugging.ts'
-import { programFile } from '../../base/package-folder.ts'
-import { allowSamples } from '../../campaign/subjects/core/endless-loops.ts'
+import { isInspected } from '../../../base/debugging.ts'
+import { IS_COMPILED, programFile } from '../../../base/package-folder.ts'
+import { allowSamples } from './endless-loops.ts'
 
 const BEAT_EVERY_MS = 250
 
@@ -20,7 +20,7 @@ let guard: { readonly worker: Worker; readonly timer: NodeJS.Timeout; users: num
 
 function startGuard(): NonNullable<typeof guard> {
   const workerData: GuardedThread = { id: threadId, beats: new Int32Array(new SharedArrayBuffer(4)) }
-  const worker = new Worker(programFile('src/api/vitest/loop-guard-worker.js'), { workerData })
+  const worker = new Worker(programFile('src/campaign/subjects/core/loop-guard-worker.js'), { workerData })
   allowSamples()
   // The trials do not need the guard.
   worker.on('error', () => {}).unref()
@@ -30,7 +30,7 @@ function startGuard(): NonNullable<typeof guard> {
 
 /** The argument of `begins` names what runs from now on: `seed 1ahsgm9eub of wallet`. */
 export function guardThread(): { begins(trial: string): void; end(): void } {
-  if (isInspected()) return { begins() {}, end() {} }
+  if (isInspected() || !IS_COMPILED) return { begins() {}, end() {} }
   const own = (guard ??= startGuard())
   own.users++
   return {

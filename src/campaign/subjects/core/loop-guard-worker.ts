@@ -1,7 +1,7 @@
 /** The thread of `guardThread`. Nothing can end a loop in another thread, so it names the loop and ends the process. */
 import { writeSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
-import { loopText, watchForLoop } from '../../campaign/subjects/core/endless-loops.ts'
+import { loopText, watchForLoop } from './endless-loops.ts'
 import type { GuardedThread } from './loop-guard.ts'
 
 const LOOK_EVERY_MS = 1_000
