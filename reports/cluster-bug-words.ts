@@ -17,6 +17,6 @@ export function clusterNoteOf(finding: Finding, findings: readonly Finding[], pl
 
 function adviceFor({ defects, served }: Plan): string {
   if (defects.length > 0) return `That is expected with the defect ${defects.join(', ')}, which this run switches on.`
-  const what = served === undefined ? 'the token or plan file of the command, and your workload' : 'the run folder'
+  const what = served === undefined ? 'the token or file of the command, and your workload' : 'the run folder'
   return `Please report this to Kafka Trial, with ${what}.`
 }

@@ -159,7 +159,7 @@ export const REASON_CODES = {
       'other program.',
     'Give records a payload that always takes the same path, and `seed` rows, such as a stock, that last for ' +
       'all records.',
-    'If your code has changed so that [a pin](replay.md#pinning-a-failure) has nothing to hit, remove the pin, ' +
+    'If your code has changed so that [a token](replay.md#keeping-a-failure) has nothing to hit, remove it, ' +
       'and run new trials.',
   ],
   'condition-not-met': [

@@ -41,7 +41,7 @@ export function withSeedFlags(command: Command): Command {
 export const withoutWorkload = (command: Command): UnusedOptions => ({
   flags: command.options.filter(option => option.helpGroupHeading === HEADING).map(({ long }) => long!),
   why: 'is for generating the trial of a seed, which needs --workload',
-  hint: 'a token, a plan file and a seed that ran in this folder need neither',
+  hint: 'a token, a run folder and a seed that ran in this folder need neither',
   isRefused: true,
 })
 

@@ -97,7 +97,7 @@ function inputLines(
   if (!isWanted) return [...(input.finalLines ?? [])]
   const own = isShrunk ? shown : ofFailedEntity(shown, input, finding, firstId)
   const lines = own.slice(0, MAX_LINES).map(operation => input.describe(operation))
-  if (shown.length > lines.length) lines.push(`... and ${shown.length - lines.length} more in the plan file`)
+  if (shown.length > lines.length) lines.push(`... and ${shown.length - lines.length} more in the run folder`)
   return [...lines, ...(input.finalLines ?? [])]
 }
 

@@ -37,7 +37,7 @@ export async function replayNamed(name: string, replaying: ReplayInTest, isRegre
   const source = findSource(name, [out], output.warn)
   if (source !== name && !isPortableSeed(name)) {
     const what = typeof source === 'string' ? 'run' : 'seed'
-    output.warn(`${what} ${name} replays only while '${out}' keeps it: pin its token or its plan file`)
+    output.warn(`${what} ${name} replays only while '${out}' has it: keep its token instead`)
   }
   // A recording shows its anomaly whatever the code is now, so it cannot test a fix.
   const target = await findTarget({ source, workloads }, output.warn, isExact(replaying) ? 'recording' : 'code')
@@ -88,7 +88,7 @@ export async function checkReplay(
   const { verdict, result, run, pin, likeness, divergence, excusesClusterBug, failures } = replayed
   const name = target.kind !== 'plan' ? target.token : isToken(given) ? shortened(given) : target.reproduction.name
   for (const line of replayed.warnings) output.warn(line)
-  const pinLines = (pin?.warnings ?? []).map(sentence => `  pin     ${sentence}`)
+  const pinLines = (pin?.warnings ?? []).map(sentence => `  token   ${sentence}`)
   if (pinLines.length > 0 && pin?.failed === undefined) output.warn([`'${name}':`, ...pinLines].join('\n'))
   if (likeness === 'unsteady') throw new Error(`two runs of '${name}' differ: ${divergence}`)
   if (likeness === 'diverged') throw new Error(`the run differs from what '${name}' says: ${divergence}`)

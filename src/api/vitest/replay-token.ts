@@ -17,7 +17,7 @@ import { withinTest } from './vitest-tests.ts'
 /**
  * Replays a token of any kind, a seed, a `.trial.json` file or a run folder. A workload of this package must give the
  * digests (hashes of the run) that this build recorded. Your own workload may have changed since the recording, and
- * must only be deterministic. With `expect: 'valid'` the pinned faults are then also injected at the points that the
+ * must only be deterministic. With `expect: 'valid'` its faults are then also injected at the points that the
  * code has now, and the replay passes only if they fired and nothing broke.
  * @throws Error when the run does not show what is expected or differs from the recorded run; TrialError for a bad
  * token

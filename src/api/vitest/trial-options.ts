@@ -58,7 +58,7 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly requireMarks?: { readonly [mark: string]: number } | string
   /**
-   * Tokens and plan files of fixed failures, as in their line `keep`. They run first and must be valid. A path is
+   * Tokens or files of fixed failures, as in their line `keep`. They run first and must be valid. A path is
    * relative to the working folder. A seed also works, as long as it generates the same trial.
    * @default []
    */

@@ -93,7 +93,7 @@ export class StoredRecording implements Iterable<SessionInput> {
       throw new TrialError(
         'input',
         `cannot read the recording '${this.#path}': ${error instanceof Error ? error.message : String(error)}`,
-        'it belongs beside its plan file: copy both, or replay the token that its report shows',
+        'it belongs beside its .trial.json file: copy both, or replay the token that its report shows',
       )
     }
   }

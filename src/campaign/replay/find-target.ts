@@ -66,7 +66,7 @@ export async function findTarget(run: RunSource, warn: Warn, prefers?: 'code' | 
   if (prefers === 'code' && (supports(workload, 'real-processes') || workload.testsLibrary === true)) {
     const pinned = processesOf(experiment)
     if (pinned !== undefined) return pinned
-    warn(`'${name}' is only a recording, and does not run your code: pin the token of the failure`)
+    warn(`'${name}' is only a recording, and does not run your code: keep the token of the failure`)
   }
   return { kind: 'plan', reproduction }
 }

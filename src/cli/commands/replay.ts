@@ -55,7 +55,7 @@ const SHORT_HELP: ShortHelp = {
 }
 
 const EXIT_CODES = `
-Exit code 1: the anomaly of the token or file occurs again. 2: no verdict, or a pinned fault cannot fire.
+Exit code 1: the anomaly of the token or file occurs again. 2: no verdict, or one of its faults cannot fire.
 3: the run differs from the recorded run.
 With --until or --step the exit code is 0, or 3.
 `
@@ -102,7 +102,7 @@ export function defineReplay(command: Command): void {
 
 async function findGenerated(seed: string, flags: Flags, output: CliOutput): Promise<NamedRun> {
   if (isToken(seed) || isExperimentToken(seed) || isLibraryToken(seed) || !/^[\w-]+$/.test(seed) || seed === LATEST)
-    throw new TrialError('usage', '--workload is only for a seed', 'tokens, plan files and runs name their workload')
+    throw new TrialError('usage', '--workload is only for a seed', 'tokens and run folders name their workload')
   if (isPortableSeed(seed))
     throw new TrialError('usage', 'this seed names its workload and options', 'leave out --workload and those options')
   const loaded = await loadWorkloads(flags)

@@ -44,7 +44,7 @@ export function defineReport(command: Command): void {
   takesRuns(command)
     .addOption(reporterOption(FORMATS).default(['pretty']))
     .option('--open', 'show the HTML report in the browser')
-    .addOption(new Option('--token', 'print only the token, to share or pin the failure').conflicts(NOT_WITH_TOKEN))
+    .addOption(new Option('--token', 'print only the token, to share or keep the failure').conflicts(NOT_WITH_TOKEN))
     .option('--out <DIR>', 'where reports are kept', DEFAULT_OUT)
     .action((run: string | undefined, flags: ReportFlags) =>
       runAction(flags, async output => {
@@ -82,7 +82,7 @@ async function printToken(name: string, flags: ReportFlags, output: CliOutput): 
   // The plan file of a recording has the token that starts the real processes again.
   const token = model.reproduce.token ?? readPlanFile(join(folder, PLAN_FILE)).experiment
   if (token === undefined)
-    throw new TrialError('input', `the run '${name}' has no token`, `share its folder, or pin its ${PLAN_FILE}`)
+    throw new TrialError('input', `the run '${name}' has no token`, `share its folder, or keep its ${PLAN_FILE}`)
   output.row(token)
   return ExitCode.Valid
 }

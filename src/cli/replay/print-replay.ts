@@ -21,7 +21,7 @@ import { reasonLine } from '../../../checkers/verdict.ts'
 import { statsLines } from '../../history/operation-stats.ts'
 
 const MAX_HARMLESS = 8
-const MISSED_FAULTS = 'A pinned fault or random event did not happen as planned, so the bug may remain.'
+const MISSED_FAULTS = 'A fault or random event of the token did not happen as planned, so the bug may remain.'
 
 /** A fix often removes the point of a fault, so such a replay passes. Its reason says how little that proves. */
 const reasonOf = ({ verdict, hasMissedFaults, reason }: Replayed): string | undefined =>
@@ -71,9 +71,9 @@ function printChecked({ sideEffects, run }: Replayed, output: CliOutput): void {
 }
 
 function printPin({ warnings, runs, failed, unknownReason }: PinCheck, output: CliOutput): void {
-  for (const sentence of warnings) output.warn(`pin: ${sentence}`)
+  for (const sentence of warnings) output.warn(`token: ${sentence}`)
   if (runs > 0 && failed === undefined && unknownReason === undefined)
-    output.note(`  pin          ${count(runs, 'run')} with its faults at other points did not show the failure either`)
+    output.note(`  token        ${count(runs, 'run')} with its faults at other points did not show the failure either`)
 }
 
 function printRun({ plan, result, finding }: TracedRun, output: CliOutput): void {

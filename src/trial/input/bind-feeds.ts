@@ -22,7 +22,7 @@ export function bindFeeds(plan: Plan, workload: Workload): Plan {
       'config',
       `the plan sends records to '${operation.topic}', which is no longer a feed of service '${workload.name}' ` +
         `(its feeds: ${feeds.join(', ') || 'none'})`,
-      'replace the pin with a test that names the write (`at` of runTrials), or run new trials',
+      'replace the token with a test that names the write (`at` of runTrials), or run new trials',
     )
   }
   const operations = plan.operations.map(bound)

@@ -74,7 +74,7 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
     throw new TrialError(
       'input',
       `'${name}' contains no plan`,
-      'a plan file has the fields format, build, plan and digests',
+      'a .trial.json file has the fields format, build, plan and digests',
     )
   }
   // This comes first, because the inputs of a newer format would be reported as damaged.

@@ -77,7 +77,7 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
     throw new TrialError(
       'token',
       `the plan in this token cannot run: ${problem}`,
-      'tokens have the limits of plan files',
+      'tokens have the limits of .trial.json files',
     )
   const { witnessBits, eventBits, historyBits } = content
   const anomalyBits = witnessBits & ~VIOLATION_BIT

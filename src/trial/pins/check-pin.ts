@@ -47,11 +47,11 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
   if (finding !== undefined) return { ...check, failed: { ...best, finding }, warnings: moved }
   const why = whyUntested(best, required)
   if (why === undefined) {
-    const beside = others.map(anomaly => `at another point the pinned faults lead to ${anomaly}: run new trials`)
+    const beside = others.map(anomaly => `at another point its faults lead to ${anomaly}: run new trials`)
     return { ...check, warnings: [...moved, ...beside, ...lostChoices(first), ...outdatedValues(first)] }
   }
   return pin.mayMissFaults
-    ? { ...check, warnings: [`${why.reason}; the pin passes only because an earlier release made it`] }
+    ? { ...check, warnings: [`${why.reason}; the token passes only because an earlier release made it`] }
     : { ...check, unknownReason: why, warnings: [] }
 }
 
@@ -73,7 +73,7 @@ function whyUntested(run: RunWithPoints, required: readonly number[]): UnknownRe
   if (missing.length > 0)
     return coded(
       'fault-not-fired',
-      `${count(missing.length, 'pinned fault')} cannot fire: ${missing.map(one => named(one, run)).join('; ')}`,
+      `${count(missing.length, 'planned fault')} cannot fire: ${missing.map(one => named(one, run)).join('; ')}`,
     )
   const listedIds = run.plan.nemesis?.only ?? []
   const unfired = listedIds.filter(id => !run.result.faults.some(fault => fault.id === id))
@@ -102,20 +102,20 @@ function movedText(first: RunWithPoints, { plan }: RunWithPoints, missed: readon
   })
   const why =
     missed.length === 0
-      ? 'the pinned faults no longer do harm where they were planned'
-      : `${count(missed.length, 'pinned fault')} did not fire as planned`
+      ? 'its faults no longer do harm where they were planned'
+      : `${count(missed.length, 'fault')} did not fire as planned`
   return `${why}, so ${listed(moves)}`
 }
 
 /** The service may no longer understand the stored values, for example after a field was renamed. */
 const outdatedValues = ({ plan, workload: { input } }: RunWithPoints): string[] =>
   input !== undefined && hasChangedArbitraries(plan.operations, input)
-    ? ['the arbitraries have changed, and the pin has sent its stored values: check that they still fit your code']
+    ? ['the arbitraries have changed, and the token has sent its stored values: check that they still fit your code']
     : []
 
 /** A random choice belongs to one message or disk write, and has no trigger that could be moved. */
 export function lostChoices({ plan: { choices }, result }: Pick<RunWithPoints, 'plan' | 'result'>): string[] {
   const happened = new Set(result.choicesFired.map(({ key }) => key))
   const lost = choices.mode === 'explicit' ? choices.fired.filter(({ key }) => !happened.has(key)).length : 0
-  return lost === 0 ? [] : [`${count(lost, 'pinned random event')} of plan.choices did not happen: run new trials`]
+  return lost === 0 ? [] : [`${count(lost, 'random event')} of plan.choices did not happen: run new trials`]
 }
