@@ -8,7 +8,7 @@ import { closest } from './closest.ts'
 
 export type Schema<T = unknown> = z.ZodMiniType<T>
 
-export interface Mismatch {
+interface Mismatch {
   /** Below the checked value, such as `topics[0].name`. Empty for the checked value itself. */
   readonly path: string
   readonly value: unknown

@@ -18,7 +18,7 @@ export interface WrongValue {
   readonly accepted: string
 }
 
-export type Fields = Readonly<Record<string, unknown>>
+type Fields = Readonly<Record<string, unknown>>
 
 /** `accepted`: see Check. */
 export const check = <T>(
