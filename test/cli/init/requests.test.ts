@@ -39,7 +39,8 @@ it('learns the route, port and body of a plain server, and tells the story of it
     '1',
   )
   const line = main.split('\n').findIndex(text => text.includes('writeHead(202)')) + 1
-  expect(stdout).toMatch(new RegExp(`gets request (\\d+)[^]*request \\1 with 202.*main.js:${line}[^]*after the 202`))
+  expect(stdout).toMatch(new RegExp(`> \\d+\\. \\S+ gets request \\d+.* responds with 202.*main.js:${line}`))
+  expect(stdout).toContain('response-before-write')
   expect(code).toBe(1)
 })
 

@@ -54,7 +54,7 @@ it('names in the report the rows that a client wrote, with the line', LONG, asyn
   await expect(runTrials({ workload, ...calm })).rejects.toThrow('is wrong')
   const report = readdirSync(out, { recursive: true }).find(file => String(file).endsWith('report.json'))
   const text = readFileSync(join(out, String(report)), 'utf8')
-  expect(text).toMatch(/writes bills\/\d+\/\d+: no row → /)
+  expect(text).toMatch(/writes to its database bills\/\d+\/\d+: no row → /)
   expect(text).toContain('sql.test.ts:20')
 })
 
