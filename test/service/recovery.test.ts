@@ -111,6 +111,12 @@ describe('a simulated service', () => {
     expect(outcome, reason).toMatchObject({ verdict, anomalies })
   })
 
+  it('fails for a request that it has kept back, although new steps would send it', LONG, async () => {
+    const requests = [{ path: '/orders' }, { path: '/returns' }]
+    const { outcome } = await tried({ ...SERVER, instances: 1, requests }, { OPEN_MS: '100000', KEEPS: '1' }, 1)
+    expect(outcome).toMatchObject({ verdict: 'invalid', anomalies: ['never-handled'] })
+  })
+
   it('has the story of a new step that it drops', LONG, async () => {
     const { plan, workload, result } = await tried({ ...SERVER, instances: 1 }, { OPEN_MS: '100000', DROPS: '1' }, 1)
     const { story, finding } = await traceRun({ plan, token: undefined, expected: result.digests }, workload)

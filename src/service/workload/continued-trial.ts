@@ -9,7 +9,9 @@ import type { RunObservation } from '../observation/observation.ts'
 import { observeRun } from '../observation/observe-run.ts'
 import { whyRequestsFailed } from '../verdict/accounting/refused-steps.ts'
 import { compareRun } from '../verdict/compare-run.ts'
-import { COMPARISON } from '../verdict/comparison.ts'
+import { COMPARISON, type ServiceComparison } from '../verdict/comparison.ts'
+import { defaultVerdict } from '../verdict/default-verdict.ts'
+import { checkedRunOf } from '../verdict/ids/id-findings.ts'
 import { RECOVERY_VERDICT } from '../verdict/progress/recovery.ts'
 import { RECOVERY_INPUT, stepsOf } from './recovery-steps.ts'
 import type { SimulatedReferences } from './simulated-references.ts'
@@ -24,11 +26,19 @@ export async function compareContinuedTrial(
   if (continued === undefined || findings.length > 0 || !continued.run.isDrained) return
   // The user's `check` does not see the new steps, so it needs some input of the trial itself.
   if (!(definition.defaultCheck || observed.gotInput) || !whyRequestsFailed(definition, outside, true)) return
+  // New steps may send what the service has kept back, or overwrite a wrong row, and must not hide that.
+  if (hasFailed(definition, observed, COMPARISON.in(outside))) return
   const { run, given } = continued
   const addedSteps = stepsOf(RECOVERY_INPUT.in(given)!.series)
-  const [longer, withAddedSteps] = [observeRun(definition, run), continuedRuns(runs, { given, addedSteps })]
+  const longer = observeRun(definition, run)
+  const withAddedSteps = continuedRuns(runs, { given, addedSteps })
   COMPARISON.set(run.outside, await compareRun(definition, longer, references.of(longer, withAddedSteps), stateCheck))
   CONTINUED_TRIAL.set(outside, { run, given, addedSteps })
+}
+
+function hasFailed(definition: ResolvedService, run: RunObservation, comparison: ServiceComparison | undefined) {
+  const findings = comparison === undefined ? [] : defaultVerdict(checkedRunOf(definition, run, comparison)).findings
+  return findings.some(({ anomaly }) => !definition.allowed.includes(anomaly))
 }
 
 /** A continued run keeps what was found out about the trial itself, such as the result of the user's `check`. */

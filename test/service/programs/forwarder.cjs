@@ -4,6 +4,7 @@
 // With INVALID_ID it refuses that id alone.
 // With TENANTS it refuses only the steps of the tenant whose step has failed.
 // With DROPS it accepts steps again after a failure, but no longer sends them.
+// With KEEPS it accepts the step that has failed, and sends it only with the next one.
 // With REDRIVE_MS it sends each dead letter to `shipped` after that time.
 const { createServer } = require('node:http')
 const { text } = require('node:stream/consumers')
@@ -14,6 +15,7 @@ const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.
 const producer = kafka.producer({ retry: { retries: 0 } })
 const patient = kafka.producer({ retry: { retries: 100, maxRetryTime: 1000 } })
 const openUntil = new Map()
+const kept = []
 let limitedUntil = 0
 
 async function forward(value) {
@@ -25,12 +27,14 @@ async function forward(value) {
   limitedUntil = Date.now() + Number(EVERY_MS)
   if (process.env.DROPS && openUntil.has(tenant)) return 202
   try {
-    await producer.send({ topic: 'shipped', messages: [{ key: 'all', value }] })
+    await producer.send({ topic: 'shipped', messages: [...kept.splice(0), { key: 'all', value }] })
     return 202
   } catch {
     openUntil.set(tenant, Date.now() + Number(OPEN_MS))
     if (CLOSES) server.close()
-    return 503
+    if (!process.env.KEEPS) return 503
+    kept.push({ key: 'all', value })
+    return 202
   }
 }
 
