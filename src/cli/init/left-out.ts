@@ -9,11 +9,16 @@ const RETRIES = /retr(?:y|ies)/i
 export const leftOut = (names: readonly string[], why: string): readonly string[] =>
   names.length === 0 ? [] : [`${LABEL}${names.join(', ')}: ${why}`]
 
-/** The service fills some of the topics that it reads by itself, if only after an error, so they are no input. */
-export const topicsLeftOut = (topics: readonly string[], observed: Observed | undefined, why: string) =>
-  leftOut(
-    topics.filter(topic => !observed?.topics.writes.has(topic) && !namesDeadLetters(topic) && !RETRIES.test(topic)),
-    why,
-  )
+/**
+ * The service fills some of the topics that it reads by itself, if only after an error, so they are no input. A name
+ * only suggests that, so the user is told.
+ */
+export function topicsLeftOut(topics: readonly string[], observed: Observed | undefined, why: string) {
+  const unwritten = topics.filter(topic => !observed?.topics.writes.has(topic))
+  const forErrors = unwritten.filter(topic => namesDeadLetters(topic) || RETRIES.test(topic))
+  const input = unwritten.filter(topic => !forErrors.includes(topic))
+  const guess = `unchecked ${forErrors.join(', ')}: gets no records, since the name suggests that only errors fill it`
+  return [...leftOut(input, why), ...(forErrors.length > 0 ? [guess] : [])]
+}
 
 export const isLeftOut = (fact: string): boolean => fact.startsWith(LABEL)
