@@ -80,3 +80,22 @@ describe.each([
     },
   )
 })
+
+describe('events with only the id of a request, in a sink whose rows cannot be compared', () => {
+  const inBatches: Model['handle'] = ({ n, id, fault }, world) => {
+    world.put('steps', { key: id })
+    world.memory.push(idOf(n - (n % 2)))
+    if (fault === 'batch' && n < 5) return
+    const bookings = world.memory.splice(0)
+    world.send('events', { bookings })
+    if (fault === 'twice') world.send('events', { bookings })
+  }
+
+  it.each([
+    ['', 'nothing'],
+    ['twice', 'unknown'],
+  ])('with the mistake "%s" give %s', async (fault, expected) => {
+    const deliveries: Delivery[] = [0, [1, 'batch'], [2, fault], 3, 4, 5]
+    expect(await worstReportOf([rooms(idOf, { handle: inBatches }), deliveries])).toBe(expected)
+  })
+})

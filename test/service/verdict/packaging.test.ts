@@ -56,6 +56,7 @@ describe.each<[string, Packing, string, string]>([
     'valid',
     'unknown',
   ],
+  ['Base64', (lines, ids) => [btoa(text(lines)), listing(ids)], 'unknown', 'unknown'],
   ['an unknown format', (lines, ids) => [gzipSync(text(lines)).subarray(1), listing(ids)], 'unknown', 'unknown'],
 ])('a batch in %s', (_, pack, once, twice) => {
   it.each([
@@ -64,4 +65,25 @@ describe.each<[string, Packing, string, string]>([
   ])('with the middle record in its "%s" is %s', async (fault, expected) => {
     expect(await outcomeOf(archiver(csv, pack), [[0, 'batch'], [2, fault], 4, ...odd])).toBe(expected)
   })
+})
+
+it('finds the loss of a record whose line of several ids a shorter one has replaced', async () => {
+  const model = archiver(csv, lines => [lines.join(';')])
+  expect(await outcomeOf(model, [[0, 'batch'], [2, 'batch'], 4, [0, 'batch'], 2, ...odd])).toBe('never-handled')
+})
+
+it.each([
+  ['batch', 'valid'],
+  ['keeps its total', 'wrong-state'],
+])('compares a total beside the lines of a batch: %s is %s', async (fault, expected) => {
+  const model: Model = {
+    handle(step, world) {
+      world.memory.push(step.id)
+      if (step.fault === 'batch' && step.n % 2 === 0) return
+      const lines = world.memory.splice(0).map(id => csv(id, '/docs'))
+      const cents = 5 * lines.length + (step.fault === 'keeps its total' ? 5 : 0)
+      world.put('files', { lines: text(lines), cents })
+    },
+  }
+  expect(await outcomeOf(model, [[0, 'batch'], [1, fault], 2, 3])).toBe(expected)
 })

@@ -52,9 +52,9 @@ export async function explainBatches(
   // Rows that are merely missing are lost, unless a topic still has the latest value of each key.
   const isLost = !isMerged && method !== 'latest'
   // The run with batches may itself be wrong, and only ids that can be counted would still check this sink.
-  const isUnchecked = method === undefined && (!sharesRows || comparer.hasBinaryBatches(sink, trial))
+  const isUnchecked = method === undefined && (!sharesRows || comparer.hasOpaqueBatches(sink, trial))
   if (isLost || isUnchecked) comparer.forgetBatches(sink)
-  return isUnchecked && !isLost ? () => true : ({ mayNameBatch }) => mayNameBatch === true
+  return isUnchecked && !isLost ? () => true : ({ mayBeBatched }) => mayBeBatched === true
 }
 
 /** A step without an id can join the batch of another step without changing the ids of that row. */

@@ -28,8 +28,8 @@ export interface RowDifference {
   readonly laterMs?: number
   /** Set if the rows differ in a text with a random part: how much larger its sum is, or 0 if that is not known. */
   readonly sumGrowth?: number
-  /** Set for an id that is repeated within a batch: it may be a part of the name of that batch instead. */
-  readonly mayNameBatch?: true
+  /** Set if batches may explain it, as when an id that is twice in a batch may be a part of its name. */
+  readonly mayBeBatched?: true
 }
 
 /** Returns the expected and the actual row, as far as they exist. */

@@ -18,7 +18,7 @@ import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
 import { isStored } from '../../side-effects.ts'
-import { hasBinaryBatches, repeatsInBatches } from './batch-contents.ts'
+import { hasOpaqueBatches, lossesInBatches, repeatsInBatches, wrongTotals } from './batch-contents.ts'
 import {
   equalRecords,
   lacksStoredValue,
@@ -164,7 +164,7 @@ export class SinkComparer {
       ...this.hiddenLosses(sink, expected, actual, rows),
       ...this.withClocks(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
       ...this.changedTexts(sink, expected, actual),
-      ...this.repeatsInBatches(sink, actual),
+      ...this.batchDifferences(sink, expected, actual, ofRows),
       ...this.changedHeaders(sink, expected, actual),
     ]
     this.cachedDifferences.set(model, [...earlier, [expected, actual, found]])
@@ -238,16 +238,26 @@ export class SinkComparer {
     )
   }
 
-  hasBinaryBatches(sink: string, run: RunObservation): boolean {
-    return hasBinaryBatches(this.rowsOf(run, sink), this.sinks.of(sink).ignore)
+  hasOpaqueBatches(sink: string, run: RunObservation): boolean {
+    return hasOpaqueBatches(this.rowsOf(run, sink), this.sinks.of(sink).ignore)
   }
 
-  /** Items and latest values are compared as rows, which shows a repeat among them. */
-  private repeatsInBatches(sink: string, run: RunObservation): readonly RowDifference[] {
+  /** @param ofRows the differences between the items, sums or latest values */
+  private batchDifferences(
+    sink: string,
+    expected: RunObservation,
+    actual: RunObservation,
+    ofRows: readonly RowDifference[],
+  ): readonly RowDifference[] {
     const [faultFree] = this.batched.get(sink) ?? []
-    if (faultFree === undefined || this.excluded.has(sink) || (this.modelOf(sink).method ?? 'sums') !== 'sums')
-      return []
-    return repeatsInBatches(faultFree, this.rowsOf(run, sink), this.sinks.of(sink).ignore)
+    const { method } = this.modelOf(sink)
+    if (faultFree === undefined || this.excluded.has(sink) || method === 'latest') return []
+    const { ignore } = this.sinks.of(sink)
+    const rows: RowsPair = [this.rowsOf(expected, sink), this.rowsOf(actual, sink)]
+    // An item that is repeated or missing rightly changes a total, and may be allowed.
+    if (method === 'items') return ofRows.length === 0 ? wrongTotals(faultFree, rows, ignore) : []
+    const losses = method === undefined ? lossesInBatches(faultFree, rows) : []
+    return [...losses, ...repeatsInBatches(faultFree, rows[1], ignore)]
   }
 
   private changedTexts(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {

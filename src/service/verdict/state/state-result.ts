@@ -11,6 +11,7 @@ import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
 import type { ShiftedTime, StateResult } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
+import { countIds } from './batch-contents.ts'
 import type { MayBeBatched } from './batches.ts'
 import { classifyDifferences } from './classify-differences.ts'
 import { copiesWithoutId } from './copies-without-id.ts'
@@ -77,7 +78,8 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
   const effectiveFailedSteps = failedStepsWithEffect(state)
   const references = [reference, ...state.inOtherOrders, ...state.withOtherSteps]
   const { partialRequests, unknown: ofRequests } = findPartialRequests(state)
-  const unknown = ofDifferences ?? ofRequests ?? whyLossMayBeHidden(state, written)
+  const unknown =
+    ofDifferences ?? ofRequests ?? whyLossMayBeHidden(state, written) ?? whyRepeatMayBeHidden(state, written)
   const copies = unknown === undefined ? copiesWithoutId(comparer, sinks, references, trial) : []
   const shiftedTimes = written.flatMap(sink => shiftedTimesIn(state, sink))
   const mismatches = findMismatches(comparer, sinks, [baseline, reference], trial)
@@ -123,6 +125,27 @@ function whyLossMayBeHidden(state: ComparedState, written: readonly string[]): S
     'Put the id of the input into each result, or `ignore` a generated value that several results may share. If each ' +
     `write computes the result anew, add ${sinks.line(sink, { allowed: ['never-handled'] })}, which hides any loss there`
   return { code: 'unaccounted-record', text }
+}
+
+/** The id check counts an id that later steps write too only once (entity-keys.ts), and leaves the rest to the state. */
+function whyRepeatMayBeHidden(state: ComparedState, written: readonly string[]): StateResult['unknown'] {
+  const { comparer, sinks, allowed, expected, actual } = state
+  const referenced = actual.steps.filter(({ id, isReferenced }) => isReferenced && !state.excusedIds.has(id))
+  for (const sink of referenced.length === 0 ? [] : written) {
+    const { role, ignore, delivery, allowed: ofSink } = sinks.of(sink)
+    const { method, reason } = comparer.modelOf(sink)
+    if (role !== 'result' || method !== undefined || reason === 'intermediate') continue
+    if (delivery === 'at-least-once' || [...allowed, ...ofSink].includes('handled-twice')) continue
+    const inReference = countIds(comparer.rowsOf(expected, sink), ignore)
+    const inTrial = countIds(comparer.rowsOf(actual, sink), ignore)
+    const step = referenced.find(({ id }) => (inTrial.get(id) ?? 0) > (inReference.get(id) ?? 0))
+    if (step === undefined) continue
+    const text =
+      `${withoutCredentials(sink)} has the id ${step.id} more often than without faults, and its rows cannot be ` +
+      'compared. Later steps have that id too, so put the id of each step into its own results'
+    return { code: 'unaccounted-record', text }
+  }
+  return undefined
 }
 
 /** Returns the times that have moved within the tolerance, unless the definition or a failed step excuses that. */
