@@ -194,6 +194,12 @@ describe('the default check with `sinks`', () => {
     expect(warnings).toMatchObject([{ kind: 'sink', sink: 'table bils' }])
   })
 
+  it('does not take a sink that an input variant leaves empty for a misspelled one', async () => {
+    const sinks = { 'table bills': {}, 'table refunds': {} }
+    const { warnings } = await verdictOf({ handle: bills, sinks, origin: () => ({ isVaried: true }) }, [0])
+    expect(warnings).toEqual([])
+  })
+
   const WORDS = ['dlq', 'dead-letters', 'error_log', 'spark-metrics', 'parked', 'failed', 'outbox', 'audit', 'retry']
   const name = fc.oneof(fc.constantFrom(...WORDS), fc.stringMatching(/^[a-z]{1,8}$/))
   const sink = fc.record({

@@ -29,6 +29,8 @@ function uncheckedReaderWarnings({ run, baseline }: CheckedRun): readonly Note[]
 
 /** Warns of entries of `sinks` that match nothing, because a misspelled sink would otherwise seem to be checked. */
 function unmatchedEntryWarnings({ definition, run, baseline, sinks }: CheckedRun): readonly Note[] {
+  // The baseline of an input variant may lack whole feeds, so only the user's own input can show this.
+  if (run.steps.some(({ isVaried }) => isVaried)) return []
   const seen = [...baseline.used, ...run.state.map(({ sink }) => sink), ...run.writes.map(({ sink }) => sink)]
   const matched = new Set([...new Set(seen)].flatMap(sink => [sinks.of(sink).entry, hostOf(sink)]))
   return Object.keys(definition.sinks)
