@@ -3,6 +3,7 @@ import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { type FirstDifference, isIdenticalRepeat } from '../story/first-difference.ts'
 import { setsActualValue, touchesSink } from '../story/row-match.ts'
+import { verbOf } from '../story/service-queries.ts'
 import type { Detector } from './detector.ts'
 import { claim } from './proofs.ts'
 
@@ -24,9 +25,11 @@ export const repeatedWrite: Detector = context => {
     seen.writeKind !== write.writeKind
   )
     return []
+  // The trace has only one key of a Redis script, which may be a key that the second run left alone.
+  const isScript = write.query !== undefined && verbOf(write.query.data) === 'EVAL'
   const text =
-    `${nameOf(first.event.host)} wrote to ${write.sink} for ${input.name}. It was delivered again, and ` +
-    `${nameOf(write.event.host)} wrote there a second time.`
+    `${nameOf(first.event.host)} ${isScript ? 'ran a script' : `wrote to ${write.sink}`} for ${input.name}. ` +
+    `It was delivered again, and ${nameOf(write.event.host)} ${isScript ? 'ran it' : 'wrote there'} a second time.`
   const cause = causeOf('applied-twice', text, { ...fieldsOf(difference), place: state.place }, write.event)
   return [claim(cause, write, first, delivery.start, delivery.previousDelivery.start)]
 }

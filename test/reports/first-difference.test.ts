@@ -35,6 +35,7 @@ function runOf(steps: readonly Step[], records = 2) {
     if (typeof what === 'number') service.read(time, host, what, Number(result) || what)
     else if (what.startsWith('offset')) service.commit(time, host, Number(what.slice(7)), null)
     else if (what === 'idle') service.observe(time + 60e6, host, { kind: 'service-wrote', line: '' })
+    else if (what.startsWith('EVAL')) service.script(time, host, what, 'key seen:*', result!)
     else service.query(time, host, what.replace(/…$/, ''), result, what.endsWith('…'))
   })
   const { trace } = service
@@ -166,6 +167,17 @@ describe('a redelivery', () => {
 
   it('of an upsert is the cause of a total that only a trigger writes', () => {
     expect(explain(total, [...stores(A, 0), ...stores(B, 0)], () => stores(A, 0)).cause?.code).toBe('applied-twice')
+  })
+
+  it('of a Redis script does not blame the first key of the script', () => {
+    const runs = (host: string, result: string): Step[] => [
+      [host, 0],
+      [host, `EVAL ab169538 seen:${FIRST} top`, result],
+    ]
+    const score = wrongRow('key top', { value: '7' }, '2', [FIRST])
+    const { cause } = explain(score, [...runs(A, '1'), ...runs(B, '0')], () => runs(A, '1'))
+    expect(cause?.code).toBe('applied-twice')
+    expect(cause?.text).toContain(`${B} ran it a second time.`)
   })
 
   it('that decides anew by its own earlier write is not applied twice', () => {

@@ -148,6 +148,14 @@ export class ServiceTrace {
     return this.observe(time + 1_000, host, end)
   }
 
+  /** The service runs a Redis script, whose first key is in the sink `place`. */
+  script(time: number, host: string, sql: string, place: string, result: string): this {
+    const id = this.process(host).next++
+    this.observe(time, host, { kind: 'service-queried', id, connection: 0, sql, place, source: null })
+    const end = { kind: 'service-query-ended', id, result, error: null, isOpen: false, source: null } as const
+    return this.observe(time + 1_000, host, end)
+  }
+
   /** The latest statement, which has had no response yet, gets an error. */
   fail(time: number, host: string, error: string): this {
     const id = this.process(host).next - 1
