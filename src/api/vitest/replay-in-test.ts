@@ -100,7 +100,7 @@ export async function checkReplay(
   if (failures.length > 0 && !excusesClusterBug) {
     await scope.attach(failures[0]!.report)
     const texts = failures.flatMap(failure => [failure.text, ...(isKept ? [] : keepLine(failure))])
-    throw error(...(isAsked ? [] : [`expected ${expect}`]), ...texts, ...pinLines)
+    throw error(...(isAsked ? [] : [`This replay was expected to be ${expect}.`]), ...texts, ...pinLines)
   }
   const reason = verdict === 'unknown' ? replayed.reason : replayed.versionNote
   throw error([`'${name}' is ${verdict}, not ${expect}`, reason].filter(Boolean).join(': '), ...output.lines)

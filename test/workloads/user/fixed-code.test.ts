@@ -74,7 +74,7 @@ describe('a token of a client that was wrong', () => {
 
   it('still fails with the wrong client, with its report', async () => {
     await expect(replayToken(token, { expect: 'valid', workloads: [broken], out })).rejects.toThrow(
-      /^expected valid\nFAIL lost-order .*orders are missing/,
+      /^This replay was expected to be valid.\nFAIL lost-order .*orders are missing/,
     )
   })
 

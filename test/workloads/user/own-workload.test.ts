@@ -47,7 +47,7 @@ describe('a consumer that keeps its offsets in its own database', () => {
     const again = await replayToken(token, { expect: 'lost-order', workloads: [careless], out })
     expect(again.verdict).toBe('invalid')
     await expect(replayToken(token, { expect: 'valid', workloads: [careless], out })).rejects.toThrow(
-      /expected valid\nFAIL lost-order/,
+      /This replay was expected to be valid.\nFAIL lost-order/,
     )
     await expect(replayToken(token, { expect: 'lost-order' })).rejects.toThrow(/workload/)
   })
