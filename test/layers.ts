@@ -9,6 +9,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['trial', 'service'],
   ['backend', 'register.ts'],
   ['workloads', 'reports'],
+  ['definition'],
   ['checkers', 'plan'],
   ['nemesis'],
   ['kafka'],

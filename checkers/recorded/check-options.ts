@@ -1,20 +1,10 @@
 /** The options of `checkHistory`, and the check of their types. `trial check` reads its flags into the same options. */
 import { inspect } from 'node:util'
-import { isPlainObject } from '../../src/base/kinds.ts'
+import * as z from 'zod/mini'
+import { isFields } from '../../src/base/kinds.ts'
 import { oneOf } from '../../src/base/setting-values.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
-import {
-  check,
-  findWrongValue,
-  isCount,
-  isFields,
-  isFlag,
-  isListOf,
-  isOneOf,
-  isText,
-  isWholeWithin,
-  type ValueCheck,
-} from '../../src/base/value-checks.ts'
+import { count, findMismatch, type Schema, text, wholeWithin } from '../../src/base/schema.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { DELIVERY_SEMANTICS } from '../collections/exactly-once-checker.ts'
 import { VERSION_ORDERS } from '../isolation/register-versions.ts'
@@ -163,54 +153,53 @@ export const OPTION_RANGES = {
   lossyCrashes: [0, 1_000],
 } as const
 
-const isWithin = ([least, most]: readonly [number, number]) => isWholeWithin(least, most)
+const within = ([least, most]: readonly [number, number]) => wholeWithin(least, most)
 
-const TYPES: Readonly<Record<keyof CheckHistoryOptions, ValueCheck<unknown>>> = {
-  checkers: isListOf(isText),
-  model: isText,
-  initial: check('a value that JSON can hold', value => notJsonIn(value) === undefined),
-  engine: isOneOf(...ENGINES),
-  explain: isFlag,
-  budget: isWithin(OPTION_RANGES.budget),
-  deadline: check('a function', value => typeof value === 'function'),
-  independent: isFlag,
-  anyTimes: isFlag,
-  semantics: isOneOf(...DELIVERY_SEMANTICS),
-  consistencyModel: isText,
-  versionOrders: isListOf(isOneOf(...VERSION_ORDERS)),
-  acks: isOneOf(0, 1, -1, 'all'),
-  replicationFactor: isWithin(OPTION_RANGES.replicationFactor),
-  minInsyncReplicas: isWithin(OPTION_RANGES.minInsyncReplicas),
-  unclean: isFlag,
-  idempotence: isFlag,
-  retries: isFlag,
-  maxInFlight: isWithin(OPTION_RANGES.maxInFlight),
-  isolation: isOneOf(...ISOLATION_LEVELS),
-  lossyCrashes: isWithin(OPTION_RANGES.lossyCrashes),
-  drained: isFlag,
-  equalValues: isFlag,
-  logStart: check('an object of offsets', value => isPlainObject(value) && Object.values(value).every(isCount)),
-  linearizable: isFlag,
-  duplicates: isFlag,
-  total: check('a whole number', value => typeof value === 'bigint' || Number.isSafeInteger(value)),
-  accounts: isListOf(isText),
-  negativeBalances: isFlag,
-}
+const OPTIONS = {
+  checkers: z.array(text),
+  model: text,
+  initial: z.custom(value => notJsonIn(value) === undefined, 'a value that JSON can hold'),
+  engine: z.enum(ENGINES),
+  explain: z.boolean(),
+  budget: within(OPTION_RANGES.budget),
+  deadline: z.custom(value => typeof value === 'function', 'a function'),
+  independent: z.boolean(),
+  anyTimes: z.boolean(),
+  semantics: z.enum(DELIVERY_SEMANTICS),
+  consistencyModel: text,
+  versionOrders: z.array(z.enum(VERSION_ORDERS)),
+  acks: z.literal([0, 1, -1, 'all']),
+  replicationFactor: within(OPTION_RANGES.replicationFactor),
+  minInsyncReplicas: within(OPTION_RANGES.minInsyncReplicas),
+  unclean: z.boolean(),
+  idempotence: z.boolean(),
+  retries: z.boolean(),
+  maxInFlight: within(OPTION_RANGES.maxInFlight),
+  isolation: z.enum(ISOLATION_LEVELS),
+  lossyCrashes: within(OPTION_RANGES.lossyCrashes),
+  drained: z.boolean(),
+  equalValues: z.boolean(),
+  logStart: z.record(z.string(), count, 'an object of offsets'),
+  linearizable: z.boolean(),
+  duplicates: z.boolean(),
+  total: z.custom(value => typeof value === 'bigint' || Number.isSafeInteger(value), 'a whole number'),
+  accounts: z.array(text),
+  negativeBalances: z.boolean(),
+} satisfies Record<keyof CheckHistoryOptions, Schema>
+const optionsSchema = z.partial(z.object(OPTIONS))
 
 /** A misspelled option would otherwise check another promise than the caller means. @throws TrialError('usage') */
 export function refuseWrongOptions(options: CheckHistoryOptions): void {
   const example = "for example { checkers: ['list-append'], consistencyModel: 'serializable' }"
   if (!isFields(options)) throw new TrialError('usage', 'the options of checkHistory must be an object', example)
-  for (const [name, value] of Object.entries(options)) {
-    const known = oneOf('option of checkHistory', name, Object.keys(TYPES) as (keyof typeof TYPES)[])
-    const wrong = value === undefined ? undefined : findWrongValue(value, TYPES[known])
-    if (wrong !== undefined)
-      throw new TrialError(
-        'usage',
-        `the option ${name}${wrong.place} must be ${wrong.accepted}, not ${inspect(wrong.value, { depth: 0 })}`,
-        'docs/reference/api.md describes each option, under CheckHistoryOptions',
-      )
-  }
+  for (const name of Object.keys(options)) oneOf('option of checkHistory', name, Object.keys(OPTIONS))
+  const wrong = findMismatch(optionsSchema, options)
+  if (wrong !== undefined)
+    throw new TrialError(
+      'usage',
+      `the option ${wrong.path} must be ${wrong.expected}, not ${inspect(wrong.value, { depth: 0 })}`,
+      'docs/reference/api.md describes each option, under CheckHistoryOptions',
+    )
   if (options.initial !== undefined && options.model === undefined)
     throw new TrialError('usage', 'the option initial needs a model', "for example { model: 'register', initial: 0 }")
 }

@@ -39,18 +39,23 @@ export const fits = <S extends Schema>(schema: S, value: unknown): value is z.in
 
 /** The first part of `value` that does not fit. The caller keeps `value` itself, so its objects keep their identity. */
 export function findMismatch(schema: Schema, value: unknown): Mismatch | undefined {
-  const { error } = z.safeParse(schema, value, { error: wordIssue })
-  if (error === undefined) return undefined
-  const { code, path, message, ...issue } = mostTelling(error.issues)
-  const found = {
-    path: z.core.toDotPath(path),
-    value: path.reduce<unknown>((part, key) => (part as Record<PropertyKey, unknown> | undefined)?.[key], value),
-  }
-  if (code !== 'unrecognized_keys' || !('keys' in issue))
-    return { ...found, expected: message, hint: `it must be ${message}` }
+  const issue = firstIssue(schema, value)
+  if (issue === undefined) return undefined
+  const { path, message } = issue
+  const found = { path: z.core.toDotPath(path), value: valueAt(value, path) }
+  if (issue.code !== 'unrecognized_keys') return { ...found, expected: message, hint: `it must be ${message}` }
   const unknownField = issue.keys[0]!
   return { ...found, expected: `an object without '${unknownField}'`, unknownField, hint: message }
 }
+
+/** Its message is what was expected, or for an unknown field the nearest name. */
+export function firstIssue(schema: Schema, value: unknown): Issue | undefined {
+  const { error } = z.safeParse(schema, value, { error: wordIssue })
+  return error && mostTelling(error.issues)
+}
+
+export const valueAt = (value: unknown, path: readonly PropertyKey[]): unknown =>
+  path.reduce<unknown>((part, key) => (part as Record<PropertyKey, unknown> | undefined)?.[key], value)
 
 /** `plan` and `topics[0]` give `plan.topics[0]`. */
 export const pathBelow = (root: string, path: string): string =>
@@ -104,6 +109,7 @@ export function expectedBy(schema: z.core.$ZodType): string {
   const own = def.error?.({ code: 'custom', input: undefined } as never)
   if (typeof own === 'string') return own
   if ('innerType' in def) return expectedBy(def.innerType)
+  if (def.type === 'pipe') return expectedBy(def.in)
   if (def.type === 'union') return [...new Set(def.options.map(expectedBy))].join(' or ')
   return TYPE_WORDS[def.type] ?? (values === undefined ? 'another value' : oneOfWords([...values]))
 }

@@ -163,8 +163,8 @@ const CASES: Readonly<Record<string, Case>> = {
   'a config file with an unknown key': {
     args: ['run', '--seeds', '1'],
     files: { 'trial.config.ts': 'export default { seeds: 3 }' },
-    says: /unknown key 'seeds'/,
-    hint: /known keys: run/,
+    says: /unknown field 'seeds'/,
+    hint: /known are run/,
   },
   'a config file with an unknown setting': {
     args: ['run', '--seeds', '1'],

@@ -34,10 +34,10 @@ describe('a definition of services', () => {
     [{ feed: [] }, "service 'billing' has an unknown field 'feed'"],
     [{ feeds: [{ name: 'orders/new' }] }, "the name 'orders/new' of feeds[0]"],
     [{ writes: [{ name: 'bills' }, { name: 'bills' }] }, "names the topic 'bills' twice"],
-    [{ env: { PORT: 3000 } }, "service 'billing' has env with PORT: 3000"],
+    [{ env: { PORT: 3000 } }, "service 'billing' has PORT: 3000 in `env`"],
     [{ cwd: './apps/billing' }, "has cwd: './apps/billing'"],
     [{ postgres: { migration: './sql' } }, "has an unknown field 'migration' in `postgres`"],
-    [{ postgres: { migrations: { entry: 'knex/bin/cli.js', args: 'up' } } }, 'has the migration '],
+    [{ postgres: { migrations: { entry: 'knex/bin/cli.js', args: 'up' } } }, "has args: 'up' in postgres.migrations"],
     [{ postgres: { extensions: ['postgis'] } }, "has extensions with 'postgis'"],
     [{ instances: 0 }, 'has instances: 0'],
     [{ locale: 'de_DE.UTF-8' }, "has locale: 'de_DE.UTF-8'"],
@@ -48,11 +48,36 @@ describe('a definition of services', () => {
     [{ services: { postgres: { entry: GOOD.entry } } }, "the host name 'postgres', which cannot be used"],
     [{ services: { prices: {} } }, 'has no entry in services.prices'],
     [{ standIns: ['ioredis'] }, 'has standIns: ["ioredis"]'],
-    [{ standIns: { ioredis: {} } }, 'has standIns with ioredis: {}'],
+    [{ standIns: { ioredis: {} } }, 'has ioredis: {} in `standIns`'],
     [{ standIns: { ioredis: './redis.js' } }, 'has a stub for ioredis that does not exist: ./redis.js'],
     [{ requires: ['luck'] }, "has requires with 'luck'"],
+    [{ feeds: [{ nmae: 'orders' }] }, "has an unknown field 'nmae' in feeds[0]"],
+    [{ feeds: [{ name: 'orders', checked: 'no' }] }, "has checked: 'no' in feeds[0], 'orders'"],
+    [{ writes: [{ name: 'orders', partitions: 0 }] }, "has partitions: 0 in writes[0], 'orders'"],
+    [{ writes: [{ name: 'orders', configs: { 'retention.ms': 'soon' } }] }, 'Invalid value soon'],
   ])('is refused: %j', (given, problem) => {
     expect(problemOf(given)).toContain(problem)
+  })
+
+  it.each([
+    [{ restart: 'allways' }, "did you mean 'always'?"],
+    [{ requires: ['read-stay'] }, "did you mean 'read-stays'?"],
+    [{ postgres: { migration: './sql' } }, "did you mean 'migrations'?"],
+  ])('gets the nearest name as a hint: %j', (given, hint) => {
+    expect(() => defineService({ ...GOOD, ...given } as never)).toThrow(
+      expect.objectContaining({ hint: expect.stringContaining(hint) }),
+    )
+  })
+
+  it.each([
+    { setup: [['psql', 'hunter2', 1]] },
+    { postgres: { server: 'postgres://app:hunter2@db' } },
+    { registry: { url: 'app:hunter2@registry' } },
+    { feeds: { name: 'orders', headers: { authorization: 'hunter2' } } },
+    { services: [{ env: { PASSWORD: 'hunter2' } }] },
+  ])('is refused without showing a secret: %j', given => {
+    expect(problemOf(given)).toMatch(/^service 'billing' has /)
+    expect(problemOf(given)).not.toContain('hunter2')
   })
 
   it('is refused when records would not carry their ids', () => {

@@ -17,7 +17,7 @@ import { SqlDatabase } from '../clients/sql-database.ts'
 import type { ClientContext, UserCode, Workload } from '../contract.ts'
 import { surveyClients } from '../injection/survey-clients.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
-import { checkDefinition, refuserFor, checkGenerator } from './scripts/definition-problems.ts'
+import { checkDefinition, checkGenerator } from './scripts/definition-problems.ts'
 import { SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
 import {
   drainForUser,
@@ -64,6 +64,7 @@ import { clientScript } from './operations/client-script.ts'
 import { needsCleanElections } from './required-settings.ts'
 import { compareRecovery, recoveryVerdict } from './operations/recovery.ts'
 import { withRecheck } from './scripts/recheck.ts'
+import { refuserFor } from '../../src/definition/refusal.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -243,7 +244,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
 /** Lists the clients of a generator among `clients`, so that they get machines and faults as the others do. */
 function withAllClients(options: object): WorkloadDefinition {
   if (!hasGenerator(options)) return options as WorkloadDefinition
-  checkGenerator(options, refuserFor(options.name))
+  checkGenerator(options, refuserFor('workload', options.name))
   const own = clientNames(options).map(name => [name, options.client])
   return { ...options, topics: options.topics ?? [], clients: { ...Object.fromEntries(own), ...options.clients } }
 }
@@ -259,7 +260,7 @@ function generatedClientsOf(definition: WorkloadDefinition): GeneratedClients | 
 function givenOf(definition: WorkloadDefinition, folder: string): GivenSettings {
   const [server, producer] = [serverConfigOf(definition.brokerConfig), givenOnly(definition.producerConfig ?? {})]
   const topics = topicsOf(definition)
-  const refuse = refuserFor(definition.name)
+  const refuse = refuserFor('workload', definition.name)
   const { cluster, warnings } = givenClusterOf(definition.cluster, folder, { topics, server, producer }, refuse)
   return {
     ...(cluster && { cluster, warnings }),

@@ -1,11 +1,10 @@
 /** The `cluster` of a user's definition: reads its files, and refuses what the definition says otherwise. */
 import { resolve } from 'node:path'
-import { shownValue as shown } from '../../src/base/shown-value.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import { count } from '../../src/base/words.ts'
 import { readCluster } from '../../src/config/formats/cluster/read-cluster.ts'
 import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../../src/config/client.ts'
-import { DEFAULT_SERVER_CONFIG, METADATA_MODES, type ServerConfig } from '../../src/config/cluster.ts'
+import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../src/config/cluster.ts'
 import {
   type ClusterFacts,
   type DescribedCluster,
@@ -15,7 +14,7 @@ import {
 import { type GivenCluster, MAX_BROKERS } from '../../src/config/given-settings.ts'
 import { settingOfField } from '../../src/config/server-settings.ts'
 import type { UserTopic } from './fed-topics.ts'
-import type { Refuse } from './scripts/definition-problems.ts'
+import type { Refuse } from '../../src/definition/refusal.ts'
 
 /** The files of your cluster, with the facts that they lack. */
 export interface ClusterDefinition extends ClusterFacts {
@@ -39,34 +38,6 @@ const KEPT = [
   'logFlushSchedulerIntervalMs',
 ] as const satisfies readonly (keyof ServerConfig)[]
 
-const isText = (value: unknown): boolean => typeof value === 'string'
-const areTexts = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && Object.values(value).every(isText)
-
-const FIELDS: Readonly<Record<keyof ClusterDefinition, readonly [(value: unknown) => boolean, takes: string]>> = {
-  files: [value => Array.isArray(value) && value.length > 0 && value.every(isText), "paths: ['compose.yaml']"],
-  brokers: [Number.isInteger, 'a whole number'],
-  controllers: [Number.isInteger, 'a whole number'],
-  zones: [Number.isInteger, 'a whole number'],
-  racks: [areTexts, "racks by server: { 'kafka-1': 'north' }"],
-  disks: [value => value === 'persistent' || value === 'ephemeral', "'persistent' or 'ephemeral'"],
-  release: [isText, "a text: '3.9'"],
-  metadata: [value => METADATA_MODES.some(mode => mode === value), "'kraft' or 'zookeeper'"],
-  set: [areTexts, "texts by Kafka's names: { 'min.insync.replicas': '2' }"],
-}
-
-function checked(given: unknown, refuse: Refuse): ClusterDefinition {
-  const definition = (typeof given === 'object' && !Array.isArray(given) ? given : { files: given }) ?? {}
-  for (const [field, value] of Object.entries({ files: undefined, ...definition })) {
-    if (!Object.hasOwn(FIELDS, field))
-      refuse(`has an unknown field '${field}' in \`cluster\``, `known are ${Object.keys(FIELDS).join(', ')}`)
-    const [accepts, takes] = FIELDS[field as keyof ClusterDefinition]
-    if ((value !== undefined || field === 'files') && !accepts(value))
-      refuse(`has cluster.${field}: ${shown(value)}`, `it takes ${takes}`)
-  }
-  return definition as ClusterDefinition
-}
-
 /** The readers name the flags of `trial guarantees`, which are fields here. */
 const withFields = (text: string): string =>
   text.replace(
@@ -74,8 +45,8 @@ const withFields = (text: string): string =>
     (_, name: string) => `cluster.${name === 'rack' ? 'racks' : name}`,
   )
 
-function described(given: unknown, folder: string, refuse: Refuse): DescribedCluster {
-  const { files, ...facts } = checked(given, refuse)
+function described(given: readonly string[] | ClusterDefinition, folder: string, refuse: Refuse): DescribedCluster {
+  const { files, ...facts } = 'files' in given ? given : { files: given }
   try {
     const paths = files.map(file => resolve(folder, file))
     return readCluster(paths, facts)
@@ -120,7 +91,7 @@ interface BesideCluster {
 
 /** @param folder the paths begin here */
 export function givenClusterOf(
-  given: unknown,
+  given: readonly string[] | ClusterDefinition | undefined,
   folder: string,
   beside: BesideCluster,
   refuse: Refuse,

@@ -18,10 +18,11 @@ import type { ServiceDefinition } from '../definition/definition.ts'
 import type { Outcome } from '../requests/exchange.ts'
 import { isAccepted, isCutOff, type RequestMessage, requestOf } from '../requests/http-messages.ts'
 import { checkHeaders } from '../requests/problems.ts'
-import { checkFields } from '../definition/unknown-fields.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import type { ApiDefinition, ApiInvocation, ApiResponse } from './definition.ts'
 import { MASKED } from '../input/response-references.ts'
+import { checkShape } from '../../definition/refusal.ts'
+import { apiRequest } from '../../definition/input-schemas.ts'
 
 /** A call as the plan stores it. The route of its request is the name of its operation. */
 export interface StoredCall {
@@ -129,7 +130,7 @@ export class ServiceApi implements ApiPromise {
     // The headers may hold secrets, so the request is not shown.
     if (!isObject(request as unknown) || typeof request.path !== 'string' || !request.path.startsWith('/'))
       this.refuse(`has a \`request\` of ${f} that returned no \`path\` which begins with /`, REQUEST_HINT)
-    checkFields(request, ['method', 'path', 'headers', 'body'], ` in the request of ${f}`, this.refuse)
+    checkShape(apiRequest, request, this.refuse, ` in the request of ${f}`)
     const { path, headers = {}, body = null, method = body === null ? 'GET' : 'POST' } = request
     const message = this.ofUser(`the \`request\` of ${f}`, () => requestOf({ method, path, headers }, call.id, body))
     checkHeaders(message.headers, ` in the request of ${f}`, this.refuse)

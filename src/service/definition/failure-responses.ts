@@ -1,9 +1,9 @@
 /** Validates and looks up `failureResponses`, the responses with which a definition says that its hosts can fail. */
-import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { injectedResponse, type InjectedResponse, responseProblem, responseText } from '../../base/failure-response.ts'
 import { isFields } from '../../base/kinds.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { ServiceDefinition } from './definition.ts'
+import type { Refuse } from '../../definition/refusal.ts'
 
 type Listing = Pick<ServiceDefinition, 'failureResponses'>
 

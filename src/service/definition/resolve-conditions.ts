@@ -2,14 +2,12 @@
  * Resolves the `conditions` of a service's definition: ordinary circumstances of production, such as a backlog, that
  * the service must survive. Four of them are also top-level fields, which this file merges in.
  */
-import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
-import { TrialError } from '../../base/trial-error.ts'
-import { onlyConditions, type ResolvedConditions, type StatedConditions } from '../../config/conditions.ts'
+import { onlyConditions, type ResolvedConditions } from '../../config/conditions.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import { boundsOf, readStated } from '../../plan/conditions/stated-conditions.ts'
 import type { ServiceDefinition } from './definition.ts'
-import { checkFields } from './unknown-fields.ts'
 import { isCollisions, isUpdates } from '../../config/variants.ts'
+import { refuserFor } from '../../definition/refusal.ts'
 
 type Given = Pick<
   ServiceDefinition,
@@ -20,7 +18,7 @@ const NAMES = CATALOGUE.map(({ name }) => name)
 
 /** @throws TrialError('config') */
 export function resolveConditions(given: Given): ResolvedConditions {
-  const stated = statedBy(given)
+  const stated = readStated(given.conditions ?? {}, refuserFor('service', given.name))
   const { backlog = 0, brokenRecords = false, lateTopics = [], ordered = stated.ordered === true } = given
   const isOn = (field: boolean | readonly unknown[]) => Number(typeof field === 'boolean' ? field : field.length > 0)
   const ofInput = { brokenRecords: isOn(brokenRecords), backlog, lateTopics: isOn(lateTopics) }
@@ -35,12 +33,4 @@ export function resolveConditions(given: Given): ResolvedConditions {
     ...(statedUpdates.length > 0 && { statedUpdates }),
     ...(statedCollisions.length > 0 && { statedCollisions }),
   }
-}
-
-function statedBy({ name, conditions = {} }: Given): StatedConditions {
-  const refuse: Refuse = (what, hint) => {
-    throw new TrialError('config', `service '${name}' ${what}`, hint)
-  }
-  checkFields(conditions, NAMES, ' in `conditions`', refuse)
-  return readStated(conditions, refuse)
 }

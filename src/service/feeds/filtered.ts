@@ -1,5 +1,4 @@
 /** Validates and applies `filtered`, with which a feed names the records that its service ignores on purpose. */
-import { isCount, type Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { shownValue } from '../../base/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ObservedStep } from '../observation/observation.ts'
@@ -7,19 +6,18 @@ import { messageOf } from '../registry/codec.ts'
 import type { FedTopicDefinition } from './definition.ts'
 import { jsonIn } from './responses.ts'
 import { loadedSamplesOf } from './samples/sampled-input.ts'
-
-const PREDICATE = "filtered: ({ value }) => value.type === 'ping'"
+import type { Refuse } from '../../definition/refusal.ts'
+import { FILTER_EXAMPLE } from '../../definition/input-schemas.ts'
 
 export function checkFiltered(feed: FedTopicDefinition, refuse: Refuse): void {
   const { name, filtered = [] } = feed
   if (typeof filtered === 'function') return
   const what = `has filtered: ${shownValue(filtered)} for topic '${name}'`
-  if (!Array.isArray(filtered))
-    refuse(what, `name the ignored records by their samples, as in filtered: [2, 5], or as in ${PREDICATE}`)
   const samples = loadedSamplesOf(feed)?.samples
-  if (samples === undefined && filtered.length > 0) refuse(`${what}, which has no samples`, `write ${PREDICATE}`)
+  if (samples === undefined && filtered.length > 0) refuse(`${what}, which has no samples`, `write ${FILTER_EXAMPLE}`)
   const last = samples?.at(-1)?.number ?? 0
-  if (!filtered.every(sample => isCount(sample, 1, last))) refuse(what, `positions of samples, from 1 to ${last}`)
+  if (!filtered.every(sample => Number.isInteger(sample) && sample >= 1 && sample <= last))
+    refuse(what, `positions of samples, from 1 to ${last}`)
 }
 
 /** @throws TrialError('config') if the user's function throws */

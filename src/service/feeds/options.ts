@@ -95,12 +95,11 @@ export const brokenKindsOf = (feed: FedTopicDefinition, kinds: readonly BrokenKi
 
 /** Adds a feed for each late topic that is like another. They come last, since sends name their feed by its index. */
 export function withLateFeeds<T extends WithFeeds>(definition: T): T {
-  const { feeds, lateTopics } = definition
-  // Malformed options are refused later, by option-problems.ts.
-  if (!Array.isArray(lateTopics) || !Array.isArray(feeds)) return definition
+  const { feeds, lateTopics = [] } = definition
   const copies = lateTopics.flatMap(late => {
-    const model = feeds.find(feed => feed?.name === late?.like)
-    return model === undefined || late?.like === undefined ? [] : [{ ...model, name: late.name }]
+    if (typeof late === 'string') return []
+    const model = feeds.find(feed => feed.name === late.like)
+    return model === undefined ? [] : [{ ...model, name: late.name }]
   })
   return { ...definition, feeds: [...feeds, ...copies] }
 }

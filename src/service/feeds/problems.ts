@@ -8,12 +8,10 @@ import { extname, resolve } from 'node:path'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { decodeUtf8 } from '../../base/utf8.ts'
-import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { messageOf } from '../registry/codec.ts'
 import { optionsOf, type Part, SCHEMA_FILES } from '../registry/topic-schemas.ts'
-import { checkFields } from '../definition/unknown-fields.ts'
 import { FIRST_ID, idsIn } from '../side-effects.ts'
 import type { FedTopicDefinition, RecordData, SchemaDefinition } from './definition.ts'
 import { isText, possibleIds, textOfBytes } from './encoded-ids.ts'
@@ -33,6 +31,9 @@ import { checkFiltered } from './filtered.ts'
 import { followsIds, usesDefaultCheck } from '../definition/resolve-service.ts'
 import { hasSingleRecords, type InputDefinition } from '../input/generate-entity.ts'
 import { isError, isPromise } from '../../base/kinds.ts'
+import type { Refuse } from '../../definition/refusal.ts'
+import { SCHEMA_HINT } from '../../definition/input-schemas.ts'
+import { RESPONSES_HINT } from '../../definition/service-schema.ts'
 
 const SOURCES = ['file', 'avro', 'protobuf', 'json'] as const
 const SEEDS_TRIED = 12
@@ -52,27 +53,15 @@ export function checkSurroundings(definition: ServiceDefinition, folder: string,
   const { feeds, writes = [], registry, responses = {} } = definition
   for (const { name, schema, keySchema } of [...feeds, ...writes])
     for (const one of [schema, keySchema]) if (one !== undefined) checkSchema(one, `topic '${name}'`, folder, refuse)
-  if (registry !== undefined && registry !== true) {
-    checkFields(registry, ['subjects', 'url'], ' in `registry`', refuse)
-    const { subjects = {}, url = 'http://registry' } = registry
-    if (!isObject(subjects)) refuse(`has subjects: ${shown(subjects)}`, "give { 'taxi.Fare': './fare.avsc' }")
-    for (const [subject, one] of Object.entries(subjects)) checkSchema(one, `subject '${subject}'`, folder, refuse)
-    if (!/^https?:\/\//.test(url) || !URL.canParse(url))
-      refuse('has a `url` in `registry` that is no URL', "such as 'http://localhost:8085'")
-  }
-  const hint = "give bodies or functions by `[METHOD] host[/path]`: { 'GET rates.example.com/eur': { rate: 1.1 } }"
-  if (!isObject(responses)) refuse(`has responses: ${shown(responses)}`, hint)
+  const subjects = registry === true ? {} : (registry?.subjects ?? {})
+  for (const [subject, one] of Object.entries(subjects)) checkSchema(one, `subject '${subject}'`, folder, refuse)
   for (const [pattern, response] of Object.entries(responses)) {
-    if (!RESPONSE_PATTERN.test(pattern)) refuse(`has a response for ${shown(pattern)}, which is no address`, hint)
-    if (response === undefined) refuse(`has the response undefined for '${pattern}'`, hint)
+    if (!RESPONSE_PATTERN.test(pattern))
+      refuse(`has a response for ${shown(pattern)}, which is no address`, RESPONSES_HINT)
+    if (response === undefined) refuse(`has the response undefined for '${pattern}'`, RESPONSES_HINT)
   }
   checkSeeds(definition, refuse)
-  for (const { name, checked = true } of feeds)
-    if (typeof checked !== 'boolean') refuse(`has checked: ${shown(checked)} for topic '${name}'`, 'true or false')
   for (const feed of feeds) checkFiltered(feed, refuse)
-  for (const { name, times = {} } of feeds)
-    if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
-      refuse(`has times: ${shown(times)} for topic '${name}'`, "give counts by sink: { 'table entries': 2 }")
   // A `command` may have no inputs here, because its feeds are then learned from a run.
   const inputs = [...feeds, ...(definition.requests ?? [])]
   if (
@@ -89,15 +78,10 @@ export function checkSurroundings(definition: ServiceDefinition, folder: string,
 
 function checkSchema(schema: SchemaDefinition, of: string, folder: string, refuse: Refuse): void {
   const options = optionsOf(schema)
-  checkFields(options, [...SOURCES, 'message', 'references', 'subject', 'registry'], ` as a schema of ${of}`, refuse)
-  const { file, references = [], message = '', subject = '', registry = true } = options
-  const hint = "give a file, './trip.avsc', or options: { file: './trips.proto', message: 'Trip', registry: false }"
+  const { file, references = [] } = options
   if (SOURCES.filter(source => options[source] !== undefined).length !== 1)
-    refuse(`has a schema of ${of} that needs exactly one of ${SOURCES.join(', ')}`, hint)
-  const files = Array.isArray(references) ? [...(file === undefined ? [] : [file]), ...references] : [undefined]
-  if ([...files, message, subject].some(text => typeof text !== 'string') || typeof registry !== 'boolean')
-    refuse(`has the schema ${shown(schema)} of ${of}`, hint)
-  for (const one of files as readonly string[]) {
+    refuse(`has a schema of ${of} that needs exactly one of ${SOURCES.join(', ')}`, SCHEMA_HINT)
+  for (const one of file === undefined ? references : [file, ...references]) {
     if (SCHEMA_FILES[extname(one)] === undefined)
       refuse(`has a schema of ${of} in an unknown format: ${one}`, `known are ${Object.keys(SCHEMA_FILES).join(', ')}`)
     if (!existsSync(resolve(folder, one)))

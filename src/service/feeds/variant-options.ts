@@ -3,12 +3,12 @@
  * user's input with one change, such as records that share a key.
  */
 import { isObject } from '../../../workloads/user/input/record-parts.ts'
-import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { shownValue } from '../../base/shown-value.ts'
 import { isCollisions, isUpdates, parseVariant, VARIANT_KINDS } from '../../config/variants.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { loadedSamplesOf } from './samples/sampled-input.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
+import type { Refuse } from '../../definition/refusal.ts'
 
 export const mayVary = (input: { readonly vary?: boolean }): boolean =>
   input.vary ?? loadedSamplesOf(input) !== undefined
@@ -26,12 +26,7 @@ function isVariantName(name: string): boolean {
   return variant !== undefined && /^(?:value|key|headers)(?:\.|$)/.test(variant.field ?? 'value')
 }
 
-export function checkVariantOptions(
-  { variants = false, feeds, requests = [] }: ServiceDefinition,
-  refuse: Refuse,
-): void {
-  for (const { vary = true } of [...feeds, ...requests])
-    if (typeof vary !== 'boolean') refuse(`has vary: ${shownValue(vary)}`, 'true or false')
+export function checkVariantOptions({ variants = false }: ServiceDefinition, refuse: Refuse): void {
   const isEntry = ([name, value]: readonly [string, unknown]): boolean =>
     (value === false || (value === true && (isUpdates(name) || isCollisions(name)))) &&
     (isVariantName(name) || VARIANT_KINDS.some(kind => kind === name))

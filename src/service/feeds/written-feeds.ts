@@ -1,5 +1,4 @@
 /** Merges the settings of a topic that a definition lists in both `feeds` and `writes`. */
-import { isTopicSetting } from '../../../workloads/user/scripts/definition-problems.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 
 /** `feeds` wins a conflict. A value in `writes` that is not used gets a warning. */
@@ -12,10 +11,8 @@ export function mergeWrittenFeeds(given: ResolvedService): {
     const ofFeed = new Map(Object.entries(fed))
     const entries = Object.entries(written).filter(([name, value]) => {
       if (value === undefined || value === ofFeed.get(name)) return false
-      const isFree = ofFeed.get(name) === undefined
-      if (isFree && isTopicSetting(name, value)) return true
-      const reason = isFree ? 'it is not valid' : '`feeds` gives another value'
-      warnings.push(`${name} of '${topic}' in \`writes\` is not used, because ${reason}`)
+      if (ofFeed.get(name) === undefined) return true
+      warnings.push(`${name} of '${topic}' in \`writes\` is not used, because \`feeds\` gives another value`)
       return false
     })
     return Object.fromEntries(entries)

@@ -1,8 +1,6 @@
 /** Validates the `entities` of a service's definition before any trial begins, by generating some of each kind. */
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { isHeaders } from '../../../workloads/user/input/record-parts.ts'
-import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
-import { checkFields } from '../definition/unknown-fields.ts'
 import type { EntityDefinition } from './definition.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from './generate-entity.ts'
 import { STEP_NAME } from './response-references.ts'
@@ -11,28 +9,27 @@ import { linksOf, stepModels } from './sample-steps.ts'
 import { MAX_MODELS } from '../feeds/samples/model-ids.ts'
 import { lateTopicsOf } from '../feeds/options.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
+import { type Refuse, checkShape } from '../../definition/refusal.ts'
+import { sampleStep } from '../../definition/input-schemas.ts'
+import { ENTITIES_EXAMPLE } from '../../definition/service-schema.ts'
 
 const SAMPLES = 20
-const EXAMPLE = "entities: [{ name: 'order', steps: [{ topic: 'orders', value: (id, key) => ({ id, key }) }] }]"
 
 export function checkEntities(service: InputDefinition, refuse: Refuse): void {
   const { definition } = service
   const { entities = [], feeds } = definition
-  if (!Array.isArray(entities)) refuse('has `entities` that are no list', EXAMPLE)
-  for (const [index, entity] of (entities as readonly EntityDefinition[]).entries()) {
+  for (const [index, entity] of entities.entries()) {
     const place = ` in entities[${index}]`
-    checkFields(entity, ['name', 'key', 'steps', 'headers'], place, refuse)
-    const { name, key, headers = {} } = entity
-    if (typeof name !== 'string' || !STEP_NAME.test(name) || entities.findIndex(one => one.name === name) < index)
+    const { name, headers = {} } = entity
+    if (!STEP_NAME.test(name) || entities.findIndex(one => one.name === name) < index)
       refuse(`has name: ${shown(name)}${place}`, 'give each kind of entity its own name of letters, digits and dashes')
-    if (key !== undefined && typeof key !== 'function') refuse(`has key: ${shown(key)}${place}`, 'n => `order-${n}`')
     if (typeof headers !== 'function' && !isHeaders(headers))
       refuse(`has headers${place} that cannot be sent`, 'give texts or numbers by name')
     if (sampleStepsOf(entity).length > 0) checkSamples(definition, entity, place, refuse)
     const sample = () =>
       Array.from({ length: SAMPLES }, (_, seed) => newEntity(service, entity, { number: seed + 1, firstId: 1, seed }))
     const steps = sample().flat()
-    if (steps.length === 0) refuse(`has no steps${place}`, EXAMPLE)
+    if (steps.length === 0) refuse(`has no steps${place}`, ENTITIES_EXAMPLE)
     if (JSON.stringify(steps) !== JSON.stringify(sample().flat()))
       refuse(`has steps${place} that differ each time`, 'take times and random values from arbitraries')
   }
@@ -47,7 +44,7 @@ function checkSamples(definition: ResolvedService, entity: EntityDefinition, pla
   if (steps.length < (entity.steps as readonly unknown[]).length || entity.key !== undefined)
     refuse(`has samples beside other steps or a \`key\`${place}`, 'add the other steps to the file of the samples')
   for (const step of steps) {
-    checkFields(step, ['topic', 'sample'], place, refuse)
+    checkShape(sampleStep, step, refuse, place)
     const { topic, sample } = step
     const loaded = loadedSamplesOf(definition.feeds.find(({ name }) => name === topic) ?? {})
     if (loaded === undefined || lateTopicsOf(definition).includes(topic))

@@ -7,9 +7,7 @@ import { isArbitrary } from '../../base/shrinkable.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import type { InputOperation } from '../../config/input.ts'
 import { storedParts } from '../../../workloads/user/input/store-input.ts'
-import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
-import { checkFields } from '../definition/unknown-fields.ts'
 import { encodePart } from '../feeds/fed-records.ts'
 import { lateTopicsOf } from '../feeds/options.ts'
 import { checkHeaders, checkTarget } from '../requests/problems.ts'
@@ -20,9 +18,8 @@ import type { InputDefinition } from './generate-entity.ts'
 import { referencesIn, STEP_NAME } from './response-references.ts'
 import { recordOfStep, requestOfStep } from './step-messages.ts'
 import { checkIds } from './value-rules.ts'
-
-const RECORD_FIELDS = ['name', 'topic', 'value', 'headers', 'checked']
-const REQUEST_FIELDS = ['name', 'method', 'path', 'headers', 'body', 'service', 'port', 'checked']
+import { type Refuse, checkShape } from '../../definition/refusal.ts'
+import { recordStep, requestStep } from '../../definition/input-schemas.ts'
 
 const refuse: Refuse = (what, hint) => {
   throw new Error(`a step ${what}; ${hint}`)
@@ -33,8 +30,7 @@ export function checkStep(given: unknown, definition: ServiceDefinition): Entity
   if (typeof given !== 'object' || given === null || !('topic' in given || 'path' in given))
     refuse('is neither a record nor a request', 'give it a `topic` or a `path`')
   const step = given as EntityStep
-  checkFields(step, 'topic' in step ? RECORD_FIELDS : REQUEST_FIELDS, '', refuse)
-  checkTarget(step, definition, '', refuse)
+  checkShape('topic' in step ? recordStep : requestStep, step, refuse)
   if ('topic' in step) {
     if (!definition.feeds.some(({ name }) => name === step.topic))
       refuse(`has the unknown topic ${shown(step.topic)}`, 'list the topic in `feeds`')
@@ -42,6 +38,7 @@ export function checkStep(given: unknown, definition: ServiceDefinition): Entity
       refuse(`has the late topic '${step.topic}'`, 'the topics of steps must exist from the start')
     if (step.value === undefined) refuse('has no `value`', 'a tombstone has `value: null`')
   } else {
+    checkTarget(step, definition, '', refuse)
     if (step.name !== undefined && !STEP_NAME.test(step.name))
       refuse(`has the name ${shown(step.name)}`, 'use letters, digits and dashes')
   }

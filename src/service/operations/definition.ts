@@ -6,11 +6,12 @@ import {
   type Invocation,
   type OperationGenerator,
 } from '../../../workloads/user/operations/definition.ts'
-import { checkOperations, type Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
+import { checkOperations } from '../../../workloads/user/scripts/definition-problems.ts'
 import { checkCheckers, type WorkloadChecker } from '../../../workloads/user/scripts/history-checkers.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import type { Program } from '../definition/programs.ts'
 import { hasOnlyCalls } from '../definition/resolve-service.ts'
+import type { Refuse } from '../../definition/refusal.ts'
 
 /** The argument of the default export of an `entry` that performs generated operations. */
 export interface ModuleContext extends ClientIdentity {
@@ -40,7 +41,7 @@ export interface OperationOptions {
   readonly checkers?: readonly WorkloadChecker[]
 }
 
-export const OPERATION_FIELDS = ['generator', 'finalOperations', 'operations', 'checkers'] as const
+const OPERATION_FIELDS = ['generator', 'finalOperations', 'operations', 'checkers'] as const
 
 /** Client libraries keep Kafka's timeouts, so an open transaction alone may hold up a reader for over a minute. */
 const RECOVERY_MS = 300_000

@@ -2,16 +2,14 @@
  * Validates `requests` in a service's definition before any trial runs. It calls the user's functions to see whether
  * the requests can be sent and contain their ids.
  */
-import { METHODS, validateHeaderName, validateHeaderValue } from 'node:http'
+import { validateHeaderName, validateHeaderValue } from 'node:http'
 import { shownValue as shown } from '../../base/shown-value.ts'
-import { isCount, type Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { isText, textOfBytes } from '../feeds/encoded-ids.ts'
 import { refuseLostContent, toJson } from '../../../workloads/user/input/stored-data.ts'
 import { FIRST_ID, idsIn } from '../side-effects.ts'
 import { ADD_DATABASE, takesSeeds } from '../definition/stores.ts'
-import { checkFields } from '../definition/unknown-fields.ts'
 import type { RequestDefinition } from './definition.ts'
 import { encodeRequest, requestOf } from './http-messages.ts'
 import {
@@ -24,9 +22,7 @@ import {
 import { isArbitrary } from '../../base/shrinkable.ts'
 import { followsIds } from '../definition/resolve-service.ts'
 import { isPromise } from '../../base/kinds.ts'
-
-const FIELDS = ['method', 'path', 'headers', 'body', 'samples', 'service', 'port', 'seed', 'vary', 'checked', 'times']
-export const REQUESTS_EXAMPLE = "requests: [{ path: '/orders', body: id => ({ orderId: id }) }]"
+import type { Refuse } from '../../definition/refusal.ts'
 
 const isHeaders = (value: unknown): boolean =>
   isObject(value) && Object.values(value).every(one => /string|number|undefined/.test(typeof one))
@@ -47,14 +43,9 @@ const PARTS = {
 
 export function checkRequests(definition: ServiceDefinition, refuse: Refuse): void {
   const { requests = [] } = definition
-  if (!Array.isArray(requests)) refuse(`has requests: ${shown(requests)}`, `give a list: ${REQUESTS_EXAMPLE}`)
-  for (const [index, request] of (requests as readonly RequestDefinition[]).entries()) {
+  for (const [index, request] of requests.entries()) {
     const place = ` in requests[${index}]`
-    checkFields(request, FIELDS, place, refuse)
     checkTarget(request, definition, place, refuse)
-    const { times = {} } = request
-    if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
-      refuse(`has times: ${shown(times)}${place}`, "give counts by sink: { 'table entries': 2 }")
     for (const part of ['path', 'headers', 'body', 'seed'] as const) checkPart(request, part, place, refuse)
     if (request.seed !== undefined && !takesSeeds(definition))
       refuse(`has a seed${place}, but no database for it`, ADD_DATABASE)
@@ -63,18 +54,14 @@ export function checkRequests(definition: ServiceDefinition, refuse: Refuse): vo
 }
 
 export function checkTarget(
-  request: Pick<RequestDefinition, 'method' | 'service' | 'port' | 'checked'>,
+  request: Pick<RequestDefinition, 'service'>,
   { name, services = {} }: ServiceDefinition,
   place: string,
   refuse: Refuse,
 ): void {
-  const { method = 'POST', service = name, port = 80, checked = true } = request
+  const { service = name } = request
   const programs = [name, ...Object.keys(services)]
-  if (typeof method !== 'string' || !METHODS.includes(method.toUpperCase()))
-    refuse(`has method: ${shown(method)}${place}`, "a method of HTTP, such as 'POST'")
   if (!programs.includes(service)) refuse(`has service: ${shown(service)}${place}`, `one of: ${programs.join(', ')}`)
-  if (!isCount(port, 1, 65_535)) refuse(`has port: ${shown(port)}${place}`, 'a whole number from 1 to 65535')
-  if (typeof checked !== 'boolean') refuse(`has checked: ${shown(checked)}${place}`, 'true or false')
 }
 
 export function checkHeaders(headers: Readonly<Record<string, string>>, place: string, refuse: Refuse): void {

@@ -14,7 +14,10 @@ import { IS_COMPILED, programFile } from '../../base/package-folder.ts'
 import { upToDate } from '../../base/reload.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { METADATA_MODES, type MetadataMode } from '../../config/cluster.ts'
+import { type MetadataMode } from '../../config/cluster.ts'
+import { isFields } from '../../base/kinds.ts'
+import { checkShape, type Refuse, refuserFor } from '../../definition/refusal.ts'
+import { configSchema } from '../../definition/config-schema.ts'
 
 /** The default export of `trial.config.ts`. */
 export interface TrialConfig {
@@ -47,7 +50,6 @@ export function defineConfig(config: TrialConfig): TrialConfig {
   return config
 }
 
-const KNOWN = ['run', 'profiles', 'workloads', 'metadata']
 export const CONFIG_FILES = ['trial.config.ts', 'trial.config.mts', 'trial.config.js', 'trial.config.mjs']
 
 export function findConfigFile(directory: string): string | undefined {
@@ -63,34 +65,16 @@ export async function loadConfig(path: string): Promise<TrialConfig> {
       'give --config the path of a trial.config.ts',
     )
   const loaded = await importDefault(path)
-  if (!isObject(loaded))
+  if (!isFields(loaded))
     throw new TrialError(
       'config',
       `config file '${path}' ${loaded === undefined ? 'has no default export' : `exports ${shown(loaded)}, which is no object`}`,
       `write \`export default defineConfig({ ... })\`${typeof loaded === 'function' ? ', or call the function' : ''}`,
     )
-  for (const key of Object.keys(loaded)) {
-    if (!KNOWN.includes(key))
-      throw new TrialError(
-        'config',
-        `config file '${path}' has an unknown key '${key}'`,
-        `known keys: ${KNOWN.join(', ')}`,
-      )
-  }
-  const { run = {}, profiles = {}, workloads = [], metadata = 'kraft' } = loaded as { readonly [key: string]: unknown }
-  const refuse = (what: string, hint: string): never => {
-    throw new TrialError('config', `config file '${path}' ${what}`, hint)
-  }
-  if (!METADATA_MODES.some(mode => mode === metadata))
-    refuse(`has metadata: ${shown(metadata)}`, "`metadata` is 'kraft' or 'zookeeper'")
-  if (!isObject(run))
-    refuse(`has run: ${shown(run)}`, '`run` holds flags of `trial run` by their long names: { seeds: 200 }')
-  if (!isObject(profiles) || !Object.values(profiles).every(isObject))
-    refuse(`has profiles: ${shown(profiles)}`, "`profiles` names sets of flags: { nightly: { time: '30m' } }")
-  if (!Array.isArray(workloads))
-    refuse(`has workloads: ${shown(workloads)}`, '`workloads` is a list of what `defineWorkload` returns')
-  checkWorkloads(workloads as readonly unknown[], refuse)
+  const refuse = refuserFor('config file', path)
+  checkShape(configSchema, loaded, refuse)
   const config = loaded as TrialConfig
+  checkNames(config.workloads ?? [], refuse)
   // The file is evaluated only once in a thread, which may outlive edits of its services.
   return config.workloads === undefined ? config : { ...config, workloads: config.workloads.map(upToDate) }
 }
@@ -159,8 +143,8 @@ async function importDefault(path: string): Promise<unknown> {
 
 /** The default export, or the module when it exports the parts of a config by their names. */
 function configIn(module: unknown): unknown {
-  if (!isObject(module) || 'default' in module) return isObject(module) ? module['default'] : module
-  return KNOWN.some(key => key in module) ? module : undefined
+  if (!isFields(module) || 'default' in module) return isFields(module) ? module['default'] : module
+  return Object.keys(configSchema.shape).some(key => key in module) ? module : undefined
 }
 
 /** @throws Error when the promise never settles: nothing is left that could settle it, or it takes too long */
@@ -184,29 +168,16 @@ async function finished<T>(promise: Promise<T>): Promise<T> {
   }
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
-function checkWorkloads(workloads: readonly unknown[], refuse: (what: string, hint: string) => never): void {
+function checkNames(workloads: readonly Workload[], refuse: Refuse): void {
   const names = new Set(BUILT_IN_WORKLOADS.map(({ name }) => name))
-  workloads.forEach((workload, index) => {
-    const isWhole =
-      isObject(workload) &&
-      typeof workload['name'] === 'string' &&
-      ['draw', 'client', 'drain'].every(part => typeof workload[part] === 'function')
-    if (!isWhole)
-      return refuse(
-        `has workloads[${index}], which is no workload`,
-        'make it with `defineWorkload({ name, clients, ... })`',
-      )
-    const name = workload['name'] as string
+  for (const { name } of workloads) {
     if (names.has(name))
       refuse(
         `has a second workload called '${name}'`,
         'that name is taken by another one of the list, or by one that ships (`trial list workloads`)',
       )
     names.add(name)
-  })
+  }
 }
 
 export async function loadConfiguredWorkloads(path: string): Promise<readonly Workload[]> {

@@ -146,7 +146,7 @@ describe('brokerConfig', () => {
       trialError('config', "'shop'", 'brokerConfig', "'offsets.retention.minute'", "'offsets.retention.minutes'"),
     )
     expect(define({ 'offsets.retention.minutes': '-1' })).toThrow(/cannot be '-1'; it takes a number above 0/)
-    expect(define({ 'offsets.retention.minutes': 5 })).toThrow(/offsets.retention.minutes is 5, not a text/)
+    expect(define({ 'offsets.retention.minutes': 5 })).toThrow(/has offsets.retention.minutes: 5 in `brokerConfig`/)
   })
 })
 

@@ -36,13 +36,13 @@ describe('a definition that no cluster could run', () => {
     [topic('a', { partitions: 1.5 }), /has partitions: 1\.5/],
     [topic('a', { configs: { 'retention.msec': '1' } }), /topic 'a'.*Unknown topic config name: retention\.msec/],
     [topic('a', { configs: { 'retention.ms': 'soon' } }), /Invalid value soon for configuration retention\.ms/],
-    [topic('a', { configs: { 'retention.ms': 60_000 } }), /retention\.ms is 60000, not a text/],
+    [topic('a', { configs: { 'retention.ms': 60_000 } }), /has retention\.ms: 60000 in topics\[0\]\.configs/],
     [{ producers: -1 }, /has producers: -1/],
     [{ producerConfig: { retryBackoffMs: -1 } }, /retryBackoffMs is -1, not a whole number of at least 0/],
     [{ producerConfig: { acks: 'all' } }, /acks is "all", not 0, 1 or, for all, -1/],
-    [{ clients: { a: 5 } }, /has a client 'a' that is 5/],
-    [{ check: 5 }, /has a check that is 5/],
-    [{ records: 5 }, /has records 5/],
+    [{ clients: { a: 5 } }, /has a: 5 in `clients`/],
+    [{ check: 5 }, /has check: 5/],
+    [{ records: 5 }, /has records: 5/],
     [{ requires: ['read-stay'] }, /has requires with 'read-stay'/],
     [{ checkers: ['kafka-logg'] }, /has checkers with 'kafka-logg'/],
   ]
@@ -101,14 +101,14 @@ describe('a config file', () => {
       /^config: .*has workloads: 5; .*defineWorkload/,
     )
     expect(await refusal('fives.ts', 'export default { workloads: [5] }')).toMatch(
-      /workloads\[0\], which is no workload/,
+      /has workloads with 5; that is no workload/,
     )
     expect(await refusal('run.ts', 'export default { run: 5 }')).toMatch(/has run: 5/)
     expect(await refusal('nothing.ts', 'const nothing = 1')).toMatch(/has no default export/)
     expect(await refusal('named.ts', 'export const mine = {}')).toMatch(/has no default export/)
     expect(await refusal('function.ts', 'export default () => ({})')).toMatch(/exports a function, .*call the function/)
     expect(await refusal('list.ts', 'export default []')).toMatch(/exports \[\], which is no object/)
-    expect(await refusal('later.ts', 'export default Promise.resolve({ seeds: 5 })')).toMatch(/unknown key 'seeds'/)
+    expect(await refusal('later.ts', 'export default Promise.resolve({ seeds: 5 })')).toMatch(/unknown field 'seeds'/)
     const whole = "{ name: 'bank', draw() {}, client() {}, drain() {} }"
     expect(await refusal('bank.ts', `export default { workloads: [${whole}] }`)).toMatch(
       /second workload called 'bank'/,

@@ -1,5 +1,4 @@
 /** The settings of brokers that a user's workload gives under Kafka's names. */
-import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { ServerConfig } from '../../../src/config/cluster.ts'
 import { withSetting } from '../../../src/config/server-settings.ts'
@@ -7,12 +6,9 @@ import { withSetting } from '../../../src/config/server-settings.ts'
 export type BrokerConfig = Readonly<Record<string, string>>
 
 /** Why no broker takes these settings; undefined: they are right. */
-export function brokerConfigProblem(given: unknown): string | undefined {
-  if (typeof given !== 'object' || given === null) return `it is ${shownValue(given)}`
-  const strange = Object.entries(given).find(([, value]) => typeof value !== 'string')
-  if (strange !== undefined) return `${strange[0]} is ${shownValue(strange[1])}, not a text`
+export function brokerConfigProblem(given: BrokerConfig): string | undefined {
   try {
-    serverConfigOf(given as BrokerConfig)
+    serverConfigOf(given)
   } catch (error) {
     if (error instanceof TrialError) return [error.message, error.hint].filter(Boolean).join('; ')
     throw error

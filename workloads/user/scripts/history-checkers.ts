@@ -10,13 +10,13 @@ import { closest } from '../../../src/base/closest.ts'
 import { shownValue as shown } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { UserHistory as History, UserOperation as Operation } from './user-history.ts'
-import type { Refuse } from './definition-problems.ts'
 import type { UserCheckOutcome } from './finished-trial.ts'
 import { checkPipelineOptions, isPipelineChecker, type PipelineChecker } from './pipeline-checker.ts'
 import { REMOTE_CHECKERS } from '../remote.ts'
 import type { UserTopic } from '../fed-topics.ts'
 import { usesEvents } from '../../../checkers/linearizability/model-events.ts'
 import { settingsOf } from '../../../checkers/recorded/check-settings.ts'
+import type { Refuse } from '../../../src/definition/refusal.ts'
 
 /**
  * A checker of the operations that `context.record` added: your own, or the result of `linearizabilityChecker`.
@@ -127,7 +127,6 @@ export function checkCheckers(
   topics: readonly UserTopic[],
   refuse: Refuse,
 ): string[] {
-  if (!Array.isArray(entries)) refuse(`has checkers with ${shown(entries)}`, HINT)
   for (const checker of entries.filter(isPipelineChecker)) checkPipelineOptions(checker, topics, refuse)
   return operationCheckers(entries).flatMap(checker => {
     if (typeof checker !== 'object' || typeof checker?.name !== 'string')

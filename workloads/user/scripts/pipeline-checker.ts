@@ -3,7 +3,7 @@ import { DELIVERY_SEMANTICS } from '../../../checkers/collections/exactly-once-c
 import { ID_FIELD, ID_FIELDS } from '../../../checkers/pairing/id-field.ts'
 import { shownValue as shown } from '../../../src/base/shown-value.ts'
 import type { UserTopic } from '../fed-topics.ts'
-import type { Refuse } from './definition-problems.ts'
+import type { Refuse } from '../../../src/definition/refusal.ts'
 
 /**
  * Checks that each record of one topic has one committed record with the same id in another topic:

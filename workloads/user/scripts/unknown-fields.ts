@@ -4,33 +4,11 @@
  */
 import { closest } from '../../../src/base/closest.ts'
 import type { WorkloadDefinition } from '../define-workload.ts'
-import type { UserTopic } from '../fed-topics.ts'
-import type { Refuse } from './definition-problems.ts'
-import { GENERATOR_FIELDS, hasGenerator } from '../operations/definition.ts'
+import { hasGenerator } from '../operations/definition.ts'
+import type { Refuse } from '../../../src/definition/refusal.ts'
+import { generatorSchema, workloadSchema, workloadTopic } from '../../../src/definition/workload-schema.ts'
 
-const WORKLOAD_FIELDS = Object.keys({
-  name: true,
-  describes: true,
-  topics: true,
-  writes: true,
-  brokerConfig: true,
-  cluster: true,
-  producers: true,
-  producerConfig: true,
-  records: true,
-  value: true,
-  key: true,
-  headers: true,
-  clients: true,
-  nemesis: true,
-  schema: true,
-  check: true,
-  requires: true,
-  checkers: true,
-  allowed: true,
-} satisfies Record<keyof WorkloadDefinition, true>)
-
-const TOPIC_FIELDS: readonly (keyof UserTopic)[] = ['name', 'partitions', 'replicationFactor', 'configs']
+const TOPIC_FIELDS = Object.keys(workloadTopic.shape)
 
 /** Rejects unknown fields that resemble an absent one. @returns a warning for each other unknown field */
 export function checkUnknownFields(definition: WorkloadDefinition, refuse: Refuse): string[] {
@@ -38,7 +16,7 @@ export function checkUnknownFields(definition: WorkloadDefinition, refuse: Refus
     const list: unknown = definition[field]
     return Array.isArray(list) ? list.flatMap((one, at) => unknownIn(one, TOPIC_FIELDS, ` in ${field}[${at}]`)) : []
   })
-  const fields = [...WORKLOAD_FIELDS, ...(hasGenerator(definition) ? GENERATOR_FIELDS : [])]
+  const fields = Object.keys({ ...workloadSchema.shape, ...(hasGenerator(definition) && generatorSchema.shape) })
   const unknown = [...unknownIn(definition, fields, ''), ...topics]
   const misspelled = unknown.filter(({ near }) => near !== undefined)
   if (misspelled.length > 0)

@@ -2,7 +2,7 @@
  * Builds the first draft config of `trial init` for a system of several programs. Each program gets its command and
  * variables, and a separate database if the programs do not all share one.
  */
-import { DATABASE_NAME } from '../../../service/definition/own-databases.ts'
+import { DATABASE_NAME } from '../../../definition/service-schema.ts'
 import type { Machine } from '../command/command-start.ts'
 import { startWords } from '../command/start-words.ts'
 import { quoted } from '../config-text.ts'

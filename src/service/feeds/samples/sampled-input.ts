@@ -3,10 +3,8 @@ import { resolve } from 'node:path'
 import { exactJson, withWrittenJson, WrittenNumber } from '../../../base/exact-json.ts'
 import { LimitError } from '../../../base/input-limits.ts'
 import { isObject } from '../../../../workloads/user/input/record-parts.ts'
-import type { Refuse } from '../../../../workloads/user/scripts/definition-problems.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { ServiceOptions } from '../../definition/definition.ts'
-import { checkFields } from '../../definition/unknown-fields.ts'
 import type { RequestDefinition } from '../../requests/definition.ts'
 import { FIRST_ID, idsIn } from '../../side-effects.ts'
 import type { FedTopicDefinition, RecordData, SamplesDefinition } from '../definition.ts'
@@ -16,8 +14,9 @@ import { maskSamples } from './sample-secrets.ts'
 import { readSampleText } from './sample-text.ts'
 import { indexOfModel, isModelId, modelId, ordinaryId } from './model-ids.ts'
 import type { EntityDefinition, SampleStep } from '../../input/definition.ts'
+import { type Refuse, refuserFor } from '../../../definition/refusal.ts'
+import { SAMPLES_EXAMPLE } from '../../../definition/input-schemas.ts'
 
-const EXAMPLE = "samples: { file: './orders.jsonl', ids: ['value.orderId'] }"
 /** More than the records of any trial. */
 const MAX_IDS = 20_000
 const LOADED = Symbol.for('kafka-trial.samples')
@@ -72,14 +71,11 @@ export function dataOf(exact: unknown, schema?: unknown): RecordData {
 
 /** @param folder of the config file. @throws TrialError('config') */
 export function withSamples(options: ServiceOptions, folder: string): ServiceOptions {
-  const refuse: Refuse = (what, hint) => {
-    throw new TrialError('config', `service '${options.name}' ${what}`, hint)
-  }
-  // What has another form is refused later.
+  const refuse = refuserFor('service', options.name)
   const each = <T extends { readonly samples?: unknown }>(all: readonly T[], change: (one: T) => T): readonly T[] =>
-    Array.isArray(all) ? all.map(one => (one?.samples === undefined ? one : change(one))) : all
+    all.map(one => (one.samples === undefined ? one : change(one)))
   const { feeds, requests } = options
-  const entities = Array.isArray(options.entities) ? options.entities.map(sampleStepsOf) : []
+  const entities = (options.entities ?? []).map(sampleStepsOf)
   return {
     ...options,
     ...(feeds && { feeds: each(feeds, feed => sampledFeed(feed, { folder, entities }, refuse)) }),
@@ -154,14 +150,10 @@ function bySteps(samples: readonly Sample[], { topic, entities = [] }: SamplesPl
 
 function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refuse) {
   const { place } = where
-  if (!isObject(given as unknown) || typeof given.file !== 'string')
-    refuse(`has \`samples\` without a file${place}`, EXAMPLE)
-  checkFields(given, ['file', 'ids', 'amounts', 'shared', 'only'], ` in \`samples\`${place}`, refuse)
   const samples = chosenSamples(given, where, refuse)
   const known = new Set(samples.flatMap(sample => [...fieldsOfSample(sample).keys()]))
   const namesIn = (list: 'ids' | 'amounts' | 'shared'): ReadonlySet<string> => {
-    const names: unknown = list === 'ids' ? given.ids : (given[list] ?? [])
-    if (!Array.isArray(names)) return refuse(`has \`samples\` whose \`${list}\` is no list${place}`, EXAMPLE)
+    const names = given[list] ?? []
     const missing = names.find(name => !known.has(name))
     if (missing !== undefined)
       refuse(
@@ -228,7 +220,7 @@ function chosenSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Re
     all = neededSamples(given, folder)
   } catch (error) {
     if (!(error instanceof TrialError)) throw error
-    return refuse(`has samples${place} that cannot be used: ${error.message}`, error.hint ?? EXAMPLE)
+    return refuse(`has samples${place} that cannot be used: ${error.message}`, error.hint ?? SAMPLES_EXAMPLE)
   }
   // A tombstone by itself would delete nothing, so no check could tell it from a lost record.
   const laterSteps = entities.flatMap(steps => steps.slice(1)).filter(step => step.topic === topic)
