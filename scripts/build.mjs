@@ -14,7 +14,7 @@ const SOURCE_FOLDERS = ['src', 'checkers', 'workloads', 'reports', 'bench', 'com
 const PROGRAM_BUNDLER = 'scripts/bundle-program.mjs'
 const PRUNER = 'scripts/prune-declarations.mjs'
 const ENTRIES = 'scripts/program-entries.json'
-const TOOLS = ['typescript', 'rolldown'].map(name => `node_modules/${name}/package.json`)
+const TOOLS = ['typescript', 'rolldown', 'zod'].map(name => `node_modules/${name}/package.json`)
 /** Files other than the sources that affect the output. */
 const SETTINGS = [
   'tsconfig.json',

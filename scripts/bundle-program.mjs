@@ -13,6 +13,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url))
 /** Everything that is started, imported by users or loaded by its file name. Paths in `dist` are the same. */
 const ENTRIES = JSON.parse(readFileSync(join(ROOT, 'scripts/program-entries.json'), 'utf8'))
 const NOTES = 'dist/.build'
+const ZOD = /node_modules[\\/]zod[\\/]/
 
 /** Parts with code of `bench` only are not in the package, as `bench` itself. */
 const folderOf = ({ moduleIds }) =>
@@ -57,8 +58,13 @@ function writeSmaller(chunk, map) {
 const privateZod = {
   name: 'private-zod',
   transform: {
-    filter: { id: /node_modules[\\/]zod[\\/]/, code: 'globalThis' },
+    filter: { id: ZOD, code: 'globalThis' },
     handler: code => ({ code: `const globalThis = {};${code}`, map: null }),
+  },
+  generateBundle(_, files) {
+    if (!Object.values(files).some(({ moduleIds = [] }) => moduleIds.some(id => ZOD.test(id)))) return
+    const source = readFileSync(join(ROOT, 'node_modules/zod/LICENSE'))
+    this.emitFile({ type: 'asset', fileName: 'src/parts/zod.LICENSE.txt', source })
   },
 }
 

@@ -145,9 +145,8 @@ const registry = fields(
 
 const LATE_TOPICS = "a list of feeds, or of new topics such as { name: 'late', like: 'FEED' }"
 const BROKEN = `true, or a list of: ${BROKEN_KINDS.join(', ')}`
-const ORDERED = 'true, or a list of its feeds and routes'
 const STAND_INS = "give files by the names of the modules that they replace: { ioredis: './test/redis.js' }"
-const waitMs = wholeWithin(1_000, 900_000)
+const waitMs = z.int('a whole number of milliseconds from 1000 to 900000').check(z.gte(1_000), z.lte(900_000))
 
 export const serviceSchema = fields(
   { name: z.string() },
@@ -178,10 +177,10 @@ export const serviceSchema = fields(
     responses: byName(checkedByUse, RESPONSES_HINT),
     standIns: byName(filled(STAND_INS), STAND_INS),
     defaultCheck: z.boolean(),
-    ordered: z.union([z.boolean(), texts(ORDERED).check(z.minLength(1))], ORDERED),
+    ordered: checkedByUse,
     brokenRecords: z.union([z.boolean(), z.array(z.enum(BROKEN_KINDS), BROKEN).check(z.minLength(1))], BROKEN),
     lateTopics: z.array(z.union([z.string(), fields({ name: text, like: text }, {})], LATE_TOPICS), LATE_TOPICS),
-    backlog: wholeWithin(0, MAX_BACKLOG),
+    backlog: z.int(`a number of records, up to ${MAX_BACKLOG}`).check(z.gte(0), z.lte(MAX_BACKLOG)),
     limits: fields(
       {},
       {

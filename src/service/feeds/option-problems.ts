@@ -22,7 +22,8 @@ export function checkFeedOptions(definition: WithFeeds, refuse: Refuse): void {
   // The routes of entities are only known once their steps are generated.
   const routes = [...routeNames(definition.requests ?? []), ...(definition.entities ? orderedRoutesOf(definition) : [])]
   const known = [...names, ...routes]
-  if (typeof ordered !== 'boolean' && !ordered.every(name => known.includes(name)))
+  const namesSome = Array.isArray(ordered) && ordered.length > 0 && ordered.every(name => known.includes(name))
+  if (typeof ordered !== 'boolean' && !namesSome)
     refuse(`has ordered: ${shown(ordered)}`, `true, or a list of its feeds and routes: ${known.join(', ')}`)
   if (ordered === true && feeds.length === 0)
     refuse('has `ordered: true`, which is about feeds', `name its routes: ordered: ['${routes[0] ?? 'POST /PATH'}']`)
