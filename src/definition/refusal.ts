@@ -36,7 +36,8 @@ export function checkShape(schema: Schema, given: unknown, refuse: Refuse, place
   const field = String(path[fieldIndex])
   const where = placeOf(path.slice(0, fieldIndex))
   const noun: unknown = issue.code === 'custom' ? issue.params?.['noun'] : undefined
-  if (noun !== undefined) return refuse(`has a \`${field}\`${where} that is no ${noun}`, message)
+  if (noun !== undefined)
+    return refuse(`has ${/^[aeiou]/.test(field) ? 'an' : 'a'} \`${field}\`${where} that is no ${noun}`, message)
   const isElement = fieldIndex < path.length - 1
   if (value === undefined && !isElement) return refuse(`has no ${field}${where}`, message)
   const names = issue.code === 'invalid_value' ? issue.values.map(String) : []

@@ -5,7 +5,7 @@
 import * as z from 'zod/mini'
 import { USUAL_DAMAGE } from '../../checkers/exemptions.ts'
 import { WRONG_STATE } from '../../checkers/sinks.ts'
-import { isRegExp } from '../base/kinds.ts'
+import { isFields, isRegExp } from '../base/kinds.ts'
 import { count, type Schema, text, wholeWithin } from '../base/schema.ts'
 import { BROKEN_KINDS } from '../config/feeding.ts'
 import { CATALOGUE } from '../plan/conditions/catalogue.ts'
@@ -69,7 +69,7 @@ const PROGRAM_FIELDS = {
   preload: texts("a list of modules, such as ['dotenv/config']"),
   locale: z.string("a language tag that Node knows, such as 'de-DE'").check(z.refine(isLocale)),
   cwd: z.string('the path of a folder'),
-  env: byName(z.string(ENV), ENV),
+  env: z.pipe(unshown('object', isFields, ENV), byName(z.string(ENV), ENV)),
   envFile: unshown(
     'path',
     files => [files].flat().every(file => typeof file === 'string'),

@@ -70,6 +70,7 @@ describe('a definition of services', () => {
   })
 
   it.each([
+    { env: ['PASSWORD=hunter2'] },
     { setup: [['psql', 'hunter2', 1]] },
     { postgres: { server: 'postgres://app:hunter2@db' } },
     { registry: { url: 'app:hunter2@registry' } },
