@@ -39,7 +39,8 @@ export function checkShape(schema: Schema, given: unknown, refuse: Refuse, place
   if (noun !== undefined)
     return refuse(`has ${/^[aeiou]/.test(field) ? 'an' : 'a'} \`${field}\`${where} that is no ${noun}`, message)
   const isElement = fieldIndex < path.length - 1
-  if (value === undefined && !isElement) return refuse(`has no ${field}${where}`, message)
+  if (!isElement && !(field in Object(valueAt(given, path.slice(0, -1)))))
+    return refuse(`has no ${field}${where}`, message)
   const names = issue.code === 'invalid_value' ? issue.values.map(String) : []
   const near = typeof value === 'string' ? closest(value, names) : undefined
   refuse(

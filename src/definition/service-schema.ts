@@ -58,6 +58,7 @@ function isLocale(tag: string): boolean {
 const ENV = "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }"
 const PROTOCOLS = ['kafka', 'postgres', 'mysql', 'mongodb', 'redis', 'http'] as const
 const isPort = (key: string): boolean => Number.isInteger(Number(key)) && Number(key) >= 1 && Number(key) <= 65_535
+const READY = "a text or a pattern that a line of its output has, such as 'Started'"
 const DATABASE = "a name of letters, digits, _ and -, or { name: 'orders', migrations }"
 const databaseName = z.string(DATABASE).check(z.regex(DATABASE_NAME))
 const ownDatabase = fields({ name: databaseName }, { migrations })
@@ -88,7 +89,7 @@ const PROGRAM_FIELDS = {
   restart: z.enum(['always', 'on-failure', 'never']),
   gracePeriodMs: wholeWithin(1, MAX_GRACE_PERIOD_MS),
   scales: z.boolean(),
-  ready: z.union([text, z.custom(isRegExp)], "a text or a pattern that a line of its output has, such as 'Started'"),
+  ready: z.union([filled(READY), z.custom(isRegExp)], READY),
 }
 const program = fields({}, PROGRAM_FIELDS)
 

@@ -18,7 +18,10 @@ const MAX_CLIENTS = 50
 const MAX_RECOVERY_MS = 3_600_000
 const BROKER_CONFIG = "names and values of Kafka's server.properties, as texts: { 'offsets.retention.minutes': '0.05' }"
 
-export const workloadTopic = z.object({ ...TOPIC_NAME, ...z.partial(z.object(TOPIC_SETTINGS)).shape })
+export const workloadTopic = z.object(
+  { ...TOPIC_NAME, ...z.partial(z.object(TOPIC_SETTINGS)).shape },
+  "an object, such as { name: 'orders', partitions: 2 }",
+)
 
 /** It is not strict, because an unknown field that resembles no other only gets a warning. */
 export const workloadSchema = z.partial(

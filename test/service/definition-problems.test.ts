@@ -35,6 +35,7 @@ describe('a definition of services', () => {
     [{ feeds: [{ name: 'orders/new' }] }, "the name 'orders/new' of feeds[0]"],
     [{ writes: [{ name: 'bills' }, { name: 'bills' }] }, "names the topic 'bills' twice"],
     [{ env: { PORT: 3000 } }, "service 'billing' has PORT: 3000 in `env`"],
+    [{ env: { PORT: undefined } }, 'has PORT: undefined in `env`'],
     [{ cwd: './apps/billing' }, "has cwd: './apps/billing'"],
     [{ postgres: { migration: './sql' } }, "has an unknown field 'migration' in `postgres`"],
     [{ postgres: { migrations: { entry: 'knex/bin/cli.js', args: 'up' } } }, "has args: 'up' in postgres.migrations"],
