@@ -18,11 +18,13 @@ type Service = z.input<typeof serviceSchema>
 type Part = 'feeds' | 'writes' | 'requests' | 'entities' | 'api' | 'cluster' | 'isolate' | 'registry' | 'lateTopics'
 type Database = 'postgres' | 'mysql' | 'mongodb' | 'redis' | 'sqlite' | 'database'
 type NamesInParts<T extends Partial<Record<Part | Database, unknown>>> = { [P in Part | Database]: Names<T[P]> }
+type Extra<A, B> = { [P in keyof A & keyof B]: `${P & string}.${Exclude<A[P], B[P]> & string}` }[keyof A & keyof B]
 type NamesInEntries<T> = Names<NonNullable<T>[keyof NonNullable<T>]>
 
 it('a service has the same fields in its schema and in its type', () => {
   expectTypeOf<keyof Service>().toEqualTypeOf<keyof ServiceOptions>()
-  expectTypeOf<NamesInParts<Service>>().toEqualTypeOf<NamesInParts<ServiceOptions>>()
+  expectTypeOf<Extra<NamesInParts<Service>, NamesInParts<ServiceOptions>>>().toBeNever()
+  expectTypeOf<Extra<NamesInParts<ServiceOptions>, NamesInParts<Service>>>().toBeNever()
   expectTypeOf<NamesInEntries<Service['services']>>().toEqualTypeOf<NamesInEntries<ServiceOptions['services']>>()
   expectTypeOf<NamesInEntries<Service['sinks']>>().toEqualTypeOf<NamesInEntries<ServiceOptions['sinks']>>()
 })

@@ -27,14 +27,15 @@ const TAKEN = /^(?:localhost|postgres|drain|(?:broker|controller|client)-\d+)$/
 
 const FROM_FOLDER = 'the path begins at the folder of the config file'
 
-/** @throws TrialError('config') */
-export function checkServiceShape(options: ServiceOptions): void {
+/** @returns the options themselves, if they fit the schema @throws TrialError('config') */
+export function checkedOptions(options: ServiceOptions): ServiceOptions {
   checkName(options.name)
   checkShape(serviceSchema, options, refuserFor('service', options.name))
+  return options
 }
 
 /**
- * The definition must have passed `checkServiceShape`.
+ * The definition must have passed `checkedOptions`.
  * @param folder the folder of the file with the definition
  * @returns the definition's schemas, which validation has to read anyway
  * @throws TrialError('config')
