@@ -185,7 +185,7 @@ export async function traceRun(
       throw new TrialError('determinism', `two runs of the same plan differ: ${await whereToLook(plan, workload)}`)
     throw new TrialError(
       'determinism',
-      `running the plan again gave event digest ${result.digests.events} instead of ${expected.events}`,
+      `running the plan again gave event checksum ${result.digests.events} instead of ${expected.events}`,
       'two identical runs differed, which is a bug of Kafka Trial: try `trial run --verify-determinism`',
     )
   }

@@ -168,7 +168,7 @@ describe('a replay of a service', LONG, () => {
     expect(logged).toEqual([expect.stringContaining('fee 10 held [API_KEY]')])
     disconnect()
     expect(await stdout).toBe(plain.stdout)
-    expect(plain.stdout).toMatch(/event digest \w+/)
+    expect(plain.stdout).toMatch(/event checksum \w+/)
     expect(await exited).toEqual([0, null])
   })
 

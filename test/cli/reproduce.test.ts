@@ -129,7 +129,7 @@ describe('a failure', LONG, () => {
       '--verbose',
     )
     expect(code).toBe(1)
-    expect(stdout).toContain(`event digest ${digest},`)
+    expect(stdout).toContain(`event checksum ${digest},`)
     expect(stdout).toContain(`FAIL ${anomaly}  `)
     const [first, second] = ['out', 'again'].map(out => readFileSync(join(cwd, out, folder(), 'history.jsonl'), 'utf8'))
     expect(second).toBe(first)
@@ -199,7 +199,7 @@ describe('a failure', LONG, () => {
     expect(other).toMatchObject({
       code: 3,
       stdout: expect.stringMatching(
-        /^the run differs: event digest \w+, expected \w+\nfirst divergent checkpoint: \d+/,
+        /^the run differs: event checksum \w+, expected \w+\nfirst divergent checkpoint: \d+/,
       ),
     })
     expect(resultsIn(join(cwd, 'other.json'))).toMatchObject({ exitCode: 3, cases: [{ name: 'determinism' }, {}] })

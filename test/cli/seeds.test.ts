@@ -77,7 +77,7 @@ const commandsIn = (text: string): string[] => [
   ),
 ]
 function ending({ code, stdout, stderr }: Outcome) {
-  const [, seed, digest] = /seed (\w+): \w+; event digest (\w+)/.exec(stdout) ?? [undefined, stderr]
+  const [, seed, digest] = /seed (\w+): \w+; event checksum (\w+)/.exec(stdout) ?? [undefined, stderr]
   return { code, seed, digest }
 }
 const endingOf = ({ seed, digest, verdict, failure }: TrialRecord) => ({

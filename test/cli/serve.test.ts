@@ -35,7 +35,7 @@ it('runs a command with the addresses, passes its output and exit code on, and k
   expect(served.stderr).toContain('about the cluster, not your service')
   expect(runsIn(folder)).toEqual(['.gitignore', 'latest', 'seed-x'])
   expect(readFileSync(join(folder, 'reports/runs/.gitignore'), 'utf8')).toBe('*\n')
-  const digest = /event digest (\w+)/
+  const digest = /event checksum (\w+)/
   const { stdout, code: same } = await trial(folder, 'replay', 'latest', '--verbose')
   expect(same).toBe(2)
   const { digests } = JSON.parse(readFileSync(join(folder, 'reports/runs/seed-x/verdict.json'), 'utf8'))

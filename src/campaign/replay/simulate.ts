@@ -82,7 +82,7 @@ async function runPlan(reproduction: Reproduction, settings: ReplaySettings): Pr
 async function divergenceOf(likeness: Likeness, expected: Reproduction, { digests }: TrialResult) {
   const { plan, workload, expectedEvents = 'another' } = expected
   if (likeness === 'unsteady') return whereToLook(plan, workload)
-  return likeness === 'diverged' ? `event digest ${digests.events}, expected ${expectedEvents}` : undefined
+  return likeness === 'diverged' ? `event checksum ${digests.events}, expected ${expectedEvents}` : undefined
 }
 
 function failuresOf({ finding, model }: TracedRun, report: string | null): Replayed['failures'] {

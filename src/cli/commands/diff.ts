@@ -41,7 +41,7 @@ async function diff(a: string, b: string, flags: DiffFlags, output: CliOutput): 
   if (output.verbose) output.line(`a: ${digestsOf(left)}\nb: ${digestsOf(right)}`)
   if (isSame) return ExitCode.Valid
   if (row === undefined) {
-    output.line('the traces are the same, but the digests differ in a detail that the trace does not contain')
+    output.line('the traces are the same, but the checksums differ in a detail that the trace does not contain')
     return ExitCode.Determinism
   }
   output.line(`first different event: ${row}`)
@@ -60,7 +60,7 @@ async function diff(a: string, b: string, flags: DiffFlags, output: CliOutput): 
 }
 
 const digestsOf = ({ result: { verdict, digests }, trace }: NamedTrace): string =>
-  `${verdict}, event digest ${digests.events}, history digest ${digests.history}, ${count(trace.length, 'event')}`
+  `${verdict}, event checksum ${digests.events}, history checksum ${digests.history}, ${count(trace.length, 'event')}`
 
 /** The events before the first difference, and then the first different event of each run. */
 function differentLines(

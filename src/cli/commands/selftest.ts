@@ -92,12 +92,12 @@ async function selftest(command: Command, flags: SelftestFlags, output: CliOutpu
     // 0: no shrinking, and no trial runs twice.
     shrinkBudget: 0,
     verifyEvery: 0,
-    onResult: (_, sums) => output.progress(`faithful build: ${sums.trials}/${count(clean, 'trial')}`),
+    onResult: (_, sums) => output.progress(`no defect: ${sums.trials}/${count(clean, 'trial')}`),
   })
   const status = totals.invalid + totals.unknown + totals.crashes === 0 ? 'valid' : 'invalid'
   const counts = `${count(totals.trials, 'trial')}, ${totals.invalid} invalid, ${totals.unknown} unknown`
   const exitCode = totals.crashes > 0 ? ExitCode.Internal : undefined
-  add({ name: 'faithful build', status, message: counts, exitCode }, 'FAIL')
+  add({ name: 'no defect', status, message: counts, exitCode }, 'FAIL')
   const pool = new WorkerPool()
   for (const defect of defects) {
     const found = await detect(defect, {

@@ -67,7 +67,7 @@ const rowCommand = ({ id, metadata }: GuaranteeRow, ...flags: string[]): string 
 function controlNotes({ row, verdict, control, faced = [] }: RowOutcome): string[] {
   if (verdict !== 'holds' || control === undefined) return []
   return [
-    ...(faced.length === 0 ? [] : [`it faced the faults that break ${listed(faced)}`]),
+    ...(faced.length === 0 ? [] : [`it also ran under the faults that break ${listed(faced)}`]),
     `control: a plan that passes here fails with ${control.finding.anomaly} after one change: ${row.without!.what}`,
   ]
 }

@@ -97,7 +97,7 @@ function printRun({ plan, result, finding }: TracedRun, output: CliOutput): void
     for (const text of noteTexts(notesOf(result.results))) output.note(`  note         ${text}`)
   if (!output.verbose) return
   output.note(
-    `${plan.workload}, seed ${plan.seed}: ${result.verdict}; event digest ${result.digests.events}, history digest ` +
+    `${plan.workload}, seed ${plan.seed}: ${result.verdict}; event checksum ${result.digests.events}, history checksum ` +
       `${result.digests.history}, ${count(result.digests.eventCount, 'event')}, ` +
       `${timeSpan(result.virtualUs / 1000)} of virtual time`,
   )
