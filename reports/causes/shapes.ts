@@ -55,7 +55,9 @@ export const storedTwice: Shape = ({ writers, value }, run) =>
       const call = isInTime ? second : first
       const { source, ...found } = about('retried-write', text, trail, call, second.send && RETRIED_SEND_FIX)
       // The fix for a record belongs in its consumer, and not at its send.
-      const cause = second.send === undefined && source !== undefined ? { ...found, source } : found
+      const handler = trail.links.find(({ write }) => write?.effect === second)?.effect.event.source ?? undefined
+      const line = second.send === undefined ? source : handler
+      const cause = line === undefined ? found : { ...found, source: line }
       const corrections = [{ kind: 'repeated', trail } as const]
       const showsDuplicate = hasValues(second.given, value)
       const harmed = !isInTime && [first, second].every(one => addsUp(one, trail)) ? second : undefined

@@ -2,6 +2,7 @@
  * Finds, for each step of a story, the earlier steps that it follows from. These are the steps of the same host, those
  * that changed a partition, group, table or endpoint that it uses, and the faults that hit one of these.
  */
+import type { Finding } from '../../checkers/contract.ts'
 import { databaseOn } from '../../src/base/database-titles.ts'
 import { hostOf } from '../../src/base/sink-name.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
@@ -15,6 +16,7 @@ import type { StepCauses } from './why-chain.ts'
 interface Run {
   readonly timeline: Timeline
   readonly history: readonly Operation[]
+  readonly finding?: Finding | undefined
 }
 
 /** The hosts, partitions, groups, tables and endpoints of a step, by their names. */
@@ -59,13 +61,22 @@ export function stepCauses(story: readonly StoryStep[], run: Run): StepCauses[] 
     const indirect = new Set(linked.flatMap(position => [...(ancestors[position] ?? [])]))
     ancestors.push(new Set([...linked, ...indirect]))
     // A story may leave out the sending of a record that its finding is not about.
-    const shownOrigin = linked.length === 0 && readsInput(step, run) ? 'input' : origin
+    const isReadOfInput = linked.length === 0 && readsInput(step, run)
+    const shownOrigin = isReadOfInput ? 'input' : origin
     return {
       follows: linked.filter(earlier => !indirect.has(earlier)).map(earlier => earlier + 1),
       ...(shownOrigin && { origin: shownOrigin }),
+      ...(isReadOfInput && { isReadOfInput }),
       ...(isBeforeFaults && { isBeforeFaults }),
     }
   })
+}
+
+/** The event of the step, unless it tells how a database runs a statement. Then it is that of the statement. */
+export function requestEventOf({ event, told = [] }: StoryStep, events: Timeline['events']): TimelineEvent | undefined {
+  const own = events[event ?? -1]
+  if (own?.code !== 'database-statement') return own
+  return told.map(index => events[index]).find(one => one?.code === 'service-queried') ?? own
 }
 
 /** The time of a request's response, or the end of the run for a statement without one. Other steps take no time. */
@@ -75,20 +86,26 @@ function endTimeOf({ event, end }: StoryStep, { events, end: runEnd }: Timeline)
 
 function footprintOf(step: StoryStep, story: readonly StoryStep[], earlier: readonly Footprint[], run: Run): Footprint {
   const { timeline } = run
-  const event = timeline.events[step.event ?? -1]
+  const event = requestEventOf(step, timeline.events)
   const hit = hostsHitIn(step, timeline)
   if (hit !== undefined) {
-    // A fault also affects the data that its hosts store, and the work that they have begun.
+    // A fault also affects the data that its hosts store, their groups, and the work that they have begun.
     const stored = Object.entries(timeline.partitions).filter(([, { replicas }]) => hit.some(host => host in replicas))
     const databases = hit.some(host => databaseOn(host) !== undefined) ? [DATABASE] : []
     const begun = earlier.flatMap(({ actor = '', uses, changes }) => (hit.includes(actor) ? [...uses, ...changes] : []))
-    const changes = [...hit, ...stored.map(([name]) => name), ...databases, ...begun.filter(name => name !== DATABASE)]
+    const groups = Object.entries(timeline.groups).filter(([, { members }]) =>
+      Object.values(members).some(({ host }) => hit.includes(host)),
+    )
+    const names = [...stored, ...groups].map(([name]) => name)
+    const changes = [...hit, ...names, ...databases, ...begun.filter(name => name !== DATABASE)]
     return { actor: undefined, origin: 'fault', uses: [], changes }
   }
   const actor = step.host ?? event?.host
   const isNamed = (name: string): boolean => hasName(step.text, name)
   const partitions = Object.keys(timeline.partitions).filter(isNamed)
   const about = [...(event?.about ?? []), ...(step.about ?? []), ...partitions]
+  // A checker may leave it to the title of its finding to name the partition.
+  if (about.length === 0 && !step.isAdded && run.finding?.key !== undefined) about.push(run.finding.key)
   // The commits of a group for different partitions are independent of each other.
   const named = event?.code === 'service-commits' ? about.filter(name => name in timeline.partitions) : about
   const own = (event && requestFootprint(event)) ?? { uses: named, changes: isRead(step, event) ? [] : named }

@@ -5,6 +5,8 @@ export interface StepCauses {
   /** The numbers of the steps that it directly follows from, counted from 1. */
   readonly follows: readonly number[]
   readonly origin?: 'fault' | 'input'
+  /** The step stands for an input that it reads, because the story leaves out the send. */
+  readonly isReadOfInput?: true
   /** No fault of the run had begun yet. */
   readonly isBeforeFaults?: true
 }
@@ -20,8 +22,9 @@ export function whyChain(causes: readonly StepCauses[], number: number): WhyChai
   const reached = new Set([number])
   for (const later of reached) for (const earlier of causes[later - 1]!.follows) reached.add(earlier)
   const numbers = [number, ...[...reached].slice(1).sort((a, b) => b - a)]
-  const { origin, isBeforeFaults } = causes[number - 1]!
+  const { origin, isReadOfInput, isBeforeFaults } = causes[number - 1]!
   if (origin === 'fault') return { numbers, ending: 'This step is a fault that the trial injected.' }
+  if (isReadOfInput) return { numbers, ending: 'This step reads an input.' }
   if (origin === 'input' && numbers.length === 1) return { numbers, ending: 'This step is an input.' }
   const phraseFor = (wanted: StepCauses['origin']): string[] => {
     const steps = numbers.filter(one => one !== number && causes[one - 1]!.origin === wanted).reverse()

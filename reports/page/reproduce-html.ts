@@ -10,8 +10,11 @@ import { withLine } from '../callers.ts'
 
 export function reproduceHtml(model: ReportModel): string {
   const { command, token, vitest, portableSeed } = model.reproduce
+  // No command finds a workload that a plain script defines, so `reproduceLines` names an option of `runTrials`.
+  const option = /^regressions: \[.*\]/.exec(command)?.[0]
+  const copied = option ?? command
   const buttons = [
-    copyButton('command', 'Copy command'),
+    copyButton('command', option === undefined ? 'Copy command' : 'Copy option'),
     ...(portableSeed === undefined ? [] : [copyButton('seed', 'Copy seed')]),
     ...(token === null ? [] : [copyButton('token', 'Copy token')]),
     ...(vitest === '' ? [] : [copyButton('vitest', 'Copy test')]),
@@ -19,7 +22,7 @@ export function reproduceHtml(model: ReportModel): string {
   ]
   return `<h2>Reproduce</h2>
 <div class="repro">
-<pre id="command">${escapeHtml(command)}</pre>
+<pre id="command">${escapeHtml(copied)}</pre>${option === undefined ? '' : '\n<p>Add this to the options of <code>runTrials</code>.</p>'}
 <div class="row">${buttons.join('')}</div>
 ${token === null ? '<p class="dim">Without a token: the plan is in the file <code>repro.trial.json</code> beside this report.</p>' : `<span hidden id="token">${escapeHtml(token)}</span>`}
 ${vitest === '' ? '' : `<details><summary>As a regression test</summary><pre id="vitest">${escapeHtml(vitest)}</pre></details>`}

@@ -1,8 +1,10 @@
 /** Finds the request and the response of a step of the story: their messages in the diagram, and their text. */
 import { databaseOn } from '../../src/base/database-titles.ts'
 import type { Operation } from '../../src/history/operation.ts'
-import { batchSizeOf, crcOf, isWholeBatchAt } from '../../src/kafka/protocol/records/record-batch.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import { requestEventOf } from '../chain/step-causes.ts'
+import { eventAt } from '../story/events-at.ts'
+import { leaderAppends } from '../story/leader-appends.ts'
 import type { StoryStep } from '../story/story.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { produceRequestsOf } from '../trace/timeline/produce-requests.ts'
@@ -45,7 +47,7 @@ export function stepExchange(step: StoryStep, run: Run): StepExchange {
   const [event, end] = eventsOf(step, timeline)
   // A checker's step is about its operation, and its event may merely have the same time.
   const isOfOperation = event === undefined || (!step.isAdded && (run.history[step.operation ?? -1]?.f ?? '') in APIS)
-  const requests = isOfOperation ? operationRequests(step, run) : eventRequests(event, end, run)
+  const requests = isOfOperation ? operationRequests(step, run) : eventRequests(step, event, end, run)
   const contents = event && textsOf(event, end, run.history)
   return {
     messages: requests.flatMap(request => [request, ...responseTo(request, timeline)]),
@@ -55,7 +57,7 @@ export function stepExchange(step: StoryStep, run: Run): StepExchange {
 
 /** Returns the event of the step's request and that of its response, whichever of the two the step refers to. */
 function eventsOf(step: StoryStep, { events }: Timeline): [TimelineEvent | undefined, TimelineEvent | undefined] {
-  const own = events[step.event ?? -1]
+  const own = requestEventOf(step, events)
   if (own === undefined) return [undefined, undefined]
   const idOf = ({ host, incarnation, fields }: TimelineEvent): string => `${host} ${incarnation} ${Object(fields).id}`
   const isPair = (request: TimelineEvent, response: TimelineEvent): boolean =>
@@ -64,7 +66,7 @@ function eventsOf(step: StoryStep, { events }: Timeline): [TimelineEvent | undef
   return [request, events.find(one => one.row > request.row && isPair(request, one))]
 }
 
-function eventRequests(event: TimelineEvent, end: TimelineEvent | undefined, run: Run): number[] {
+function eventRequests(step: StoryStep, event: TimelineEvent, end: TimelineEvent | undefined, run: Run): number[] {
   const { timeline, trace } = run
   const { messages, hosts, events } = timeline
   const { code, fields, host, time, row, message, kind } = event
@@ -82,12 +84,30 @@ function eventRequests(event: TimelineEvent, end: TimelineEvent | undefined, run
   }
   if (code === 'client-polled')
     return fields.isFetched === true && message >= 0 ? requestOf(message, timeline) : lastFetch(host, time, run)
+  if (code === 'offset-committed' && step.code === 'committed') return lastCommit(step.client, time, timeline)
   // Other events have a message if they are the reaction to it. That of a fault or a log line is a coincidence.
   const isReaction = !['fault', 'stopped', 'started', 'note', 'call'].includes(kind)
   // A Produce request may wait for the one before it on its connection.
   const isHandled = message >= 0 && (messages.arrivedAt[message] === time || kind === 'appended')
-  return isReaction && isHandled ? requestOf(message, timeline) : []
+  // A coordinator acts once its followers have fetched its record, but their Fetch is no request to the group.
+  const isOfCoordinator = ['group', 'committed-offset', 'transaction'].includes(kind)
+  const isOfFollower = isOfCoordinator && isOf(message, ['Fetch'], timeline) && !isResponse(message, timeline)
+  if (!isReaction || !isHandled || isOfFollower) return []
+  return requestOf(message, timeline).map(request => clientRequestOf(request, timeline))
 }
+
+/** A broker may ask a coordinator before it acts on the request of a client. */
+function clientRequestOf(request: number, timeline: Timeline): number {
+  const { cause, from } = timeline.messages
+  const isFromClient = (message: number): boolean => timeline.hosts[from[message]!]?.role === 'client'
+  const asked = cause[request]!
+  return !isFromClient(request) && asked >= 0 && isFromClient(asked) ? asked : request
+}
+
+const lastCommit = (client: string, time: number, timeline: Timeline): number[] =>
+  sentBy(client, 0, time, timeline)
+    .filter(request => isOf(request, COMMIT, timeline))
+    .slice(-1)
 
 /** For a step of a checker, which refers only to the invocation or the completion of an operation. */
 function operationRequests({ operation, code, text }: StoryStep, run: Run): number[] {
@@ -108,42 +128,30 @@ function operationRequests({ operation, code, text }: StoryStep, run: Run): numb
       : history.findLast(one => one.index < index && one.process === process)
   const [from, to] = type === 'invoke' ? [time, other?.time ?? Infinity] : [other?.time ?? time, time]
   const requests = sentBy(node, from, to, timeline).filter(request => isOf(request, APIS[f], timeline))
-  // A producer may have many sends under way, so only its batch tells which request has this record.
-  const own =
-    f === 'send' && requests.length > 1 ? withRecordOf(type === 'invoke' ? other : done, requests, run) : requests
-  return type === 'invoke' ? own.slice(0, 1) : own.slice(-1)
+  // A producer may have many sends under way, so only the append tells which request has this record.
+  if (f === 'send' && requests.length > 1) return appendingRequest(type === 'invoke' ? other : done, timeline)
+  return type === 'invoke' ? requests.slice(0, 1) : requests.slice(-1)
 }
 
-function withRecordOf(acknowledged: Operation | undefined, requests: readonly number[], run: Run): number[] {
+/** The checksum of the batch would not do, because a broker may stamp or compress it anew. */
+function appendingRequest(acknowledged: Operation | undefined, timeline: Timeline): number[] {
   const [, partition, record] = [Object(acknowledged?.value)[0]].flat()
-  const offset: unknown = Object(record)[0]
-  const checksums = Object.values(run.timeline.partitions[partition]?.replicas ?? {})
-    .flatMap(({ batches }) => batches)
-    .filter(
-      ({ firstOffset, lastOffset }) => typeof offset === 'number' && firstOffset <= offset && offset <= lastOffset,
-    )
-    .map(({ crc }) => crc)
-  return requests.filter(request => batchesIn(request, run).some(crc => checksums.includes(crc)))
+  const append = leaderAppends(timeline).findLast(
+    one => one.partition === partition && one.offset === Object(record)[0] && one.batch.from <= acknowledged!.time,
+  )
+  const event = append && eventAt(timeline, append.batch.from, { kind: 'appended', partition, host: append.host })
+  const message = timeline.events[event ?? -1]?.message ?? -1
+  return isOf(message, ['Produce'], timeline) ? [message] : []
 }
 
-type Partitions = readonly { readonly records?: Uint8Array | null }[]
-
-/** The fields with records of a Produce request and of a Fetch response. */
-interface BodyWithRecords {
-  readonly topicData?: readonly { readonly partitionData: Partitions }[]
-  readonly responses?: readonly { readonly partitions?: Partitions }[]
+interface FetchBody {
+  readonly responses?: readonly { readonly partitions?: readonly { readonly records?: Uint8Array | null }[] }[]
 }
 
-/** Returns the checksums of the batches in a message. */
-function batchesIn(message: number, { timeline, trace }: Run): number[] {
-  const sent = trace.at(timeline.messages.row[message]!)
-  const { topicData = [], responses = [] } = (sent.type === 'frame' ? Object(sent.frame.body) : {}) as BodyWithRecords
-  const partitions = [...topicData.flatMap(one => one.partitionData), ...responses.flatMap(one => one.partitions ?? [])]
-  const checksums: number[] = []
-  for (const { records } of partitions)
-    for (let at = 0; records && isWholeBatchAt(records, at); at += batchSizeOf(records, at))
-      checksums.push(crcOf(records, at))
-  return checksums
+function hasBatch(response: number, { timeline, trace }: Run): boolean {
+  const sent = trace.at(timeline.messages.row[response]!)
+  const { responses = [] } = (sent.type === 'frame' ? Object(sent.frame.body) : {}) as FetchBody
+  return responses.some(({ partitions = [] }) => partitions.some(({ records }) => Boolean(records?.length)))
 }
 
 /** `api` is twice the index in `apis`, plus 1 for a response. */
@@ -166,7 +174,7 @@ function lastFetch(host: string, time: number, run: Run, hasRecords = true): num
   for (let message = firstAtLeast(sentAt, time + 1) - 1; message >= 0; message--) {
     const hasArrived = arrivedAt[message]! >= 0 && arrivedAt[message]! <= time
     if (!hasArrived || timeline.hosts[to[message]!]?.name !== host || !isOf(message, FETCH, timeline)) continue
-    if (!hasRecords || batchesIn(message, run).length > 0) return requestOf(message, timeline)
+    if (!hasRecords || hasBatch(message, run)) return requestOf(message, timeline)
   }
   return []
 }

@@ -4,6 +4,7 @@
  * first attempt may finish last.
  */
 import { inputName } from '../../checkers/collections/exactly-once-checker.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
@@ -44,9 +45,30 @@ export function withSkippedInput(steps: StoryStep[], finding: Finding, { timelin
     const [time, commit] = committed[partition]?.find(([, one]) => one !== null && one.offset > offset) ?? []
     if (time === undefined || !commit?.by) return []
     const text = `${commit.by} commits offset ${commit.offset} of ${partition} for group ${group}, which is past that input.`
-    const event = eventsAt(timeline.events, time).find(at => timeline.events[at]!.code === 'offset-committed') ?? null
+    // With the client's own event, the story does not tell the commit a second time.
+    const confirmed = timeline.events.findIndex(
+      one =>
+        one.code === 'client-committed' &&
+        one.time >= time &&
+        one.host === commit.by &&
+        one.fields.offsets.some(
+          own => partitionName(own.topic, own.partition) === partition && own.offset === commit.offset,
+        ),
+    )
+    const stored = eventsAt(timeline.events, time).find(at => timeline.events[at]!.code === 'offset-committed')
+    const event = confirmed >= 0 ? confirmed : (stored ?? null)
     const fact = { code: 'committed', client: commit.by, partition, offset: commit.offset } as const
-    return [{ ...fact, text, time, event, operation: null, source: null, isAdded: true }]
+    return [
+      {
+        ...fact,
+        text,
+        time: timeline.events[confirmed]?.time ?? time,
+        event,
+        operation: null,
+        source: null,
+        isAdded: true,
+      },
+    ]
   })
   const others = steps.filter(({ operation }) => history[operation ?? -1]?.f !== 'input')
   return [appendStoryStep(append, 'the input', timeline), ...commits, ...others]

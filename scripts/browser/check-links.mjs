@@ -49,6 +49,10 @@ async function checkLinks(subject) {
     for (const details of document.querySelectorAll('details')) details.open = true
   })
   await inEachPart(page, part => followLinks(subject, `a[href]${part}`))
+  // "Why" has links only for a step that follows from others, as the last one does.
+  await page.$$eval('aside a.step[href^="#step="]', steps => steps.at(-1)?.click())
+  await openTab(page, 'step')
+  await followLinks(subject, '.causes a')
 }
 
 async function followLinks({ page, file, kind }, selector) {

@@ -233,8 +233,10 @@ async function checkNarrow({ page }) {
 const wideElement = onceBuilt(`const box = document.createElement('div'); box.textContent = 'wide'
   box.style.width = '500px'; document.querySelector('main').append(box)`)
 
+export const COPYING = { name: 'copy buttons', run: checkCopying, broken: deafTo(['click']) }
+
 export const PAGE = [
-  { name: 'copy buttons', run: checkCopying, broken: deafTo(['click']) },
+  COPYING,
   { name: 'light and dark', run: checkColours, broken: deafTo(['click']), kinds: BOTH },
   { name: 'search, filter and sort operations', run: checkOperations, broken: deafTo(['input']), kinds: BOTH },
   { name: 'what if', run: checkWhatIf, broken: deafTo(['change']) },

@@ -103,7 +103,11 @@ function assertVisible({ heights }: Shown, part: string, when: string): void {
 function checkWhy({ chain, ending }: Shown, number: number, texts: readonly string[]): void {
   const where = `"Why" of step ${number}`
   if (chain.length > 0) assert.equal(chain[0], number, `${where} begins at that step`)
-  assert.match(ending, /^This step is (?:a fault|an input)|^It goes back to the (?:fault|input)|needed no fault/, where)
+  assert.match(
+    ending,
+    /^This step (?:is a fault|is an input|reads an input)|^It goes back to the (?:fault|input)|needed no fault/,
+    where,
+  )
   for (const origin of ending.match(/\d+/g) ?? []) assert.ok(chain.includes(Number(origin)), `${where} lists ${origin}`)
   if (texts[number - 1]!.startsWith('Fault')) assert.match(ending, /is a fault/, where)
   const faults = texts.flatMap((text, index) => (text.startsWith('Fault') && index + 1 < number ? index + 1 : []))
@@ -141,7 +145,9 @@ function checkRequest({ messages, request, exchange, arrows }: Shown, { text, ti
   // The ids of inputs have seven digits.
   const id = api && /^\S+ (?:sends|reads) record (\d{7})\b/.exec(text)?.[1]
   if (id) assert.ok(exchange.includes(id), `${where} shows the message with record ${id}`)
-  const statement = /\b(?:INSERT INTO|UPDATE|DELETE FROM|SELECT) \S+/.exec(text)?.[0]
+  const statement = /\b(?:INSERT INTO|UPDATE|DELETE FROM|SELECT) (?!of )\S+/.exec(text)?.[0]
+  const executed = /^\S+ runs the ([A-Z]+) of /.exec(text)?.[1]
+  if (executed !== undefined) assert.ok(request?.includes(executed), `${where} shows the statement that is run`)
   // A step without a time may quote a statement of the reference run.
   if (statement !== undefined && time !== undefined)
     assert.ok(request?.includes(statement.replace(/\W+$/, '')), `${where} shows its statement`)

@@ -6,7 +6,7 @@ import { KEY_LIST } from './check-keys.mjs'
 import { LINKS } from './check-links.mjs'
 import { ACCESS, LABELS, SILENCE } from './check-looks.mjs'
 import { MOVING } from './check-moving.mjs'
-import { NARROW, PAGE } from './check-page.mjs'
+import { COPYING, NARROW, PAGE } from './check-page.mjs'
 import '../run-typescript.mjs'
 
 const { USER_CODE } = await import('./check-user-code.ts')
@@ -35,7 +35,7 @@ export function checksOf(purpose) {
   if (purpose === 'failure') return [FIRST_SCREEN, STEPS]
   if (purpose === 'own') return [FIRST_SCREEN, STEPS, TABS, OWN_FINDING, NARROW]
   if (purpose === 'drawing') return [...LABELS, FAULTS]
-  if (purpose === 'looks') return [PANELS, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
+  if (purpose === 'looks') return [PANELS, COPYING, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'service') return [FIRST_SCREEN, STEPS, TABS, USER_CODE, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'long') return [LOGS, ...LABELS]
   return EVERY.filter(({ kinds = ['run'] }) => kinds.includes(purpose))

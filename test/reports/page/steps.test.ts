@@ -3,11 +3,13 @@ import { expect, it } from 'vitest'
 import { stepCauses } from '../../../reports/chain/step-causes.ts'
 import { whyChain } from '../../../reports/chain/why-chain.ts'
 import { messageBodies } from '../../../reports/page/message-body.ts'
+import { reproduceHtml } from '../../../reports/page/reproduce-html.ts'
 import { referenceHtml } from '../../../reports/page/side-by-side-html.ts'
 import { stepExchange } from '../../../reports/page/step-exchange.ts'
 import { stepAt } from '../../../reports/story/story.ts'
 import { whyLines } from '../../../reports/text/why-lines.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
+import { reproduceLines } from '../../../src/replay/reproduce-lines.ts'
 import { LONG } from '../../long.ts'
 import { model } from '../model.ts'
 import { ServiceTrace } from '../story/service-trace.ts'
@@ -93,4 +95,29 @@ it('says why a failing service has no comparison with the reference run', () => 
   expect(referenceHtml({ ...model(), referenceRuns: 0 })).toContain('they were not made')
   expect(referenceHtml({ ...model(), referenceRuns: 2 })).toContain('no write was found')
   expect(referenceHtml(model())).toBe('')
+})
+
+it('shows the records of a send whose batch the broker has rewritten', LONG, async () => {
+  const { story, timeline, trace, result } = await tracedPlan('known-deleted-value-lives-on')
+  const send = story.find(({ text }) => text.startsWith('client-1 sends record 33'))!
+  const { messages } = stepExchange(send, { timeline, trace, history: result.history })
+  const [request, response] = messages.map(one => messageBodies(timeline, trace)(timeline.messages.row[one]!, true))
+  expect(request).not.toContain('a batch of')
+  expect(response).toContain('"baseOffset":9,')
+})
+
+it.each([
+  ['known-deposed-leader-delivers', 'client-2 gets offset 1'],
+  ['known-unrecorded-join', 'broker-3 fences client-2'],
+])('in %s, follows "%s" to a fault on its partition or group', LONG, async (name, start) => {
+  const { model: report } = await tracedPlan(name)
+  const { time } = report.verdict.whatHappened.find(({ text }) => text.startsWith(start))!
+  expect(whyLines(report, time)!.at(-1)).toMatch(/^It goes back to the fault/)
+})
+
+it('copies only the option of a workload that no command can replay', () => {
+  const lines = reproduceLines({ home: 'test', target: 'repro.trial.json', anomaly: 'lost', expect: 'valid' })
+  const html = reproduceHtml({ ...model(), reproduce: { ...model().reproduce, ...lines } })
+  expect(html).toMatch(/<pre id="command">regressions: \[\S+\]<\/pre>/)
+  expect(html).toContain('>Copy option<')
 })
