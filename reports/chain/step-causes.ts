@@ -104,8 +104,6 @@ function footprintOf(step: StoryStep, story: readonly StoryStep[], earlier: read
   const isNamed = (name: string): boolean => hasName(step.text, name)
   const partitions = Object.keys(timeline.partitions).filter(isNamed)
   const about = [...(event?.about ?? []), ...(step.about ?? []), ...partitions]
-  // A checker may leave it to the title of its finding to name the partition.
-  if (about.length === 0 && !step.isAdded && run.finding?.key !== undefined) about.push(run.finding.key)
   // The commits of a group for different partitions are independent of each other.
   const named = event?.code === 'service-commits' ? about.filter(name => name in timeline.partitions) : about
   const own = (event && requestFootprint(event)) ?? { uses: named, changes: isRead(step, event) ? [] : named }
@@ -117,7 +115,9 @@ function footprintOf(step: StoryStep, story: readonly StoryStep[], earlier: read
   const hosts = timeline.hosts.map(({ name }) => name).filter(name => name === actor || (!isOfClient && isNamed(name)))
   const origin = isInput(step, story, run) ? 'input' : undefined
   const changes = origin === 'input' && named.length === 0 ? partitionsNamedIn(step.text, timeline) : own.changes
-  return { actor, origin, uses: [...own.uses, ...inherited, ...hosts], changes }
+  // A checker may leave it to the title of its finding to name the partition.
+  const key = own.uses.length === 0 && !step.isAdded ? run.finding?.key : undefined
+  return { actor, origin, uses: [...own.uses, ...inherited, ...hosts, ...(key === undefined ? [] : [key])], changes }
 }
 
 /** Returns undefined unless the step is a fault, or the end of a process that a fault has killed. */
