@@ -145,11 +145,11 @@ function checkRequest({ messages, request, exchange, arrows }: Shown, { text, ti
   // The ids of inputs have seven digits.
   const id = api && /^\S+ (?:sends|reads) record (\d{7})\b/.exec(text)?.[1]
   if (id) assert.ok(exchange.includes(id), `${where} shows the message with record ${id}`)
-  const statement = /\b(?:INSERT INTO|UPDATE|DELETE FROM|SELECT) (?!of )\S+/.exec(text)?.[0]
+  const statement = /\b(?:INSERT INTO|UPDATE|DELETE FROM|SELECT) \S+/.exec(text)?.[0]
   const executed = /^\S+ runs the ([A-Z]+) of /.exec(text)?.[1]
   if (executed !== undefined) assert.ok(request?.includes(executed), `${where} shows the statement that is run`)
   // A step without a time may quote a statement of the reference run.
-  if (statement !== undefined && time !== undefined)
+  else if (statement !== undefined && time !== undefined)
     assert.ok(request?.includes(statement.replace(/\W+$/, '')), `${where} shows its statement`)
 }
 
