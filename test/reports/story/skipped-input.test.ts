@@ -12,11 +12,10 @@ it('the append of the input and the commit past it come before the crash', LONG,
   const workload = outboxWorkloads.find(({ name }) => name === plan.workload)!
   const finding = runPlan(plan, workload).findings.find(({ anomaly }) => anomaly === 'missing-output')
   const { story } = await tracedRun(plan, workload, finding)
-  console.log(story.map(s => `${s.time} ${s.isDecisive} ${s.text}`)) // TEMP
-  expect(story.map(({ code }) => code).filter(code => code !== 'event')).toEqual([
-    'appended',
-    'committed',
-    'fault',
-    'checker',
-  ])
+  const texts = story.map(({ text }) => text).filter(text => / appends | commits |^Fault/.test(text))
+  expect(texts).toEqual(
+    [/ appends the input/, / commits offset 1 .* past that input/, /^Fault: \S+ crashes/].map(one =>
+      expect.stringMatching(one),
+    ),
+  )
 })
