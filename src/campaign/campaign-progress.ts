@@ -92,6 +92,8 @@ export class CampaignProgress {
     ]
     const detail =
       this.phase === 'shrinking' ? ` and reporting ${count(this.shrinking.size, 'failure')}, run ${runs}` : ''
+    // A failing trial counts only once it is shrunk.
+    if (trials === 0 && detail !== '') return this.phase + detail
     return `${this.phase}${detail}: ${parts.filter(Boolean).join(', ')}`
   }
 }

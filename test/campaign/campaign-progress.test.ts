@@ -28,6 +28,7 @@ it('gives no estimate while a failure is shrunk, and leaves that time out afterw
   finish(20, 100)
   progress.onShrinking(22, 1)
   expect(progress.line({ trials: 20, invalid: 0, unknown: 0 })).toMatch(/^shrinking.*: 20\/100 trials$/)
+  expect(progress.line({ trials: 0, invalid: 0, unknown: 0 })).toMatch(/^shrinking[^:]*$/)
   expect(finish(2, 5_000)).toEqual(['shrinking', undefined])
   expect(finish(1, 60_000)).toEqual(['running', 7_700])
 })

@@ -14,6 +14,17 @@ function setVariables(env: NodeJS.ProcessEnv): void {
   }
 }
 
+/** Jest would print the frames of this package below each warning. */
+function withoutStack(warn: () => void): void {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = 0
+  try {
+    warn()
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit
+  }
+}
+
 /** Calls may overlap: the original environment returns when the last has ended. */
 export async function withTestEnvironment<T>(realm: Realm, run: () => Promise<T>): Promise<T> {
   if (running++ === 0) original = { env: { ...process.env }, warn: console.warn }
@@ -22,7 +33,7 @@ export async function withTestEnvironment<T>(realm: Realm, run: () => Promise<T>
     restores.push(replaceGlobals(realm))
     setVariables(realm.process.env)
     const own = realm.console
-    if (own !== console) console.warn = (...given) => own.warn(...given)
+    if (own !== console) console.warn = (...given) => withoutStack(() => own.warn(...given))
     return await run()
   } finally {
     if (--running === 0) {

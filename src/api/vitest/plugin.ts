@@ -3,6 +3,7 @@
  * plugin neither `vitest related` nor watch mode knows that a test depends on them.
  */
 import { isInPackages } from '../../base/native-path.ts'
+import { PACKAGE } from '../../base/package-folder.ts'
 import { filesNamedBy, importsPackage, isImportable, isScript } from './named-files.ts'
 import { VITEST_ARGUMENTS } from './plugin-variable.ts'
 
@@ -31,7 +32,9 @@ export function kafkaTrial(): VitestPlugin {
       test.setupFiles = [...new Set(['kafka-trial/register', test.setupFiles ?? []].flat())]
       // The command that replays a failure must repeat `--config`.
       process.env[VITEST_ARGUMENTS] = JSON.stringify(process.argv.slice(2))
-      return {}
+      // Vitest would transform a linked package, and warn of each source that its source maps name.
+      const folder = `${PACKAGE}dist/`.replaceAll('\\', '/').replace(/[$()*+.?[\]^{|}]/g, '\\$&')
+      return { test: { server: { deps: { external: [new RegExp(folder)] } } } }
     },
     transform(code, id) {
       if (!isScript(id) || isInPackages(id) || !importsPackage(code)) return null
