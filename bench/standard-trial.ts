@@ -96,12 +96,11 @@ export function standardTrial({ seconds, records, firstMinute = 0 }: StandardTri
     interleaving: { kind: 'off', probability: 0, depth: 0 },
     choices: { mode: 'drawn', delay: 0.0005, delayMaxUs: 2_000_000, break: 0.0001, tornWrite: 0.5 },
     timing: {
-      startUs: 0,
       chaosUs,
       settleUs: settleBoundMs(server, TIMEOUTS.deliveryTimeoutMs, TIMEOUTS.requestTimeoutMs) * 1_000,
     },
     defects: [],
-    mends: KNOWN_ISSUES.map(({ id }) => id as KnownIssueId),
+    fixes: KNOWN_ISSUES.map(({ id }) => id as KnownIssueId),
     wire: 'objects',
     beyondBudget: false,
     swarm: ['standard trial'],

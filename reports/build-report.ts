@@ -272,7 +272,7 @@ function environmentOf({ cluster, topics, clients, latency, ...plan }: Plan): Re
     ['other hosts', clients.map(({ host }) => host).join(', ')],
     ['features of the generated trial', plan.swarm.join(', ') || 'none'],
     ['past bugs of Kafka switched on', plan.defects.join(', ') || 'none'],
-    ['known issues of Kafka fixed', plan.mends.join(', ') || 'none'],
+    ['known issues of Kafka fixed', plan.fixes.join(', ') || 'none'],
     ['scheduling of threads', plan.interleaving.kind],
     [
       'network latency',

@@ -33,8 +33,8 @@ export function faultSentence(
   return `${faults.length === 1 ? 'One fault' : `${faults.length} faults`}: ${texts}. ${needSentence(needs)}${also}`
 }
 
-/** Lists a report's faults, and whether each is needed. Reports of older versions may list none. */
-export function faultList({ story, whatIf, firedFaults = [] }: ReportModel): { text: string; need: Need }[] {
+/** Lists a report's faults, and whether each is needed. */
+export function faultList({ story, whatIf, firedFaults }: ReportModel): { text: string; need: Need }[] {
   const faults: readonly Remaining[] =
     story.remaining.length > 0
       ? story.remaining.filter(({ kind }) => kind === 'fault' || kind === 'choice')

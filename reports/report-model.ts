@@ -184,8 +184,8 @@ export interface StorySection {
     /** How the run ends if only this element is removed from the plan. */
     readonly without: 'passes' | 'still fails' | 'not tested'
   }[]
-  /** Faults that shrinking removed, in words. Absent in older reports. */
-  readonly removed?: readonly string[]
+  /** Faults that shrinking removed, in words. */
+  readonly removed: readonly string[]
 }
 
 export type MessageFate = 'delivered' | 'lost' | 'late'
@@ -314,8 +314,7 @@ export interface ReportModel {
   readonly verdict: VerdictSection
   readonly reproduce: ReproduceSection
   readonly story: StorySection
-  /** Absent in older reports. */
-  readonly keyEvents?: readonly KeyEvent[]
+  readonly keyEvents: readonly KeyEvent[]
   /** Number of key events that are left out, because they are far from the explanation. */
   readonly keyEventsOmitted?: number
   /** The runs that each omit one element of the plan, if any were made. */
@@ -330,8 +329,8 @@ export interface ReportModel {
   readonly isOwnAnomaly?: true
   /** The entry of the workload's `checkers` that has reported the failure. */
   readonly historyChecker?: { readonly name: string; readonly isBuiltIn: boolean }
-  /** The faults that fired, in words. Absent in older reports. */
-  readonly firedFaults?: readonly string[]
+  /** The faults that fired, in words. */
+  readonly firedFaults: readonly string[]
   /** This is absent if the servers were simulated. */
   readonly realKafka?: RealKafkaSection
   /** The operations to draw for a consistency violation. */

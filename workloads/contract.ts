@@ -105,11 +105,9 @@ export interface PlanFacts {
   readonly awaitedPoints?: readonly string[] | undefined
   /** No second run can repeat this one. What a workload would learn from a longer one, it must wait for now. */
   readonly isOnlyRun?: boolean
+  /** The workload is a service with an `entry`. Real processes run in real time, and a recording must repeat them. */
+  readonly isSimulatedService?: boolean
   /** This field and the following are those of the plan. */
-  readonly readsItems?: boolean
-  readonly waitsForTimers?: boolean
-  readonly skipsEmptyPolls?: boolean | undefined
-  readonly mayLeaveTopics?: true | undefined
   readonly refusesOldCredentials?: true | undefined
   readonly longestPauseMs?: number | undefined
 }

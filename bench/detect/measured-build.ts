@@ -7,7 +7,7 @@ import { programFile } from '../../src/base/package-folder.ts'
 import { ExitCode } from '../../src/base/exit-code.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import type { TrialSummary } from '../../src/campaign/subjects/trial-summary.ts'
-import { RELEASED_BUILD } from '../../src/trial/released/migrate-plan.ts'
+import { FIRST_BUILD } from '../../src/stored/migrations/plan-1.ts'
 import { REPORTING_TIME, sumOf } from './processor-time.ts'
 import type { Batch, ColdBatch, Tallies, TimedTrial, TrialRequest } from './trial-process.ts'
 
@@ -45,7 +45,7 @@ export class MeasuredBuild {
     const command = [
       `run ${DEFAULT_GENERATE_OPTIONS.workload} --defect ${defect} --seed ${baseSeed} --seeds ${trials} --jobs ${jobs}`,
       '--checkers black-box --no-shrink --progress none --unknown ignore --reporter jsonl=trials.jsonl',
-      this.id === RELEASED_BUILD ? '--report never' : '--no-report',
+      this.id === FIRST_BUILD ? '--report never' : '--no-report',
     ].join(' ')
     const cwd = mkdtempSync(join(tmpdir(), 'trial-detect-'))
     try {

@@ -1,11 +1,10 @@
 /** Renders the important events of a run as a table, which is the text equivalent of the diagram. */
 import { escapeHtml } from '../html/escape.ts'
-import type { DiagramSection, KeyEvent, ReportModel } from '../report-model.ts'
+import type { ReportModel } from '../report-model.ts'
 import { momentLink, sentence } from './page-text.ts'
 
-export function eventsHtml({ keyEvents, keyEventsOmitted = 0, diagram }: ReportModel): string {
-  const events = keyEvents ?? marksAsEvents(diagram)
-  const rows = events.map(
+export function eventsHtml({ keyEvents, keyEventsOmitted = 0 }: ReportModel): string {
+  const rows = keyEvents.map(
     ({ time, host, text, isInStory }) =>
       `<tr data-time="${time}"${isInStory ? ' class="hot"' : ''}><td>${momentLink(time)}</td>` +
       `<td class="nb">${escapeHtml(host)}</td><td>${sentence(text.startsWith(`${host} `) ? text.slice(host.length + 1) : text)}</td></tr>`,
@@ -15,11 +14,4 @@ export function eventsHtml({ keyEvents, keyEventsOmitted = 0, diagram }: ReportM
 ${rows.length === 0 ? '<p>None were recorded.</p>' : `<table><thead><tr><th scope="col">time</th><th scope="col">where</th><th scope="col">what</th></tr></thead><tbody>\n${rows.join('\n')}\n</tbody></table>`}
 ${omitted}
 </div>`
-}
-
-/** Older reports have no key events, so the marks of their diagram are used instead. */
-function marksAsEvents({ marks }: DiagramSection): KeyEvent[] {
-  return [...marks]
-    .sort((a, b) => a.time - b.time)
-    .map(({ time, host, text }) => ({ time, host, text, isInStory: false }))
 }

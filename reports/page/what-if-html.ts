@@ -125,7 +125,7 @@ ${rows.join('\n')}
 }
 
 /** Faults that the failure does not need. */
-function removedHtml({ removed = [] }: ReportModel['story']): string {
+function removedHtml({ removed }: ReportModel['story']): string {
   if (removed.length === 0) return ''
   const faults = removed.length === 1 ? '1 fault was' : `${removed.length} faults were`
   return `

@@ -13,6 +13,7 @@ import type { FoldedTrials } from './folded-trials.ts'
 import type { Recipe } from './subjects/simulation/search/knowledge.ts'
 import { type CampaignName, readRecord, type TrialRecord, valueOf } from './trial-record.ts'
 import { listingFilesOnce } from '../base/code-counts.ts'
+import { migratedRequest } from '../stored/migrations/campaign-1.ts'
 
 const NAME = /^campaign-[0-9a-f]{12}\.jsonl$/
 export const CAMPAIGN_FORMAT = 2
@@ -78,26 +79,11 @@ function stateFiles(out: string): string[] {
 
 function requestIn(line: string | undefined): StoredRequest | undefined {
   try {
-    const request = JSON.parse(line ?? '') as StoredRequest | FirstRequest | null
-    if (request?.campaignFormat === 1) return fromFirstFormat(request)
+    const request = migratedRequest(JSON.parse(line ?? '') as StoredRequest | null)
     return request?.campaignFormat === CAMPAIGN_FORMAT ? request : undefined
   } catch {
     return undefined
   }
-}
-
-type FirstRequest = Omit<StoredRequest, 'campaignFormat'> & { readonly campaignFormat: 1 }
-
-/** Format 1 has other names for `brokers` and `fix`, and a word for `report`. */
-function fromFirstFormat(request: FirstRequest): StoredRequest {
-  const { nodes, mend, report, ...others } = request.flags
-  const flags = {
-    ...others,
-    ...(nodes !== undefined && { brokers: nodes }),
-    ...(mend !== undefined && { fix: mend }),
-    report: report !== 'never',
-  }
-  return { ...request, campaignFormat: CAMPAIGN_FORMAT, flags }
 }
 
 /** A kill may cut the last line short. */

@@ -1,6 +1,6 @@
 /** `--resume`: finds the interrupted campaign that the command line means, and its settings. */
 import { buildId } from '../trial/build-id.ts'
-import { releaseOfBuild } from '../trial/released/releases.ts'
+import { releaseOfBuild } from '../stored/migrations/releases.ts'
 import { storedCampaigns, type StoredCampaign, type StoredRequest } from './campaign-state.ts'
 
 /** Settings that may change when a campaign goes on: they do not decide what its trials are. */

@@ -9,6 +9,7 @@ import { TrialError } from '../base/trial-error.ts'
 import type { TrialSummary } from './subjects/trial-summary.ts'
 import type { Search } from './subjects/simulation/search/blocks.ts'
 import type { ExitCode } from '../base/exit-code.ts'
+import { migratedLine } from '../stored/migrations/trial-line.ts'
 
 export interface TrialRecord extends Omit<TrialSummary, 'failure' | 'clusterBug' | 'isRepeated'> {
   /** Absent for real processes and real brokers, and in files of older versions. */
@@ -94,9 +95,9 @@ export function isEnd(value: unknown): value is EndRecord {
   return typeof value === 'object' && value !== null && 'ended' in value && 'campaign' in value
 }
 
-/** Reads a line, and fills in what older versions did not write. @throws TrialError('input') if it is no trial */
+/** @throws TrialError('input') if it is no trial */
 export function readRecord(value: unknown, where: string): ParsedTrialRecord {
-  const { campaign, failure, ...line } = (value ?? {}) as Partial<TrialRecord> & { readonly campaign?: CampaignName }
+  const { campaign, ...line } = (value ?? {}) as Partial<TrialRecord> & { readonly campaign?: CampaignName }
   const { index, seed, workload, verdict } = line
   const isTrial =
     typeof index === 'number' &&
@@ -104,31 +105,7 @@ export function readRecord(value: unknown, where: string): ParsedTrialRecord {
     typeof workload === 'string' &&
     ['valid', 'invalid', 'unknown'].includes(verdict as string)
   if (!isTrial) throw new TrialError('input', `${where} is not the result of a trial`, HINT)
-  const trial = { ...EMPTY, ...line } as TrialRecord
-  return { campaign, trial: failure === undefined ? trial : { ...trial, failure: wholeFailure(failure, trial) } }
+  return { campaign, trial: migratedLine(line as TrialRecord, token => trialCommand('replay', token)) }
 }
 
 export const HINT = 'give files that `trial run --reporter jsonl=FILE` has written'
-
-const EMPTY = { virtualUs: 0, wallMs: 0, events: 0, digest: '', marks: {}, anomalies: {}, known: [], owed: [] }
-
-/** Older versions wrote only the token, the anomaly and the title. */
-function wholeFailure(failure: Partial<FoundFailure>, { workload, seed, digest }: TrialRecord): FoundFailure {
-  const { token = null, anomaly = 'unknown', title = '' } = failure
-  const command = token === null ? 'none: the file names no token' : trialCommand('replay', token)
-  return {
-    token,
-    anomaly,
-    title,
-    digest,
-    key: null,
-    workload,
-    seed,
-    command,
-    report: null,
-    text: `FAIL ${anomaly}  ${title}   workload ${workload}\n  replay  ${command}`,
-    reason: `${workload} ${anomaly}`,
-    isRepeated: false,
-    ...failure,
-  }
-}

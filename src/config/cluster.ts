@@ -83,7 +83,7 @@ export interface ServerConfig {
   /** controller.quota.window.num and controller.quota.window.size.seconds; absent: Kafka's defaults, 11 and 1. */
   readonly controllerQuotaWindowNum?: number
   readonly controllerQuotaWindowSizeSeconds?: number
-  /** KIP-227. Absent in older plans, which use Kafka's defaults: 1000 and two minutes. */
+  /** KIP-227. Absent: Kafka's defaults, 1000 and two minutes. */
   readonly maxIncrementalFetchSessionCacheSlots?: number
   readonly minIncrementalFetchSessionEvictionMs?: Millis
   // log
@@ -144,11 +144,11 @@ export interface ServerConfig {
   readonly groupMaxSize: number
   readonly groupConsumerSessionTimeoutMs: Millis
   readonly groupConsumerHeartbeatIntervalMs: Millis
-  /** Absent in older plans: unlimited. */
+  /** Absent: unlimited. */
   readonly groupConsumerMaxSize?: number
-  /** Minimum time between two target assignments of a group (KIP-1263); absent in older plans: 1000. */
+  /** Minimum time between two target assignments of a group (KIP-1263); absent: 1000. */
   readonly groupConsumerAssignmentIntervalMs?: Millis
-  /** Absent in older plans: 4096. */
+  /** Absent: 4096. */
   readonly offsetMetadataMaxBytes?: number
   /** Settings of share groups that differ from Kafka's defaults. */
   readonly share?: Partial<ShareSettings>

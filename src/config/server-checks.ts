@@ -149,67 +149,12 @@ const OPTIONAL = optional({
   pausedCleanup: isListOf(isOneOf('delete', 'compact')),
 })
 
-/** Settings that plans of earlier versions lack; a trial then takes them from DEFAULT_SERVER_CONFIG. */
-const LATER_SETTINGS: ReadonlySet<string> = new Set<keyof ServerConfig>([
-  'quorumKraftVersion',
-  'quorumFetchSnapshotMaxBytes',
-  'metadataLogMaxRecordBytesBetweenSnapshots',
-  'metadataLogMaxSnapshotIntervalMs',
-  'metadataLogSegmentBytes',
-  'metadataLogSegmentMs',
-  'metadataMaxRetentionBytes',
-  'metadataMaxRetentionMs',
-  'metadataLogCleanIntervalMs',
-  'metadataVersion',
-  'metadataVersionSupported',
-  'logRecoveryMs',
-  'logCleanerBackoffMs',
-  'logCleanerMinCleanablePercent',
-  'logCleanerDeleteRetentionMs',
-  'logCleanerMinCompactionLagMs',
-  'logCleanerMaxCompactionLagMs',
-  'logCleanerOffsetMapKeys',
-  'logCleanerReadMs',
-  'offsetsTopicNumPartitions',
-  'offsetsTopicReplicationFactor',
-  'offsetsTopicSegmentBytes',
-  'offsetsRetentionMs',
-  'offsetsRetentionCheckIntervalMs',
-  'offsetCommitTimeoutMs',
-  'groupInitialRebalanceDelayMs',
-  'groupMinSessionTimeoutMs',
-  'groupMaxSessionTimeoutMs',
-  'groupMaxSize',
-  'groupConsumerSessionTimeoutMs',
-  'groupConsumerHeartbeatIntervalMs',
-  'transactionStateLogNumPartitions',
-  'transactionStateLogReplicationFactor',
-  'transactionStateLogMinIsr',
-  'transactionStateLogSegmentBytes',
-  'transactionMaxTimeoutMs',
-  'transactionAbortTimedOutTransactionCleanupIntervalMs',
-  'transactionalIdExpirationMs',
-  'transactionRemoveExpiredTransactionCleanupIntervalMs',
-  'transactionPartitionVerificationEnable',
-  'coordinatorLoadMs',
-  'transactionVersion',
-  'socketConnectionSetupTimeoutMs',
-])
-
 const CHECKS = checksOf(DEFAULT_SERVER_CONFIG, SERVER_RANGES)
 
 /** By field. */
 export const SERVER_CHECKS = { ...CHECKS, ...OPTIONAL }
 
-export const isServerConfig = isShaped({
-  ...Object.fromEntries(
-    Object.entries(CHECKS).map(([name, expected]) => [
-      name,
-      LATER_SETTINGS.has(name) ? isOptional(expected) : expected,
-    ]),
-  ),
-  ...OPTIONAL,
-}) as ValueCheck<unknown> as ValueCheck<ServerConfig>
+export const isServerConfig = isShaped(SERVER_CHECKS) as ValueCheck<unknown> as ValueCheck<ServerConfig>
 
 /** For servers that restart with other settings. */
 export const isPartOfServerConfig = isShaped({ ...optional(CHECKS), ...OPTIONAL }) as ValueCheck<unknown> as ValueCheck<

@@ -1,5 +1,5 @@
 /**
- * Settings of share groups (KIP-932) with Kafka's defaults. Older plans do not contain them.
+ * Settings of share groups (KIP-932) with Kafka's defaults. A plan has only those that differ.
  *
  * Unlike in Kafka, `shareAutoOffsetReset` and `shareIsolationLevel` apply to all groups without a setting of their own.
  */

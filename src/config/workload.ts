@@ -157,13 +157,12 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly alsoSubscribes?: string
         /**
          * Only of a user's service. `running`: its groups have committed offsets, at the first record of each
-         * partition. `first`: its groups are new. Absent in older plans: they are new, and the trial does not wait for
-         * late work.
+         * partition. `first`: its groups are new. Absent: they are new, and the trial does not wait for late work.
          */
         readonly deployment?: Deployment
         /** The trial waits for late work even if each record has had a side effect. */
         readonly waitsLong?: true
-        /** The client performs generated operations, and must recover. Plans of version 0.5.0 lack this field. */
+        /** The client performs generated operations, and must recover. */
         readonly recovers?: true
         /** The process starts only when a fault adds an instance on this machine. */
         readonly isSpare?: true

@@ -173,7 +173,7 @@ export interface GenerateOptions {
    * Known issues to fix (`trial list fixes`).
    * @default []
    */
-  readonly mends: readonly KnownIssueId[]
+  readonly fixes: readonly KnownIssueId[]
   /**
    * How connections carry messages: as objects, which is faster, or as bytes in Kafka's wire format.
    * @default 'objects'
@@ -292,7 +292,7 @@ export const DEFAULT_GENERATE_OPTIONS: GenerateOptions = Object.freeze({
   families: ALL_FAMILIES,
   faultRate: 'normal',
   defects: [],
-  mends: [],
+  fixes: [],
   wire: 'objects',
   beyondBudget: false,
   brokers: 0,

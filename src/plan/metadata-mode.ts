@@ -6,7 +6,7 @@ import { KNOWN_ISSUES } from '../config/known-issues/known-issues.ts'
 import { belongsTo, type InModes, MODE_NAMES } from '../config/metadata-modes.ts'
 import { type GenerateOptions, hasClusterFamilies, type PinnedConfig, PROFILES } from './generate-options.ts'
 
-type Asked = Pick<GenerateOptions, 'metadata' | 'defects' | 'mends' | 'families' | 'profile'>
+type Asked = Pick<GenerateOptions, 'metadata' | 'defects' | 'fixes' | 'families' | 'profile'>
 
 /** A defect of ZooKeeper mode implies that mode. */
 export function metadataOf({ metadata, defects }: Pick<Asked, 'metadata' | 'defects'>): MetadataMode {
@@ -24,7 +24,7 @@ export function checkMetadata(options: Asked, workloads: readonly (InModes & { r
   const isKraft = mode === 'kraft'
   const [lacking] = [
     ...named('defect', options.defects, DEFECTS),
-    ...named('fix', options.mends, KNOWN_ISSUES),
+    ...named('fix', options.fixes, KNOWN_ISSUES),
     ...workloads.filter(workload => !belongsTo(workload, mode)).map(({ name }) => `the workload ${name}`),
     ...(!isKraft && pinned.transactionVersion === 2 ? [`the configuration ${profile}`] : []),
     ...(!isKraft && families.includes('membership') && !hasClusterFamilies(families)

@@ -69,7 +69,7 @@ export function drawBasis(
   const { given = {} } = workload
   const options = given.cluster === undefined ? asked : optionsOnCluster(asked, workload.name, given.cluster)
   const pinned = pinnedOf(options, given)
-  checkMetadata({ ...options, mends: [] }, [workload])
+  checkMetadata({ ...options, fixes: [] }, [workload])
   checkBrokerCount(options, pinned)
   checkFamilies(options, workload)
   const isTypical = workload.isService === true && allowsTypical(options)

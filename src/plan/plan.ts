@@ -16,7 +16,7 @@ import type { Fault } from '../nemesis/fault.ts'
 import type { NemesisPlan } from './nemesis-plan.ts'
 import type { ServedSession } from './served-session.ts'
 
-export const PLAN_FORMAT = 1
+export const PLAN_FORMAT = 2
 
 /** `per-path`: every directed path of the network has a distribution of its own. */
 export interface LatencyModel {
@@ -41,8 +41,6 @@ type PlanChoices =
   | { readonly mode: 'explicit'; readonly fired: readonly { readonly key: string; readonly value: number }[] }
 
 export interface PlanTiming {
-  /** Not used: the phase with faults begins as soon as the cluster is up. Plan files and tokens contain this field. */
-  readonly startUs: Micros
   /** Length of the phase with faults; at its end everything heals. */
   readonly chaosUs: Micros
   /**
@@ -95,24 +93,14 @@ export interface Plan {
   readonly checksRecovery?: true
   /** If set, the clients of a generator go on after their final operations while the trial has checked nothing. */
   readonly hasFurtherRounds?: true
-  /** The final reads of an API also cover the older items that its writes have created. */
-  readonly readsItems?: true
   /** The first reference run sends the input in the order of the plan, so that other trials can share it. */
   readonly triesPlannedOrder?: true
-  /** If a timer of the service has written a result, the trial waits long enough to see the timer's next tick. */
-  readonly waitsForTimers?: true
-  /** A topic that a process loads at its start, and then leaves, need not be read to its end. */
-  readonly mayLeaveTopics?: true
   /** Hosts go on refusing a credential that the service has obtained: after a 401, or if it expires in `idleTime`. */
   readonly refusesOldCredentials?: true
   /** The condition `idleTime` pauses for up to this time, so that a token expires. By default, for 11 minutes. */
   readonly longestPauseMs?: number
   /** A quick reference run ends when the service has been idle for longer than any work took in the baseline. */
   readonly hasShortReferences?: true
-  /** PostgreSQL does not run a query again that has found nothing, as long as nothing has changed. */
-  readonly skipsEmptyPolls?: true
-  /** The condition `brokenRecords` sends each form of a kind. Plans of version 0.4.0 have one record of each kind. */
-  readonly sendsAllForms?: true
   readonly latency: LatencyModel
   readonly fsync: LatencyModel
   /** How tasks are delayed or reordered; see `InterleavingModel` in src/simulator/kernel. */
@@ -124,7 +112,7 @@ export interface Plan {
   readonly choices: PlanChoices
   readonly timing: PlanTiming
   readonly defects: readonly DefectId[]
-  readonly mends: readonly KnownIssueId[]
+  readonly fixes: readonly KnownIssueId[]
   /** Only in a plan that failed for another reason when it ran again with the fix of a known issue. */
   readonly lateFixes?: readonly LateFix[]
   /** The rare but legal behaviours that the trial forces. */

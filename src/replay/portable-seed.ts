@@ -8,6 +8,7 @@ import { TrialError } from '../base/trial-error.ts'
 import { decodeLetters, encodeLetters, hasValidChecksum } from '../plan/token/letters.ts'
 import { shortened } from '../plan/token/token.ts'
 import { isSeedOrigin, ORIGIN_FORMAT, type SeedOrigin } from './seed-origin.ts'
+import { migratedOrigin } from '../stored/migrations/seed-origin.ts'
 
 /** Both formats are encoded alike. */
 const FIRST_FORMAT = 1
@@ -57,7 +58,7 @@ export function originIn(text: string): SeedOrigin | undefined {
     const bytes = Buffer.from(decodeLetters(letters))
     const json = inflateRawSync(bytes.subarray(HEAD_BYTES), { dictionary: DICTIONARY, maxOutputLength: MAX_BYTES })
     const [workload, options, others] = JSON.parse(json.toString()) as [string, SeedOrigin['options'], object]
-    const origin: SeedOrigin = {
+    const origin = migratedOrigin<SeedOrigin>({
       seed,
       workload,
       options,
@@ -65,7 +66,7 @@ export function originIn(text: string): SeedOrigin | undefined {
       buildBits: bytes.readUInt16BE(),
       planBits: bytes.readUInt16BE(2),
       ...(!isFirst && { format: ORIGIN_FORMAT }),
-    }
+    })
     return isSeedOrigin(origin) ? origin : undefined
   } catch {
     return undefined

@@ -13,7 +13,6 @@ import { checkPin, lostChoices, type Pin, type PinCheck, requiredFaults } from '
 import { InjectionPoints } from '../trial/pins/injection-points.ts'
 import { passes } from '../trial/pins/search-points.ts'
 import { unfiredFaults } from '../trial/pins/unfired-faults.ts'
-import { isOfFirstVersion } from '../trial/released/releases.ts'
 import { unshrunk } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { isWeak, unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
@@ -27,7 +26,7 @@ import { whyNotAsNamed } from '../trial/users/unmet-conditions.ts'
 export interface ReplayRequest {
   readonly home: Home
   /** Known issues of Kafka to fix in this run. */
-  readonly fixes?: Plan['mends']
+  readonly fixes?: Plan['fixes']
   /** The anomaly to report, if the run has it; absent: the anomaly that the token or file names. */
   readonly anomaly?: string
   /** True: the plan runs only as written, and its faults need not fire. */
@@ -127,7 +126,6 @@ function withToken(run: TracedRun, request: ReportRequest, workload: Workload): 
 const pinOf = (reproduction: Reproduction): Pin => ({
   ...reproduction,
   isRecorded: reproduction.sameBuild !== undefined,
-  mayMissFaults: isOfFirstVersion(reproduction.release),
 })
 
 /** What a new plan file must keep of a pin, whatever the current code does with its plan. */
@@ -147,7 +145,7 @@ function asUnknown(result: TrialResult, why: UnknownReason): TrialResult {
 function reportRequestOf(reproduction: Reproduction, request: ReplayRequest): ReportRequest {
   const { home, fixes = [], anomaly, explainsAllowed = false } = request
   const { token, name, isWitness, origin, checkers, isGenerated } = reproduction
-  const plan = fixes.length === 0 ? reproduction.plan : { ...reproduction.plan, mends: fixes }
+  const plan = fixes.length === 0 ? reproduction.plan : { ...reproduction.plan, fixes }
   return {
     plan,
     remaining: remainingOf(plan),

@@ -16,10 +16,11 @@ import { isExperimentToken, isLibraryToken, isShortId, isToken } from '../base/t
 import { buildId } from '../trial/build-id.ts'
 import { bindFeeds } from '../trial/input/bind-feeds.ts'
 import { type PlanFile, readPlanFile } from '../trial/input/plan-file.ts'
-import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
+import { type Release, releaseOfBuild } from '../stored/migrations/releases.ts'
 import { resolveToken } from '../trial/input/resolve-token.ts'
 import type { Digests } from '../trial/trial-result.ts'
 import type { SeedOrigin } from './seed-origin.ts'
+import { migratedUnfired } from '../stored/migrations/pin-without-unfired.ts'
 
 export interface Reproduction {
   readonly name: string
@@ -87,6 +88,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     return {
       ...resolved,
       name: token,
+      unfired: migratedUnfired(resolved.unfired, plan, resolved.release),
       ...bound(plan),
       sameBuild: isOfThisBuild,
     }
@@ -124,7 +126,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     file: path,
     release: releaseOfBuild(build),
     realKafka,
-    unfired,
+    unfired: migratedUnfired(unfired, plan, releaseOfBuild(build)),
     experiment,
     ...(anomaly !== undefined && { isReported: other => other === anomaly, anomalyBits: witnessBitsOf(anomaly) }),
     ...(anomalyBits !== undefined && { isReported: other => witnessBitsOf(other) === anomalyBits, anomalyBits }),

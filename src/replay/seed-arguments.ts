@@ -36,7 +36,7 @@ const FLAGS: Flags = {
   profile: name => ['--configuration', name],
   givesRequired: () => ['--configuration', 'required'],
   defects: ids => ['--defect', ids.join()],
-  mends: ids => ['--fix', ids.join()],
+  fixes: ids => ['--fix', ids.join()],
   wire: form => ['--wire', form],
   beyondBudget: isOn => isOn && ['--beyond-budget'],
   exotic: (isOn, { isService }) => isOn && isService === true && ['--exotic'],

@@ -19,7 +19,7 @@ import { type Descent, isVariation, variedPlan } from '../plan/vary-plan.ts'
 import { boundsOf } from '../trial/follow/follow-violation.ts'
 import { checkPlan } from '../trial/check-plan.ts'
 import { buildId } from '../trial/build-id.ts'
-import { buildBitsOf } from '../trial/released/releases.ts'
+import { buildBitsOf } from '../stored/migrations/releases.ts'
 import { mixString } from '../base/random.ts'
 
 export const ORIGIN_FORMAT = 2
@@ -45,7 +45,7 @@ export interface SeedOrigin {
   readonly planBits?: number
   /** The faults that the user had chosen fitted no injection point, so the plan has none of them. */
   readonly lacksFaults?: true
-  /** Absent in the origins of version 0.6.0 and earlier. */
+  /** Absent in a seed of format 1, which is printed again as it was. */
   readonly format?: typeof ORIGIN_FORMAT
 }
 
@@ -59,7 +59,7 @@ export const isSeedOrigin = isShaped({
     operations: isOptional(isCount),
     brokers: isOptional(isCount),
     defects: isOptional(isListOf(isText)),
-    mends: isOptional(isListOf(isText)),
+    fixes: isOptional(isListOf(isText)),
     scenario: isOptional(isScenario),
     conditions: isOptional(isConditions),
     inputSeed: isOptional(isText),

@@ -1,5 +1,5 @@
 /** Names the version that wrote a token or plan file whose anomaly is gone, since a corrected rule can end one. */
-import { RELEASES } from '../trial/released/releases.ts'
+import { RELEASES } from '../stored/migrations/releases.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { type Reproduction, reportedViolation } from './reproduction.ts'
 

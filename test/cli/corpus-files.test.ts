@@ -38,7 +38,7 @@ describe('trial corpus add', () => {
 })
 
 describe('trial corpus run', () => {
-  const QUIET = { operations: [], faults: [], timing: { startUs: 0, chaosUs: 1_000, settleUs: 60_000_000 } }
+  const QUIET = { operations: [], faults: [], timing: { chaosUs: 1_000, settleUs: 60_000_000 } }
 
   it('takes missing lists of an expectation as empty, and names a field that is wrong', LONG, async () => {
     const cwd = emptyFolder()

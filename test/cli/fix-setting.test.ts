@@ -16,7 +16,7 @@ function fixesOf(words: string[], config: TrialConfig = {}, environment: NodeJS.
   const command = withGenerateFlags(program.command('run [WORKLOAD...]')).action(() => {})
   program.parse(arrangeWords(program, ['run', ...words, 'bank']), { from: 'user' })
   expect(command.args).toEqual(['bank'])
-  return generateOptionsOf(mergeSettings(command, command.opts<GenerateFlags>(), config, environment), 'bank').mends
+  return generateOptionsOf(mergeSettings(command, command.opts<GenerateFlags>(), config, environment), 'bank').fixes
 }
 
 it('fix is a flag, a setting and an environment variable', () => {

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { RELEASES } from '../../src/trial/released/releases.ts'
+import { RELEASES } from '../../src/stored/migrations/releases.ts'
 import { emptyFolder, removeFolders, trial, trials } from './run-cli.ts'
 import { LONG, NIGHTLY, oneIn } from '../long.ts'
 

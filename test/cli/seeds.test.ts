@@ -34,7 +34,7 @@ describe.each([
     { families: CLUSTER_FAMILIES, operations: 7, faultRate: 'high' },
     { families: CLUSTER_FAMILIES.slice(0, 3).toReversed(), chaosMs: 1_234, profile: 'acks-1' },
     { exotic: true, beyondBudget: true, metadata: 'zookeeper' },
-    { defects: [DEFECTS[1]!.id, DEFECTS[0]!.id], mends: [KNOWN_ISSUES[0]!.id] } as Partial<GenerateOptions>,
+    { defects: [DEFECTS[1]!.id, DEFECTS[0]!.id], fixes: [KNOWN_ISSUES[0]!.id] } as Partial<GenerateOptions>,
   ])('with %j', async options => {
     const generate = { ...DEFAULT_GENERATE_OPTIONS, ...options, workload: workload.name }
     const descent = { seed: 'parent', variations: [{ kind: 'reschedule', dice: 5 }] } as const

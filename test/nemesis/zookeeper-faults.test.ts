@@ -106,6 +106,6 @@ describe('a ZooKeeper server with a damaged disk', LONG, () => {
 
 it('a fix that only KRaft has changes nothing', LONG, async () => {
   const faults = [[100, { kind: 'restart', target: { host: 'broker-2' }, durationUs: 100 * MS }]] as const
-  const [plain, fixed] = [await run(faults), await run(faults, { mends: ['min-isr-applied-late'] })]
+  const [plain, fixed] = [await run(faults), await run(faults, { fixes: ['min-isr-applied-late'] })]
   expect(fixed.digests).toEqual(plain.digests)
 })

@@ -33,7 +33,7 @@ export function drawnPlans(count: number, options: Partial<GenerateOptions> = {}
 }
 
 export const SMALL: Plan = {
-  format: 1,
+  format: 2,
   workload: 'produce-consume',
   seed: 'small',
   rootKey: 1,
@@ -90,9 +90,9 @@ export const SMALL: Plan = {
       { key: 'break:y', value: 1 },
     ],
   },
-  timing: { startUs: 0, chaosUs: 1_000, settleUs: 1_000 },
+  timing: { chaosUs: 1_000, settleUs: 1_000 },
   defects: [],
-  mends: [],
+  fixes: [],
   wire: 'objects',
   beyondBudget: false,
   swarm: [],

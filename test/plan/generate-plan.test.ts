@@ -120,7 +120,7 @@ describe('what the user fixes', () => {
         operations: 37,
         chaosMs: 1_234,
         defects: ['KIP-101'],
-        mends: ['KAFKA-14359'],
+        fixes: ['KAFKA-14359'],
         wire: 'bytes',
         beyondBudget: true,
       })
@@ -134,7 +134,7 @@ describe('what the user fixes', () => {
       expect(plan).toMatchObject({
         workload,
         defects: ['KIP-101'],
-        mends: ['KAFKA-14359'],
+        fixes: ['KAFKA-14359'],
         wire: 'bytes',
         beyondBudget: true,
       })

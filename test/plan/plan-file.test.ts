@@ -230,7 +230,7 @@ describe('a plan file', () => {
       plan => (plan.faults[1].action.kind = 'flood'),
     ],
     ["plan.defects[0] is 'toString'; it must be the id of a defect", plan => (plan.defects = ['toString'])],
-    ['plan.mends[0] is 1; it must be the id of a fix', plan => (plan.mends = [1])],
+    ['plan.fixes[0] is 1; it must be the id of a fix', plan => (plan.fixes = [1])],
     [
       'plan.latency.minUs is null; it must be a whole number from 0 to 86400000000',
       plan => (plan.latency.minUs = null),
@@ -334,9 +334,9 @@ describe('a plan file', () => {
   })
 
   it('of another format is refused as such', () => {
-    expect(refusal(JSON.stringify({ ...FILE, format: 2 }))).toMatchObject({
+    expect(refusal(JSON.stringify({ ...FILE, format: 3 }))).toMatchObject({
       code: 'input',
-      message: "'x.trial.json' has plan format 2, this version reads 1",
+      message: "'x.trial.json' has plan format 3, this version reads formats up to 2",
       hint: expect.stringContaining('version of kafka-trial'),
     })
     expect(refusal(JSON.stringify({ plan: SMALL })).message).toContain('plan format undefined')

@@ -37,7 +37,7 @@ function secondsOf(faults: readonly Omit<Fault, 'id'>[], { endsWhenIdle = true, 
     ...SMALL,
     operations: [{ id: 0, at: sendAt, client: 'client-1', f: 'send', topic: 'b', partition: 0, key: null, size: 0 }],
     faults: faults.map((fault, id) => ({ id, ...fault })),
-    timing: { startUs: 0, chaosUs: 5_000_000, settleUs: 60_000_000, ...(endsWhenIdle ? { endsWhenIdle } : {}) },
+    timing: { chaosUs: 5_000_000, settleUs: 60_000_000, ...(endsWhenIdle ? { endsWhenIdle } : {}) },
   }
   const { verdict, virtualUs, faults: injected } = runPlan(plan, produceConsume)
   expect([verdict, injected.length]).toEqual(['valid', faults.length])

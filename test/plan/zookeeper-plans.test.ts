@@ -58,7 +58,7 @@ it.each<Partial<GenerateOptions>>([
   { workload: 'share-queue' },
   { profile: 'transactions-tv2' },
   { families: ['crash', 'membership'] },
-  { mends: ['elr-outlives-replica'] },
+  { fixes: ['elr-outlives-replica'] },
   { metadata: 'kraft', defects: ['KAFKA-6082'] },
 ])('%j is refused', options => {
   const asked = { ...OPTIONS, ...options }

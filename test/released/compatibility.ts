@@ -8,7 +8,7 @@ import { findPortableSeed, reproductionOfSeed } from '../../src/replay/run-store
 import { loadConfiguredWorkloads } from '../../src/trial/input/load-config.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
-import { type Release, releaseOfBuild } from '../../src/trial/released/releases.ts'
+import { type Release, releaseOfBuild } from '../../src/stored/migrations/releases.ts'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import { trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Release } from '../../src/trial/released/releases.ts'
+import type { Release } from '../../src/stored/migrations/releases.ts'
 import { emptyFolder, trials } from '../cli/run-cli.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))

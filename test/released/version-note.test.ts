@@ -2,8 +2,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { decodeToken, encodeToken, VIOLATION_BIT, witnessBitsOf } from '../../src/plan/token/token.ts'
-import { buildBitsOf, releaseOfBuildBits, RELEASES } from '../../src/trial/released/releases.ts'
+import { encodeToken, VIOLATION_BIT, witnessBitsOf } from '../../src/plan/token/token.ts'
+import { decodeToken } from '../../src/stored/decode-token.ts'
+import { buildBitsOf, releaseOfBuildBits, RELEASES } from '../../src/stored/migrations/releases.ts'
 import { emptyFolder, removeFolders, trials } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import tokens from './06176e3/tokens.json' with { type: 'json' }

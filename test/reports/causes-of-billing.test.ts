@@ -1,7 +1,7 @@
 /** The mistake of `examples/billing` is named also where no kill follows its commit at once. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { decodeToken } from '../../src/plan/token/token.ts'
+import { decodeToken } from '../../src/stored/decode-token.ts'
 import { defineService } from '../../src/service/workload/define-service.ts'
 import { NIGHTLY } from '../long.ts'
 import { reportOf } from './planted-mistakes.ts'

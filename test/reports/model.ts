@@ -29,7 +29,10 @@ export function model(text: (plain: string) => string = plain => plain): ReportM
       historyDigest: text('bb'),
       vitest: text('import {}'),
     },
+    keyEvents: [],
+    firedFaults: [],
     story: {
+      removed: [],
       sizes: [{ what: text('operations'), before: text('300'), after: text('3') }],
       executions: 40,
       cutShort: true,

@@ -40,11 +40,10 @@ async function anomaliesOf(plan: Plan, workload: Workload): Promise<readonly str
   return [...new Set(findings.map(({ anomaly }) => anomaly))]
 }
 
-it('a trial waits for the next tick of a timer that has written a result, unless its plan is older', LONG, async () => {
+it('a trial waits for the next tick of a timer that has written a result', LONG, async () => {
   const workload = receipts('keeps-retries')
   const plan = await planOf(workload, { scenario: scenarioOf('refuse before POST /receipts'), operations: 4 })
   expect(await anomaliesOf(plan, workload)).toEqual(['handled-twice'])
-  expect((await runTrial(without(plan, ['waitsForTimers']), workload)).verdict).toBe('unknown')
 })
 
 it('a random trial finds the loss of late work that short reference runs miss', LONG, async () => {

@@ -22,7 +22,7 @@ const SHORTENED = 'KAFKA-5494-snapshot'
 describe('two known issues that lead to one anomaly', () => {
   it('explain it together, though neither fix alone removes it', LONG, async () => {
     const left = async (fixes: readonly KnownIssueId[]): Promise<number> =>
-      (await runTrial({ ...plan, mends: fixes }, userActions, {})).findings.filter(
+      (await runTrial({ ...plan, fixes }, userActions, {})).findings.filter(
         ({ anomaly, status }) => anomaly === 'duplicate' && status === 'bad',
       ).length
     for (const fixes of [[], [FORGOTTEN], [SHORTENED]] as const)

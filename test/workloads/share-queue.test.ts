@@ -59,7 +59,7 @@ variants.each([2, 3, 4])('trial %s under faults is valid', index => {
 it('does not demand the delivery limit when attribution switches on the fix that gives it up', LONG, () => {
   const { plan } = readPlanFile('test/corpus/fix-lifts-delivery-limit.trial.json')
   const lateFixes = [{ id: 'lost-deliveries-count', since: 0 }] as const
-  const { verdict, findings } = runPlan({ ...plan, mends: [], lateFixes }, shareQueue)
+  const { verdict, findings } = runPlan({ ...plan, fixes: [], lateFixes }, shareQueue)
   expect(verdict).toBe('valid')
   expect(findings.find(({ anomaly }) => anomaly === 'too-many-deliveries')).toMatchObject({ status: 'allowed' })
 })

@@ -22,7 +22,7 @@ export interface RunTrialsOptions extends Partial<
     | 'chaosMs'
     | 'families'
     | 'defects'
-    | 'mends'
+    | 'fixes'
   >
 > {
   /** A workload made with `defineService` or `defineWorkload`, or the name of one in `config` or in this package. */
@@ -195,5 +195,5 @@ export interface RunTrialsOptions extends Partial<
    * Known issues of Kafka to fix in the simulated cluster (`trial list fixes`).
    * @default []
    */
-  readonly fix?: GenerateOptions['mends']
+  readonly fix?: GenerateOptions['fixes']
 }

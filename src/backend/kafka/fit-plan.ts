@@ -64,7 +64,7 @@ export function fitToKafka(plan: Plan, stretch = stretchOf(plan)): Plan {
         : { mode: 'explicit', fired: slow.choices.fired.filter(({ key }) => !servers.has(preemptedHost(key))) },
     fsync: plan.fsync,
     buggify: [],
-    mends: [],
+    fixes: [],
   }
 }
 

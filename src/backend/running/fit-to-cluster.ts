@@ -87,7 +87,7 @@ export function planForCluster(
     choices: { mode: 'drawn', delay: hasNetworkFaults ? 0.002 : 0, delayMaxUs: MAX_FAULT_US, break: 0, tornWrite: 0 },
     // The simulated latency is negligible, so that the report plots that of the real network.
     latency: { kind: 'constant', minUs: 50, maxUs: 50 },
-    timing: { startUs: 0, chaosUs: drawn.timing.chaosUs, settleUs: SETTLE_US },
+    timing: { chaosUs: drawn.timing.chaosUs, settleUs: SETTLE_US },
     buggify: [],
     unusual: [],
     swarm: [],

@@ -44,7 +44,7 @@ export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
   const { seed, beyondBudget } = cluster
   const config = clusterOf(cluster)
   const { server } = config
-  const timing = { startUs: 0, chaosUs: 0, settleUs: settleBoundMs(server, CLIENT_MS, CLIENT_MS) * US_PER_MS }
+  const timing = { chaosUs: 0, settleUs: settleBoundMs(server, CLIENT_MS, CLIENT_MS) * US_PER_MS }
   return {
     format: PLAN_FORMAT,
     workload: served.name,
@@ -67,7 +67,7 @@ export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
     choices: { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0.5 },
     timing,
     defects: [],
-    mends: [],
+    fixes: [],
     wire: 'objects',
     beyondBudget,
     swarm: [],

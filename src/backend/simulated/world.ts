@@ -6,13 +6,7 @@ import { draw32 } from '../../base/random.ts'
 import type { Task } from '../../base/task.ts'
 import { EPOCH_MS, type Millis, US_PER_MS } from '../../base/time.ts'
 import type { ServerHandle } from '../../kafka/broker/start-server.ts'
-import {
-  type ClusterConfig,
-  controllersOf,
-  DEFAULT_SERVER_CONFIG,
-  type ServerConfig,
-  type ServerSpec,
-} from '../../config/cluster.ts'
+import { type ClusterConfig, controllersOf, type ServerConfig, type ServerSpec } from '../../config/cluster.ts'
 import { zookeeperSettings } from '../../config/zookeeper.ts'
 import type { SilentClient } from '../../kafka/coordinator/silent-client.ts'
 import type { Env } from '../../simulator/api/env.ts'
@@ -71,11 +65,9 @@ export class World implements WorldPort {
     this.capabilities = options.backend.capabilities
     // Shrinking sets `redraw` to run the same plan with other random values.
     const rootKey = redraw === 0 ? plan.rootKey : draw32(plan.rootKey, 'redraw', redraw, 0)
-    // Plans of earlier versions lack newer settings.
-    const server = { ...DEFAULT_SERVER_CONFIG, ...cluster.server }
+    const { server } = cluster
     this.cluster = {
       ...cluster,
-      server,
       // With kraft.version 0 the voters are only configured, and the log does not record them (KIP-853).
       initialVoters:
         server.quorumKraftVersion === 0
@@ -86,7 +78,7 @@ export class World implements WorldPort {
               host,
             })),
     }
-    const ofPlan = fixesIn(cluster.metadata, plan.mends)
+    const ofPlan = fixesIn(cluster.metadata, plan.fixes)
     this.fixes = options.lateFixes?.switches(ofPlan, () => this.simulation) ?? ofPlan
     this.specs = new Map(plan.cluster.servers.map(spec => [spec.host, spec]))
     this.hosts = plan.cluster.servers.map(spec => spec.host)

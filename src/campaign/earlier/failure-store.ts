@@ -13,6 +13,7 @@ import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import { writeWhole } from '../../replay/run-store/write-file.ts'
 import { isSeedOrigin, type SeedOrigin } from '../../replay/seed-origin.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
+import { withMigratedOrigin } from '../../stored/migrations/seed-origin.ts'
 
 const FORMAT = 1
 const MAX_FAILURES = 20
@@ -67,7 +68,11 @@ export function storeFile(folder: string, request: CampaignRequest, workload: Wo
 
 /** Leaves out whatever is damaged. */
 export const readFailures = (file: string): StoredFailure[] =>
-  orNone(() => (JSON.parse(readFileSync(file, 'utf8')) as StoredFailure[]).filter(one => isStoredFailure(one)))
+  orNone(() =>
+    (JSON.parse(readFileSync(file, 'utf8')) as StoredFailure[])
+      .map(withMigratedOrigin)
+      .filter(one => isStoredFailure(one)),
+  )
 
 /** Keeps the first of equal failures. */
 export function writeFailures(file: string, failures: readonly StoredFailure[]): void {

@@ -66,7 +66,7 @@ const OPTIONS = {
     families: isListOf(isOneOf(...ALL_FAMILIES)),
     faultRate: isOneOf(...FAULT_RATES),
     defects: isListOf(isOneOf(...DEFECTS.map(({ id }) => id))),
-    mends: isListOf(isOneOf(...KNOWN_ISSUES.map(({ id }) => id))),
+    fixes: isListOf(isOneOf(...KNOWN_ISSUES.map(({ id }) => id))),
     wire: isOneOf('objects', 'bytes'),
     beyondBudget: isFlag,
     brokers: isWholeWithin(0, 9),

@@ -109,7 +109,7 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string, hasSer
     ...(flags.variant !== undefined && { variant: flags.variant }),
     faultRate: oneOf<FaultRate>('fault rate', flags.faultRate ?? 'normal', FAULT_RATES),
     defects: defectIds(flags.defect ?? []),
-    mends: knownIssueIds(flags.fix ?? []),
+    fixes: knownIssueIds(flags.fix ?? []),
     wire: oneOf('wire form', flags.wire ?? 'objects', ['objects', 'bytes'] as const),
     beyondBudget: flags.beyondBudget === true,
     brokers: flags.brokers === undefined ? 0 : wholeNumber('--brokers', flags.brokers, 1, MAX_BROKERS),

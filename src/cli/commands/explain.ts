@@ -236,7 +236,7 @@ async function explainRun(name: string, flags: ExplainFlags, output: CliOutput):
   const { plan, sameBuild } = (await openRun(name, flags, output)).reproduction
   return [
     `workload ${plan.workload}, seed ${plan.seed}; made by ${sameBuild === true ? 'this build' : 'another build'}`,
-    `defects ${plan.defects.join(', ') || 'none'}; fixes ${plan.mends.join(', ') || 'none'}; wire ${plan.wire}`,
+    `defects ${plan.defects.join(', ') || 'none'}; fixes ${plan.fixes.join(', ') || 'none'}; wire ${plan.wire}`,
     `servers: ${plan.cluster.servers.map(({ host }) => host).join(', ')}`,
     `topics: ` +
       `${plan.topics.map(({ name, partitions, replicationFactor }) => `${name} (${count(partitions, 'partition')}, RF ${replicationFactor})`).join(', ')}`,

@@ -29,6 +29,7 @@ import { isPortableSeed, isToken } from '../../base/token-form.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
 import { protectFiles, reporterSpecs } from '../reporters/reporter-spec.ts'
 import { checkFlags } from '../given-flags.ts'
+import { migratedReport } from '../../stored/migrations/report.ts'
 
 interface ReportFlags extends CommonFlags {
   readonly reporter: readonly string[]
@@ -130,7 +131,7 @@ function readReport(run: string): { model: ReportModel; folder: string; file: st
         `'${file}' has report schema ${model.schema}, this version reads ${REPORT_SCHEMA}`,
         `create it again with \`trial replay\``,
       )
-    return { model: model as ReportModel, folder, file }
+    return { model: migratedReport(model as ReportModel), folder, file }
   } catch (error) {
     if (error instanceof TrialError) throw error
     throw new TrialError(

@@ -17,7 +17,7 @@ const ONLY_THESE = `name some of ${NAMES.join(', ')}`
 /** @throws TrialError('usage') for what could touch the data of others, or cannot act on a running cluster */
 function refuseMisfits({ workloads, flags, generate, starter, search, verifyEvery }: RunRequest): void {
   const other = workloads.find(one => !NAMES.includes(one.name) || one !== findWorkload(one.name))
-  const { families, defects, mends } = generate
+  const { families, defects, fixes } = generate
   const problems: readonly (readonly [isPresent: boolean, sentence: string, hint: string])[] = [
     [
       other?.isService === true,
@@ -26,7 +26,7 @@ function refuseMisfits({ workloads, flags, generate, starter, search, verifyEver
     ],
     [other !== undefined, `does not run workload '${other?.name}'`, ONLY_THESE],
     [flags.backend !== undefined, 'names the brokers', 'leave out --backend'],
-    [defects.length + mends.length > 0, 'cannot switch defects or fixes on', 'leave out --defect and --fix'],
+    [defects.length + fixes.length > 0, 'cannot switch defects or fixes on', 'leave out --defect and --fix'],
     [
       families.length > 0 && !CLIENT_FAULT_FAMILIES.some(one => families.includes(one)),
       'has only faults of clients',

@@ -40,7 +40,7 @@ function problemOf(request: RunRequest): readonly [sentence: string, hint: strin
   const { history, liveness } = selectCheckers(checkers)
   if (command !== undefined)
     return [`cannot host service '${command.name}', which has a \`command\``, 'run it on the simulated cluster']
-  if (generate.defects.length + generate.mends.length > 0)
+  if (generate.defects.length + generate.fixes.length > 0)
     return ['cannot switch defects or fixes on', 'change the source of Kafka, and name its build with --kafka-home']
   if ((generate.experiments ?? generate.scenario) !== undefined)
     return ['has no injection points', 'name only families in --faults, and leave out --scenario']

@@ -11,7 +11,7 @@ import { allowsTypical } from '../../plan/service/typical-cluster.ts'
 import { hasRandomTrials } from '../../plan/sweep/sweep-turns.ts'
 import { SIMULATED_FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
-import { releaseOfBuild } from '../../trial/released/releases.ts'
+import { releaseOfBuild } from '../../stored/migrations/releases.ts'
 import { BLOCK_TRIALS } from '../../campaign/subjects/simulation/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
@@ -106,7 +106,7 @@ type Setting = readonly [text: string, isDefault: boolean]
 
 function trialSettings(request: RunRequest): readonly Setting[] {
   const { generate, search, corpus, flags } = request
-  const { families, faultRate, profile, defects, mends, wire, beyondBudget, experiments = [], scenario } = generate
+  const { families, faultRate, profile, defects, fixes, wire, beyondBudget, experiments = [], scenario } = generate
   const workloads = request.workloads.filter(hasTrials)
   if (workloads.length === 0) return []
   if (request.kafka?.running !== undefined) return (request.notTried ?? []).map(what => [`not tried: ${what}`, false])
@@ -133,7 +133,7 @@ function trialSettings(request: RunRequest): readonly Setting[] {
       profile === 'any',
     ],
     [`defects ${defects.join(', ') || 'none'}`, defects.length === 0],
-    [`fixes ${mends.join(', ') || 'none'}`, mends.length === 0],
+    [`fixes ${fixes.join(', ') || 'none'}`, fixes.length === 0],
     [
       wire === 'bytes' ? 'messages encoded as bytes' : 'messages not encoded (--wire bytes encodes them)',
       wire === 'objects',

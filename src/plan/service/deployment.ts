@@ -26,11 +26,7 @@ export function withDeployment(plan: Plan, { seed, draft: { services = [], progr
         ? { ...operation, deployment, ...(isCalm ? { waitsLong: true } : {}) }
         : operation,
     ),
-    skipsEmptyPolls: true,
     checksRecovery: true,
-    waitsForTimers: true,
-    mayLeaveTopics: true,
-    ...(plan.operations.some(({ f }) => f === 'request') && { readsItems: true }),
     timing: { ...plan.timing, warmsUp: true },
     swarm: [...plan.swarm, ...(deployment === 'first' ? ['first deployment'] : [])],
   }

@@ -7,7 +7,6 @@ import { mix } from '../../base/random.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { MAX_UNPACKED_BYTES, packPlan, unpackPlan } from './pack-plan.ts'
 import type { Plan } from '../plan.ts'
-import { withRevision } from '../with-revision.ts'
 import { CHECK_LETTERS, decodeLetters, encodeLetters, hasValidChecksum, letterCountOf } from './letters.ts'
 
 const PREFIX = 't5'
@@ -37,7 +36,7 @@ export function witnessBitsOf(anomaly: string): number {
 
 export const encodeToken = (content: TokenContent): string => tokenOfBytes(packContent(content))
 
-/** @returns undefined if the plan is larger than `decodeToken` accepts */
+/** @returns undefined if the plan is larger than `unpackToken` accepts */
 export function encodeTokenWithinLimits(content: TokenContent): string | undefined {
   // Placeholders can make the packed text longer than the JSON.
   if (Buffer.byteLength(JSON.stringify(content.plan)) > MAX_UNPACKED_BYTES / 2) return undefined
@@ -59,10 +58,10 @@ function packContent({ plan, eventBits, historyBits, buildBits, witnessBits }: T
 }
 
 /**
- * Reads tokens of format t5 only. `resolve-token.ts` in src/trial passes those of format t3 to the released engine.
+ * The plan is as the token stores it. `decodeToken` also migrates it.
  * @throws TrialError('token') with the problem
  */
-export function decodeToken(text: string): TokenContent {
+export function unpackToken(text: string): TokenContent {
   // The payload may begin with digits, so a token of format t5 may give `t512`.
   const format = /^t\d+/.exec(text)?.[0]
   if (format !== undefined && !format.startsWith(PREFIX)) {
@@ -92,7 +91,7 @@ function contentOf(bytes: Uint8Array): TokenContent {
   const head = new DataView(bytes.buffer, 0, HEAD_BYTES)
   const digests = head.getUint32(0)
   return {
-    plan: withRevision(unpackPlan(bytes.subarray(HEAD_BYTES))),
+    plan: unpackPlan(bytes.subarray(HEAD_BYTES)),
     eventBits: Math.floor(digests / 2 ** 12),
     historyBits: digests % 2 ** 12,
     buildBits: head.getUint16(4),

@@ -11,6 +11,7 @@ import { orNone } from './seed-log.ts'
 import { findShortId } from './short-ids.ts'
 import { storedRun, tokenIn } from './stored-runs.ts'
 import { folderOfToken, MODEL_FILE } from './write-artifacts.ts'
+import { migratedReport } from '../../stored/migrations/report.ts'
 
 export interface StoredReport {
   readonly folder: string
@@ -26,7 +27,7 @@ export function findStoredReport(name: string, outs: readonly string[]): StoredR
   const folder = folderOf(name, outs)
   if (folder === undefined) return undefined
   const [model] = orNone(() => [JSON.parse(readFileSync(join(folder, MODEL_FILE), 'utf8')) as ReportModel | null])
-  return model?.schema === REPORT_SCHEMA ? { folder, model } : undefined
+  return model?.schema === REPORT_SCHEMA ? orNone(() => [{ folder, model: migratedReport(model) }])[0] : undefined
 }
 
 /** False if the user has edited the plan of the folder, so that its other files describe another run. */

@@ -13,7 +13,7 @@ import { seedArguments } from '../seed-arguments.ts'
 import { type LoggedSeed, loggedSeeds, orNone } from './seed-log.ts'
 import { planOfOrigin, type SeedOrigin } from '../seed-origin.ts'
 import { readPortableSeed } from '../portable-seed.ts'
-import { buildBitsOf, releaseOfBuildBits } from '../../trial/released/releases.ts'
+import { buildBitsOf, releaseOfBuildBits } from '../../stored/migrations/releases.ts'
 
 /** Its `run` and `config` are paths from the current folder, and they exist. */
 export type FoundSeed = LoggedSeed

@@ -9,6 +9,7 @@ import { isFlag, isOneOf, isOptional, isShaped, isText } from '../../base/value-
 import { prepareOut } from './write-artifacts.ts'
 import { reasonOf } from './write-file.ts'
 import { isSeedOrigin, type SeedOrigin } from '../seed-origin.ts'
+import { withMigratedOrigin } from '../../stored/migrations/seed-origin.ts'
 
 const FOLDER = '.seeds'
 const FORMAT = 1
@@ -92,7 +93,7 @@ export function loggedSeeds(seed: string, out: string): LoggedSeed[] {
   const quoted = JSON.stringify(seed)
   return filesIn(out)
     .flatMap(path => orNone(() => readFileSync(path, 'utf8').split('\n')).filter(line => line.includes(quoted)))
-    .flatMap(line => orNone(() => [JSON.parse(line) as LoggedSeed]))
+    .flatMap(line => orNone(() => [withMigratedOrigin(JSON.parse(line) as LoggedSeed)]))
     .filter(line => isLine(line) && line.seed === seed)
 }
 

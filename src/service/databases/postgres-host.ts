@@ -121,7 +121,7 @@ export class PostgresHost {
     const server = new PostgresServer(env, this.loaded!, isFirst, changed, DEPENDENCIES.of(outside))
     server.onSettled = onSettled
     server.jitterMs = facts.conditions.jitter ?? 0
-    if (facts.skipsEmptyPolls === true) server.emptyPolls = new EmptyPolls(this.loaded!)
+    if (facts.isSimulatedService === true) server.emptyPolls = new EmptyPolls(this.loaded!)
     server.onExhausted = () => void EXCEEDED_LIMIT.set(outside, coded('unsupported', TOO_MANY_SESSIONS))
   }
 

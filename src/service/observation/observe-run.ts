@@ -79,7 +79,7 @@ function positionsOf(traffic: ServiceTraffic, isStuck: boolean): ReadPositions {
   return {
     beginnings: inOldTopics(traffic.beginnings()),
     latestBeginnings: inOldTopics(traffic.beginnings(Math.max)),
-    // In plans of the first releases all groups are new, and may begin where they like.
+    // Without a `deployment` all groups are new, and may begin where they like.
     resets: traffic.groups === undefined ? new Map() : traffic.account.resets,
     // A livelock stops the services in the middle of their work, so all records may still wait.
     stuckAt: traffic.livelock ? new Map() : isStuck ? traffic.committedOffsets : undefined,

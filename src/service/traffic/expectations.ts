@@ -10,8 +10,8 @@ export const WAITS_LONG = new OutsideKey('service-waits-long', () => false)
 /** What the plan and the definition say about the services. */
 export interface Expectations extends LateWorkOptions {
   /**
-   * Whether the consumer groups ran before the trial. Older plans lack this, and keep their behaviour: their groups are
-   * new, and `LateWork` is not used.
+   * Whether the consumer groups ran before the trial. Undefined for a service with only generated operations:
+   * its groups are new, and `LateWork` is not used.
    */
   readonly deployment: Deployment | undefined
   readonly feeds?: readonly Feed[]

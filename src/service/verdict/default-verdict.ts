@@ -54,7 +54,7 @@ function withBaselineEvidence({ errors, hasCommits }: ServiceComparison['baselin
     Object.keys(added).length === 0 ? finding : { ...finding, evidence: { ...serviceEvidence(finding), ...added } }
 }
 
-/** @param waitsForLateWork is false in plans of the first releases */
+/** @param waitsForLateWork is false for a service without a `deployment` */
 export function defaultVerdict(checkedRun: CheckedRun, waitsForLateWork = true): DefaultVerdict {
   const { definition, run, comparison, sinks, isFaultFree } = checkedRun
   const { baseline, state, shortfalls = [] } = comparison

@@ -127,7 +127,7 @@ export class ApiCallers {
     const { env, orchestrator, facts, outside } = this.context
     if (api.finalReads.length === 0 || state.history.length === 0) return true
     const dueAt = env.now() + msToUs(api.convergesWithinMs)
-    const readsItems = facts.readsItems || EXPERIMENT_STATE.in(outside).readsItems
+    const readsItems = facts.isSimulatedService || EXPERIMENT_STATE.in(outside).readsItems
     let items = readsItems ? state.items.older(api, state.shared) : []
     for (let pauseUs = ROUND_PAUSE_US.first; ; pauseUs = Math.min(2 * pauseUs, ROUND_PAUSE_US.last)) {
       const targets = api.finalReads.map(f => ({ f, ...this.instancesFor(f) }))

@@ -18,7 +18,7 @@ export function restartsAfter(programs: readonly Program[], end: EndOfClient): b
   activity.ends(host, { reason, time, isMissed: restart !== 'never' })
   if (restart === 'never' || (restart === 'on-failure' && reason === CLEAN_EXIT)) return false
   const traffic = TRAFFIC.in(outside)
-  // Plans of earlier releases have no `deployment`, and always restart.
+  // A service with only generated operations has no `deployment`, and always restarts.
   if (program === undefined || faults === 'active' || traffic?.deployment === undefined || traffic.reads > 0)
     return true
   const mayWait = faults === 'healed' || programs.length > 1

@@ -213,7 +213,7 @@ class Attribution {
         subjects: furtherSubjects(one, { plan, workload, findings, coordinators: seen.coordinators }),
       })
     const own = of(finding)
-      .filter(({ issue }) => !plan.mends.includes(issue))
+      .filter(({ issue }) => !plan.fixes.includes(issue))
       .flatMap(suspect => withHarm(suspect, withTimes(finding, result), seen) ?? [])
     const all = own.length === 0 ? [] : findings.filter(other => sameAnomaly(finding, other)).flatMap(of)
     return own

@@ -5,12 +5,19 @@ import { readWithin } from '../../base/read-file.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { decodeFile, parseJsonFile } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { findWrongValue, isCount, isListOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
+import {
+  findWrongValue,
+  isCount,
+  isListOf,
+  isOptional,
+  isShaped,
+  isText,
+  isWholeWithin,
+} from '../../base/value-checks.ts'
 import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { RECORDING_FORMAT } from '../../plan/served-session.ts'
-import { withRevision } from '../../plan/with-revision.ts'
 import { planProblem } from './plan-problems.ts'
-import { migratedPlan, RELEASED_BUILD } from '../released/migrate-plan.ts'
+import { migratedPlan } from '../../stored/migrations/plan-1.ts'
 import { StoredRecording } from '../../backend/served/stored-session.ts'
 import type { Digests } from '../trial-result.ts'
 
@@ -85,7 +92,7 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
       `'${name}' has a recording of format ${recording}, and this version reads formats up to ${RECORDING_FORMAT}`,
       'upgrade kafka-trial, or use the version that wrote it',
     )
-  const plan = file.build === RELEASED_BUILD ? migratedPlan(file.plan) : withRevision(file.plan)
+  const plan = migratedPlan(file.plan, file.build)
   const problem = planProblem(plan)
   if (problem !== undefined) {
     throw new TrialError('input', `the plan in '${name}' cannot run: ${problem}`, 'correct this value in the file')
@@ -103,10 +110,10 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
       `'${name}' has a damaged field ${wrong.place.slice(1)}`,
       `it must be ${wrong.accepted}`,
     )
-  if (file.format !== PLAN_FORMAT) {
+  if (!isWholeWithin(1, PLAN_FORMAT)(file.format)) {
     throw new TrialError(
       'input',
-      `'${name}' has plan format ${String(file.format)}, this version reads ${PLAN_FORMAT}`,
+      `'${name}' has plan format ${String(file.format)}, this version reads formats up to ${PLAN_FORMAT}`,
       'use the version of kafka-trial that wrote it',
     )
   }

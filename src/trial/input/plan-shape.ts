@@ -255,15 +255,10 @@ const PLAN = {
   variant: isOptional(isText),
   checksRecovery: isTrueOrAbsent,
   hasFurtherRounds: isTrueOrAbsent,
-  skipsEmptyPolls: isTrueOrAbsent,
-  sendsAllForms: isTrueOrAbsent,
   triesPlannedOrder: isTrueOrAbsent,
-  waitsForTimers: isTrueOrAbsent,
-  mayLeaveTopics: isTrueOrAbsent,
   refusesOldCredentials: isTrueOrAbsent,
   longestPauseMs: isOptional(isCount),
   hasShortReferences: isTrueOrAbsent,
-  readsItems: isTrueOrAbsent,
   latency: isLatency,
   fsync: isLatency,
   interleaving: isShaped({
@@ -273,7 +268,6 @@ const PLAN = {
   }),
   choices: isChoices,
   timing: isShaped({
-    startUs: isTime,
     chaosUs: isTime,
     settleUs: isTime,
     endsWhenIdle: isOptional(isFlag),
@@ -281,7 +275,7 @@ const PLAN = {
     warmsUp: isOptional(isFlag),
   }),
   defects: isListOf(isNameIn('defect', isDefectId)),
-  mends: isListOf(isNameIn('fix', isKnownIssueId)),
+  fixes: isListOf(isNameIn('fix', isKnownIssueId)),
   lateFixes: isOptional(isListOf(isShaped({ id: isNameIn('fix', isKnownIssueId), since: isTime }))),
   buggify: isOptional(isListOf(isOneOf(...BUGGIFY_SITES.map(({ id }) => id)))),
   unusual: isOptional(

@@ -3,13 +3,14 @@ import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { decodeToken, encodeTokenWithinLimits, VIOLATION_BIT, witnessBitsOf } from '../../plan/token/token.ts'
+import { encodeTokenWithinLimits, VIOLATION_BIT, witnessBitsOf } from '../../plan/token/token.ts'
+import { decodeToken } from '../../stored/decode-token.ts'
 import { hasCredential } from '../../base/secrets/secrets.ts'
 import { buildId } from '../build-id.ts'
 import { planProblem } from './plan-problems.ts'
-import { withFittingTiming } from '../released/fitting-timing.ts'
-import { isReleasedToken, resolveReleasedToken } from '../released/released-engine.ts'
-import { buildBitsOf, type Release, releaseOfBuildBits } from '../released/releases.ts'
+import { runPlan } from '../run-plan.ts'
+import { isReleasedToken, resolveReleasedToken, withFittingTiming } from '../../stored/migrations/token-t3.ts'
+import { buildBitsOf, type Release, releaseOfBuildBits } from '../../stored/migrations/releases.ts'
 import type { Digests } from '../trial-result.ts'
 
 const eventBitsOf = ({ events }: Digests): number => Number.parseInt(events.slice(-5), 16)
@@ -83,11 +84,11 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
   const anomalyBits = witnessBits & ~VIOLATION_BIT
   const isNamed = (anomaly: string): boolean => witnessBitsOf(anomaly) === anomalyBits
   return {
-    plan: isReleased ? await withFittingTiming(plan, workloads) : plan,
+    plan: isReleased ? await withFittingTiming(plan, workloads, runPlan) : plan,
     ...(Array.isArray(unfired) && { unfired }),
     token: content.token,
     isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
-    release: content.buildBits === undefined ? '8fd9719' : releaseOfBuildBits(content.buildBits),
+    release: content.buildBits === undefined ? content.release : releaseOfBuildBits(content.buildBits),
     ...(witnessBits === 0
       ? {}
       : witnessBits & VIOLATION_BIT

@@ -15,8 +15,6 @@ import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.t
 export interface Pin extends Pick<PointSearch, 'isReported' | 'checkers' | 'signal'> {
   /** False for a plan without the digests of a run. Its author has chosen the points, so its faults are not moved. */
   readonly isRecorded: boolean
-  /** A release made it that did not require its faults to fire. */
-  readonly mayMissFaults: boolean
   /** Ids of the faults that did not fire in the recorded run either. */
   readonly unfired?: readonly number[] | undefined
 }
@@ -50,20 +48,18 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
     const beside = others.map(anomaly => `at another point its faults lead to ${anomaly}: run new trials`)
     return { ...check, warnings: [...moved, ...beside, ...lostChoices(first), ...outdatedValues(first)] }
   }
-  return pin.mayMissFaults
-    ? { ...check, warnings: [`${why.reason}; the token passes only because an earlier release made it`] }
-    : { ...check, unknownReason: why, warnings: [] }
+  return { ...check, unknownReason: why, warnings: [] }
 }
 
 /** Ids of the faults that must fire. */
 export function requiredFaults(
   { plan, result }: Pick<RunWithPoints, 'plan' | 'result'>,
-  { mayMissFaults, isRecorded, unfired = [] }: Pin,
+  { isRecorded, unfired = [] }: Pin,
 ): number[] {
   // Conditions add faults of their own.
   const fired = result.faults.filter(({ id }) => plan.faults.some(fault => fault.id === id))
   // Before shrinking a plan has many faults that never fire, and these pins do not tell which.
-  const isOpen = (mayMissFaults || !isRecorded) && plan.choices.mode === 'drawn' && fired.length > 0
+  const isOpen = !isRecorded && plan.choices.mode === 'drawn' && fired.length > 0
   const faults = isOpen ? fired : plan.faults.filter(({ isMoment }) => isMoment !== true)
   return faults.map(({ id }) => id).filter(id => !unfired.includes(id))
 }

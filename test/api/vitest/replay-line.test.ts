@@ -7,7 +7,7 @@ import { runTrials } from '../../../src/api/vitest/index.ts'
 import { defineWorkload } from '../../../src/index.ts'
 import { portableSeedOf, readPortableSeed } from '../../../src/replay/portable-seed.ts'
 import { isLoadingFlag, testCommand } from '../../../src/replay/test-command.ts'
-import { releaseOfBuildBits } from '../../../src/trial/released/releases.ts'
+import { releaseOfBuildBits } from '../../../src/stored/migrations/releases.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
 

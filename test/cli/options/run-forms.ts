@@ -29,7 +29,7 @@ export const PLAN_EFFECTS = {
   '--faults network': /"faults":\[\{/,
   '--sim-time 900ms': /"chaosUs":900000/,
   '--defect KIP-101': /"defects":\["KIP-101"/,
-  '--fix KAFKA-14359': /"mends":\["KAFKA-14359"/,
+  '--fix KAFKA-14359': /"fixes":\["KAFKA-14359"/,
   '--wire bytes': /"wire":"bytes"/,
   '--beyond-budget': /"beyondBudget":true/,
   '--trace off': /^file \S+\/trace\./m,

@@ -5,7 +5,7 @@
 import { afterAll, expect, it } from 'vitest'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
-import { releaseOfBuild } from '../../../src/trial/released/releases.ts'
+import { releaseOfBuild } from '../../../src/stored/migrations/releases.ts'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
 import { itOpensRunFolder, itReplays } from '../compatibility.ts'

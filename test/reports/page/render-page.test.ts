@@ -18,6 +18,7 @@ import { evilModel, model } from '../model.ts'
 import { expectSelfContained, withoutScripts } from '../self-contained.ts'
 import { tagsOf } from '../well-formed.ts'
 import { LONG } from '../../long.ts'
+import { migratedReport } from '../../../src/stored/migrations/report.ts'
 
 const page = (report: ReportModel): string => renderPage({ model: report, run: null, script: '', style: '' })
 
@@ -94,7 +95,7 @@ describe('the text of the page', () => {
 
   it('renders a report of the released build', () => {
     const file = join(import.meta.dirname, '../../released/run-folder/report.json')
-    const html = page(JSON.parse(readFileSync(file, 'utf8')) as ReportModel)
+    const html = page(migratedReport(JSON.parse(readFileSync(file, 'utf8')) as ReportModel))
     expectSelfContained(html)
     expect(html).toContain('Record 2 lies at offsets 0 and 2 of')
     expect(html).toContain('connections of broker-2 reset')

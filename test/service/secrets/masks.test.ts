@@ -7,7 +7,7 @@ import { type Call, maskedCall, originalCall } from '../../../src/service/runtim
 import { Masks } from '../../../src/service/secrets/masks.ts'
 import { secretsInData } from '../../../src/campaign/subjects/process/recording-warnings.ts'
 import { messageOfCall } from '../../../src/service/injection/statement-messages.ts'
-import { withMaskedNames } from '../../../src/campaign/subjects/process/token-point-names.ts'
+import { withMaskedNames } from '../../../src/stored/migrations/point-names.ts'
 import { idsIn, sideEffectOfCall } from '../../../src/service/side-effects.ts'
 import { resolveService } from '../../../src/service/definition/resolve-service.ts'
 

@@ -34,7 +34,7 @@ it('is long for a record that was only looked up, or still has to reach a topic,
   expect(endOf(inserts, { waitsLong: true })).toBe(65)
 })
 
-it('is long once a timer has written a result, if the plan says so', () => {
+it('is long once a timer has written a result, on request', () => {
   const retries = (late: LateWork, second: number) => second === 21 && late.left('POST /mail', [ID])
   expect([endOf(retries), endOf(retries, { waitsForTimers: true })]).toEqual([29, 65])
   expect(endOf(inserts, { waitsForTimers: true })).toBe(8)

@@ -1,6 +1,5 @@
 /** Tests that a topic which a process loads at its start may be left, and that no other topic may. */
 import { expect, it } from 'vitest'
-import { without } from '../../../src/base/without.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { Experiment } from '../../../src/plan/sweep/experiment.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
@@ -24,11 +23,10 @@ const outcome = ({ verdict, findings }: Awaited<ReturnType<typeof runUnder>>) =>
 const planWithKill = (workload: Workload) =>
   planOfSeed('1', { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: KILL }, workload)
 
-it('passes a service that loads a table at each start, but not in an older plan', LONG, async () => {
+it('passes a service that loads a table at each start', LONG, async () => {
   const workload = loading('none')
   const plan = await planWithKill(workload)
   expect(await runTrial(plan, workload)).toMatchObject({ verdict: 'valid', findings: [] })
-  expect((await runTrial(without(plan, ['mayLeaveTopics']), workload)).findings[0]?.anomaly).toBe('no-progress')
 })
 
 it('fails a service that leaves a table before it has reached the end that it asked for', LONG, async () => {

@@ -1,7 +1,7 @@
 /** Tests that a finding is attributed to a known issue of Kafka only on evidence. */
 import { describe, expect, it } from 'vitest'
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
-import { decodeToken } from '../../../src/plan/token/token.ts'
+import { decodeToken } from '../../../src/stored/decode-token.ts'
 import { runAttributed } from '../../../src/trial/attribution/attribute-findings.ts'
 import { LateFixes } from '../../../src/trial/attribution/late-fixes.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
@@ -69,7 +69,7 @@ it('does not attribute a defect to a harmless mechanism, although its fix remove
   const { plan } = readPlanFile('test/corpus/harmless-first-sequence-hides-nothing.trial.json')
   const workload = findWorkload(plan.workload)!
   expect((await runTrial({ ...plan, defects: [] }, workload)).verdict).toBe('valid')
-  expect((await runTrial({ ...plan, mends: ['KAFKA-14359'] }, workload)).verdict).toBe('valid')
+  expect((await runTrial({ ...plan, fixes: ['KAFKA-14359'] }, workload)).verdict).toBe('valid')
   const result = await runAttributed(plan, workload, {})
   expect([result.verdict, statuses(result, 'duplicate')]).toEqual(['invalid', ['bad']])
 })

@@ -11,7 +11,7 @@ import { withExplicitChoices } from '../../../src/plan/explicit-choices.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { PlanFile } from '../../../src/trial/input/plan-file.ts'
-import { RELEASES } from '../../../src/trial/released/releases.ts'
+import { RELEASES } from '../../../src/stored/migrations/releases.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { unshrunk } from '../../../src/trial/shrink-failure.ts'
 import { firstBad } from '../../../src/trial/trial-result.ts'
@@ -148,9 +148,9 @@ describe('a pin', LONG, () => {
     expect(run.result.verdict).toBe('unknown')
   })
 
-  it('of version 0.1.0 then passes with a warning', async () => {
+  it('of version 0.1.0 then passes, because it does not say which faults fired', async () => {
     const { run, pin } = await replay(saved({ ...file, build: RELEASES[2].build }), NO_SENDS)
-    expect([run.result.verdict, pin?.warnings]).toEqual(['valid', [expect.stringContaining('plan.faults[0]')]])
+    expect([run.result.verdict, pin?.missed]).toEqual(['valid', []])
   })
 
   it('that was written by hand keeps its points', async () => {

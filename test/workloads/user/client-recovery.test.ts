@@ -96,13 +96,6 @@ it('does not blame the faults for errors that also occur without them', LONG, as
   expect(await run(closed, { client: () => closed })).toMatchObject({ findings: [], code: 'nothing-checked' })
 })
 
-it('adds no operations to a plan of an earlier release', async () => {
-  const released = (plan: Plan): Plan =>
-    JSON.parse(JSON.stringify(plan, (name, value) => (name === 'recovers' ? undefined : value)))
-  const { verdict, stats } = await run(closed, {}, released)
-  expect([verdict, stats!['add']!.ok + stats!['add']!.info]).toEqual(['valid', 6])
-})
-
 it('does not pass a function that stays broken while another works', LONG, async () => {
   const client: GeneratorDefinition['client'] =
     ({ incarnation }) =>

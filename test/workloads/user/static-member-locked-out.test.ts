@@ -52,7 +52,7 @@ it.each([
       },
     ]
     const observers = [{ observe: ({ kind }: Observation) => void (kind === 'static-member-locked-out' && refusals++) }]
-    await runTrial({ ...plan, faults, mends: fixes }, workload, { observers })
+    await runTrial({ ...plan, faults, fixes }, workload, { observers })
     expect({ errors: [...errors], read, refusals }).toEqual(expected)
   },
 )

@@ -72,7 +72,7 @@ export class OperationProgress {
   history: (() => History) | undefined = undefined
   /** The number of further rounds that have begun. */
   rounds = 0
-  /** The `recoveryMs` of the definition. Plans of version 0.5.0 have no phase of recovery. */
+  /** The `recoveryMs` of the definition. Undefined: the trial has no phase of recovery. */
   recoveryUs: Micros | undefined = undefined
   /** The time that is added to `recoveryUs` for long timeouts of the clients. */
   extraUs: Micros = 0

@@ -24,7 +24,7 @@ export type GroupShard = Pick<
   'env' | 'partition' | 'coordinatorEpoch' | 'state' | 'committed' | 'schedule' | 'cancel'
 >
 
-/** Kafka's defaults for settings that older plans lack. */
+/** Kafka's defaults for the optional settings of a plan. */
 export const GROUP_DEFAULTS = {
   groupConsumerMaxSize: 2_147_483_647,
   groupConsumerAssignmentIntervalMs: 1_000,

@@ -28,7 +28,7 @@ export const brokenRecords: Condition = {
       const kinds = kindsForValue(service.input.brokenKinds(model), value)
       return [first, ...kinds.flatMap(kind => [{ ...brokenCopy(good(), kind, keys => keys[0]!), partition }, good()])]
     })
-    const varied = (plan.sendsAllForms ? added : [])
+    const varied = added
       .filter(({ broken }) => broken === 'other-shape' || broken === 'wrong-type')
       .flatMap(model => [
         ...Array.from({ length: FORMS }, () => ({ ...records.like(model), broken: model.broken! })),

@@ -50,7 +50,7 @@ const lateStartHint = (traffic: ServiceTraffic): string =>
 /**
  * Returns why neither ids nor values could be checked, in which case no finding counts. For example, the service writes
  * nothing that holds an id, and its final state is not compared.
- * @param waitsForLateWork is false in plans of the first releases
+ * @param waitsForLateWork is false for a service without a `deployment`
  */
 export function whyNothingChecked(checkedRun: CheckedRun, state: StateResult | undefined, waitsForLateWork: boolean) {
   const { definition, run, steps, baseline, sinks } = checkedRun

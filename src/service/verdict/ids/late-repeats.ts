@@ -1,7 +1,7 @@
 /**
  * Finds duplicates that would only appear after the end of a trial. A trial ends soon after its last result has
  * arrived. If a timer wrote that result, the next tick may write it again, as with a list of retries that is never
- * emptied. Only a longer run of the trial shows that. A plan with `waitsForTimers` rarely needs that run, because it
+ * emptied. Only a longer run of the trial shows that. A simulated service rarely needs that run, because it
  * has waited for that tick already.
  */
 import type { Note } from '../../../../checkers/contract.ts'

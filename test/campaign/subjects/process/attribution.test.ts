@@ -9,7 +9,7 @@ import type { Wire } from '../../../../src/service/runtime/process/contract.ts'
 import type { ServiceMessage } from '../../../../src/service/injection/service-message.ts'
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
 import { noRequestedTopics } from '../../../../src/service/traffic/requested-topics.ts'
-import { withMaskedNames } from '../../../../src/campaign/subjects/process/token-point-names.ts'
+import { withMaskedNames } from '../../../../src/stored/migrations/point-names.ts'
 import { Masks } from '../../../../src/service/secrets/masks.ts'
 
 type Write = (name: string, more?: Partial<ServiceMessage>) => ServiceMessage | undefined

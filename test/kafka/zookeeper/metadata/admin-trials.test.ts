@@ -57,7 +57,7 @@ describe('a trial in ZooKeeper mode', LONG, () => {
     const { findings } = await runAttributed(plan, produceConsume, {})
     expect(findings[0]).toMatchObject({ anomaly: 'lost-metadata', status: 'known' })
     expect(findings.filter(({ status }) => status === 'bad')).toEqual([])
-    const fixed = await runAttributed({ ...plan, mends: ['unconditional-znode-write'] }, produceConsume, {})
+    const fixed = await runAttributed({ ...plan, fixes: ['unconditional-znode-write'] }, produceConsume, {})
     expect(fixed.findings).toEqual([])
   })
 })

@@ -2,11 +2,11 @@
  * Translates the names of injection points in a replay token into the names in the current baseline. Tokens of earlier
  * releases do not say which of a service's programs a message belongs to, or have secrets that are now masked.
  */
-import { isSecretName } from '../../../base/secrets/env-file.ts'
-import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../../config/injection-point.ts'
-import type { ProjectSecrets } from '../../../service/secrets/project-secrets.ts'
-import { withEndpoint } from '../../../service/injection/call-names.ts'
-import type { Experiment } from '../../../plan/sweep/experiment.ts'
+import { isSecretName } from '../../base/secrets/env-file.ts'
+import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../config/injection-point.ts'
+import type { ProjectSecrets } from '../../service/secrets/project-secrets.ts'
+import { withEndpoint } from '../../service/injection/call-names.ts'
+import type { Experiment } from '../../plan/sweep/experiment.ts'
 
 /** Strips suffixes such as ` #2` (the occurrence) and ` for orders` (the feed) from the name of an injection point. */
 const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)?$/, '')

@@ -1,18 +1,23 @@
-/** New plans have the newest revision of the cluster, and stored plans the one that behaves as their switches say. */
+/** A plan of format 1 gets today's fields, and the revision of the cluster that behaves as its switches say. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { behaviourOf, NEWEST_REVISION } from '../../src/config/revision.ts'
-import type { Plan } from '../../src/plan/plan.ts'
-import { decodeToken, encodeToken } from '../../src/plan/token/token.ts'
+import { type Plan, PLAN_FORMAT } from '../../src/plan/plan.ts'
+import { encodeToken } from '../../src/plan/token/token.ts'
+import { decodeToken } from '../../src/stored/decode-token.ts'
 import { parsePlanFile, type PlanFile } from '../../src/trial/input/plan-file.ts'
-import { drawn } from './fixture.ts'
+import { drawn } from '../plan/fixture.ts'
+import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
+import { without } from '../../src/base/without.ts'
 
 const STORED = JSON.parse(readFileSync('test/corpus/corruption-outside-crc.trial.json', 'utf8')) as PlanFile
 
 const withCluster = (fields: object): Plan => ({ ...STORED.plan, cluster: { ...STORED.plan.cluster, ...fields } })
 const fromFile = (plan: Plan): Plan => parsePlanFile(JSON.stringify({ ...STORED, plan }), 'plan.json').plan
 const fromToken = (plan: Plan): Plan =>
-  decodeToken(encodeToken({ plan, eventBits: 0, historyBits: 0, buildBits: 0, witnessBits: 0 })).plan
+  decodeToken(
+    encodeToken({ plan: { ...plan, format: PLAN_FORMAT }, eventBits: 0, historyBits: 0, buildBits: 0, witnessBits: 0 }),
+  ).plan
 
 it.each<Record<string, boolean>>([
   { backsOffHeartbeats: true },
@@ -25,7 +30,7 @@ it.each<Record<string, boolean>>([
 ])('a stored plan with the switches %j keeps its behaviour', switches => {
   const plan = withCluster({ server: { ...STORED.plan.cluster.server, ...switches } })
   for (const { cluster } of [fromFile(plan), fromToken(plan)]) {
-    expect(cluster.server).toEqual(STORED.plan.cluster.server)
+    expect(cluster.server).toEqual({ ...DEFAULT_SERVER_CONFIG, ...STORED.plan.cluster.server })
     expect(behaviourOf(cluster)).toEqual({
       backsOffHeartbeats: switches['backsOffHeartbeats'] === true,
       registersControllers: switches['controllerRegistration'] === true,
@@ -46,4 +51,21 @@ it('a plan of a later revision is refused', () => {
 
 it.each(['kraft', 'zookeeper'] as const)('a new plan in %s mode has the newest revision', metadata => {
   expect(drawn(1, { metadata }).cluster.revision).toBe(NEWEST_REVISION)
+})
+
+it.each([fromFile, fromToken])('a stored plan keeps its fixes, and loses the fields without effect', read => {
+  const plan = read({ ...STORED.plan, mends: ['KAFKA-14359'], waitsForTimers: true } as Plan)
+  expect(plan).toMatchObject({ format: PLAN_FORMAT, fixes: ['KAFKA-14359'] })
+  for (const field of ['mends', 'waitsForTimers', 'timing.startUs']) expect(plan).not.toHaveProperty(field)
+})
+
+it('a stored plan gets the settings that it lacks', () => {
+  const plan = withCluster({ server: without(STORED.plan.cluster.server, ['groupMaxSize']) })
+  expect(fromFile(plan).cluster.server.groupMaxSize).toBe(DEFAULT_SERVER_CONFIG.groupMaxSize)
+})
+
+it('the clients of a generator in a stored plan must recover', () => {
+  const stored = readFileSync('test/released/c31f6158/project/operations.trial.json', 'utf8')
+  expect(stored).not.toContain('recovers')
+  expect(parsePlanFile(stored, 'plan.json').plan.operations).toContainEqual(expect.objectContaining({ recovers: true }))
 })

@@ -18,10 +18,6 @@ export type Release = (typeof RELEASES)[number]['commit']
 export const releaseOfBuild = (build: string): Release | undefined =>
   RELEASES.find(release => release.build === build)?.commit
 
-/** Pins of version 0.1.0 need not fire their faults, and its tokens do not name their violation. */
-export const isOfFirstVersion = (release: Release | undefined): boolean =>
-  RELEASES.some(({ commit, version }) => commit === release && version === '0.1.0')
-
 const firstBits = (build: string): number => Number.parseInt(build.slice(0, 4), 16)
 
 /** For tokens of format t5, which the first release did not write. */

@@ -9,7 +9,8 @@ import { programFile } from '../../base/package-folder.ts'
 import { TrialError, type TrialErrorCode } from '../../base/trial-error.ts'
 import { behaviourOf } from '../../config/revision.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { migratedPlan } from './migrate-plan.ts'
+import { FIRST_BUILD, migratedPlan, revisionOf } from './plan-1.ts'
+import type { Release } from './releases.ts'
 
 /** A workload as an object of the old engine. */
 interface ReleasedWorkload {
@@ -25,7 +26,7 @@ interface ReleasedEngine {
   ): Promise<{ readonly plan: Plan; readonly content: ReleasedContent }>
   encodeToken(content: ReleasedContent): string
   runTrial(
-    plan: Plan,
+    plan: Plan & { readonly mends: Plan['fixes'] },
     workload: ReleasedWorkload,
   ): Promise<{ readonly verdict: Verdict; readonly findings: readonly Finding[] }>
 }
@@ -38,6 +39,7 @@ interface ReleasedContent {
 
 export interface ReleasedToken extends ReleasedContent {
   readonly plan: Plan
+  readonly release: Release
   /** The token as the old engine prints it. */
   readonly token: string
 }
@@ -54,20 +56,43 @@ export async function resolveReleasedToken(token: string, workloads: readonly Wo
   const { resolveToken, encodeToken } = await engine()
   try {
     const { plan, content } = await resolveToken(token, await releasedWorkloads(workloads))
-    return { ...content, plan: migratedPlan(plan), token: encodeToken(content) }
+    return { ...content, plan: migratedPlan(plan, FIRST_BUILD), token: encodeToken(content), release: '8fd9719' }
   } catch (error) {
     throw translated(error)
   }
 }
 
+/**
+ * Chooses the timing of heartbeats for the plan of a token. That release's timing keeps most anomalies. Beside today's
+ * other timings it shifts a few runs past theirs, which today's timing shows again.
+ */
+export async function withFittingTiming(
+  migrated: Plan,
+  workloads: readonly Workload[],
+  run: (plan: Plan, workload: Workload) => { readonly findings: readonly Finding[] },
+): Promise<Plan> {
+  const workload = workloads.find(({ name }) => name === migrated.workload)
+  // A user's code may have been fixed since, so a run without findings says nothing about the timing.
+  if (workload === undefined || workload.isAsync === true) return migrated
+  if (run(migrated, workload).findings.length > 0) return migrated
+  const revision = revisionOf({ controllerRegistration: behaviourOf(migrated.cluster).registersControllers })
+  const plan = { ...migrated, cluster: { ...migrated.cluster, revision } }
+  const anomaly = (await releasedFinding(plan, workloads))?.anomaly
+  return run(plan, workload).findings.some(finding => finding.anomaly === anomaly) ? plan : migrated
+}
+
 /** Runs the plan with the old engine. Returns its first bad finding, or else its first finding. */
-export async function releasedFinding(plan: Plan, workloads: readonly Workload[]): Promise<Finding | undefined> {
+async function releasedFinding(plan: Plan, workloads: readonly Workload[]): Promise<Finding | undefined> {
   const { runTrial } = await engine()
   const workload = (await releasedWorkloads(workloads)).find(({ name }) => name === plan.workload)
   if (workload === undefined) return undefined
   // The old engine knows no revisions.
   const server = { ...plan.cluster.server, controllerRegistration: behaviourOf(plan.cluster).registersControllers }
-  const { findings } = await runTrial({ ...plan, cluster: { ...plan.cluster, server } }, workload)
+  const timing = { ...plan.timing, startUs: 0 }
+  const { findings } = await runTrial(
+    { ...plan, mends: plan.fixes, timing, cluster: { ...plan.cluster, server } },
+    workload,
+  )
   return findings.find(({ status }) => status === 'bad') ?? findings[0]
 }
 

@@ -1,0 +1,10 @@
+/** The first versions wrote a `report.json` without key events, and without the faults that fired or were removed. */
+import type { DiagramSection, KeyEvent, ReportModel } from '../../../reports/report-model.ts'
+
+export function migratedReport(stored: ReportModel): ReportModel {
+  const { story, diagram, keyEvents = marksAsEvents(diagram), firedFaults = [] } = stored
+  return { ...stored, keyEvents, firedFaults, story: { ...story, removed: story.removed ?? [] } }
+}
+
+const marksAsEvents = ({ marks }: DiagramSection): KeyEvent[] =>
+  marks.toSorted((a, b) => a.time - b.time).map(({ time, host, text }) => ({ time, host, text, isInStory: false }))

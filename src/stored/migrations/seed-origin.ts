@@ -1,0 +1,15 @@
+/** Up to version 0.7.0, the option `fixes` had the name `mends` in portable seeds and in the files that list seeds. */
+
+interface Origin {
+  readonly options: object
+}
+
+/** @param origin may be damaged, since origins are checked afterwards */
+export function migratedOrigin<O extends Origin>(origin: O): O {
+  const { mends, ...options }: { readonly mends?: unknown } = origin?.options ?? {}
+  return mends === undefined ? origin : { ...origin, options: { ...options, fixes: mends } }
+}
+
+/** For a stored trial or failure. */
+export const withMigratedOrigin = <T extends { readonly origin?: Origin | undefined }>(stored: T): T =>
+  stored?.origin === undefined ? stored : { ...stored, origin: migratedOrigin(stored.origin) }
