@@ -2,17 +2,9 @@
  * The history of a trial on a running cluster begins with an operation `trial` of the nemesis, which says how it is
  * checked. The trial and `trial check` both get their verdict from `checkAsTrial`, so they cannot differ.
  */
+import * as z from 'zod/mini'
+import { count, fits, text } from '../../src/base/schema.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
-import {
-  findWrongValue,
-  isCount,
-  isFlag,
-  isListOf,
-  isOneOf,
-  isOptional,
-  isShaped,
-  isText,
-} from '../../src/base/value-checks.ts'
 import type { History, Operation } from '../../src/history/operation.ts'
 import { requireGuarantees, runCheckersOnTrial } from '../compose.ts'
 import type { CheckResult } from '../contract.ts'
@@ -38,15 +30,15 @@ export interface TrialHeader {
   readonly excuse?: string
 }
 
-const isHeader = isShaped({
-  format: isOneOf(1),
-  events: isCount,
-  checkers: isListOf(isText),
-  config: isShaped({ acks: isOneOf(0, 1, -1), uncleanLeaderElection: isFlag, idempotence: isFlag }),
-  requires: isListOf(isText),
-  drained: isFlag,
-  unknown: isOptional(isText),
-  excuse: isOptional(isText),
+const headerSchema = z.object({
+  format: z.literal(1),
+  events: count,
+  checkers: z.array(text),
+  config: z.object({ acks: z.literal([0, 1, -1]), uncleanLeaderElection: z.boolean(), idempotence: z.boolean() }),
+  requires: z.array(text),
+  drained: z.boolean(),
+  unknown: z.optional(text),
+  excuse: z.optional(text),
 })
 
 export const isTrialHeader = ({ process, f }: Operation): boolean => process === 'nemesis' && f === TRIAL
@@ -54,7 +46,7 @@ export const isTrialHeader = ({ process, f }: Operation): boolean => process ===
 /** @throws TrialError('input') */
 export function checkAsTrial(history: History): CheckResult[] {
   const { value } = history[0]!
-  if (findWrongValue(value, isHeader) !== undefined)
+  if (!fits(headerSchema, value))
     throw new TrialError('input', `the operation '${TRIAL}' is damaged, or of a newer release`, 'name --checkers')
   const header = value as unknown as TrialHeader
   const { config, excuse } = header

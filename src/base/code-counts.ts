@@ -1,6 +1,7 @@
 /** How often the statements of a simulated service have run, in one trial or in many. It is JSON. */
+import * as z from 'zod/mini'
+import { count } from './schema.ts'
 import { groupBy } from './group-by.ts'
-import { check, isCount, isFields, isFlag, isListOf, isOptional, isShaped, isString } from './value-checks.ts'
 
 interface WriteInCode {
   /** Its index in the `lines` of its file. */
@@ -31,13 +32,10 @@ interface Counts {
 /** By a hash of `files`. Trials may load different files, and the baselines of variants may show different writes. */
 export type CodeCounts = Readonly<Record<string, Counts>>
 
-const isWrite = isShaped({ counter: isCount, line: isCount, text: isString, isInCatch: isFlag })
-const isFile = isShaped({ name: isString, path: isString, lines: isListOf(isCount), writes: isListOf(isWrite) })
-const isCounts = isShaped({ counts: isString, files: isOptional(isListOf(isFile)) })
-export const isCodeCounts = check(
-  'counts of statements',
-  value => isFields(value) && Object.values(value).every(isCounts),
-)
+const writeSchema = z.object({ counter: count, line: count, text: z.string(), isInCatch: z.boolean() })
+const fileSchema = z.object({ name: z.string(), path: z.string(), lines: z.array(count), writes: z.array(writeSchema) })
+const countsSchema = z.object({ counts: z.string(), files: z.optional(z.array(fileSchema)) })
+export const codeCountsSchema = z.record(z.string(), countsSchema)
 
 export function packCounts(counts: readonly number[]): string {
   const runs: string[] = []

@@ -1,6 +1,8 @@
 /** Checks and describes the responses with which faults make an HTTP host refuse calls. */
+import * as z from 'zod/mini'
+import { fits, wholeWithin } from './schema.ts'
 import { shownValue } from './shown-value.ts'
-import { isFields, isOptional, isShaped, isString, isWholeWithin, type ValueCheck } from './value-checks.ts'
+import { isFields } from './kinds.ts'
 
 /** A response with which a host says that a call has failed. The call has no effect, whatever the status is. */
 export interface FailureResponse {
@@ -19,9 +21,8 @@ export interface InjectedResponse extends FailureResponse {
 }
 
 export const STATUSES_WITHOUT_BODY: readonly number[] = [204, 205, 304]
-const isStatus = isWholeWithin(200, 599)
-const hasShape: ValueCheck<unknown> = isShaped({ status: isStatus, body: isOptional(isString) })
-export const isInjectedResponse = hasShape as ValueCheck<InjectedResponse>
+const statusSchema = wholeWithin(200, 599)
+export const injectedResponseSchema = z.object({ status: statusSchema, body: z.exactOptional(z.string()) })
 
 /** Says what is wrong with a user's response, in words that follow "a response". */
 export function responseProblem(given: unknown): string | undefined {
@@ -29,10 +30,10 @@ export function responseProblem(given: unknown): string | undefined {
   const { status, body, ...others } = given
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) return `with the unknown field '${unknown}'`
-  if (!isStatus(status)) return `whose status is ${shownValue(status)} instead of a number from 200 to 599`
+  if (!fits(statusSchema, status)) return `whose status is ${shownValue(status)} instead of a number from 200 to 599`
   if (body === undefined) return status === 200 ? 'with status 200 and no body that shows the failure' : undefined
   if (STATUSES_WITHOUT_BODY.includes(status)) return `with a body, which status ${status} does not allow`
-  return isString(body) || isJsonObject(body) ? undefined : 'whose body is neither a text nor a JSON object'
+  return typeof body === 'string' || isJsonObject(body) ? undefined : 'whose body is neither a text nor a JSON object'
 }
 
 function isJsonObject(value: unknown): boolean {
@@ -45,7 +46,7 @@ function isJsonObject(value: unknown): boolean {
 
 export const injectedResponse = ({ status, body }: FailureResponse): InjectedResponse => ({
   status,
-  ...(body !== undefined && { body: isString(body) ? body : JSON.stringify(body) }),
+  ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
 })
 
 /** Writes a body as one JSON value, from which `injectedResponse` makes the same text again. */

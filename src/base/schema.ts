@@ -5,6 +5,7 @@
  */
 import * as z from 'zod/mini'
 import { closest } from './closest.ts'
+import { type Fields, isFields } from './kinds.ts'
 
 export type Schema<T = unknown> = z.ZodMiniType<T>
 
@@ -34,6 +35,19 @@ export const count = wholeWithin(0)
 
 /** Unlike `z.nullable`, its message names null. */
 export const nullOr = <S extends Schema>(schema: S) => z.union([z.null(), schema])
+
+/**
+ * An object that has the first form if `isFirst` says so, and otherwise the second. A plain union could not tell which
+ * form a wrong object was meant to have.
+ */
+export function eitherObject<T>(isFirst: (value: Fields) => boolean, first: Schema, second: Schema): Schema<T> {
+  const only = (isWanted: boolean, schema: Schema) =>
+    z.pipe(
+      z.custom(value => isFields(value) && isFirst(value) === isWanted, 'an object'),
+      schema,
+    )
+  return z.union([only(true, first), only(false, second)], 'an object') as Schema as Schema<T>
+}
 
 export const fits = <S extends Schema>(schema: S, value: unknown): value is z.input<S> => z.validate(schema, value)
 

@@ -2,84 +2,74 @@
  * Checks a client's configuration against the ranges that Kafka's clients accept (ProducerConfig, ConsumerConfig). As
  * in Kafka, unknown settings are ignored.
  */
+import * as z from 'zod/mini'
+import { expectedBy, fits, nullOr, type Schema, text, wholeWithin } from '../base/schema.ts'
 import { COMPRESSION_TYPES } from '../base/compression-type.ts'
 import { shownValue } from '../base/shown-value.ts'
-import {
-  type ValueCheck,
-  check,
-  isFlag,
-  isNullOr,
-  isOneOf,
-  isOptional,
-  isShaped,
-  isText,
-  isWholeWithin,
-} from '../base/value-checks.ts'
 import type { AdminConfig, ConsumerConfig, ProducerConfig } from './client.ts'
 
-const atLeast = (least: number): ValueCheck<number> => isWholeWithin(least)
-const nameOrNull = isNullOr(isText)
+const nameOrNull = nullOr(text)
 
 type AnyClientConfig = ProducerConfig & ConsumerConfig & AdminConfig
 
 const STRATEGIES = ['range', 'roundrobin', 'sticky', 'cooperative-sticky']
 
-const RANGES: Readonly<Partial<Record<keyof AnyClientConfig, ValueCheck<unknown>>>> = Object.freeze({
-  metadataMaxAgeMs: atLeast(0),
-  requestTimeoutMs: atLeast(0),
-  retryBackoffMs: atLeast(0),
-  retryBackoffMaxMs: atLeast(0),
-  reconnectBackoffMs: atLeast(0),
-  reconnectBackoffMaxMs: atLeast(0),
-  socketConnectionSetupTimeoutMs: atLeast(0),
-  defaultApiTimeoutMs: atLeast(0),
-  acks: check('0, 1 or, for all, -1', value => [0, 1, -1].includes(value as number)),
-  retries: atLeast(0),
-  enableIdempotence: isFlag,
-  maxInFlightRequestsPerConnection: atLeast(1),
-  deliveryTimeoutMs: atLeast(0),
-  lingerMs: atLeast(0),
-  batchSize: atLeast(0),
-  bufferMemory: atLeast(0),
-  maxBlockMs: atLeast(0),
-  maxRequestSize: atLeast(0),
-  compressionType: isOneOf(...COMPRESSION_TYPES),
-  partitioner: isOneOf('default', 'round-robin'),
+const RANGES: Readonly<Partial<Record<keyof AnyClientConfig, Schema>>> = Object.freeze({
+  metadataMaxAgeMs: wholeWithin(0),
+  requestTimeoutMs: wholeWithin(0),
+  retryBackoffMs: wholeWithin(0),
+  retryBackoffMaxMs: wholeWithin(0),
+  reconnectBackoffMs: wholeWithin(0),
+  reconnectBackoffMaxMs: wholeWithin(0),
+  socketConnectionSetupTimeoutMs: wholeWithin(0),
+  defaultApiTimeoutMs: wholeWithin(0),
+  acks: z.literal([0, 1, -1], '0, 1 or, for all, -1'),
+  retries: wholeWithin(0),
+  enableIdempotence: z.boolean(),
+  maxInFlightRequestsPerConnection: wholeWithin(1),
+  deliveryTimeoutMs: wholeWithin(0),
+  lingerMs: wholeWithin(0),
+  batchSize: wholeWithin(0),
+  bufferMemory: wholeWithin(0),
+  maxBlockMs: wholeWithin(0),
+  maxRequestSize: wholeWithin(0),
+  compressionType: z.literal(COMPRESSION_TYPES),
+  partitioner: z.enum(['default', 'round-robin']),
   transactionalId: nameOrNull,
-  transactionTimeoutMs: atLeast(1),
+  transactionTimeoutMs: wholeWithin(1),
   groupId: nameOrNull,
   groupInstanceId: nameOrNull,
-  groupProtocol: isOneOf('classic', 'consumer'),
-  sessionTimeoutMs: atLeast(1),
-  heartbeatIntervalMs: atLeast(1),
-  maxPollIntervalMs: atLeast(1),
-  enableAutoCommit: isFlag,
-  autoCommitIntervalMs: atLeast(0),
-  partitionAssignmentStrategy: check(
-    `a list of ${STRATEGIES.join(', ')}`,
+  groupProtocol: z.enum(['classic', 'consumer']),
+  sessionTimeoutMs: wholeWithin(1),
+  heartbeatIntervalMs: wholeWithin(1),
+  maxPollIntervalMs: wholeWithin(1),
+  enableAutoCommit: z.boolean(),
+  autoCommitIntervalMs: wholeWithin(0),
+  partitionAssignmentStrategy: z.custom(
     value => Array.isArray(value) && value.length > 0 && value.every(one => STRATEGIES.includes(one as string)),
+    `a list of ${STRATEGIES.join(', ')}`,
   ),
-  isolationLevel: isOneOf('read_uncommitted', 'read_committed'),
-  autoOffsetReset: isOneOf('earliest', 'latest', 'none'),
-  fetchMinBytes: atLeast(0),
-  fetchMaxBytes: atLeast(0),
-  fetchMaxWaitMs: atLeast(0),
-  maxPartitionFetchBytes: atLeast(0),
-  maxPollRecords: atLeast(1),
-  checkCrcs: isFlag,
+  isolationLevel: z.enum(['read_uncommitted', 'read_committed']),
+  autoOffsetReset: z.enum(['earliest', 'latest', 'none']),
+  fetchMinBytes: wholeWithin(0),
+  fetchMaxBytes: wholeWithin(0),
+  fetchMaxWaitMs: wholeWithin(0),
+  maxPartitionFetchBytes: wholeWithin(0),
+  maxPollRecords: wholeWithin(1),
+  checkCrcs: z.boolean(),
 })
 
 /** For plans from files. */
-export const isClientConfig = isShaped(
-  Object.fromEntries(Object.entries(RANGES).map(([name, range]) => [name, isOptional(range)])),
+export const clientConfigSchema = z.object(
+  Object.fromEntries(Object.entries(RANGES).map(([name, range]) => [name, z.optional(range)])),
 )
 
 /** Describes the first setting with which a client would not start, or returns undefined. */
 export function clientConfigProblem(config: Partial<AnyClientConfig>): string | undefined {
   for (const [name, value] of Object.entries(config)) {
     const range = RANGES[name as keyof AnyClientConfig]
-    if (range !== undefined && value !== undefined && !range(value))
-      return `${name} is ${typeof value === 'string' ? JSON.stringify(value) : shownValue(value)}, not ${range.accepted}`
+    if (range !== undefined && value !== undefined && !fits(range, value))
+      return `${name} is ${typeof value === 'string' ? JSON.stringify(value) : shownValue(value)}, not ${expectedBy(range)}`
   }
   return undefined
 }

@@ -2,12 +2,12 @@
  * The settings of a broker under the names that Kafka gives them in server.properties. Most names are those of
  * ServerConfig with dots; the table has the others.
  */
+import { expectedBy, fits, type Schema } from '../base/schema.ts'
 import { closest } from '../base/closest.ts'
 import { TrialError } from '../base/trial-error.ts'
-import type { ValueCheck } from '../base/value-checks.ts'
 import type { MetadataMode, ServerConfig } from './cluster.ts'
 import { MODE_NAMES } from './metadata-modes.ts'
-import { SERVER_CHECKS, SHARE_CHECKS, ZOOKEEPER_CHECKS } from './server-checks.ts'
+import { SERVER_SCHEMAS, SHARE_SCHEMAS, ZOOKEEPER_SCHEMAS } from './server-schema.ts'
 import type { ShareSettings } from './share.ts'
 import { ZOOKEEPER_SETTING_NAMES, type ZooKeeperSettings } from './zookeeper.ts'
 
@@ -122,7 +122,7 @@ interface Setting {
   readonly field: Field
   /** The field of ServerConfig that holds it; undefined: ServerConfig itself. */
   readonly part: 'share' | 'zookeeper' | undefined
-  readonly accepts: ValueCheck<unknown>
+  readonly schema: Schema
 }
 
 /** Further names of settings, with the unit that they take. */
@@ -134,16 +134,16 @@ const IN_OTHER_UNITS: readonly (readonly [name: string, ms: string, unit: number
 
 const SETTINGS: ReadonlyMap<string, Setting> = new Map<string, Setting>([
   ...Object.entries(ZOOKEEPER_SETTING_NAMES).map(
-    ([field, name]) => [name, { field: field as Field, part: 'zookeeper', accepts: ZOOKEEPER_CHECKS[field]! }] as const,
+    ([field, name]) => [name, { field: field as Field, part: 'zookeeper', schema: ZOOKEEPER_SCHEMAS[field]! }] as const,
   ),
-  ...[SERVER_CHECKS, SHARE_CHECKS].flatMap((checks, index) =>
-    Object.entries(checks)
+  ...[SERVER_SCHEMAS, SHARE_SCHEMAS].flatMap((schemas, index) =>
+    Object.entries(schemas)
       .filter(([field]) => !WITHOUT_NAME.has(field))
-      .map(([name, accepts]) => {
+      .map(([name, schema]) => {
         const field = name as Field
         return [
           OTHERS[field]?.name ?? dotted(field),
-          { field, part: index === 1 ? 'share' : undefined, accepts },
+          { field, part: index === 1 ? 'share' : undefined, schema },
         ] as const
       }),
   ),
@@ -197,10 +197,10 @@ export function withSetting(server: Partial<ServerConfig>, name: string, text: s
       near === undefined ? `known: ${SERVER_SETTINGS.join(', ')}` : `did you mean '${near}'?`,
     )
   }
-  const { field, part, accepts } = setting
-  const { read = plainValue, takes = accepts.accepted } = OTHERS[field] ?? {}
+  const { field, part, schema } = setting
+  const { read = plainValue, takes = expectedBy(schema) } = OTHERS[field] ?? {}
   const value = read(text.trim())
-  if (value === undefined || !accepts(value))
+  if (value === undefined || !fits(schema, value))
     throw new TrialError('usage', `${name} cannot be '${text}'`, `it takes ${takes}`)
   return part === undefined ? { ...server, [field]: value } : { ...server, [part]: { ...server[part], [field]: value } }
 }

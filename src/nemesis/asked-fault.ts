@@ -2,12 +2,13 @@
  * A fault that a user asks for while the cluster runs: its kind, and those of its fields that matter, as texts. All
  * other fields have plain values.
  */
+import { expectedBy, fits, type Schema } from '../base/schema.ts'
 import { closest } from '../base/closest.ts'
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { ApiKey } from '../kafka/protocol/api-keys.ts'
 import { definitionOf, CLUSTER_KINDS, type FaultAction, type FaultKind, UNTIL_HEALED } from './fault.ts'
-import { isTarget, type Role, ROLE_NAMES, type Target } from './target.ts'
+import { targetSchema, type Role, ROLE_NAMES, type Target } from './target.ts'
 
 const ANY_BROKER: Target = { role: 'any-broker', pick: 0 }
 /** Brokers are no voters, and the quorum goes on at once without a voter that does not lead it. */
@@ -80,27 +81,27 @@ export function askedFault(kind: string, given: ReadonlyMap<string, string>, hos
     if (text !== undefined) read.add(name)
     return text
   }
-  for (const [name, accepts] of Object.entries(fields)) {
+  for (const [name, schema] of Object.entries(fields)) {
     const short = shortName(name)
     const text = textOf(name)
     const time = short === undefined ? undefined : textOf(short)
     const value =
-      accepts === isTarget
+      schema === targetSchema
         ? targetOf(text ?? roleByTopic(name, given), plainTarget(kind, name), { textOf, hosts })
         : time !== undefined
           ? timeOf(short!, time) / (name.endsWith('Ms') ? US_PER_MS : 1)
           : text !== undefined
-            ? valueOf(text, accepts)
+            ? valueOf(text, schema)
             : name === 'durationUs' && BRIEF.has(kind)
               ? BRIEFLY
               : kind === 'break' && name === 'peers'
                 ? undefined
                 : PLAIN[name]
-    if (!accepts(value))
+    if (!fits(schema, value))
       throw new TrialError(
         'usage',
         text === undefined && time === undefined ? `${kind} needs ${name}` : `${name} cannot be '${text ?? time}'`,
-        `it takes ${accepts.accepted}`,
+        `it takes ${expectedBy(schema)}`,
       )
     if (value !== undefined) action[name] = value
   }
@@ -131,10 +132,10 @@ function timeOf(name: string, text: string): Micros {
   return Math.round(Number(`${sign}${number}`) * UNITS[unit]!)
 }
 
-function valueOf(text: string, accepts: (value: unknown) => boolean): unknown {
+function valueOf(text: string, schema: Schema): unknown {
   try {
     const value = JSON.parse(text) as unknown
-    return accepts(value) ? value : text
+    return fits(schema, value) ? value : text
   } catch {
     return text
   }

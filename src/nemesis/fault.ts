@@ -3,7 +3,8 @@
  * carries them out and heals them; `describe-fault.ts` puts them into words. Each kind is defined in `faults/`; this
  * file derives the types, checks and lists of all kinds from these definitions.
  */
-import { isCount, isFlag, isOneOf, isOptional, isShaped, isShapedBy } from '../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count } from '../base/schema.ts'
 import {
   type ActionFor,
   CLUSTER_FAMILIES,
@@ -11,11 +12,11 @@ import {
   FAMILIES,
   type FaultDefinition,
   type FaultFamily,
-  type FieldChecks,
+  type FieldSchemas,
 } from './faults/define-fault.ts'
 import { FAULTS } from './faults/index.ts'
-import { isTarget, type Target } from './target.ts'
-import { isOccurrence, isTrigger, type Occurrence, type Trigger, type TriggerEvent } from './trigger.ts'
+import { targetSchema, type Target } from './target.ts'
+import { occurrenceSchema, triggerSchema, type Occurrence, type Trigger, type TriggerEvent } from './trigger.ts'
 
 export { CLUSTER_FAMILIES, type FaultFamily, SERVICE_FAMILIES, UNTIL_HEALED } from './faults/define-fault.ts'
 
@@ -58,12 +59,12 @@ export interface Fault {
 }
 
 /** Definitions by kind. The map cannot express which type of action belongs to which kind. */
-const DEFINITIONS = new Map<string, FaultDefinition<string, FieldChecks>>(
-  FAULTS.map(definition => [definition.kind, definition as unknown as FaultDefinition<string, FieldChecks>]),
+const DEFINITIONS = new Map<string, FaultDefinition<string, FieldSchemas>>(
+  FAULTS.map(definition => [definition.kind, definition as unknown as FaultDefinition<string, FieldSchemas>]),
 )
 
-export function definitionOf(kind: FaultKind): FaultDefinition<FaultKind, FieldChecks> {
-  return DEFINITIONS.get(kind) as FaultDefinition<FaultKind, FieldChecks>
+export function definitionOf(kind: FaultKind): FaultDefinition<FaultKind, FieldSchemas> {
+  return DEFINITIONS.get(kind) as FaultDefinition<FaultKind, FieldSchemas>
 }
 
 function kindsByFamily(): Readonly<Record<FaultFamily, readonly FaultKind[]>> {
@@ -78,21 +79,18 @@ export const FAULT_KINDS: readonly FaultKind[] = Object.values(FAULT_FAMILIES).f
 /** The kinds that need no user's service. */
 export const CLUSTER_KINDS: readonly FaultKind[] = CLUSTER_FAMILIES.flatMap(family => FAULT_FAMILIES[family])
 
-const isKind = isOneOf(...FAULT_KINDS)
-export const isAction = isShapedBy<FaultAction>(({ kind }) =>
-  isShaped({ kind: isKind, ...(isKind(kind) ? definitionOf(kind).fields : {}) }),
-)
+const ACTIONS = FAULT_KINDS.map(kind => z.object({ kind: z.literal(kind), ...definitionOf(kind).fields }))
+export const actionSchema = z.discriminatedUnion('kind', [ACTIONS[0]!, ...ACTIONS.slice(1)])
 
-/** Is this value a valid fault? Checks plans from files. */
-export const isFault = isShaped({
-  id: isCount,
-  when: isTrigger,
-  action: isAction,
-  until: isOptional(isOccurrence),
-  permanent: isOptional(isFlag),
-  isMoment: isOptional(isFlag),
-  isRepetition: isOptional(isFlag),
-  isHalved: isOptional(isFlag),
+export const faultSchema = z.object({
+  id: count,
+  when: triggerSchema,
+  action: actionSchema,
+  until: z.optional(occurrenceSchema),
+  permanent: z.optional(z.boolean()),
+  isMoment: z.optional(z.boolean()),
+  isRepetition: z.optional(z.boolean()),
+  isHalved: z.optional(z.boolean()),
 })
 
 /** Kinds that are over as soon as they have happened: there is nothing to heal. */
@@ -105,7 +103,7 @@ export function retarget(action: FaultAction, change: (target: Target) => Target
   const { fields } = definitionOf(action.kind)
   const changed = Object.entries(action).map(([name, value]) => [
     name,
-    fields[name] === isTarget ? change(value) : value,
+    fields[name] === targetSchema ? change(value) : value,
   ])
   return Object.fromEntries(changed) as FaultAction
 }

@@ -2,7 +2,8 @@
  * Targets: the host that a fault hits, named in the plan or found by its role at the moment when the fault fires.
  * Each role has one entry in `ROLES`: its words and how it is found.
  */
-import { isCount, isOneOf, isOptional, isShaped, isShapedBy, isText } from '../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count, eitherObject, text } from '../base/schema.ts'
 import type { ClusterView } from './ports.ts'
 import type { TriggerEvent } from './trigger.ts'
 
@@ -141,16 +142,16 @@ export type Target =
   | { readonly role: Role; readonly topic?: string; readonly partition?: number; readonly pick: number }
 
 export const ROLE_NAMES = Object.keys(ROLES) as readonly Role[]
-const isRole = isOneOf(...ROLE_NAMES)
-const isHost = isShaped({ host: isText })
-const isHostByRole = isShaped({
-  role: isRole,
-  pick: isCount,
-  topic: isOptional(isText),
-  partition: isOptional(isCount),
+const roleSchema = z.literal(ROLE_NAMES)
+const hostSchema = z.object({ host: text })
+const hostByRoleSchema = z.object({
+  role: roleSchema,
+  pick: count,
+  topic: z.optional(text),
+  partition: z.optional(count),
 })
 
-export const isTarget = isShapedBy<Target>(target => ('host' in target ? isHost : isHostByRole))
+export const targetSchema = eitherObject<Target>(target => 'host' in target, hostSchema, hostByRoleSchema)
 
 /** `event`: what the fault waits for. */
 export function describeTarget(target: Target, event?: TriggerEvent['kind']): string {

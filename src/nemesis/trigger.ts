@@ -2,17 +2,9 @@
  * Triggers: when a fault fires. Either at a time, or some time after the n-th occurrence of an event that a node
  * reports (an observation, src/simulator/api/observation.ts).
  */
+import * as z from 'zod/mini'
+import { count, eitherObject, text, wholeWithin } from '../base/schema.ts'
 import type { Micros } from '../base/time.ts'
-import {
-  isCount,
-  isFlag,
-  isListOf,
-  isOptional,
-  isShaped,
-  isShapedBy,
-  isText,
-  isWholeWithin,
-} from '../base/value-checks.ts'
 import { basePointName, fitsPoint } from '../config/injection-point.ts'
 import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../simulator/api/observation.ts'
 
@@ -84,37 +76,41 @@ export interface Occurrence {
 /** Times count from the beginning of the fault phase. */
 export type Trigger = { readonly at: Micros } | Occurrence
 
-const isTime = isShaped({ at: isCount })
-export const isOccurrence = isShaped({
-  on: isShaped({
-    kind: isText,
-    host: isOptional(isText),
-    topic: isOptional(isText),
-    partition: isOptional(isCount),
-    apiKey: isOptional(isCount),
-    orApiKey: isOptional(isCount),
-    asLeader: isOptional(isFlag),
-    name: isOptional(isText),
-    input: isOptional(isCount),
-    except: isOptional(isListOf(isText)),
-    role: isOptional(isText),
-    phase: isOptional(isText),
-    state: isOptional(isText),
-    change: isOptional(isText),
-    point: isOptional(isText),
-    path: isOptional(isText),
-    operation: isOptional(isText),
-    mode: isOptional(isText),
+const timeSchema = z.object({ at: count })
+export const occurrenceSchema = z.object({
+  on: z.object({
+    kind: text,
+    host: z.optional(text),
+    topic: z.optional(text),
+    partition: z.optional(count),
+    apiKey: z.optional(count),
+    orApiKey: z.optional(count),
+    asLeader: z.optional(z.boolean()),
+    name: z.optional(text),
+    input: z.optional(count),
+    except: z.optional(z.array(text)),
+    role: z.optional(text),
+    phase: z.optional(text),
+    state: z.optional(text),
+    change: z.optional(text),
+    point: z.optional(text),
+    path: z.optional(text),
+    operation: z.optional(text),
+    mode: z.optional(text),
   }),
-  nth: isWholeWithin(1),
-  after: isCount,
-  since: isOptional(isCount),
-  onStruck: isOptional(isFlag),
-  onOthers: isOptional(isFlag),
-  within: isOptional(isCount),
+  nth: wholeWithin(1),
+  after: count,
+  since: z.optional(count),
+  onStruck: z.optional(z.boolean()),
+  onOthers: z.optional(z.boolean()),
+  within: z.optional(count),
 })
 
-export const isTrigger = isShapedBy<Trigger>(when => ('on' in when && !('at' in when) ? isOccurrence : isTime))
+export const triggerSchema = eitherObject<Trigger>(
+  when => 'on' in when && !('at' in when),
+  occurrenceSchema,
+  timeSchema,
+)
 
 function matchesInZooKeeper({ mode, operation, path: part }: TriggerEvent, event: Observation): boolean {
   if (mode !== undefined && (!('mode' in event) || event.mode !== mode)) return false

@@ -2,9 +2,10 @@
  * The recording of all external input to a cluster that `trial serve` ran: the bytes from real clients, and the faults
  * that were injected on request. A plan with a recording replays without sockets, and gives the same digests.
  */
+import * as z from 'zod/mini'
+import { count, fits, type Schema, text, wholeNumber } from '../base/schema.ts'
 import type { Micros, Millis } from '../base/time.ts'
-import { check, type ValueCheck, isCount, isListOf, isText, isWholeNumber } from '../base/value-checks.ts'
-import { type Fault, type FaultAction, isAction, isFault } from '../nemesis/fault.ts'
+import { type Fault, type FaultAction, actionSchema, faultSchema } from '../nemesis/fault.ts'
 
 /** `at` is the virtual time since the cluster began to serve. Connections are numbered from 1. */
 export type SessionInput =
@@ -59,29 +60,28 @@ export const recordedEvents =
   (host: string): readonly unknown[] =>
     [...inputs].flatMap(input => (input[1] === 'service' && input[2] === host ? [input[3]] : []))
 
-const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
-const isBytes = check<string>('bytes in base64', value => typeof value === 'string' && BASE64.test(value))
+const bytesSchema = z.string().check(z.regex(/^[A-Za-z0-9+/]*={0,2}$/))
 
-const REST: { readonly [W in SessionInput[1]]: readonly ValueCheck<unknown>[] } = {
-  open: [isCount, isText],
-  data: [isCount, isBytes],
-  close: [isCount],
-  fault: [isAction],
-  faults: [isListOf(isFault)],
-  heal: [check('a host, or nothing', value => value === undefined || isText(value))],
-  clock: [isWholeNumber],
-  service: [isText, check('an event', value => value !== undefined)],
-  expire: [isText],
-  end: [],
+const inputOf = (...fields: readonly Schema[]): Schema => z.tuple([count, z.string(), ...fields], z.unknown())
+
+const INPUTS: { readonly [W in SessionInput[1]]: Schema } = {
+  open: inputOf(count, text),
+  data: inputOf(count, bytesSchema),
+  close: inputOf(count),
+  fault: inputOf(actionSchema),
+  faults: inputOf(z.array(faultSchema)),
+  heal: inputOf(z.optional(text)),
+  clock: inputOf(wholeNumber),
+  service: inputOf(
+    text,
+    z.custom(event => event !== undefined),
+  ),
+  expire: inputOf(text),
+  end: inputOf(),
 }
 
-/** Validates an input of a recording that was read from a file. */
-export const isSessionInput = check<SessionInput>(
+/** A union would try each alternative for each of a recording's many inputs. */
+export const sessionInputSchema = z.custom<SessionInput>(
+  value => Array.isArray(value) && Object.hasOwn(INPUTS, value[1]) && fits(INPUTS[value[1] as SessionInput[1]], value),
   'a time and what came from outside, as `trial serve` records it',
-  value => {
-    if (!Array.isArray(value)) return false
-    const [at, what, ...rest] = value as readonly unknown[]
-    const expected = Object.hasOwn(REST, String(what)) ? REST[what as SessionInput[1]] : undefined
-    return isCount(at) && expected !== undefined && expected.every((accepts, index) => accepts(rest[index]))
-  },
 )

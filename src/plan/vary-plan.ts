@@ -3,8 +3,9 @@
  * latencies. It uses the same bounds as the original plan, so it still respects the options of the campaign.
  */
 import type { Random } from 'fast-check'
+import * as z from 'zod/mini'
+import { count, wholeWithin } from '../base/schema.ts'
 import type { Micros } from '../base/time.ts'
-import { isCount, isListOf, isOneOf, isShaped, isShapedBy, isWholeWithin } from '../base/value-checks.ts'
 import type { FaultDraft, FaultBounds } from '../nemesis/draw-action.ts'
 import { drawBranch } from '../nemesis/draw-branch.ts'
 import { faultSchedule } from '../nemesis/draw-faults.ts'
@@ -36,13 +37,10 @@ interface Branch {
   readonly struck: readonly number[]
 }
 
-export const isVariation = isShapedBy<Variation>(({ kind }) =>
-  isShaped({
-    kind: isOneOf('redraw', 'reschedule', 'branch'),
-    dice: isCount,
-    ...(kind === 'branch' ? { atUs: isCount, server: isWholeWithin(-1), struck: isListOf(isCount) } : {}),
-  }),
-)
+export const variationSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.enum(['redraw', 'reschedule']), dice: count }),
+  z.object({ kind: z.literal('branch'), dice: count, atUs: count, server: wholeWithin(-1), struck: z.array(count) }),
+])
 
 /** The seed of a generated plan, and the variations that were applied to it, in order. */
 export interface Descent {

@@ -3,11 +3,12 @@
  * has the trial's seed, then `_s` and its format, and then the workload and its options in the letters of a token.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { fits } from '../base/schema.ts'
 import { checkedPrefixOf } from '../base/token-form.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { decodeLetters, encodeLetters, hasValidChecksum } from '../plan/token/letters.ts'
 import { shortened } from '../plan/token/token.ts'
-import { isSeedOrigin, ORIGIN_FORMAT, type SeedOrigin } from './seed-origin.ts'
+import { seedOriginSchema, ORIGIN_FORMAT, type SeedOrigin } from './seed-origin.ts'
 import { migratedOrigin } from '../stored/migrations/seed-origin.ts'
 
 /** Both formats are encoded alike. */
@@ -67,7 +68,7 @@ export function originIn(text: string): SeedOrigin | undefined {
       planBits: bytes.readUInt16BE(2),
       ...(!isFirst && { format: ORIGIN_FORMAT }),
     })
-    return isSeedOrigin(origin) ? origin : undefined
+    return fits(seedOriginSchema, origin) ? origin : undefined
   } catch {
     return undefined
   }

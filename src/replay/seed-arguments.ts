@@ -2,13 +2,14 @@
  * The arguments with which `trial replay` generates the trial of a seed on any machine. Options appear as the flags of
  * `trial run`. The value of `--derived` holds what no flag can say, such as the variations of the search.
  */
+import { fits } from '../base/schema.ts'
 import { MAX_OPERATIONS } from '../config/workload.ts'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { TrialError } from '../base/trial-error.ts'
 import { conditionsText } from '../plan/conditions/named-conditions.ts'
 import { ALL_FAMILIES, type GenerateOptions, hasClusterFamilies } from '../plan/generate-options.ts'
 import { experimentText } from '../plan/sweep/experiment.ts'
-import { isSeedOrigin, type SeedOrigin } from './seed-origin.ts'
+import { seedOriginSchema, type SeedOrigin } from './seed-origin.ts'
 
 const PREFIX = 'd1'
 const MAX_BYTES = 100_000
@@ -68,7 +69,7 @@ export function withDerived(origin: SeedOrigin, code: string): SeedOrigin {
       ...(descent && { descent }),
       ...(isFollowed && { isFollowed }),
     }
-    if (code.startsWith(PREFIX) && isSeedOrigin(whole)) return whole
+    if (code.startsWith(PREFIX) && fits(seedOriginSchema, whole)) return whole
   } catch {
     // The error below says all that a user can act on.
   }

@@ -1,7 +1,8 @@
 /** All that decides the plan of a trial besides its seed, and how to generate that plan again. */
-import { isConditions } from '../plan/conditions/named-conditions.ts'
+import * as z from 'zod/mini'
+import { count, type Schema, text } from '../base/schema.ts'
+import { conditionsSchema } from '../plan/conditions/named-conditions.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { isCount, isFlag, isListOf, isOneOf, isOptional, isShaped, isText } from '../base/value-checks.ts'
 import { CLUSTER_FAMILIES } from '../nemesis/fault.ts'
 import {
   ALL_FAMILIES,
@@ -12,10 +13,10 @@ import {
   type TrialChoice,
 } from '../plan/generate-options.ts'
 import type { Experiment } from '../plan/sweep/experiment.ts'
-import { isScenario } from '../plan/sweep/scenario.ts'
+import { scenarioSchema } from '../plan/sweep/scenario.ts'
 import { getsSafeCluster, planOfSeed } from '../trial/users/scenario-trial.ts'
 import type { Plan } from '../plan/plan.ts'
-import { type Descent, isVariation, variedPlan } from '../plan/vary-plan.ts'
+import { type Descent, variationSchema, variedPlan } from '../plan/vary-plan.ts'
 import { boundsOf } from '../trial/follow/follow-violation.ts'
 import { checkPlan } from '../trial/check-plan.ts'
 import { buildId } from '../trial/build-id.ts'
@@ -49,27 +50,27 @@ export interface SeedOrigin {
   readonly format?: typeof ORIGIN_FORMAT
 }
 
-export const isSeedOrigin = isShaped({
-  seed: isText,
-  workload: isText,
-  options: isShaped({
-    profile: isOptional(isOneOf(...PROFILE_NAMES)),
-    families: isOptional(isListOf(isOneOf(...ALL_FAMILIES))),
-    faultRate: isOptional(isOneOf(...FAULT_RATES)),
-    operations: isOptional(isCount),
-    brokers: isOptional(isCount),
-    defects: isOptional(isListOf(isText)),
-    fixes: isOptional(isListOf(isText)),
-    scenario: isOptional(isScenario),
-    conditions: isOptional(isConditions),
-    inputSeed: isOptional(isText),
-    variant: isOptional(isText),
+export const seedOriginSchema = z.object({
+  seed: text,
+  workload: text,
+  options: z.object({
+    profile: z.optional(z.literal(PROFILE_NAMES)),
+    families: z.optional(z.array(z.literal(ALL_FAMILIES))),
+    faultRate: z.optional(z.literal(FAULT_RATES)),
+    operations: z.optional(count),
+    brokers: z.optional(count),
+    defects: z.optional(z.array(text)),
+    fixes: z.optional(z.array(text)),
+    scenario: z.optional(scenarioSchema),
+    conditions: z.optional(conditionsSchema),
+    inputSeed: z.optional(text),
+    variant: z.optional(text),
   }),
-  checkers: isOptional(isListOf(isText)),
-  descent: isOptional(isShaped({ seed: isText, variations: isListOf(isVariation) })),
-  isFollowed: isOptional(isFlag),
-  anomaly: isOptional(isText),
-})
+  checkers: z.optional(z.array(text)),
+  descent: z.optional(z.object({ seed: text, variations: z.array(variationSchema) })),
+  isFollowed: z.optional(z.boolean()),
+  anomaly: z.optional(text),
+}) as Schema as Schema<SeedOrigin>
 
 const defaultsOf = ({ name, isService }: Workload): GenerateOptions => ({
   ...DEFAULT_GENERATE_OPTIONS,

@@ -1,8 +1,9 @@
 /** Tests faults that are requested by kind and a few fields. */
 import { describe, expect, it } from 'vitest'
+import { fits } from '../../src/base/schema.ts'
 import { askedFault } from '../../src/nemesis/asked-fault.ts'
 import { describeAction } from '../../src/nemesis/describe-fault.ts'
-import { CLUSTER_KINDS, isAction, UNTIL_HEALED } from '../../src/nemesis/fault.ts'
+import { CLUSTER_KINDS, actionSchema, UNTIL_HEALED } from '../../src/nemesis/fault.ts'
 import { trialError } from '../trial-error.ts'
 
 const HOSTS = ['broker-1', 'broker-2', 'client-shop']
@@ -20,7 +21,7 @@ describe('askedFault', () => {
   it('needs no more than the kind for nearly every fault', () => {
     for (const kind of CLUSTER_KINDS) {
       const action = ask(kind, NEEDED[kind])
-      expect([kind, isAction(action)]).toEqual([kind, true])
+      expect([kind, fits(actionSchema, action)]).toEqual([kind, true])
     }
     expect(() => ask('alter-config')).toThrow('alter-config needs topic')
   })

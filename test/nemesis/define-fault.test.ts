@@ -1,7 +1,7 @@
 /** The definitions of faults: what the compiler finds missing, and what is derived from their list. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { isCount } from '../../src/base/value-checks.ts'
+import { count, fits } from '../../src/base/schema.ts'
 import { drawAction } from '../../src/nemesis/draw-action.ts'
 import {
   costOf,
@@ -9,20 +9,20 @@ import {
   FAULT_FAMILIES,
   FAULT_KINDS,
   type FaultFamily,
-  isFault,
+  faultSchema,
   MOMENTARY_KINDS,
   retarget,
   targetsOf,
   uncleanStops,
 } from '../../src/nemesis/fault.ts'
 import { defineFault, HARMLESS } from '../../src/nemesis/faults/define-fault.ts'
-import { isTarget } from '../../src/nemesis/target.ts'
+import { targetSchema } from '../../src/nemesis/target.ts'
 import { drawOne, rootOf } from '../../src/plan/seed-random.ts'
 
 const BOUNDS = { topics: [{ name: 'a', partitions: 2 }], maxOutageUs: 2_000_000, machineCrashes: true }
 
 describe('a definition', () => {
-  const fields = { target: isTarget, durationUs: isCount }
+  const fields = { target: targetSchema, durationUs: count }
   const whole = {
     family: 'crash',
     needs: ['process'],
@@ -98,7 +98,7 @@ describe('the kinds', () => {
     for (const kind of FAULT_KINDS) {
       const action = drawOne(drawAction(kind, BOUNDS), random)
       const read = (changed: object): boolean =>
-        isFault(JSON.parse(JSON.stringify({ id: 0, when: { at: 0 }, action: changed })))
+        fits(faultSchema, JSON.parse(JSON.stringify({ id: 0, when: { at: 0 }, action: changed })))
       expect(read(action), kind).toBe(true)
       for (const field of Object.keys(action))
         // Earlier plans have swizzles without this field.
@@ -164,6 +164,6 @@ describe('a fault of a plan file', () => {
     [false, { ...fault, action: { ...fault.action, target: { role: 'leader', topic: 5, pick: 0 } } }],
     [false, { ...fault, action: null }],
   ])('is taken: %s', (isTaken, value) => {
-    expect(isFault(value)).toBe(isTaken)
+    expect(fits(faultSchema, value)).toBe(isTaken)
   })
 })

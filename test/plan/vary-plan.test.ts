@@ -1,8 +1,9 @@
 /** Tests that a varied plan keeps to the options of its campaign, and that a branch keeps the run until its moment. */
 // @module-tag long
 import { expect, it } from 'vitest'
+import { fits } from '../../src/base/schema.ts'
 import type { Observation } from '../../src/simulator/api/observation.ts'
-import { FAULT_FAMILIES, isFault } from '../../src/nemesis/fault.ts'
+import { FAULT_FAMILIES, faultSchema } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
@@ -31,7 +32,7 @@ it('changes only faults and latencies, with valid faults of the allowed families
     const { faults, redraw, ...rest } = varied(seed, [{ kind: 'reschedule', dice }, branch(dice)], options)
     expect({ ...rest, faults: plan.faults }).toEqual(plan)
     expect({ faults, redraw }).not.toEqual({ faults: plan.faults })
-    expect(faults.filter(fault => !isFault(fault))).toEqual([])
+    expect(faults.filter(fault => !fits(faultSchema, fault))).toEqual([])
     expect(new Set(faults.map(({ id }) => id)).size).toBe(faults.length)
     expect(faults.filter(({ action }) => !FAULT_FAMILIES.partition.includes(action.kind))).toEqual([])
   }

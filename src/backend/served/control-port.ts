@@ -9,6 +9,7 @@ import { FAULT_DESCRIPTIONS } from '../../nemesis/describe-fault.ts'
 import { definitionOf, CLUSTER_KINDS } from '../../nemesis/fault.ts'
 import { LOOPBACK } from './broker-port.ts'
 import type { ClusterState } from './cluster-state.ts'
+import { expectedBy } from '../../base/schema.ts'
 
 /** The operations that the control port performs on the cluster. */
 export interface Controlled {
@@ -171,7 +172,7 @@ function catalogue(): object {
       {
         what: FAULT_DESCRIPTIONS[kind],
         fields: Object.fromEntries(
-          Object.entries(definitionOf(kind).fields).map(([name, { accepted }]) => [name, accepted]),
+          Object.entries(definitionOf(kind).fields).map(([name, schema]) => [name, expectedBy(schema)]),
         ),
       },
     ]),

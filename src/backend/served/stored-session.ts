@@ -5,9 +5,10 @@
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
 import { basename } from 'node:path'
 import { gunzipSync } from 'node:zlib'
+import { expectedBy, fits } from '../../base/schema.ts'
 import { checkLimit, withinDepth } from '../../base/input-limits.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { isSessionInput, type SessionInput } from '../../plan/served-session.ts'
+import { sessionInputSchema, type SessionInput } from '../../plan/served-session.ts'
 
 /** The name of the recording in a run folder. */
 export const SESSION_FILE = 'session.jsonl.gz'
@@ -58,10 +59,10 @@ export class StoredRecording implements Iterable<SessionInput> {
     } catch {
       input = undefined
     }
-    if (isSessionInput(input)) return withinDepth(input, this.#path)
+    if (fits(sessionInputSchema, input)) return withinDepth(input, this.#path)
     throw new TrialError(
       'input',
-      `line ${number} of '${this.#path}' is not ${isSessionInput.accepted}`,
+      `line ${number} of '${this.#path}' is not ${expectedBy(sessionInputSchema)}`,
       'the file was changed or is damaged; take the copy that was written',
     )
   }

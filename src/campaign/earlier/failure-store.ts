@@ -2,40 +2,33 @@
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
+import * as z from 'zod/mini'
+import { fits, text } from '../../base/schema.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { shapeOf } from '../../base/text-shape.ts'
-import { isOptional, isShaped, isText } from '../../base/value-checks.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import { orNone } from '../../replay/run-store/seed-log.ts'
 import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import { writeWhole } from '../../replay/run-store/write-file.ts'
-import { isSeedOrigin, type SeedOrigin } from '../../replay/seed-origin.ts'
+import { seedOriginSchema } from '../../replay/seed-origin.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import { withMigratedOrigin } from '../../stored/migrations/seed-origin.ts'
 
 const FORMAT = 1
 const MAX_FAILURES = 20
 
-export interface StoredFailure {
+const storedFailureSchema = z.object({
   /** Equal failures of different campaigns have the same id. */
-  readonly id: string
-  readonly seed: string
-  readonly anomaly: string
-  readonly cause?: string | undefined
-  readonly token?: string | undefined
-  readonly origin?: SeedOrigin | undefined
-}
-
-const isStoredFailure = isShaped({
-  id: isText,
-  seed: isText,
-  anomaly: isText,
-  cause: isOptional(isText),
-  token: isOptional(isText),
-  origin: isOptional(isSeedOrigin),
+  id: text,
+  seed: text,
+  anomaly: text,
+  cause: z.optional(text),
+  token: z.optional(text),
+  origin: z.optional(seedOriginSchema),
 })
+export type StoredFailure = z.infer<typeof storedFailureSchema>
 
 function hashOf(value: unknown): string {
   const json = JSON.stringify(value, (_, one: unknown) => (typeof one === 'bigint' ? String(one) : one))
@@ -71,7 +64,7 @@ export const readFailures = (file: string): StoredFailure[] =>
   orNone(() =>
     (JSON.parse(readFileSync(file, 'utf8')) as StoredFailure[])
       .map(withMigratedOrigin)
-      .filter(one => isStoredFailure(one)),
+      .filter(one => fits(storedFailureSchema, one)),
   )
 
 /** Keeps the first of equal failures. */

@@ -3,7 +3,8 @@
  * queues of its own, so nothing that a dead starter has left reaches its successor.
  */
 import type { JobsOptions, Processor, Queue, Worker, WorkerOptions } from 'bullmq'
-import { check, isCount, isShaped, isText } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count, fits, text } from '../../base/schema.ts'
 import { parsed } from './packing.ts'
 import type { RedisConnection } from './redis.ts'
 
@@ -31,17 +32,19 @@ export interface Announcement {
   readonly beat: number
 }
 
-const isAnnouncement = isShaped({
-  name: check('a name', value => isText(value) && /^[0-9a-f]{12}-\d{1,9}$/.test(value)),
-  baseSeed: isText,
-  fingerprint: isText,
-  beat: isCount,
+const announcementSchema = z.object({
+  name: z.string('a name').check(z.regex(/^[0-9a-f]{12}-\d{1,9}$/)),
+  baseSeed: text,
+  fingerprint: text,
+  beat: count,
 })
 
 export const campaignIdOf = (name: string): string => name.split('-')[0]!
 
 export async function announcements({ client }: RedisConnection): Promise<Announcement[]> {
-  return (await client.hvals(RUNNING)).map(parsed).filter(isAnnouncement) as unknown as Announcement[]
+  return (await client.hvals(RUNNING))
+    .map(parsed)
+    .filter(one => fits(announcementSchema, one)) as unknown as Announcement[]
 }
 
 export class CampaignQueues {

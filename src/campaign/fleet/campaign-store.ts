@@ -2,15 +2,16 @@
  * What Redis keeps of a campaign until it ends: its request, its fingerprint and its journal, in one hash. Only the
  * latest starter of a campaign can write it.
  */
-import { isCount, isFields, isFlag, isListOf, isOneOf, isShaped, isText } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count, fits, text } from '../../base/schema.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { CAMPAIGN_FORMAT, KEEP_MS, type StoredRequest } from '../campaign-state.ts'
 import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import { campaignKey, type Fingerprint } from './fingerprint.ts'
-import { isRecipes, type Journal, type JournalContent, readJournal } from './journal.ts'
+import { recipesSchema, type Journal, type JournalContent, readJournal } from './journal.ts'
 import { checked, parsed } from './packing.ts'
 import type { RedisConnection } from './redis.ts'
-import { isCounts } from './result-checks.ts'
+import { countsSchema } from './result-schemas.ts'
 
 /** In place of the paths of files, their content. */
 export interface FleetRequest extends StoredRequest {
@@ -18,14 +19,14 @@ export interface FleetRequest extends StoredRequest {
   readonly thresholds: MarkCounts
 }
 
-const isRequest = isShaped({
-  campaignFormat: isOneOf(CAMPAIGN_FORMAT),
-  build: isText,
-  names: isListOf(isText),
-  flags: isFields,
-  hasDefaultSeeds: isFlag,
-  corpus: isRecipes,
-  thresholds: isCounts,
+const requestSchema = z.object({
+  campaignFormat: z.literal(CAMPAIGN_FORMAT),
+  build: text,
+  names: z.array(text),
+  flags: z.object({}),
+  hasDefaultSeeds: z.boolean(),
+  corpus: recipesSchema,
+  thresholds: countsSchema,
 })
 
 /**
@@ -63,7 +64,7 @@ export async function listCampaigns({ client }: RedisConnection): Promise<Listed
     }),
   )
   return found
-    .filter(({ id, request }) => /^[0-9a-f]{12}$/.test(id) && isRequest(request))
+    .filter(({ id, request }) => /^[0-9a-f]{12}$/.test(id) && fits(requestSchema, request))
     .sort((a, b) => b.expiresInMs - a.expiresInMs)
 }
 
@@ -75,7 +76,7 @@ export async function readCampaign(
   const fields = await client.hgetallBuffer(campaignKey(id))
   const time = checked<{ elapsedMs: number }>(
     { elapsedMs: parsed(fields['elapsedMs']) },
-    isShaped({ elapsedMs: isCount }),
+    z.object({ elapsedMs: count }),
   )
   return { ...readJournal(fields), ...time }
 }

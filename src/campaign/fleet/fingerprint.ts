@@ -1,6 +1,7 @@
 /** What a starter and its workers must have in common to give the same answers, and how two of them differ. */
 import { createHash } from 'node:crypto'
-import { check, isFields, isShaped, isText } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { fits, text } from '../../base/schema.ts'
 import { PREFIX } from './campaign-queues.ts'
 import { parsed } from './packing.ts'
 import type { RedisConnection } from './redis.ts'
@@ -13,9 +14,9 @@ export interface Fingerprint {
 
 const MAX_LISTED = 5
 
-const isFingerprint = isShaped({
-  build: isText,
-  parts: check('an object of texts', value => isFields(value) && Object.values(value).every(isText)),
+const fingerprintSchema = z.object({
+  build: text,
+  parts: z.record(z.string(), text),
 })
 
 /** The hash in Redis with everything that is kept of a campaign. */
@@ -28,7 +29,7 @@ export const hashOf = ({ build, parts }: Fingerprint): string => shortHash(JSON.
 
 export async function storedFingerprint({ client }: RedisConnection, id: string): Promise<Fingerprint | undefined> {
   const value = parsed(await client.hget(campaignKey(id), 'fingerprint'))
-  return isFingerprint(value) ? (value as unknown as Fingerprint) : undefined
+  return fits(fingerprintSchema, value) ? (value as unknown as Fingerprint) : undefined
 }
 
 /** How `own` differs from `wanted`, in a sentence about `owner`; undefined: they are equal. */

@@ -10,7 +10,7 @@ import type { CampaignJob, TrialSummary } from '../subjects/trial-summary.ts'
 import type { CampaignHost, Executor } from '../subjects/simulation/executors/executor.ts'
 import { lostTrial } from '../subjects/simulation/executors/thread-executor.ts'
 import { type TrialBatch, MAX_BATCH_TRIALS, sharedOptions } from './messages.ts'
-import { readSummaries } from './result-checks.ts'
+import { readSummaries } from './result-schemas.ts'
 
 /** What the executor needs of the queues. */
 export interface JobQueue {

@@ -3,7 +3,8 @@
  * kept whole, in segments. Older segments are folded into sums, except for examples of each kind of trial that reports
  * list. The starter has all fields in memory, so it can write them again when Redis has lost some.
  */
-import { check, isCount, isFields, isListOf, isShaped, isText } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { type Schema, text } from '../../base/schema.ts'
 import { without } from '../../base/without.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { shapeOf } from '../../base/text-shape.ts'
@@ -15,7 +16,7 @@ import { firstDistinct } from '../subjects/simulation/search/learning-search.ts'
 import type { TrialRecord } from '../trial-record.ts'
 import { DESCENT } from './messages.ts'
 import { pack, unpack } from './packing.ts'
-import { isCounts, isRecord, isTotals } from './result-checks.ts'
+import { countsSchema, recordSchema, totalsSchema } from './result-schemas.ts'
 
 /** A segment is a block of the search that learns, which needs all records of a block to go on with it. */
 const SEGMENT_TRIALS = BLOCK_TRIALS
@@ -24,13 +25,13 @@ export const MAX_EXAMPLES_OF_KIND = 100
 /** Beyond this number only failures with a report are kept, and trials that decide the exit code. */
 const MAX_EXAMPLES = 2_000
 
-export const isRecipes = isListOf(isShaped({ workload: isText, ...DESCENT }))
-const isFolded = isShaped({
-  count: check('a number of whole segments', value => isCount(value) && value % SEGMENT_TRIALS === 0),
-  best: isRecipes,
-  totals: check('totals by workload', value => isFields(value) && Object.values(value).every(isTotals)),
-  failures: isCounts,
-  known: isCounts,
+export const recipesSchema = z.array(z.object({ workload: text, ...DESCENT }))
+const foldedSchema = z.object({
+  count: z.int('a number of whole segments').check(z.gte(0), z.multipleOf(SEGMENT_TRIALS)),
+  best: recipesSchema,
+  totals: z.record(z.string(), totalsSchema),
+  failures: countsSchema,
+  known: countsSchema,
 })
 
 interface Segment {
@@ -51,15 +52,15 @@ export interface JournalContent {
 
 /** @throws Error with the first problem */
 export function readJournal(fields: Readonly<Record<string, Buffer>>): JournalContent {
-  const read = <T>(name: string, expected: typeof isRecord): T[] => unpack<T>(fields[name] ?? pack([]), expected)
-  const [folded] = read<FoldedTrials>('folded', isFolded)
+  const read = <T>(name: string, expected: Schema): T[] => unpack<T>(fields[name] ?? pack([]), expected)
+  const [folded] = read<FoldedTrials>('folded', foldedSchema)
   if (folded === undefined) throw new Error('its totals are missing')
   const segments = Object.keys(fields)
     .flatMap(name => /^trials:(\d+)$/.exec(name)?.[1] ?? [])
     .map(Number)
     .filter(number => number >= folded.count / SEGMENT_TRIALS)
     .sort((a, b) => a - b)
-  const trials = ['examples', ...segments.map(fieldOf)].flatMap(name => read<TrialRecord>(name, isRecord))
+  const trials = ['examples', ...segments.map(fieldOf)].flatMap(name => read<TrialRecord>(name, recordSchema))
   if (new Set(trials.map(({ index }) => index)).size < trials.length) throw new Error('it has a trial twice')
   return { folded, trials }
 }

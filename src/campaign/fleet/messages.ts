@@ -1,24 +1,13 @@
 /** The data of the jobs in a campaign's queues. It holds no code and no path: workers load their own config file. */
-import { isConditions } from '../../plan/conditions/named-conditions.ts'
+import * as z from 'zod/mini'
+import { count, numberWithin, text, wholeWithin } from '../../base/schema.ts'
+import { conditionsSchema } from '../../plan/conditions/named-conditions.ts'
 import { DEFECTS } from '../../config/defects.ts'
 import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
-import {
-  isCount,
-  isFlag,
-  isListOf,
-  isNumberWithin,
-  isOneOf,
-  isOptional,
-  isShaped,
-  isShapedBy,
-  isString,
-  isText,
-  isWholeWithin,
-} from '../../base/value-checks.ts'
 import { ALL_FAMILIES, FAULT_RATES, PROFILE_NAMES } from '../../plan/generate-options.ts'
 import { SIMULATED_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
-import { isScenario } from '../../plan/sweep/scenario.ts'
-import { isVariation } from '../../plan/vary-plan.ts'
+import { scenarioSchema } from '../../plan/sweep/scenario.ts'
+import { variationSchema } from '../../plan/vary-plan.ts'
 import type { WorkerOptions } from '../subjects/simulation/options.ts'
 import type { CampaignJob } from '../subjects/trial-summary.ts'
 import { SEARCHES } from '../subjects/simulation/search/blocks.ts'
@@ -36,62 +25,65 @@ export interface TrialBatch {
 }
 
 /** The data of a job for the starter. `job`: the id of a batch. */
-export type FleetMessage =
-  /** `summaries`: one for each trial, packed, in base64. `wallMs`: their sum. */
-  | { readonly kind: 'results'; readonly job: string; readonly summaries: string; readonly wallMs: number }
-  | { readonly kind: 'shrinking'; readonly job: string; readonly executions: number }
-  /** `threads` is 0 when the worker leaves, or refuses the campaign. */
-  | { readonly kind: 'heartbeat'; readonly worker: string; readonly threads: number; readonly refusal?: string }
+export const messageSchema = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('results'),
+    job: text,
+    /** One for each trial, packed, in base64. */
+    summaries: text,
+    /** Their sum. */
+    wallMs: numberWithin(0, Number.MAX_SAFE_INTEGER),
+  }),
+  z.object({ kind: z.literal('shrinking'), job: text, executions: count }),
+  z.object({
+    kind: z.literal('heartbeat'),
+    worker: text,
+    /** It is 0 when the worker leaves, or refuses the campaign. */
+    threads: wholeWithin(0, MAX_THREADS),
+    refusal: z.optional(z.string()),
+  }),
+])
+export type FleetMessage = z.infer<typeof messageSchema>
 
-const MESSAGES = {
-  results: { job: isText, summaries: isText, wallMs: isNumberWithin(0, Number.MAX_SAFE_INTEGER) },
-  shrinking: { job: isText, executions: isCount },
-  heartbeat: { worker: isText, threads: isWholeWithin(0, MAX_THREADS), refusal: isOptional(isString) },
-}
-
-export const isMessage = isShapedBy<FleetMessage>(({ kind }) =>
-  isShaped({ kind: isOneOf(...Object.keys(MESSAGES)), ...MESSAGES[kind as FleetMessage['kind']] }),
-)
-
-export const DESCENT = { seed: isText, variations: isListOf(isVariation) }
-export const JOB = { index: isCount, seed: isText, workload: isText, descent: isOptional(isShaped(DESCENT)) }
+export const DESCENT = { seed: text, variations: z.array(variationSchema) }
+export const JOB = { index: count, seed: text, workload: text, descent: z.optional(z.object(DESCENT)) }
 
 /** The limits are those of the flags. */
 const OPTIONS = {
-  generate: isShaped({
-    workload: isText,
-    profile: isOneOf(...PROFILE_NAMES),
-    operations: isWholeWithin(0, 60_000),
-    chaosMs: isNumberWithin(0, 3_600_000),
-    families: isListOf(isOneOf(...ALL_FAMILIES)),
-    faultRate: isOneOf(...FAULT_RATES),
-    defects: isListOf(isOneOf(...DEFECTS.map(({ id }) => id))),
-    fixes: isListOf(isOneOf(...KNOWN_ISSUES.map(({ id }) => id))),
-    wire: isOneOf('objects', 'bytes'),
-    beyondBudget: isFlag,
-    brokers: isWholeWithin(0, 9),
-    exotic: isOptional(isFlag),
-    givesRequired: isOptional(isFlag),
-    metadata: isOneOf(undefined, 'kraft', 'zookeeper'),
-    experiments: isOptional(isListOf(isOneOf(...SIMULATED_FAULTS))),
-    scenario: isOptional(isScenario),
-    conditions: isOptional(isConditions),
-    variant: isOptional(isText),
+  generate: z.object({
+    workload: text,
+    profile: z.literal(PROFILE_NAMES),
+    operations: wholeWithin(0, 60_000),
+    chaosMs: numberWithin(0, 3_600_000),
+    families: z.array(z.literal(ALL_FAMILIES)),
+    faultRate: z.literal(FAULT_RATES),
+    defects: z.array(z.literal(DEFECTS.map(({ id }) => id))),
+    fixes: z.array(z.literal(KNOWN_ISSUES.map(({ id }) => id))),
+    wire: z.enum(['objects', 'bytes']),
+    beyondBudget: z.boolean(),
+    brokers: wholeWithin(0, 9),
+    exotic: z.optional(z.boolean()),
+    givesRequired: z.optional(z.boolean()),
+    metadata: z.optional(z.enum(['kraft', 'zookeeper'])),
+    experiments: z.optional(z.array(z.literal(SIMULATED_FAULTS))),
+    scenario: z.optional(scenarioSchema),
+    conditions: z.optional(conditionsSchema),
+    variant: z.optional(text),
   }),
-  search: isOptional(isOneOf(...SEARCHES)),
-  checkers: isOptional(isListOf(isText)),
-  shrinkBudget: isWholeWithin(0, 1_000_000),
-  verifyEvery: isWholeWithin(0, 1_000_000),
-  baseSeed: isOptional(isText),
-  sweepsEvery: isOptional(isWholeWithin(1)),
-  endsWithSchedule: isOptional(isFlag),
-  hasOneFailure: isOptional(isFlag),
-  skipsRisks: isOptional(isFlag),
-  follows: isOptional(isFlag),
-  failOnClusterBug: isOptional(isFlag),
+  search: z.optional(z.literal(SEARCHES)),
+  checkers: z.optional(z.array(text)),
+  shrinkBudget: wholeWithin(0, 1_000_000),
+  verifyEvery: wholeWithin(0, 1_000_000),
+  baseSeed: z.optional(text),
+  sweepsEvery: z.optional(wholeWithin(1)),
+  endsWithSchedule: z.optional(z.boolean()),
+  hasOneFailure: z.optional(z.boolean()),
+  skipsRisks: z.optional(z.boolean()),
+  follows: z.optional(z.boolean()),
+  failOnClusterBug: z.optional(z.boolean()),
 }
 
-const isBatch = isShaped({ options: isShaped(OPTIONS), trials: isListOf(isShaped(JOB)), shrinks: isFlag })
+const batchSchema = z.object({ options: z.object(OPTIONS), trials: z.array(z.object(JOB)), shrinks: z.boolean() })
 
 /** Only the fields that `shape` names. */
 const fieldsOf = <T extends object>(value: T, shape: object): T =>
@@ -102,6 +94,6 @@ export const sharedOptions = (options: WorkerOptions): WorkerOptions => fieldsOf
 
 /** @throws Error with the first problem */
 export function readBatch(data: unknown): TrialBatch {
-  const { options, trials, shrinks } = checked<TrialBatch>(data, isBatch)
+  const { options, trials, shrinks } = checked<TrialBatch>(data, batchSchema)
   return { options: sharedOptions(options), trials: trials.map(trial => fieldsOf(trial, JOB)), shrinks }
 }

@@ -1,6 +1,6 @@
 /** Values as compressed JSON, and back. What comes from Redis may be anything, so reading checks it. */
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { type ValueCheck, findWrongValue } from '../../base/value-checks.ts'
+import { findMismatch, type Schema } from '../../base/schema.ts'
 
 const MAX_BYTES = 256 << 20
 /** Enough for most batches, so that their output is not made in pieces and joined. */
@@ -11,7 +11,7 @@ export const pack = (values: readonly unknown[]): Buffer =>
   gzipSync(values.map(value => `${JSON.stringify(value)}\n`).join(''), { level: 1 })
 
 /** @throws Error with the first problem */
-export function unpack<T>(bytes: Buffer, expected: ValueCheck<unknown>): T[] {
+export function unpack<T>(bytes: Buffer, expected: Schema): T[] {
   const text = gunzipSync(bytes, { maxOutputLength: MAX_BYTES, chunkSize: CHUNK_BYTES }).toString()
   const lines = text.split('\n').slice(0, -1)
   return lines.map(line => checked<T>(parsed(line), expected))
@@ -27,8 +27,8 @@ export function parsed(text: string | Buffer | null | undefined): unknown {
 }
 
 /** @throws Error with the first problem */
-export function checked<T>(value: unknown, expected: ValueCheck<unknown>): T {
-  const wrong = findWrongValue(value, expected)
-  if (wrong !== undefined) throw new Error(`${wrong.place.replace(/^\./, '') || 'it'} must be ${wrong.accepted}`)
+export function checked<T>(value: unknown, expected: Schema): T {
+  const wrong = findMismatch(expected, value)
+  if (wrong !== undefined) throw new Error(`${wrong.path || 'it'} must be ${wrong.expected}`)
   return value as T
 }

@@ -3,10 +3,11 @@
  * lost are added again from here, since the starter knows which jobs are open.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { fits } from '../../base/schema.ts'
 import { count } from '../../base/words.ts'
 import { type Announcement, CampaignQueues, HEARTBEAT_EVERY_MS, LOOK_EVERY_MS } from './campaign-queues.ts'
 import type { JobListener, JobQueue } from './fleet-executor.ts'
-import { type TrialBatch, isMessage, type FleetMessage } from './messages.ts'
+import { type TrialBatch, messageSchema, type FleetMessage } from './messages.ts'
 import type { RedisConnection } from './redis.ts'
 
 const TICK_MS = 1_000
@@ -33,7 +34,7 @@ export class StarterQueue implements JobQueue {
   private readonly hooks: StarterHooks
   /** Jobs without results, by id. */
   private readonly batches = new Map<string, TrialBatch>()
-  private readonly workers = new Map<string, { threads: number; refusal?: string; seenAt: number }>()
+  private readonly workers = new Map<string, { threads: number; refusal?: string | undefined; seenAt: number }>()
   private readonly refusals = new Set<string>()
   private listener: JobListener | undefined
   private ticks = 0
@@ -52,7 +53,7 @@ export class StarterQueue implements JobQueue {
     const receive = async ({ data }: { readonly data: unknown }): Promise<void> => {
       try {
         // A job whose message is invalid counts as lost.
-        if (isMessage(data)) this.receive(data)
+        if (fits(messageSchema, data)) this.receive(data)
       } catch (error) {
         listener.onError(error)
       }

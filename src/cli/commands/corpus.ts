@@ -7,6 +7,8 @@ import { existsSync, readdirSync, renameSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Command } from 'commander'
+import * as z from 'zod/mini'
+import { findMismatch, pathBelow, text } from '../../base/schema.ts'
 import { readWithin } from '../../base/read-file.ts'
 import { isFailing, type OutcomeCase } from '../../base/outcome.ts'
 import { count } from '../../base/words.ts'
@@ -19,7 +21,6 @@ import { compactJson } from '../../replay/run-store/compact-json.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, seedInName } from '../../replay/run-store/write-artifacts.ts'
 import { reasonOf, writeWhole } from '../../replay/run-store/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { findWrongValue, isListOf, isOneOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { parsePlanFile, readPlanFile } from '../../trial/input/plan-file.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
@@ -176,21 +177,21 @@ export interface Expectation {
   readonly known: readonly string[]
 }
 
-const isExpectation = isShaped({
-  verdict: isOneOf('valid', 'invalid', 'unknown'),
-  anomalies: isOptional(isListOf(isText)),
-  known: isOptional(isListOf(isText)),
+const expectationSchema = z.object({
+  verdict: z.enum(['valid', 'invalid', 'unknown']),
+  anomalies: z.optional(z.array(text)),
+  known: z.optional(z.array(text)),
 })
 
 /** What a plan file expects. A missing list is empty. @throws TrialError('input') */
 function expectationIn(path: string): Expectation | undefined {
   const { expect } = readPlanFile(path)
   if (expect === undefined) return undefined
-  const wrong = findWrongValue(expect, isExpectation)
+  const wrong = findMismatch(expectationSchema, expect)
   if (wrong !== undefined)
     throw new TrialError(
       'input',
-      `expect${wrong.place} in '${path}' must be ${wrong.accepted}`,
+      `${pathBelow('expect', wrong.path)} in '${path}' must be ${wrong.expected}`,
       'correct it, or let `trial corpus add` write the current verdict',
     )
   const { verdict, anomalies = [], known = [] } = expect

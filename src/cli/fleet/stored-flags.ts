@@ -4,25 +4,29 @@
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import * as z from 'zod/mini'
+import { fits, type Schema } from '../../base/schema.ts'
 import { writeWhole } from '../../replay/run-store/write-file.ts'
-import { type ValueCheck, check, isFlag, isListOf, isOptional, isShaped, isString } from '../../base/value-checks.ts'
 import { checked, parsed } from '../../campaign/fleet/packing.ts'
 
 type Flags = Readonly<Record<string, unknown>>
-type Shape = Readonly<Record<string, ValueCheck<unknown>>>
+type Shape = Readonly<Record<string, Schema>>
 
-const all = (expected: ValueCheck<unknown>, names: string): Shape =>
-  Object.fromEntries(names.split(' ').map(name => [name, isOptional(expected)]))
+const all = (expected: Schema, names: string): Shape =>
+  Object.fromEntries(names.split(' ').map(name => [name, z.optional(expected)]))
 
 const SHARED: Shape = {
-  ...all(isString, 'workload time maxFailures shard brokers faults faultRate simTime ops configuration wire metadata'),
-  ...all(isString, 'scenario conditions variant'),
-  ...all(isListOf(isString), 'checkers defect fix'),
-  ...all(isFlag, 'untilFailure shrink report risks marks beyondBudget exotic failOnClusterBug'),
-  verifyDeterminism: isOptional(check('a text, true or false', value => isString(value) || isFlag(value))),
-  ...Object.fromEntries('seed seeds search shrinkBudget unknown trace'.split(' ').map(name => [name, isString])),
+  ...all(
+    z.string(),
+    'workload time maxFailures shard brokers faults faultRate simTime ops configuration wire metadata',
+  ),
+  ...all(z.string(), 'scenario conditions variant'),
+  ...all(z.array(z.string()), 'checkers defect fix'),
+  ...all(z.boolean(), 'untilFailure shrink report risks marks beyondBudget exotic failOnClusterBug'),
+  verifyDeterminism: z.optional(z.union([z.string(), z.boolean()])),
+  ...Object.fromEntries('seed seeds search shrinkBudget unknown trace'.split(' ').map(name => [name, z.string()])),
 }
-const LOCAL: Shape = { ...all(isListOf(isString), 'reporter addReporter'), ...all(isString, 'saveCorpus') }
+const LOCAL: Shape = { ...all(z.array(z.string()), 'reporter addReporter'), ...all(z.string(), 'saveCorpus') }
 
 /** A flag that the campaign lacks is undefined, so that the settings of this machine do not add it. */
 const pick = (flags: Flags, shape: Shape): Flags =>
@@ -31,7 +35,7 @@ const pick = (flags: Flags, shape: Shape): Flags =>
 export const isShared = (name: string): boolean => name in SHARED
 
 /** @throws Error with the first problem */
-export const sharedFlags = (flags: Flags): Flags => pick(checked(flags, isShaped(SHARED)), SHARED)
+export const sharedFlags = (flags: Flags): Flags => pick(checked(flags, z.object(SHARED)), SHARED)
 
 const fileOf = (out: string, id: string): string => join(out, `campaign-${id}.flags.json`)
 
@@ -41,7 +45,7 @@ export function writeLocalFlags(out: string, id: string, flags: Flags): void {
 
 export function localFlags(out: string, id: string): Flags {
   const flags = existsSync(fileOf(out, id)) ? parsed(readFileSync(fileOf(out, id))) : undefined
-  return isShaped({ ...LOCAL, reporter: isListOf(isString) })(flags) ? pick(flags, LOCAL) : {}
+  return fits(z.object({ ...LOCAL, reporter: z.array(z.string()) }), flags) ? pick(flags, LOCAL) : {}
 }
 
 export const removeLocalFlags = (out: string, id: string): void => rmSync(fileOf(out, id), { force: true })

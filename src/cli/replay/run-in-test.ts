@@ -6,12 +6,13 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve, sep } from 'node:path'
 import type { Command } from 'commander'
+import * as z from 'zod/mini'
+import { fits, text } from '../../base/schema.ts'
 import type { TestCase } from '../../../reports/report-model.ts'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { isPortableSeed } from '../../base/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { UnusedOptions } from '../../base/unused-options.ts'
-import { isListOf, isOneOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
 import { findStoredReport } from '../../replay/run-store/find-folder.ts'
 import { tokenIn } from '../../replay/run-store/stored-runs.ts'
 import { findShortId } from '../../replay/run-store/short-ids.ts'
@@ -38,13 +39,13 @@ export interface RunOfTest {
   readonly name: string
 }
 
-const isTestCase = isShaped({
-  runner: isOneOf('vitest', 'jest', 'node'),
-  file: isText,
-  pattern: isOptional(isText),
-  config: isOptional(isText),
-  nodeFlags: isOptional(isListOf(isText)),
-  args: isOptional(isListOf(isText)),
+const testCaseSchema = z.object({
+  runner: z.enum(['vitest', 'jest', 'node']),
+  file: text,
+  pattern: z.optional(text),
+  config: z.optional(text),
+  nodeFlags: z.optional(z.array(text)),
+  args: z.optional(z.array(text)),
 })
 
 /** @returns undefined unless the run is stored, and no config file defines its workload. @throws TrialError */
@@ -56,7 +57,7 @@ export async function findRunOfTest(
   const outs = foldersOfRuns(flags.out, config)
   const stored = findStoredReport(given, outs)
   const test = stored?.model.reproduce?.test
-  if (stored === undefined || test === undefined || !isTestCase(test)) return undefined
+  if (stored === undefined || test === undefined || !fits(testCaseSchema, test)) return undefined
   const { workload } = stored.model
   if (workloads.some(({ name }) => name === workload)) return undefined
   const isOwnName = isPortableSeed(given) || existsSync(given)

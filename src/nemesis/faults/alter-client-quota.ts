@@ -1,13 +1,14 @@
 /** An administrator sets a quota for one client, or for every client, and removes it after `durationUs`. */
 import fc from 'fast-check'
-import { check, isCount, isNullOr, isNumber, isOneOf, isText } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count, nullOr, text } from '../../base/schema.ts'
 import { QUOTA_NAMES } from '../ports.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
-const isLimit = check<number>('a number above 0', value => isNumber(value) && value > 0)
+const limitSchema = z.number('a number above 0').check(z.positive())
 
 /** `clientId` null: every client. */
-const fields = { clientId: isNullOr(isText), name: isOneOf(...QUOTA_NAMES), value: isLimit, durationUs: isCount }
+const fields = { clientId: nullOr(text), name: z.literal(QUOTA_NAMES), value: limitSchema, durationUs: count }
 
 export const alterClientQuota = defineFault('alter-client-quota', fields, {
   family: 'config',

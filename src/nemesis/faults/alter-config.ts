@@ -1,10 +1,10 @@
 /** An administrator changes the configuration of a topic that is in use, and changes it back. */
 import fc from 'fast-check'
-import { isCount, isNullOr, isText } from '../../base/value-checks.ts'
+import { count, nullOr, text } from '../../base/schema.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
 /** `former`: the value to go back to; null: the default. */
-const fields = { topic: isText, name: isText, value: isText, former: isNullOr(isText), durationUs: isCount }
+const fields = { topic: text, name: text, value: text, former: nullOr(text), durationUs: count }
 
 export const alterConfig = defineFault('alter-config', fields, {
   family: 'config',

@@ -3,15 +3,15 @@
  * copies of requests that it sees while the fault lasts, with one flaw. The monitor `refusals` checks the responses.
  */
 import fc from 'fast-check'
-import { isCount, isText } from '../../base/value-checks.ts'
+import { count, text } from '../../base/schema.ts'
 import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
-import { isApiKeys } from './hold-message.ts'
+import { apiKeysSchema } from './hold-message.ts'
 import { refuse } from './injection.ts'
 
 /** `target`: the broker that it asks for the id of `topic`. */
-const fields = { target: isTarget, topic: isText, apiKeys: isApiKeys, durationUs: isCount }
+const fields = { target: targetSchema, topic: text, apiKeys: apiKeysSchema, durationUs: count }
 
 const NAMED_APIS = 3
 

@@ -1,9 +1,9 @@
 /** Wall clocks that step, step back and forth, or run at the wrong speed. */
 import fc from 'fast-check'
+import { count, numberWithin, wholeWithin } from '../../base/schema.ts'
 import { US_PER_MS } from '../../base/time.ts'
-import { isCount, isNumberWithin, isWholeWithin } from '../../base/value-checks.ts'
 import { micros } from '../draw-fields.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
@@ -15,7 +15,7 @@ const MAX_STEP_MS = 3_155_760_000_000
 
 const describeStep = (ms: number): string => `${duration(Math.abs(ms) * US_PER_MS)} ${ms < 0 ? 'back' : 'forward'}`
 
-const stepFields = { target: isTarget, stepMs: isNumberWithin(-MAX_STEP_MS, MAX_STEP_MS), durationUs: isCount }
+const stepFields = { target: targetSchema, stepMs: numberWithin(-MAX_STEP_MS, MAX_STEP_MS), durationUs: count }
 
 export const clockStep = defineFault('clock-step', stepFields, {
   family: 'clock',
@@ -37,9 +37,9 @@ export const clockStep = defineFault('clock-step', stepFields, {
 })
 
 /** From a tenth of the right speed to ten times as fast. */
-const isDrift = isWholeWithin(-900_000, 9_000_000)
+const driftSchema = wholeWithin(-900_000, 9_000_000)
 
-const driftFields = { target: isTarget, driftPpm: isDrift, durationUs: isCount }
+const driftFields = { target: targetSchema, driftPpm: driftSchema, durationUs: count }
 
 /** A clock that has run fast or slow keeps the difference when it runs at the right speed again. */
 export const clockDrift = defineFault('clock-drift', driftFields, {
@@ -66,7 +66,7 @@ export const clockDrift = defineFault('clock-drift', driftFields, {
   cost: () => HARMLESS,
 })
 
-const strobeFields = { ...stepFields, periodUs: isWholeWithin(1) }
+const strobeFields = { ...stepFields, periodUs: wholeWithin(1) }
 
 export const clockStrobe = defineFault('clock-strobe', strobeFields, {
   family: 'clock',

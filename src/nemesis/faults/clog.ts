@@ -1,11 +1,11 @@
 /** One direction between two hosts is held up: messages arrive in order once the path is free again. */
-import { isCount } from '../../base/value-checks.ts'
-import { isTarget } from '../target.ts'
+import { count } from '../../base/schema.ts'
+import { targetSchema } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, HARMLESS, UNTIL_HEALED } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
-const fields = { from: isTarget, to: isTarget, durationUs: isCount }
+const fields = { from: targetSchema, to: targetSchema, durationUs: count }
 
 export const clog = defineFault('clog', fields, {
   family: 'partition',

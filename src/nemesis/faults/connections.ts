@@ -1,6 +1,7 @@
 /** Connections of a host that are reset, or that lead nowhere without either end noticing. */
-import { isCount, isOneOf, isOptional } from '../../base/value-checks.ts'
-import { isTarget } from '../target.ts'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
+import { targetSchema } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
@@ -8,7 +9,11 @@ import { defineFault, HARMLESS } from './define-fault.ts'
  * `lateUs`: all messages on their way arrive, with this delay. If it is absent, messages may be late, and one message
  * and all that follow it may be lost. `peers`: only the connections to these hosts.
  */
-const breakFields = { target: isTarget, lateUs: isOptional(isCount), peers: isOneOf(undefined, 'brokers', 'zookeeper') }
+const breakFields = {
+  target: targetSchema,
+  lateUs: z.optional(count),
+  peers: z.optional(z.enum(['brokers', 'zookeeper'])),
+}
 
 const PEER_WORDS = { brokers: ' to brokers', zookeeper: ' to ZooKeeper' } as const
 
@@ -33,7 +38,7 @@ export const breakConnections = defineFault('break', breakFields, {
   cost: () => HARMLESS,
 })
 
-const halfOpenFields = { target: isTarget }
+const halfOpenFields = { target: targetSchema }
 
 /** Connections that are dead although both ends take them for open, as after a firewall has lost its state. */
 export const halfOpen = defineFault('half-open', halfOpenFields, {

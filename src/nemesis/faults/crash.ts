@@ -2,12 +2,18 @@
  * A process is killed, or its machine loses power. A killed process leaves the page cache intact; after a power
  * failure each file lacks a suffix of its unsynced writes.
  */
-import { isCount, isFlag, isOneOf } from '../../base/value-checks.ts'
-import { isTarget } from '../target.ts'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, ONE_CRASH, ONE_LOSS } from './define-fault.ts'
 
 /** `emptiesDisk`: only with `machine`, for storage in memory or a pod that moves. No seed generates it. */
-const fields = { machine: isFlag, target: isTarget, emptiesDisk: isOneOf(undefined, true), durationUs: isCount }
+const fields = {
+  machine: z.boolean(),
+  target: targetSchema,
+  emptiesDisk: z.optional(z.literal(true)),
+  durationUs: count,
+}
 
 export const crash = defineFault('crash', fields, {
   family: 'crash',

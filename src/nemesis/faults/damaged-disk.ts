@@ -11,12 +11,13 @@
  * All choices of a fault come from its `pick`: `mix(pick, n)` is the n-th number derived from it.
  */
 import fc from 'fast-check'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
 import { below, mix } from '../../base/random.ts'
 import type { Micros } from '../../base/time.ts'
-import { isCount, isFlag, isOptional } from '../../base/value-checks.ts'
 import { pick } from '../draw-fields.ts'
 import type { DiskPort } from '../ports.ts'
-import { isTarget, partitionOf, type Target } from '../target.ts'
+import { targetSchema, partitionOf, type Target } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
 import { type FaultOutcome, refuse, type InjectionContext } from './injection.ts'
@@ -26,9 +27,9 @@ const SIGN_BIT = 7
 
 const replaced = (durationUs: Micros): string => `the disk is replaced after ${duration(durationUs)}`
 
-const fields = { target: isTarget, pick: isCount, durationUs: isCount }
+const fields = { target: targetSchema, pick: count, durationUs: count }
 /** `inLength`: the bit is the sign of the length of the newest batch. No CRC covers it, but brokers notice it. */
-const bitFlipFields = { ...fields, covered: isFlag, inLength: isOptional(isFlag) }
+const bitFlipFields = { ...fields, covered: z.boolean(), inLength: z.optional(z.boolean()) }
 
 export const bitFlip = defineFault('bit-flip', bitFlipFields, {
   family: 'disk',

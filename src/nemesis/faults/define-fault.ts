@@ -5,8 +5,9 @@
  * list.
  */
 import type { Arbitrary } from 'fast-check'
+import type * as z from 'zod/mini'
+import type { Schema } from '../../base/schema.ts'
 import type { Micros } from '../../base/time.ts'
-import type { ValueCheck, Checked } from '../../base/value-checks.ts'
 import type { FieldSources } from '../draw-fields.ts'
 import type { Capability } from '../ports.ts'
 import type { Target } from '../target.ts'
@@ -28,26 +29,26 @@ export const SERVICE_FAMILIES = ['deploy', 'dependency'] as const
 export const FAMILIES = [...CLUSTER_FAMILIES, ...SERVICE_FAMILIES] as const
 export type FaultFamily = (typeof FAMILIES)[number]
 
-/** The fields of an action beside its kind, each with its check. A field is optional if its check accepts undefined. */
-export type FieldChecks = Readonly<Record<string, ValueCheck<unknown>>>
+/** The fields of an action beside its kind, each with its schema. */
+export type FieldSchemas = Readonly<Record<string, Schema>>
 
-type OptionalNames<F extends FieldChecks> = {
-  [N in keyof F]: undefined extends Checked<F[N]> ? N : never
+type OptionalNames<F extends FieldSchemas> = {
+  [N in keyof F]: undefined extends z.infer<F[N]> ? N : never
 }[keyof F]
 
 /** An action of a plan, as its definition describes it. */
-export type ActionFor<K extends string, F extends FieldChecks> = Flat<
-  { readonly kind: K } & { readonly [N in Exclude<keyof F, OptionalNames<F>>]: Checked<F[N]> } & {
-    readonly [N in OptionalNames<F>]?: Exclude<Checked<F[N]>, undefined>
+export type ActionFor<K extends string, F extends FieldSchemas> = Flat<
+  { readonly kind: K } & { readonly [N in Exclude<keyof F, OptionalNames<F>>]: z.infer<F[N]> } & {
+    readonly [N in OptionalNames<F>]?: Exclude<z.infer<F[N]>, undefined>
   }
 >
 /** The same type as a single object type: editors and compiler errors then list its fields, not an intersection. */
 type Flat<T> = { [N in keyof T]: T[N] }
 
 /** A generator for each field of an action. */
-type DrawnFields<F extends FieldChecks> = {
-  readonly [N in Exclude<keyof F, OptionalNames<F>>]: Arbitrary<Checked<F[N]>>
-} & { readonly [N in OptionalNames<F>]?: Arbitrary<Exclude<Checked<F[N]>, undefined>> }
+type DrawnFields<F extends FieldSchemas> = {
+  readonly [N in Exclude<keyof F, OptionalNames<F>>]: Arbitrary<z.infer<F[N]>>
+} & { readonly [N in OptionalNames<F>]?: Arbitrary<Exclude<z.infer<F[N]>, undefined>> }
 
 interface Words {
   /** Name of the part that was hit; undefined while the fault is only planned. */
@@ -74,7 +75,7 @@ export interface Cost {
   readonly uncleanStops: 'none' | 'one' | 'all'
 }
 
-interface Rules<K extends string, F extends FieldChecks, C extends Capability = Capability> {
+interface Rules<K extends string, F extends FieldSchemas, C extends Capability = Capability> {
   readonly family: FaultFamily
   /** What a backend must be capable of. The fault gets the ports of these capabilities, and no others. */
   readonly needs: readonly C[]
@@ -100,13 +101,13 @@ interface Rules<K extends string, F extends FieldChecks, C extends Capability = 
   cost(action: ActionFor<K, F>): Cost
 }
 
-export interface FaultDefinition<K extends string, F extends FieldChecks> extends Rules<K, F> {
+export interface FaultDefinition<K extends string, F extends FieldSchemas> extends Rules<K, F> {
   readonly kind: K
   readonly fields: F
 }
 
 /** The type of the actions follows from the fields. */
-export function defineFault<const K extends string, F extends FieldChecks, C extends Capability>(
+export function defineFault<const K extends string, F extends FieldSchemas, C extends Capability>(
   kind: K,
   fields: F,
   rules: Rules<K, F, C>,

@@ -3,7 +3,8 @@
  * which the operation is observed: a database's for its statements, and otherwise the instance of the service.
  */
 import fc from 'fast-check'
-import { isCount, isFlag, isOneOf, isOptional, isText } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count, text } from '../../base/schema.ts'
 import { duration } from '../../base/words.ts'
 import {
   BROKER_ERRORS,
@@ -16,10 +17,10 @@ import {
   SQL_ERRORS,
   STORE_ERRORS,
 } from '../../simulator/api/injected-errors.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
-import { isInjectedResponse } from '../../base/failure-response.ts'
+import { injectedResponseSchema } from '../../base/failure-response.ts'
 
 /** An error of a call or a Produce request hits only one host or topic, even if it lasts. */
 function scopeText(operation: DependencyOperation, once: boolean, scope: string | undefined): string {
@@ -33,14 +34,14 @@ function dependencyError<const K extends string>(kind: K, errors: object, summar
   const names = Object.keys(errors) as InjectedErrorName[]
   const operations = [...new Set(names.flatMap(name => INJECTED_ERRORS[name].operations))]
   const fields = {
-    target: isTarget,
-    operation: isOneOf(...operations),
-    error: isOneOf(...names),
-    response: isOptional(isInjectedResponse),
-    once: isFlag,
-    delayUs: isOptional(isCount),
-    scope: isOptional(isText),
-    durationUs: isCount,
+    target: targetSchema,
+    operation: z.literal(operations),
+    error: z.literal(names),
+    response: z.optional(injectedResponseSchema),
+    once: z.boolean(),
+    delayUs: z.optional(count),
+    scope: z.optional(text),
+    durationUs: count,
   }
   return defineFault(kind, fields, {
     family: 'dependency',

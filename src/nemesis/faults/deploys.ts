@@ -2,10 +2,10 @@
  * What an orchestrator does to the instances of a user's service: it replaces one, adds one, or removes one. Plans
  * build rolling deploys from these steps (src/plan/service/deploy-chains.ts), so shrinking can keep a single one.
  */
-import { isCount } from '../../base/value-checks.ts'
+import { count } from '../../base/schema.ts'
 import { duration } from '../../base/words.ts'
 import type { InstancesPort } from '../ports.ts'
-import { isTarget, type Target } from '../target.ts'
+import { targetSchema, type Target } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { type InjectionContext, refuse } from './injection.ts'
 
@@ -15,7 +15,7 @@ const NO_SERVICE = 'no instance of a service'
 /** `gapUs`: from the end of the process to the start of its successor, which finds the same files. */
 export const deploy = defineFault(
   'deploy',
-  { target: isTarget, gapUs: isCount },
+  { target: targetSchema, gapUs: count },
   {
     ...COMMON,
     needs: ['process'],
@@ -35,7 +35,7 @@ export const deploy = defineFault(
 /** `target`: a spare machine of the plan. */
 export const scaleUp = defineFault(
   'scale-up',
-  { target: isTarget },
+  { target: targetSchema },
   {
     ...COMMON,
     needs: ['process'],
@@ -56,7 +56,7 @@ export const scaleUp = defineFault(
 
 export const scaleDown = defineFault(
   'scale-down',
-  { target: isTarget },
+  { target: targetSchema },
   {
     ...COMMON,
     needs: ['process', 'disks'],

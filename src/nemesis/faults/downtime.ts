@@ -1,7 +1,7 @@
 /** A whole service is down for a long time. Simulating days of heartbeats would be slow, so all wall clocks jump. */
 import fc from 'fast-check'
+import { wholeWithin } from '../../base/schema.ts'
 import { msToUs } from '../../base/time.ts'
-import { isCount } from '../../base/value-checks.ts'
 import { count, duration, listed } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
@@ -12,7 +12,7 @@ export const SESSIONS_END_US = msToUs(47_000)
 const AFTER_JUMP_US = msToUs(10_000)
 const DAY_US = msToUs(86_400_000)
 
-const fields = { skippedMs: isCount, durationUs: isCount }
+const fields = { skippedMs: wholeWithin(0), durationUs: wholeWithin(0) }
 
 export const serviceDowntime = defineFault('downtime', fields, {
   family: 'deploy',

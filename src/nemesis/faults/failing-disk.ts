@@ -2,15 +2,15 @@
  * Disks that are full, fail to flush or are slow. Kafka stops the process when its only log directory fails
  * (LogDirFailureChannel), so an operator has to start it again once the disk works.
  */
-import { isCount } from '../../base/value-checks.ts'
+import { count } from '../../base/schema.ts'
 import { micros } from '../draw-fields.ts'
 import type { DiskPort } from '../ports.ts'
-import { isTarget, type Target } from '../target.ts'
+import { targetSchema, type Target } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, HARMLESS, ONE_CRASH } from './define-fault.ts'
 import { type FaultOutcome, refuse, type InjectionContext } from './injection.ts'
 
-const fields = { target: isTarget, durationUs: isCount }
+const fields = { target: targetSchema, durationUs: count }
 
 export const diskFull = defineFault('disk-full', fields, {
   family: 'disk',
@@ -40,7 +40,7 @@ export const fsyncError = defineFault('fsync-error', fields, {
   cost: () => ONE_CRASH,
 })
 
-const slowFields = { ...fields, extraUs: isCount }
+const slowFields = { ...fields, extraUs: count }
 
 export const diskSlow = defineFault('disk-slow', slowFields, {
   family: 'disk',

@@ -3,25 +3,25 @@
  * in touch over their other connections, so the cluster can move on before the message arrives.
  */
 import fc from 'fast-check'
-import { check, isCount, isFlag, isListOf, isOneOf } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
 import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
-const isCounts = isListOf(isCount)
-export const isApiKeys = check<readonly number[]>('a list of API keys', value => isCounts(value) && value.length > 0)
+export const apiKeysSchema = z.readonly(z.array(count, 'a list of API keys').check(z.minLength(1)))
 
 /**
  * The fault holds the next message with an API key in `apiKeys`: from `target` to a host in `peers` if `isSender`, and
  * otherwise from such a host to `target`.
  */
 const fields = {
-  target: isTarget,
-  isSender: isFlag,
-  peers: isOneOf('brokers', 'controllers', 'clients', 'zookeeper'),
-  apiKeys: isApiKeys,
-  isResponse: isFlag,
-  durationUs: isCount,
+  target: targetSchema,
+  isSender: z.boolean(),
+  peers: z.enum(['brokers', 'controllers', 'clients', 'zookeeper']),
+  apiKeys: apiKeysSchema,
+  isResponse: z.boolean(),
+  durationUs: count,
 }
 
 const PEER_WORDS = {

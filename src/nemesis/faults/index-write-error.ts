@@ -8,15 +8,16 @@
  * It is kept for stored plans and tokens.
  */
 import fc from 'fast-check'
-import { isCount, isFlag, isOneOf } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
 import { INDEX_NAMES, type IndexName } from '../../simulator/api/disk.ts'
-import { isTarget, partitionOf } from '../target.ts'
+import { targetSchema, partitionOf } from '../target.ts'
 import { defineFault, ONE_CRASH } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'
 
 const SUFFIXES: Readonly<Record<IndexName, string>> = { offset: '.index', time: '.timeindex', transaction: '.txnindex' }
 
-const fields = { target: isTarget, index: isOneOf(...INDEX_NAMES), endsWithKill: isFlag, durationUs: isCount }
+const fields = { target: targetSchema, index: z.literal(INDEX_NAMES), endsWithKill: z.boolean(), durationUs: count }
 
 export const indexWriteError = defineFault('index-write-error', fields, {
   family: 'disk',

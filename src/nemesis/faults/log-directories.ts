@@ -3,14 +3,14 @@
  * until the broker starts again, so these faults end with a restart. The first directory is spared: the metadata log
  * is there, and the process dies without it, as in failing-disk.ts.
  */
-import { isCount } from '../../base/value-checks.ts'
+import { count } from '../../base/schema.ts'
 import { pick } from '../draw-fields.ts'
 import type { DiskPort, ProcessPort } from '../ports.ts'
-import { isTarget, partitionOf, type Target } from '../target.ts'
+import { targetSchema, partitionOf, type Target } from '../target.ts'
 import { defineFault, ONE_CRASH, ONE_LOSS } from './define-fault.ts'
 import { type FaultOutcome, refuse, type InjectionContext } from './injection.ts'
 
-const fields = { target: isTarget, pick: isCount, durationUs: isCount }
+const fields = { target: targetSchema, pick: count, durationUs: count }
 
 export const logDirError = defineFault('log-dir-error', fields, {
   family: 'disk',

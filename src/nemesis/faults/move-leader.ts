@@ -3,9 +3,9 @@
  * has to expire, so leadership can leave a broker and return while a request of that broker is still in flight.
  */
 import fc from 'fast-check'
+import * as z from 'zod/mini'
 import { partitionName } from '../../base/partition-name.ts'
-import { isOneOf } from '../../base/value-checks.ts'
-import { isTarget, partitionOf } from '../target.ts'
+import { targetSchema, partitionOf } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
@@ -13,7 +13,7 @@ import { refuse } from './injection.ts'
  * `scope`: the partition that the role of `target` refers to, or all partitions that have it in their ISR.
  * `controller`, in ZooKeeper mode: the administrator deletes /controller, and any broker may be elected.
  */
-const fields = { target: isTarget, scope: isOneOf('partition', 'all', 'controller') }
+const fields = { target: targetSchema, scope: z.enum(['partition', 'all', 'controller']) }
 
 export const moveLeader = defineFault('move-leader', fields, {
   family: 'config',

@@ -1,13 +1,13 @@
 /** An administrator moves a replica to another log directory of its broker (KIP-113), and does not check the result. */
-import { isCount } from '../../base/value-checks.ts'
+import { count } from '../../base/schema.ts'
 import { pick } from '../draw-fields.ts'
-import { isTarget, partitionOf } from '../target.ts'
+import { targetSchema, partitionOf } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { slotOf } from './log-directories.ts'
 import { refuse } from './injection.ts'
 
 /** `pick`: a drawn number that selects one of the other log directories. */
-const fields = { target: isTarget, pick: isCount }
+const fields = { target: targetSchema, pick: count }
 
 export const moveReplica = defineFault('move-replica', fields, {
   family: 'config',

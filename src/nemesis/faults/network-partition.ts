@@ -3,7 +3,8 @@
  * lost if their connection is closed before.
  */
 import fc from 'fast-check'
-import { isCount, isListOf, isOneOf, isOptional, isShaped, isShapedBy, isText } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count, text } from '../../base/schema.ts'
 import {
   between,
   COMMON_SHAPES,
@@ -15,23 +16,21 @@ import {
   DIRECTIONS,
   PARTITION_SHAPES,
 } from '../partition-shapes.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { listed } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'
 
-type Sides = {
-  readonly group: readonly string[]
-  readonly from?: readonly string[] | undefined
-}
+const sidesSchema = z.object({ group: z.readonly(z.array(text)), from: z.optional(z.readonly(z.array(text))) })
+type Sides = z.infer<typeof sidesSchema>
 
 const fields = {
-  shape: isOneOf(...PARTITION_SHAPES),
-  direction: isOneOf(...DIRECTIONS),
-  target: isTarget,
+  shape: z.literal(PARTITION_SHAPES),
+  direction: z.literal(DIRECTIONS),
+  target: targetSchema,
   /** In place of the shape: the hosts that are cut off, and those that they cannot reach (absent: all others). */
-  sides: isOptional(isShapedBy<Sides>(() => isShaped({ group: isListOf(isText), from: isOptional(isListOf(isText)) }))),
-  durationUs: isCount,
+  sides: z.optional(sidesSchema),
+  durationUs: count,
 }
 
 export const networkPartition = defineFault('partition', fields, {

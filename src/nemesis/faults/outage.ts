@@ -1,12 +1,13 @@
 /** All servers of a rack, or of the cluster, go down at the same moment. */
 import fc from 'fast-check'
-import { isCount, isFlag, isOneOf } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
 import { pick } from '../draw-fields.ts'
 import { listed } from '../../base/words.ts'
 import { defineFault } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'
 
-const fields = { scope: isOneOf('rack', 'all'), pick: isCount, machine: isFlag, durationUs: isCount }
+const fields = { scope: z.enum(['rack', 'all']), pick: count, machine: z.boolean(), durationUs: count }
 
 export const outage = defineFault('outage', fields, {
   family: 'crash',

@@ -1,9 +1,9 @@
 /** A process is paused, as in a long garbage collection, and goes on with the state that it had. */
-import { isCount } from '../../base/value-checks.ts'
-import { isTarget } from '../target.ts'
+import { count } from '../../base/schema.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
-const fields = { target: isTarget, durationUs: isCount }
+const fields = { target: targetSchema, durationUs: count }
 
 export const pause = defineFault('pause', fields, {
   family: 'crash',

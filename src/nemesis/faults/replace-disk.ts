@@ -3,15 +3,16 @@
  * the writes
  * and the epoch that it has acknowledged, and votes again at once, so it loses its disk only when all others have both.
  */
-import { isCount, isOneOf } from '../../base/value-checks.ts'
-import { isTarget } from '../target.ts'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
 /**
  * `evenOfVoter`: a voter then forgets its log and its vote, which the quorum need not survive. No seed generates it.
  */
-const fields = { target: isTarget, evenOfVoter: isOneOf(undefined, true), durationUs: isCount }
+const fields = { target: targetSchema, evenOfVoter: z.optional(z.literal(true)), durationUs: count }
 
 export const replaceDisk = defineFault('replace-disk', fields, {
   family: 'disk',

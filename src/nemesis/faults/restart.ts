@@ -1,10 +1,11 @@
 /** A server is shut down in a controlled way and started again. */
-import { isCount, isOneOf } from '../../base/value-checks.ts'
-import { isTarget } from '../target.ts'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS, ONE_LOSS } from './define-fault.ts'
 
 /** `emptiesDisk`: as for a pod with ephemeral storage. No seed generates it. */
-const fields = { target: isTarget, emptiesDisk: isOneOf(undefined, true), durationUs: isCount }
+const fields = { target: targetSchema, emptiesDisk: z.optional(z.literal(true)), durationUs: count }
 
 export const restart = defineFault('restart', fields, {
   family: 'crash',

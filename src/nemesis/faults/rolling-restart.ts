@@ -6,12 +6,12 @@
  * configuration.
  */
 import fc from 'fast-check'
+import { count } from '../../base/schema.ts'
 import type { Micros } from '../../base/time.ts'
-import { isCount } from '../../base/value-checks.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
-import { isPartOfServerConfig } from '../../config/server-checks.ts'
+import { partOfServerConfigSchema } from '../../config/server-schema.ts'
 import { micros } from '../draw-fields.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import type { InjectionContext } from './injection.ts'
 
@@ -19,7 +19,7 @@ import type { InjectionContext } from './injection.ts'
  * `metadataVersion`: the version after the last restart; 0: unchanged. `durationUs`: interval of the checks whether a
  * server is back.
  */
-const fields = { target: isTarget, server: isPartOfServerConfig, metadataVersion: isCount, durationUs: isCount }
+const fields = { target: targetSchema, server: partOfServerConfigSchema, metadataVersion: count, durationUs: count }
 
 export const rollingRestart = defineFault('rolling-restart', fields, {
   family: 'rolling',

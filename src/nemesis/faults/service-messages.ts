@@ -2,9 +2,10 @@
  * One message between an instance of a service and a broker or database is delayed or lost. A fault that waits for an
  * injection point hits the message of that point.
  */
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
 import { Future } from '../../base/task.ts'
-import { isCount, isOneOf } from '../../base/value-checks.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
 const COMMON = { family: 'network', schedule: 'apart', weight: 1, cost: () => HARMLESS } as const
@@ -15,7 +16,7 @@ const messageOf = (target: string, message = 'that message'): string => `${messa
 export const delayMessage = defineFault(
   'delay-message',
   // `endsWhenHealed`: for a fault with `until`, which may end before its duration.
-  { target: isTarget, endsWhenHealed: isOneOf(undefined, true), durationUs: isCount },
+  { target: targetSchema, endsWhenHealed: z.optional(z.literal(true)), durationUs: count },
   {
     ...COMMON,
     needs: ['dependencies'],
@@ -39,7 +40,7 @@ export const delayMessage = defineFault(
 
 export const dropMessage = defineFault(
   'drop-message',
-  { target: isTarget },
+  { target: targetSchema },
   {
     ...COMMON,
     needs: ['dependencies'],

@@ -1,11 +1,11 @@
 /** Everything to and from a host takes longer. */
-import { isCount } from '../../base/value-checks.ts'
+import { count } from '../../base/schema.ts'
 import { micros } from '../draw-fields.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
-const fields = { target: isTarget, extraUs: isCount, durationUs: isCount }
+const fields = { target: targetSchema, extraUs: count, durationUs: count }
 
 export const slow = defineFault('slow', fields, {
   family: 'network',

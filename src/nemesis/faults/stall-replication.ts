@@ -1,18 +1,19 @@
 /** The followers get nothing from a broker, while its clients and the controller still reach it. */
-import { isCount, isOneOf, isOptional, isText } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count, text } from '../../base/schema.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
 const fields = {
-  target: isTarget,
+  target: targetSchema,
   /** Controllers that are also brokers stay in touch, so the leader can still shrink its ISR. */
-  onlyFetches: isOneOf(undefined, true),
+  onlyFetches: z.optional(z.literal(true)),
   /** The host of the only broker that is affected. */
-  follower: isOptional(isText),
-  durationUs: isCount,
+  follower: z.optional(text),
+  durationUs: count,
 }
 
 const REPLICATION = { apiKeys: [ApiKey.Fetch], isResponse: true, port: BROKER_PORT, isOnAllConnections: true } as const

@@ -5,17 +5,18 @@
  * waits for `point-reached` holds the very thread that has reached the point.
  */
 import fc from 'fast-check'
-import { isCount, isOneOf, isOptional } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
 import { duration } from '../../base/words.ts'
 import { pointsThatNeed, STALL_POINT_NAMES, STALL_POINTS } from '../../simulator/api/pause-points.ts'
-import { isTarget } from '../target.ts'
+import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
 const fields = {
-  target: isTarget,
-  point: isOneOf(...STALL_POINT_NAMES),
-  eachUs: isOptional(isCount),
-  durationUs: isCount,
+  target: targetSchema,
+  point: z.literal(STALL_POINT_NAMES),
+  eachUs: z.optional(count),
+  durationUs: count,
 }
 
 export const stall = defineFault('stall', fields, {

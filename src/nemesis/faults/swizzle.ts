@@ -3,8 +3,9 @@
  * order.
  */
 import fc from 'fast-check'
+import * as z from 'zod/mini'
+import { count } from '../../base/schema.ts'
 import { mixString } from '../../base/random.ts'
-import { isCount, isFlag, isOptional } from '../../base/value-checks.ts'
 import { micros, pick } from '../draw-fields.ts'
 import { duration, listed } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
@@ -12,11 +13,11 @@ import { refuse, type InjectionContext } from './injection.ts'
 
 /** Without `inTurn`, as in earlier plans, the servers come back in one or two groups. */
 const fields = {
-  hosts: isCount,
-  pick: isCount,
-  spacingUs: isCount,
-  durationUs: isCount,
-  inTurn: isOptional(isFlag),
+  hosts: count,
+  pick: count,
+  spacingUs: count,
+  durationUs: count,
+  inTurn: z.optional(z.boolean()),
 }
 
 export const swizzle = defineFault('swizzle', fields, {

@@ -8,12 +8,12 @@
  * and one other disk only, so the next disk may be lost only after this voter has caught up. Until then it is not
  * added, and `canChangeVoters` is false.
  */
-import { isCount } from '../../base/value-checks.ts'
-import { isTarget, type Target } from '../target.ts'
+import { count } from '../../base/schema.ts'
+import { targetSchema, type Target } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'
 
-const fields = { target: isTarget, durationUs: isCount }
+const fields = { target: targetSchema, durationUs: count }
 
 export const removeVoter = defineFault('remove-voter', fields, {
   family: 'membership',

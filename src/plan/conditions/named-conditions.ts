@@ -1,7 +1,8 @@
 /** Reads, writes and checks the conditions that `--conditions`, a plan file or a token names. */
+import * as z from 'zod/mini'
+import { type Schema, wholeWithin } from '../../base/schema.ts'
 import { oneOf } from '../../base/setting-values.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { check, isOneOf, isShaped, isShapedBy, isWholeWithin, type ValueCheck } from '../../base/value-checks.ts'
 import { conditionEntries, type ConditionName, type Conditions, type ServiceFacts } from '../../config/conditions.ts'
 import { CATALOGUE, conditionNamed } from './catalogue.ts'
 import type { Condition, ConditionRuntime } from './condition.ts'
@@ -80,14 +81,13 @@ export function checkConditions(
   }
 }
 
-function isValueOf(name: string): ValueCheck<unknown> {
-  const condition = CATALOGUE.find(one => one.name === name)
-  if (condition === undefined) return check('absent, because `trial list conditions` has no such name', () => false)
-  if (name === 'brokenRecords') return isOneOf(1, ...BROKEN_KINDS.map(valueOfKind))
-  return condition.scale === undefined ? isOneOf(1) : isWholeWithin(1, limitOf(condition))
+function valueSchemaOf(condition: Condition): Schema {
+  if (condition.name === 'brokenRecords') return z.literal([1, ...BROKEN_KINDS.map(valueOfKind)])
+  return condition.scale === undefined ? z.literal(1) : wholeWithin(1, limitOf(condition))
 }
 
-/** Checks the conditions from a file or from another machine. */
-export const isConditions = isShapedBy<Conditions>(given =>
-  isShaped(Object.fromEntries(Object.keys(given).map(name => [name, isValueOf(name)]))),
-)
+/** For conditions from a file or from another machine. */
+export const conditionsSchema = z.catchall(
+  z.object(Object.fromEntries(CATALOGUE.map(one => [one.name, z.optional(valueSchemaOf(one))]))),
+  z.custom(() => false, 'absent, because `trial list conditions` has no such name'),
+) as Schema as Schema<Conditions>

@@ -1,8 +1,9 @@
 /** Scenarios: experiments that a user writes, in code or on the command line. */
+import * as z from 'zod/mini'
+import { count, fits, type Schema, text, wholeWithin } from '../../base/schema.ts'
 import { oneOf } from '../../base/setting-values.ts'
 import { shownValue } from '../../base/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { isCount, isListOf, isOneOf, isOptional, isShaped, isText, isWholeWithin } from '../../base/value-checks.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import { ApiKey, type ApiName } from '../../kafka/protocol/api-keys.ts'
 import { type AimedFault, type Experiment, experimentText } from './experiment.ts'
@@ -17,7 +18,7 @@ import {
 import {
   type FailureResponse,
   injectedResponse,
-  isInjectedResponse,
+  injectedResponseSchema,
   responseProblem,
 } from '../../base/failure-response.ts'
 
@@ -65,17 +66,17 @@ export interface ScenarioStep {
   readonly response?: FailureResponse
 }
 
-const FIELDS: Readonly<Record<keyof ScenarioStep, (value: unknown) => boolean>> = {
-  fault: isText,
-  before: isOptional(isText),
-  after: isOptional(isText),
-  until: value => value === undefined || (isText(value) && /^(?:before|after) \S/.test(value)),
-  nth: isOptional(isWholeWithin(1)),
-  sample: isOptional(isWholeWithin(1)),
-  leaderOf: isOptional(isText),
-  partition: isOptional(isCount),
+const FIELDS: Readonly<Record<keyof ScenarioStep, Schema>> = {
+  fault: text,
+  before: z.optional(text),
+  after: z.optional(text),
+  until: z.optional(z.string().check(z.regex(/^(?:before|after) \S/))),
+  nth: z.optional(wholeWithin(1)),
+  sample: z.optional(wholeWithin(1)),
+  leaderOf: z.optional(text),
+  partition: z.optional(count),
   // `responseProblem` says more exactly what is wrong.
-  response: () => true,
+  response: z.unknown(),
 }
 const OF_BROKERS: readonly ExperimentFault[] = ['crash', 'stall-replication', 'move-leader']
 const COMMITS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit', 'EndTxn']
@@ -86,15 +87,15 @@ const RESPONSE_EXAMPLE = `for example 'refuse before POST /pay with 401', or end
 const STEP = /(?:^|, then )((?:"(?:[^"\\]|\\.)*"|(?!, then ).)*)/gs
 
 /** Checks a scenario from a file or from another machine. */
-export const isScenario = isListOf(
-  isShaped({
-    fault: isOneOf(...SIMULATED_FAULTS),
-    point: isText,
-    sample: isOptional(isWholeWithin(1)),
-    until: isOptional(isText),
-    response: isOptional(isInjectedResponse),
-    nth: isOptional(isWholeWithin(1)),
-    leaderOf: isOptional(isShaped({ topic: isText, partition: isCount })),
+export const scenarioSchema = z.array(
+  z.object({
+    fault: z.literal(SIMULATED_FAULTS),
+    point: text,
+    sample: z.optional(wholeWithin(1)),
+    until: z.optional(text),
+    response: z.optional(injectedResponseSchema),
+    nth: z.optional(wholeWithin(1)),
+    leaderOf: z.optional(z.object({ topic: text, partition: count })),
   }),
 )
 
@@ -153,8 +154,8 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
   }
   const given: Record<string, unknown> = { ...step }
   for (const name of Object.keys(given)) oneOf('field of a step', name, Object.keys(FIELDS))
-  for (const [name, isValid] of Object.entries(FIELDS))
-    if (!isValid(given[name]))
+  for (const [name, schema] of Object.entries(FIELDS))
+    if (!fits(schema, given[name]))
       refuse(`has ${name}: ${shownValue(given[name])}`, name === 'until' ? UNTIL_EXAMPLE : EXAMPLE)
   const { before, after, until, nth, sample, leaderOf, partition, response } = step
   if ((before === undefined) === (after === undefined)) refuse('needs either `before` or `after`')

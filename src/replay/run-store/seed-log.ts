@@ -5,10 +5,11 @@
 import { randomBytes } from 'node:crypto'
 import { appendFileSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { isFlag, isOneOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { fits, text } from '../../base/schema.ts'
 import { prepareOut } from './write-artifacts.ts'
 import { reasonOf } from './write-file.ts'
-import { isSeedOrigin, type SeedOrigin } from '../seed-origin.ts'
+import { seedOriginSchema } from '../seed-origin.ts'
 import { withMigratedOrigin } from '../../stored/migrations/seed-origin.ts'
 
 const FOLDER = '.seeds'
@@ -17,37 +18,25 @@ const FORMAT = 1
 const NAME = /^\d{13}-[\da-f]{8}\.jsonl$/
 const KEEP_CAMPAIGNS = 500
 
-export interface LoggedSeed {
-  readonly seed: string
-  readonly workload: string
-  readonly build: string
+const lineSchema = z.object({
+  format: z.literal(FORMAT),
+  seed: text,
+  workload: text,
+  build: text,
   /** The trial had neither a failure nor an unknown verdict. */
-  readonly hasPassed: boolean
+  hasPassed: z.boolean(),
   /** Absent for real processes and real brokers, whose runs no seed decides. */
-  readonly origin?: SeedOrigin | undefined
-  readonly token?: string | undefined
+  origin: z.optional(seedOriginSchema),
+  token: z.optional(text),
   /** The run folder and the config file, relative to the folder of reports. */
-  readonly run?: string | undefined
-  readonly config?: string | undefined
+  run: z.optional(text),
+  config: z.optional(text),
   /** The command that was printed for the trial. It is shown, never run. */
-  readonly command?: string | undefined
+  command: z.optional(text),
   /** The real processes ran with `--isolate`. */
-  readonly isolate?: boolean | undefined
-}
-
-const isLine = isShaped({
-  format: isOneOf(FORMAT),
-  seed: isText,
-  workload: isText,
-  build: isText,
-  hasPassed: isFlag,
-  origin: isOptional(isSeedOrigin),
-  token: isOptional(isText),
-  run: isOptional(isText),
-  config: isOptional(isText),
-  command: isOptional(isText),
-  isolate: isOptional(isFlag),
+  isolate: z.optional(z.boolean()),
 })
+export type LoggedSeed = Omit<z.infer<typeof lineSchema>, 'format'>
 
 export class SeedLog {
   private readonly out: string
@@ -94,7 +83,7 @@ export function loggedSeeds(seed: string, out: string): LoggedSeed[] {
   return filesIn(out)
     .flatMap(path => orNone(() => readFileSync(path, 'utf8').split('\n')).filter(line => line.includes(quoted)))
     .flatMap(line => orNone(() => [withMigratedOrigin(JSON.parse(line) as LoggedSeed)]))
-    .filter(line => isLine(line) && line.seed === seed)
+    .filter(line => fits(lineSchema, line) && line.seed === seed)
 }
 
 const filesIn = (out: string): string[] =>

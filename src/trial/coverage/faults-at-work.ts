@@ -3,13 +3,13 @@
  * the others: a kill of an idle process tests no commit. The marks are `at-work WHAT`. One that is 0 says that such a
  * fault could matter to this service, and was never tried.
  */
+import { fits, type Schema } from '../../base/schema.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { ValueCheck } from '../../base/value-checks.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 import type { History, Operation } from '../../history/operation.ts'
 import { definitionOf, FAULT_KINDS, type FaultKind, MOMENTARY_KINDS } from '../../nemesis/fault.ts'
-import { type FieldChecks, SERVICE_FAMILIES } from '../../nemesis/faults/define-fault.ts'
+import { type FieldSchemas, SERVICE_FAMILIES } from '../../nemesis/faults/define-fault.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { MarkCounts } from './coverage.ts'
@@ -61,8 +61,12 @@ const isOfServices = (kind: FaultKind): boolean =>
 const SERVICE_KINDS = FAULT_KINDS.filter(kind => isOfServices(kind) && kind !== 'downtime')
 
 /** A fault that hits certain operations, such as HTTP calls, concerns only services that have them. */
-const operationsOf = (kind: FaultKind): ValueCheck<unknown> | undefined =>
-  (definitionOf(kind).fields as FieldChecks)['operation']
+const operationsOf = (kind: FaultKind): Schema | undefined => (definitionOf(kind).fields as FieldSchemas)['operation']
+
+function hitsOperation(kind: FaultKind, operation: string): boolean {
+  const operations = operationsOf(kind)
+  return operations !== undefined && fits(operations, operation)
+}
 
 interface Work {
   /** By partition the last offset that it has fetched and not committed; by `request ID` those without a response. */
@@ -141,7 +145,7 @@ export class FaultsAtWork implements Observer {
         return wasOpen
       case 'dependency-used':
         for (const kind of SERVICE_KINDS)
-          if (event.operations.some(one => operationsOf(kind)?.(one))) this.count(kind, 0)
+          if (event.operations.some(one => hitsOperation(kind, one))) this.count(kind, 0)
         return wasOpen
       case 'request-sent':
         return WORK.has(event.apiKey)

@@ -1,19 +1,12 @@
 /** `.trial.json` files: a whole plan with the digests (hashes) of its run, in a form that can be edited. */
 import { basename, dirname, join } from 'node:path'
+import * as z from 'zod/mini'
+import { count, findMismatch, fits, text, wholeWithin } from '../../base/schema.ts'
 import { LimitError } from '../../base/input-limits.ts'
 import { readWithin } from '../../base/read-file.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { decodeFile, parseJsonFile } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import {
-  findWrongValue,
-  isCount,
-  isListOf,
-  isOptional,
-  isShaped,
-  isText,
-  isWholeWithin,
-} from '../../base/value-checks.ts'
 import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { RECORDING_FORMAT } from '../../plan/served-session.ts'
 import { planProblem } from './plan-problems.ts'
@@ -53,12 +46,12 @@ export interface PlanFile {
   }
 }
 
-const isPin = isShaped({
-  anomalyBits: isOptional(isCount),
-  unfired: isOptional(isListOf(isCount)),
-  experiment: isOptional(isText),
+const pinSchema = z.object({
+  anomalyBits: z.optional(count),
+  unfired: z.optional(z.array(count)),
+  experiment: z.optional(text),
 })
-const isOfRealKafka = isShaped({ version: isText, finding: isOptional(isShaped({ anomaly: isText, status: isText })) })
+const realKafkaSchema = z.object({ version: text, finding: z.optional(z.object({ anomaly: text, status: text })) })
 
 /** @throws TrialError('input') for anything that is not a plan file of this version */
 export function readPlanFile(path: string): PlanFile {
@@ -97,20 +90,16 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
   if (problem !== undefined) {
     throw new TrialError('input', `the plan in '${name}' cannot run: ${problem}`, 'correct this value in the file')
   }
-  if (file.realKafka !== undefined && !isOfRealKafka(file.realKafka))
+  if (file.realKafka !== undefined && !fits(realKafkaSchema, file.realKafka))
     throw new TrialError(
       'input',
       `'${name}' has a damaged field realKafka`,
       'remove it, and the plan is a simulated one',
     )
-  const wrong = findWrongValue(file, isPin)
+  const wrong = findMismatch(pinSchema, file)
   if (wrong !== undefined)
-    throw new TrialError(
-      'input',
-      `'${name}' has a damaged field ${wrong.place.slice(1)}`,
-      `it must be ${wrong.accepted}`,
-    )
-  if (!isWholeWithin(1, PLAN_FORMAT)(file.format)) {
+    throw new TrialError('input', `'${name}' has a damaged field ${wrong.path}`, `it must be ${wrong.expected}`)
+  if (!fits(wholeWithin(1, PLAN_FORMAT), file.format)) {
     throw new TrialError(
       'input',
       `'${name}' has plan format ${String(file.format)}, this version reads formats up to ${PLAN_FORMAT}`,

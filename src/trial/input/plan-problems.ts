@@ -2,18 +2,18 @@
  * Finds errors in a plan from a file or a token. A plan that could not run, or would never end, is rejected at once
  * with the wrong field, what it holds and what is possible there.
  */
+import { expectedBy, findMismatch, fits, pathBelow } from '../../base/schema.ts'
 import { closest } from '../../base/closest.ts'
 import { shownValue } from '../../base/shown-value.ts'
-import { findWrongValue } from '../../base/value-checks.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import { eventsOf, targetsOf } from '../../nemesis/fault.ts'
 import { DERIVED_EVENTS } from '../../nemesis/trigger.ts'
 import { replicasProblem, topicProblem } from '../../plan/draft-problems.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { isSessionInput } from '../../plan/served-session.ts'
+import { sessionInputSchema } from '../../plan/served-session.ts'
 import { OBSERVATION_KINDS } from '../../../reports/trace/words/describe-event.ts'
 import { modeProblem } from './mode-problems.ts'
-import { isPlanShaped, LONGEST_SESSION_US, MAX_PARTITIONS } from './plan-shape.ts'
+import { planSchema, LONGEST_SESSION_US, MAX_PARTITIONS } from '../../stored/plan-schema.ts'
 import { RESERVED_HOSTS } from '../../backend/reserved-hosts.ts'
 
 /** All records of a plan are in memory several times: in requests, in the log of each replica, and in the history. */
@@ -21,8 +21,9 @@ const MAX_SENT_BYTES = 500_000_000
 
 /** The first error, in words. */
 export function planProblem(value: unknown): string | undefined {
-  const wrong = findWrongValue(value, isPlanShaped)
-  if (wrong !== undefined) return `plan${wrong.place} ${heldBy(wrong.value)}; it must be ${wrong.accepted}`
+  const wrong = findMismatch(planSchema, value)
+  if (wrong !== undefined)
+    return `${pathBelow('plan', wrong.path)} ${heldBy(wrong.value)}; it must be ${wrong.expected}`
   const plan = value as Plan
   return (
     modeProblem(plan) ??
@@ -162,7 +163,8 @@ function sessionProblem({ served, cluster }: Plan): string | undefined {
   let last = 0
   for (const input of served?.inputs ?? []) {
     const place = `plan.served.inputs[${number++}]`
-    if (!isSessionInput(input)) return `${place} ${heldBy(input)}; it must be ${isSessionInput.accepted}`
+    if (!fits(sessionInputSchema, input))
+      return `${place} ${heldBy(input)}; it must be ${expectedBy(sessionInputSchema)}`
     const [at, what] = input
     if (at < last || at > LONGEST_SESSION_US)
       return `${place} is at ${at}; it must be from ${last}, the time of the input before, to ${LONGEST_SESSION_US}`

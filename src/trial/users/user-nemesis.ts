@@ -3,6 +3,7 @@
  * belongs to no machine, so no fault hits it. It runs in turns: at the start of the fault phase, and when one of its
  * sleeps or timers ends. Whatever else resumes it, such as a socket, would differ in a replay, so it is an error.
  */
+import { fits } from '../../base/schema.ts'
 import type { ClientContext, Workload } from '../../../workloads/contract.ts'
 import type {
   ClientOperation,
@@ -21,7 +22,7 @@ import type { Future } from '../../base/task.ts'
 import { type Micros, msToUs, US_PER_MS } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { duration } from '../../base/words.ts'
-import { definitionOf, type FaultAction, type FaultFamily, isAction, UNTIL_HEALED } from '../../nemesis/fault.ts'
+import { definitionOf, type FaultAction, type FaultFamily, actionSchema, UNTIL_HEALED } from '../../nemesis/fault.ts'
 import type { Nemesis } from '../../nemesis/nemesis.ts'
 import { FIRST_NEMESIS_ID, type NemesisPlan } from '../../plan/nemesis-plan.ts'
 import type { Timer } from '../../simulator/api/env.ts'
@@ -306,7 +307,7 @@ const isFound = (hosts: readonly (string | undefined)[]): hosts is string[] =>
 
 /** @throws TrialError('config') if the time that the user has given makes no valid action */
 function timed(call: string, ms: unknown, action: FaultAction): FaultAction {
-  if (typeof ms === 'number' && isAction(action)) return action
+  if (typeof ms === 'number' && fits(actionSchema, action)) return action
   throw new TrialError(
     'config',
     `${call} was given ${shownValue(ms)}`,

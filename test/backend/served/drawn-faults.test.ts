@@ -1,9 +1,10 @@
 /** Faults that are drawn part after part while real clients work. */
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
-import { isFault } from '../../../src/nemesis/fault.ts'
+import { faultSchema } from '../../../src/nemesis/fault.ts'
 import { type DrawnFaults, drawFaults, partUs, USUAL_FAMILIES } from '../../../src/backend/served/drawn-faults.ts'
 import { LONG } from '../../long.ts'
+import { fits } from '../../../src/base/schema.ts'
 
 const SITUATION = { server: DEFAULT_SERVER_CONFIG, voters: 3, topics: [{ name: 'orders', partitions: 2 }] }
 const usual: DrawnFaults = { families: USUAL_FAMILIES, rate: 'normal', seed: '7' }
@@ -19,7 +20,7 @@ describe('drawFaults', () => {
 
   it('draws valid faults of the families that were asked for, within their part', () => {
     const drawn = parts(usual).flat()
-    expect(drawn.every(isFault)).toBe(true)
+    expect(drawn.every(one => fits(faultSchema, one))).toBe(true)
     expect(drawn.every(({ when }) => !('at' in when) || when.at <= 2 * partUs(DEFAULT_SERVER_CONFIG))).toBe(true)
     expect(new Set(drawn.map(({ action }) => action.kind)).size).toBeGreaterThan(10)
     const kinds = parts({ ...usual, families: ['crash'] })

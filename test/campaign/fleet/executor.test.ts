@@ -6,7 +6,7 @@ import type { CampaignJob, TrialSummary } from '../../../src/campaign/subjects/t
 import { fleetExecutor, type JobListener, type JobQueue } from '../../../src/campaign/fleet/fleet-executor.ts'
 import { type TrialBatch, readBatch } from '../../../src/campaign/fleet/messages.ts'
 import { pack } from '../../../src/campaign/fleet/packing.ts'
-import { readSummaries } from '../../../src/campaign/fleet/result-checks.ts'
+import { readSummaries } from '../../../src/campaign/fleet/result-schemas.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'

@@ -1,6 +1,7 @@
 /** Coincidences, unusual settings and bad requests in generated plans. */
 import { expect, it } from 'vitest'
-import { isServerConfig } from '../../../src/config/server-checks.ts'
+import { fits } from '../../../src/base/schema.ts'
+import { serverConfigSchema } from '../../../src/config/server-schema.ts'
 import { SERVER_RANGES, withRoomToLinger } from '../../../src/config/setting-ranges.ts'
 import {
   POINTS_BY_NEED,
@@ -9,7 +10,7 @@ import {
   STALL_POINT_NAMES,
 } from '../../../src/simulator/api/pause-points.ts'
 import { drawCoincidence } from '../../../src/nemesis/draw-coincidence.ts'
-import { isFault, targetsOf } from '../../../src/nemesis/fault.ts'
+import { faultSchema, targetsOf } from '../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { drawPlan } from '../../../src/plan/generate-plan.ts'
 import { drawBasis } from '../../../src/plan/plan-basis.ts'
@@ -39,7 +40,7 @@ it('coincidences stall at every pause point, and the next fault mostly aims at t
   )
   const { random } = rootOf('coincidences')
   const all = Array.from({ length: 900 }, () => drawOne(coincidence, random))
-  expect(all.flat().filter(fault => !isFault(fault))).toEqual([])
+  expect(all.flat().filter(fault => !fits(faultSchema, fault))).toEqual([])
   const points = all.flatMap(([first]) => (first!.action.kind === 'stall' ? [first!.action.point] : []))
   expect(new Set(points)).toEqual(new Set(STALL_POINT_NAMES))
   const aimed = all.filter(([, next]) => targetsOf(next!.action).some(one => 'role' in one && one.role === 'struck'))
@@ -57,7 +58,7 @@ it('a plan stalls only at points that it can reach', () => {
 
 it('each setting of servers with a list of values gets one of them, and stays within what a plan file may have', () => {
   const servers = withWord('unusual settings').map(({ cluster }) => cluster.server)
-  expect(servers.filter(server => !isServerConfig(server))).toEqual([])
+  expect(servers.filter(server => !fits(serverConfigSchema, server))).toEqual([])
   const untried = Object.entries(SERVER_RANGES).filter(
     ([name, range]) => Array.isArray(range) && !servers.some(server => range.includes(server[name as never])),
   )

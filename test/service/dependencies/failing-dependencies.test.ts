@@ -1,8 +1,9 @@
 /** A service that swallows the error of a dependency loses a record, and its twin that tries again does not. */
 import { expect, it } from 'vitest'
+import { fits } from '../../../src/base/schema.ts'
 import type { ObservationOf, Observer } from '../../../src/simulator/api/observation.ts'
 import { defineService, type ServiceCall, type ServiceDefinition } from '../../../src/index.ts'
-import { type ActionOf, type Fault, isFault } from '../../../src/nemesis/fault.ts'
+import { type ActionOf, type Fault, faultSchema } from '../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { sideEffectOfCall } from '../../../src/service/side-effects.ts'
@@ -116,6 +117,6 @@ it('draws valid errors of each dependency, and nothing else for their family', (
   expect(new Set(faults.map(({ action }) => action.kind))).toEqual(new Set(['sql-error', 'http-error', 'broker-error']))
   const exotic = generatePlan('x', { ...options, exotic: true }, workload)
   expect(exotic.faults.map(({ action }) => action.kind)).toContain('http-error')
-  expect(faults.every(isFault)).toBe(true)
-  expect(isFault(fault('http-error', 'call', 'deadlock'))).toBe(false)
+  expect(faults.every(one => fits(faultSchema, one))).toBe(true)
+  expect(fits(faultSchema, fault('http-error', 'call', 'deadlock'))).toBe(false)
 })

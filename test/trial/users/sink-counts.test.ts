@@ -1,10 +1,11 @@
 /** Tests the sums of what the verdicts on a service cover, and of its warnings. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fits } from '../../../src/base/schema.ts'
 import type { Note, SinkCounts } from '../../../checkers/contract.ts'
 import type { SinkCoverage } from '../../../checkers/sinks.ts'
 import { emptyTotals } from '../../../src/campaign/subjects/totals.ts'
-import { isTotals } from '../../../src/campaign/fleet/result-checks.ts'
+import { totalsSchema } from '../../../src/campaign/fleet/result-schemas.ts'
 import { addNotes, mergeNotes, warningTexts } from '../../../src/trial/users/notes.ts'
 import { addSinkCounts, sinkLines } from '../../../src/trial/users/sink-counts.ts'
 import { mergeCoverage } from '../../../src/trial/users/sink-coverage.ts'
@@ -85,6 +86,6 @@ it('sums the excused records of each sink, in every order', () => {
 
 it('accepts the sums from Redis, unless they are damaged', () => {
   const totals = { ...emptyTotals(), sideEffects: sum(TRIALS), notes: NOTES.flat() }
-  expect(isTotals(totals)).toBe(true)
-  expect(isTotals({ ...totals, sideEffects: { ...totals.sideEffects, state: [{ sink }] } })).toBe(false)
+  expect(fits(totalsSchema, totals)).toBe(true)
+  expect(fits(totalsSchema, { ...totals, sideEffects: { ...totals.sideEffects, state: [{ sink }] } })).toBe(false)
 })

@@ -4,17 +4,19 @@
  * Earlier formats have fewer of its fields.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import * as z from 'zod/mini'
+import { count, fits, wholeWithin } from '../../../base/schema.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { EXPERIMENT_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
-import { METADATA_MODES, type MetadataMode } from '../../../config/cluster.ts'
+import { METADATA_MODES } from '../../../config/cluster.ts'
 import type { Batch } from './input-batches.ts'
-import { findWrongValue, isCount, isListOf, isOneOf, isOptional, isShaped } from '../../../base/value-checks.ts'
-import { isOperation } from '../../../trial/input/plan-shape.ts'
-import { isConditions } from '../../../plan/conditions/named-conditions.ts'
+import { operationSchema } from '../../../stored/plan-schema.ts'
+import { conditionsSchema } from '../../../plan/conditions/named-conditions.ts'
 import type { Candidate } from './shrink-candidates.ts'
-import { type Conditions, hasConditions } from '../../../config/conditions.ts'
-import { type InjectedResponse, isInjectedResponse } from '../../../base/failure-response.ts'
+import { hasConditions } from '../../../config/conditions.ts'
+import { injectedResponseSchema } from '../../../base/failure-response.ts'
 import type { AimedFault } from '../../../plan/sweep/experiment.ts'
+import { migratedBatch } from '../../../stored/migrations/token-r2.ts'
 
 /** The content of a token. */
 export interface PinnedFailure extends Candidate {
@@ -22,34 +24,41 @@ export interface PinnedFailure extends Candidate {
   readonly anomaly: string
 }
 
-/** In format 2, a backlog is a batch of its own. */
-type StoredBatch = Batch | (Omit<Batch, 'arrival'> & { readonly arrival: 'backlog' })
-type StoredFault = [fault: string, point: string, sample?: string, response?: InjectedResponse]
-type TokenFields = [workload: string, anomaly: string, instances: number, experiments: StoredFault[][], ...LaterFields]
-type LaterFields = [input?: StoredBatch[] | null, metadata?: MetadataMode, conditions?: Conditions, variant?: string]
-
 const PREFIX = 'r5-'
 /** The limit for the decompressed content, since a damaged token could expand to any size. */
 const MAX_BYTES = 20_000_000
 
-const isOperations = isListOf(isOperation)
-const isBatch = isShaped({
-  records: isOperations,
-  targets: isListOf(isCount),
-  trailers: isOperations,
-  probes: isOptional(isOperations),
-  backlog: isOptional(isOperations),
-  arrival: isOneOf(undefined, 'backlog', 'late-topics'),
+const operationsSchema = z.array(operationSchema)
+const batchSchema = z.object({
+  records: operationsSchema,
+  targets: z.array(count),
+  trailers: operationsSchema,
+  probes: z.optional(operationsSchema),
+  backlog: z.optional(operationsSchema),
+  arrival: z.optional(z.literal('late-topics')),
 })
-const isInput = isOptional(isListOf(isBatch))
+const storedFaultSchema = z.tuple([
+  z.enum(EXPERIMENT_FAULTS),
+  z.string(),
+  z.optional(z.string()),
+  z.optional(injectedResponseSchema),
+])
+const tokenFieldsSchema = z.tuple(
+  [
+    z.string(),
+    z.string(),
+    wholeWithin(1),
+    z.array(z.array(storedFaultSchema)),
+    z.nullish(z.array(batchSchema)),
+    z.optional(z.enum(METADATA_MODES)),
+    z.optional(conditionsSchema),
+    z.optional(z.string()),
+  ],
+  z.unknown(),
+)
 
-const readBatch = (stored: StoredBatch): Batch =>
-  stored.arrival === 'backlog'
-    ? { records: [], targets: [], trailers: stored.trailers, backlog: stored.records }
-    : stored
-
-function readFault([name, point, sample, response]: StoredFault): AimedFault {
-  let fault: AimedFault = { fault: EXPERIMENT_FAULTS.find(one => one === name)!, point }
+function readFault([name, point, sample, response]: z.infer<typeof storedFaultSchema>): AimedFault {
+  let fault: AimedFault = { fault: name, point }
   if (sample) fault = { ...fault, sample: Number(sample) }
   if (response !== undefined) fault = { ...fault, response }
   return fault
@@ -70,22 +79,14 @@ export function experimentToken(pinned: PinnedFailure): string {
 /** Returns undefined, or throws, if the token is damaged. */
 function decode(token: string): PinnedFailure | undefined {
   const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
-  const fields = JSON.parse(bytes.toString()) as TokenFields
-  const [workload, anomaly, instances, storedExperiments, input, metadata, conditions, variant] = fields
+  const fields: unknown = JSON.parse(bytes.toString(), (_, value: unknown) => migratedBatch(value))
+  if (!fits(tokenFieldsSchema, fields)) return undefined
+  const [workload, anomaly, instances, storedExperiments, input, metadata, conditions, variant] = fields as z.infer<
+    typeof tokenFieldsSchema
+  >
   const experiments = storedExperiments.map(experiment => experiment.map(readFault))
-  const texts = [workload, anomaly, ...experiments.flat().flatMap(({ fault, point }) => [fault, point])]
-  const isWellFormed =
-    texts.every(text => typeof text === 'string') &&
-    (variant === undefined || typeof variant === 'string') &&
-    experiments.flat().every(({ response }) => isOptional(isInjectedResponse)(response)) &&
-    Number.isInteger(instances) &&
-    instances > 0 &&
-    findWrongValue(input ?? undefined, isInput) === undefined &&
-    findWrongValue(conditions, isOptional(isConditions)) === undefined &&
-    isOneOf(undefined, ...METADATA_MODES)(metadata)
-  if (!isWellFormed) return undefined
   let pinned: PinnedFailure = { workload, anomaly, instances, experiments }
-  if (input) pinned = { ...pinned, input: input.map(readBatch) }
+  if (input) pinned = { ...pinned, input: input as unknown as Batch[] }
   if (metadata === 'zookeeper') pinned = { ...pinned, metadata }
   if (hasConditions(conditions)) pinned = { ...pinned, conditions }
   if (variant !== undefined) pinned = { ...pinned, variant }

@@ -3,21 +3,22 @@
  * draws the plans again with its own options and its own version of the workloads.
  */
 import { existsSync } from 'node:fs'
+import * as z from 'zod/mini'
+import { fits, text } from '../../../base/schema.ts'
 import { LimitError, withinDepth } from '../../../base/input-limits.ts'
 import { readWithin } from '../../../base/read-file.ts'
 import { reasonOf, writeWhole } from '../../../replay/run-store/write-file.ts'
 import { decodeFile } from '../../../base/file-text.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import { isListOf, isOneOf, isShaped, isText } from '../../../base/value-checks.ts'
-import { isVariation } from '../../../plan/vary-plan.ts'
+import { variationSchema } from '../../../plan/vary-plan.ts'
 import type { Recipe } from './search/knowledge.ts'
 
 const FORMAT = 1
 const HINT = 'give a file that `trial run --save-corpus FILE` has written'
 
-const isCorpus = isShaped({
-  corpusFormat: isOneOf(FORMAT),
-  plans: isListOf(isShaped({ workload: isText, seed: isText, variations: isListOf(isVariation) })),
+const corpusSchema = z.object({
+  corpusFormat: z.literal(FORMAT),
+  plans: z.array(z.object({ workload: text, seed: text, variations: z.array(variationSchema) })),
 })
 
 /**
@@ -33,7 +34,7 @@ export function readCorpus(path: string, mayBeAbsent: boolean): readonly Recipe[
     if (error instanceof LimitError) throw error
     throw new TrialError('input', `cannot read a corpus from '${path}': ${reasonOf(error)}`, HINT)
   }
-  if (!isCorpus(value)) throw new TrialError('input', `'${path}' is no corpus of format ${FORMAT}`, HINT)
+  if (!fits(corpusSchema, value)) throw new TrialError('input', `'${path}' is no corpus of format ${FORMAT}`, HINT)
   return value['plans'] as readonly Recipe[]
 }
 

@@ -1,16 +1,6 @@
 /** The description of a running cluster, and the file in which `trial snapshot` stores it. */
-import {
-  findWrongValue,
-  check,
-  isCount,
-  isFields,
-  isListOf,
-  isNullOr,
-  isShaped,
-  isString,
-  isText,
-  type ValueCheck,
-} from '../../../base/value-checks.ts'
+import * as z from 'zod/mini'
+import { count, findMismatch, nullOr, type Schema, text } from '../../../base/schema.ts'
 import { errorAt, type FilePlace } from '../places.ts'
 import { UNSUPPORTED_SETTINGS } from './doubts.ts'
 import { BROKER_SETTINGS, ELR, TOPIC_SETTINGS } from './setting-names.ts'
@@ -86,28 +76,22 @@ export interface SnapshotSource {
   readonly error?: FilePlace | undefined
 }
 
-const isMapOf = (isValue: ValueCheck<unknown>): ValueCheck<unknown> =>
-  check(
-    `an object in which each value is ${isValue.accepted}`,
-    value => isFields(value) && Object.values(value).every(isValue),
-  )
-const isIds = check(
-  'a list of different node ids',
-  value => isListOf(isCount)(value) && value.length > 0 && new Set(value).size === value.length,
-)
-const isSettings = isNullOr(isMapOf(isString))
-const isPartition = isShaped({ replicas: isIds, isr: isListOf(isCount) })
+const idsSchema = z
+  .array(count, 'a list of different node ids')
+  .check(z.refine(ids => ids.length > 0 && new Set(ids).size === ids.length, 'a list of different node ids'))
+const settingsSchema = nullOr(z.record(z.string(), z.string()))
+const partitionSchema = z.object({ replicas: idsSchema, isr: z.array(count) })
 const FIELDS_OF_VERSION_1 = {
-  release: isNullOr(check('a release such as 4.3', value => isString(value) && /^[0-4]\.\d\d?$/.test(value))),
-  features: isMapOf(isCount),
-  voters: isNullOr(isIds),
-  brokers: isListOf(isShaped({ id: isCount, rack: isNullOr(isText), settings: isSettings })),
-  topics: isListOf(isShaped({ name: isText, settings: isSettings, partitions: isNullOr(isListOf(isPartition)) })),
+  release: nullOr(z.string('a release such as 4.3').check(z.regex(/^[0-4]\.\d\d?$/))),
+  features: z.record(z.string(), count),
+  voters: nullOr(idsSchema),
+  brokers: z.array(z.object({ id: count, rack: nullOr(text), settings: settingsSchema })),
+  topics: z.array(z.object({ name: text, settings: settingsSchema, partitions: nullOr(z.array(partitionSchema)) })),
 }
-const isVoterLags = isNullOr(isListOf(isShaped({ id: isCount, ms: isNullOr(isCount) })))
-const SHAPES = new Map<unknown, ValueCheck<unknown>>([
-  [1, isShaped(FIELDS_OF_VERSION_1)],
-  [VERSION, isShaped({ ...FIELDS_OF_VERSION_1, voterLags: isVoterLags })],
+const voterLagsSchema = nullOr(z.array(z.object({ id: count, ms: nullOr(count) })))
+const SHAPES = new Map<unknown, Schema>([
+  [1, z.object(FIELDS_OF_VERSION_1)],
+  [VERSION, z.object({ ...FIELDS_OF_VERSION_1, voterLags: voterLagsSchema })],
 ])
 
 export const isSnapshot = (text: string): boolean => /^\s*\{/.test(text) && text.includes(`"${FORMAT}"`)
@@ -127,10 +111,10 @@ export function parseSnapshot(file: string, text: string): ClusterSnapshot {
   } catch {
     throw errorAt({ file }, 'this snapshot is cut off, or is not valid JSON', again)
   }
-  const isWhole = SHAPES.get(value.version)
-  if (isWhole === undefined)
+  const schema = SHAPES.get(value.version)
+  if (schema === undefined)
     throw errorAt({ file }, `this snapshot does not have version 1 or ${VERSION}`, `update kafka-trial, or ${again}`)
-  const wrong = findWrongValue(value, isWhole)
-  if (wrong !== undefined) throw errorAt({ file }, `${wrong.place.slice(1)} must be ${wrong.accepted}`, again)
+  const wrong = findMismatch(schema, value)
+  if (wrong !== undefined) throw errorAt({ file }, `${wrong.path} must be ${wrong.expected}`, again)
   return value
 }

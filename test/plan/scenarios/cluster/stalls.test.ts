@@ -1,6 +1,7 @@
 /** Plans in which something happens between two steps of a server. */
 import { expect, it } from 'vitest'
-import { isFault } from '../../../../src/nemesis/fault.ts'
+import { fits } from '../../../../src/base/schema.ts'
+import { faultSchema } from '../../../../src/nemesis/fault.ts'
 import { Coverage } from '../../../../src/trial/coverage/coverage.ts'
 import { drawnPlans } from '../../fixture.ts'
 import { LONG } from '../../../long.ts'
@@ -19,7 +20,7 @@ it('default plans have each situation, and the cached controller', LONG, () => {
     expect.arrayContaining([...SITUATIONS, 'forced cached-controller']),
   )
   for (const { faults } of plans) {
-    expect(faults.filter(fault => !isFault(fault))).toEqual([])
+    expect(faults.filter(fault => !fits(faultSchema, fault))).toEqual([])
     expect(new Set(faults.map(({ id }) => id)).size).toBe(faults.length)
   }
 })
