@@ -132,7 +132,7 @@ describe('what comes from Redis', () => {
     readSummaries(pack([{ ...summaryOf(job), ...change }]).toString('base64'), [job])
 
   it.each([
-    [{ marks: { a: 'b' } }, /^marks /],
+    [{ marks: { a: 'b' } }, /^marks\.a /],
     [{ notes: [{ kind: 'wait', amount: 1, text: 3 }] }, /^notes/],
     [{ failure: { ...failed, finding: { ...failed.finding, causes: 3 } } }, /^failure.finding.causes /],
     [{ index: 7 }, /other trials/],
