@@ -54,6 +54,11 @@ it("an endless loop in the test's own thread is located before its process ends"
   expect([code, stderr]).toEqual([null, expect.stringMatching(/seed \S+ of own: your code .* still in suite.mjs:7\./)])
 })
 
+it('an endless loop that awaits is located at its own line', NIGHTLY, async () => {
+  const { stderr } = await runSuite(suiteProject(suiteOf(''), 'for (;;) await null'))
+  expect(stderr).toContain('still in client.mjs:4')
+})
+
 it('an endless loop in the replay of an earlier failure is located, too', NIGHTLY, async () => {
   const cwd = configProject('defineService({ ...IDS, generator })', "return 'the same id'")
   const run = ['run', '--seeds', '1', '--jobs', '1', '--no-shrink']

@@ -3,6 +3,7 @@
  * interrupt it and evaluate an expression on top of its stack.
  */
 import { relative } from 'node:path'
+import { promiseHooks } from 'node:v8'
 import { isMainThread, threadId } from 'node:worker_threads'
 import { VIRTUAL_CONTEXT } from '../../../../workloads/user/globals/replace-globals.ts'
 import { callingStack, userPlace } from '../../../../workloads/user/scripts/user-place.ts'
@@ -12,6 +13,8 @@ import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../../
 /** This is processor time, so that neither a busy machine nor a wait for a server looks like a loop. */
 const MAX_BUSY_SECONDS = 15
 const SAMPLE_EVERY_MS = 500
+/** A hook makes all later promises of the thread slower, so it waits for this many samples without progress. */
+const SAMPLES_BEFORE_HOOK = 6
 const SAMPLER = 'kafka-trial.sample'
 
 interface Sample {
@@ -29,11 +32,28 @@ function runningCode(): RunningCode | undefined {
   return { progress: String(client.now()), line: place && { path: place.path, line: Number(place.line) } }
 }
 
+let still: { readonly progress: string; samples: number; awaitsAt?: RunningCode['line'] } | undefined
+
+/** A loop that awaits is interrupted between two jobs, or at the head of its function. Its next promise has its line. */
+function loopingCode(): RunningCode | undefined {
+  const code = runningCode()
+  if (code === undefined) return undefined
+  const { progress } = code
+  const own = (still = still?.progress === progress ? still : { progress, samples: 0 })
+  if (++own.samples % SAMPLES_BEFORE_HOOK === 0) {
+    const stop = promiseHooks.onInit(() => {
+      stop()
+      own.awaitsAt = runningCode()?.line ?? own.awaitsAt
+    })
+  }
+  return { progress, line: own.awaitsAt ?? code.line }
+}
+
 function sample(): Sample {
   // Node 20 knows only the time of all threads together.
   const { threadCpuUsage = process.cpuUsage } = process as { threadCpuUsage?: () => NodeJS.CpuUsage }
   const { user, system } = threadCpuUsage.call(process)
-  return { code: runningCode(), busySeconds: (user + system) / 1e6 }
+  return { code: loopingCode(), busySeconds: (user + system) / 1e6 }
 }
 
 /** Lets `watchForLoop` look into the calling thread. */
@@ -76,7 +96,7 @@ function sampleThread(id: number, onSample: (sample: Sample) => void): () => voi
  */
 export function watchForLoop(id: number, onLoop: (place: string) => void, maxSeconds = MAX_BUSY_SECONDS): () => void {
   let first: (Sample & { readonly at: number }) | undefined
-  // A single sample may fall on the head of a function that resumes, or on a helper of the loop.
+  // A single sample may fall on a helper of the loop, or come before it.
   const samplesAt = new Map<string, number>()
   let due: NodeJS.Immediate | undefined
   const stop = sampleThread(id, ({ code, busySeconds }) => {
