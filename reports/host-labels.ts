@@ -9,6 +9,8 @@ import type { ReportModel } from './report-model.ts'
 export interface HostLabels {
   /** The labels by host id. `program` is the name in parentheses in `client-3 (billing) reads`. */
   readonly hosts: { readonly [id: string]: { readonly label: string; readonly program?: string } }
+  /** Hosts that keep their ids, because the user's texts have these too. Their labels follow in parentheses. */
+  readonly ambiguous?: HostLabels['hosts']
   /** The occurrences of host ids in the user's own texts, each with a few characters of context. */
   readonly verbatim: readonly (readonly [before: string, id: string, after: string])[]
 }
@@ -44,12 +46,17 @@ export function hostLabels(
   const hosts = Object.entries(wanted).flatMap(([id, host]) => {
     // Use `billing#1` if `billing-1` is taken, for example by a partition of the topic `billing`.
     const label = used.has(host.label) ? host.label.replace(/-(?=\d+$)/, '#') : host.label
-    // Without any context, the user's `client-3` cannot be told from ours.
-    if (used.has(label) || verbatim.has(`\n${id}\n`)) return []
+    if (used.has(label)) return []
     used.add(label)
     return [[id, { ...host, label }] as const]
   })
-  return { hosts: Object.fromEntries(hosts), verbatim: [...verbatim.values()] }
+  // Without any context, the user's `client-3` cannot be told from ours.
+  const ambiguous = hosts.filter(([id]) => verbatim.has(`\n${id}\n`))
+  return {
+    hosts: Object.fromEntries(hosts.filter(host => !ambiguous.includes(host))),
+    ...(ambiguous.length > 0 && { ambiguous: Object.fromEntries(ambiguous) }),
+    verbatim: [...verbatim.values()],
+  }
 }
 
 /** A copy of plain data with labels in place of ids. */
@@ -68,8 +75,10 @@ export function labelled<T>(value: T, labels: HostLabels | undefined): T {
 /** Returns the report with labels in place of host ids. */
 export const withLabels = (model: ReportModel): ReportModel => labelled(model, pageLabels(model.hostLabels))
 
-function labelledText(text: string, { hosts, verbatim }: HostLabels): string {
+function labelledText(text: string, { hosts, ambiguous = {}, verbatim }: HostLabels): string {
   if (!text.includes('client-')) return text
+  for (const [id, { label, program }] of Object.entries(ambiguous))
+    text = text.replaceAll(`${id} (${program})`, () => `${id} (${label})`)
   let [shown, end] = ['', 0]
   for (const { 0: id, index } of text.matchAll(HOST_ID)) {
     const host = hosts[id]

@@ -202,9 +202,7 @@ export const MISTAKES = {
   },
   'never-resumed': {
     evidence: 'The owner of a stuck partition has paused it, has not resumed it, and has no request in progress.',
-    fix:
-      'Call `resume` on every path that ends the reason for the pause, also when a rebalance or an error empties ' +
-      'your queue. In kafkajs, a rebalance does not end a pause.',
+    fix: 'Call `resume` on every path after `pause`, also after an error or a rebalance.',
   },
   'check-then-insert': {
     evidence: 'Two handlers looked for the same row before either had committed it, and both inserted it.',

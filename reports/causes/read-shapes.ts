@@ -218,12 +218,14 @@ export const readTooEarly: Shape = ({ writers, trails }, run) => {
   const byProcess = groupBy(readers, reader => processOf(operationOf(reader).begin))
   const fetchedAt = new Map([...byProcess].map(([process, [one]]) => [process, done.map(lastFetchIn(one!, run))]))
   return readers.flatMap((reader): Suspicion[] => {
-    const { begin, until, end } = operationOf(reader)
+    const { begin, until } = operationOf(reader)
     const fetched = fetchedAt.get(processOf(begin))!
     const writer = done.find(
       (one, nth) =>
         fetched[nth]! > until &&
         operationOf(one).until < begin.index &&
+        // No read can wait for a record that is not in the log yet.
+        directWrites(one).some(({ outcome, settled }) => outcome === 'done' && settled < begin.index) &&
         !isStoredFor([reader], one.links.filter(isDirect)),
     )
     if (writer === undefined) return []
@@ -232,7 +234,7 @@ export const readTooEarly: Shape = ({ writers, trails }, run) => {
       `${writer.origin.name}, which had returned earlier.`
     const evidence = { operation: operationOf(reader).invoked.index }
     const fix = 'Before a read, wait until the view has reached the offset at which the log ended when the read began.'
-    const cause = { ...causeOf('stale-view', text, evidence, end!.event.source), fix }
+    const cause = { ...causeOf('stale-view', text, evidence, directRequests(reader).at(-1)?.event.source), fix }
     const corrections = [{ kind: 'begins-earlier', trail: reader, at: writer.origin.since } as const]
     return [{ cause, trails: [writer], decisive: until, corrections }]
   })

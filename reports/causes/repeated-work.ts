@@ -16,6 +16,7 @@ import type { ServiceWrite } from '../story/service-writes.ts'
 import { type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
 import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
+import { touchesSink } from '../story/row-match.ts'
 import { claim } from './proofs.ts'
 import { type Detector, type FoundCause, recordBefore, recordFields, type DetectorContext } from './detector.ts'
 import { accountCause, accountProof } from './account-causes.ts'
@@ -26,6 +27,9 @@ const SAME_KEY =
 const COPIES =
   'A topic keeps both records, even if they have the same id. If its consumers discard copies by that id, declare ' +
   "the topic with `delivery: 'at-least-once'`. Otherwise commit the record and the offset in one Kafka transaction."
+const FENCING =
+  ' That transaction must fail in a process that has lost the partition: send the group metadata with the offsets, or ' +
+  "start a producer with the partition's own transactional id only when the partition is assigned."
 
 export const repeatedWork: Detector = context => {
   const { activity, finding } = context
@@ -117,8 +121,22 @@ function deliveredAgain(
   const line = outside?.event.source ? ` (${outside.event.source})` : ''
   const apart = outside === undefined ? '' : ` Its commit of the offset${line} is not part of its Kafka transaction.`
   const cause = causeOf('not-idempotent', text + differ + apart, evidence, second.event)
-  if (serviceEvidence(context.finding).areCopies) return claim({ ...cause, fix: COPIES }, ...proof)
-  return claim(headers.length === 0 ? cause : { ...cause, fix: SAME_KEY }, ...proof)
+  if (serviceEvidence(context.finding).areCopies)
+    return claim({ ...cause, fix: COPIES + (isOvertaken ? FENCING : '') }, ...proof)
+  if (headers.length > 0) return claim({ ...cause, fix: SAME_KEY }, ...proof)
+  const { fix: _, ...withoutFix } = cause
+  return claim(hasGuard(first, second, context) ? withoutFix : cause, ...proof)
+}
+
+/** Whether the repeat first read what the first transaction had written, as code does that already has the usual fix. */
+function hasGuard(first: ServiceWrite, second: ServiceWrite, context: DetectorContext): boolean {
+  const { attempts } = attemptLog(context)
+  const [earlier = [], later = []] = [first, second].map(({ index }) => {
+    const transaction = attempts.find(one => one.index === index)?.transaction
+    return transaction && attempts.filter(one => one.transaction === transaction)
+  })
+  const sinks = earlier.filter(mayHaveWritten).map(({ sink }) => sink)
+  return later.some(one => !one.isWrite && one.index < second.index && sinks.some(sink => touchesSink(one, sink)))
 }
 
 /** A Kafka transaction prevents a duplicate only if it contains the offset. */

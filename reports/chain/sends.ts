@@ -1,6 +1,7 @@
 /** Lists the sends of the user's processes, each with what the broker did with it. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { crcOf } from '../../src/kafka/protocol/records/record-batch.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 import { hasSucceeded } from '../story/attempts.ts'
@@ -47,13 +48,40 @@ export function sendsIn(run: ObservedRun): UserRequest[] {
   return [...sendsOfServices(run, actions), ...sendsOfScripts(run, actions)]
 }
 
-function brokerActions({ timeline, trace }: ObservedRun): BrokerAction[] {
+interface ProduceBody {
+  readonly acks: number
+  readonly topicData: readonly { readonly partitionData: readonly { readonly records: Uint8Array | null }[] }[]
+}
+
+/** Lists the batches in these Produce requests, each with its broker and its checksum. */
+const batchesIn = (requests: readonly number[], { timeline, trace }: ObservedRun) =>
+  requests.flatMap(message => {
+    const sent = trace.at(timeline.messages.row[message]!)
+    if (sent.type !== 'frame') return []
+    return (sent.frame.body as ProduceBody).topicData
+      .flatMap(({ partitionData }) => partitionData)
+      .flatMap(({ records }) => (records ? { message, key: `${sent.to} ${crcOf(records, 0)}` } : []))
+  })
+
+function brokerActions(run: ObservedRun): BrokerAction[] {
+  const { timeline, trace } = run
   const { events, messages } = timeline
+  const isProduce = (message: number): boolean => messages.api[message] === messages.apis.indexOf('Produce') * 2
+  let requests: ReadonlyMap<string, readonly { readonly message: number }[]> | undefined
+  // A leader appends the first batch of a transaction only when the coordinator has confirmed the partition.
+  const requestWith = (crc: number, { host, time }: TimelineEvent): number | undefined => {
+    requests ??= groupBy(batchesIn([...Array(messages.length).keys()].filter(isProduce), run), ({ key }) => key)
+    return requests
+      .get(`${host} ${crc}`)
+      ?.findLast(({ message }) => messages.arrivedAt[message]! >= 0 && messages.arrivedAt[message]! <= time)?.message
+  }
   const batches = groupBy(leaderAppends(timeline), ({ partition, batch }) => `${partition} ${batch.firstOffset}`)
   return events.flatMap((event, index): BrokerAction[] => {
     if (event.code !== 'duplicate-batch' && (event.code !== 'log-append' || !event.fields.asLeader)) return []
-    const { fields, message, time } = event
-    if (message < 0 || messages.apis[messages.api[message]! >> 1] !== 'Produce') return []
+    const { fields, time } = event
+    const isVerified = fields.kind === 'log-append' && fields.batch.producerId >= 0 && !fields.batch.isControl
+    const message = isProduce(event.message) ? event.message : isVerified && requestWith(fields.batch.crc, event)
+    if (typeof message !== 'number') return []
     const partition = partitionName(fields.topic, fields.partition)
     const offset = fields.kind === 'log-append' ? fields.batch.baseOffset : fields.baseOffset
     // After a truncation, several batches have had this offset.
@@ -62,7 +90,7 @@ function brokerActions({ timeline, trace }: ObservedRun): BrokerAction[] {
     const row = messages.row[message]!
     const request = trace.at(row)
     if (records.length === 0 || request.type !== 'frame') return []
-    const { acks } = request.frame.body as { readonly acks: number }
+    const { acks } = request.frame.body as ProduceBody
     const kept = outcomeOfAppend(records[0]!, timeline)
     const fate = fields.kind === 'duplicate-batch' ? 'duplicate' : kept
     return [{ index, event, partition, client: request.from, row, acks, records, fate }]

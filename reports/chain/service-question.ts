@@ -77,11 +77,14 @@ function idsInQuestion(run: InputRun): readonly string[] {
   )
   if (records.length > 0 || builtInEvidence(finding).limit !== undefined) return idsOf(named).slice(0, MAX_INPUTS)
   // The finding names no input. Shrinking has left few, or else those that came again are the most likely.
+  const { unread = [] } = builtInEvidence(finding)
+  const isDone = ({ record }: (typeof deliveries)[number]): boolean =>
+    unread.some(({ partition, offset }) => partition === record?.partition && record.offset < offset)
   const likely =
     inputs.length <= MAX_INPUTS
       ? deliveries
       : deliveries.filter(({ previousDelivery }) => previousDelivery !== undefined)
-  return inputs.length === 0 ? [] : idsOf(likely).slice(0, MAX_INPUTS)
+  return inputs.length === 0 ? [] : idsOf(likely.filter(one => !isDone(one))).slice(0, MAX_INPUTS)
 }
 
 /** A wrong row leads to its last writes, and to what the last writer had read of it, perhaps for an earlier input. */

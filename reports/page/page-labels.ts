@@ -4,6 +4,7 @@ import type { HostLabels } from '../host-labels.ts'
 export const FINAL_READER = 'final-reader'
 
 export const pageLabels = (labels: HostLabels | undefined): HostLabels => ({
+  ...labels,
   hosts: { ...labels?.hosts, 'client-drain': { label: FINAL_READER } },
   verbatim: labels?.verbatim ?? [],
 })

@@ -69,13 +69,25 @@ const LONGEST = 220
 /** The end of a statement has its conditions, so a long text loses its middle. */
 const KEPT_AT_END = 70
 const UUID = /\b([\da-f]{8})(?:-[\da-f]{4}){3}-[\da-f]{12}\b/gi
+/** The inner names of a list of columns, with their aliases. */
+const COLUMNS = /(?:, (?!null\b|true\b|false\b|default\b)["`a-z_][\w."`]*(?: AS [\w"`]+)?(?=, )){2,}/gi
 
 /** Puts a value on one line. The first part of a UUID is enough to recognize it. */
 export function short(value: string): string {
   // A secret that is cut in two could not be masked.
-  const text = shownWithin(masked(value).replace(/\s+/g, ' ').trim().replace(UUID, '$1…'), Infinity)
+  const whole = shownWithin(masked(value).replace(/\s+/g, ' ').trim().replace(UUID, '$1…'), Infinity)
+  // Names say less than values do.
+  const text = whole.length <= LONGEST ? whole : whole.replace(COLUMNS, ', …')
   if (text.length <= LONGEST) return text
-  return shownWithin(text, LONGEST - KEPT_AT_END) + [...text].slice(-KEPT_AT_END).join('')
+  // A part of a word or a number would read as another one.
+  const start = shownWithin(text, LONGEST - KEPT_AT_END).replace(/\b\w{1,30}…$/, '…')
+  return (
+    start +
+    [...text]
+      .slice(-KEPT_AT_END)
+      .join('')
+      .replace(/^\w{1,30}\b/, '')
+  )
 }
 
 /** A list shows this many records or rows. */

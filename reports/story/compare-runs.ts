@@ -70,7 +70,7 @@ const idsOf = ({ deliveries, ids }: ServiceAttempt): readonly string[] =>
   deliveries.length > 0 ? deliveries.map(({ input }) => input.id) : ids
 
 /** Returns false if the attempt could also belong to another record of the batch. */
-const surelyBelongsTo = (attempt: ServiceAttempt, id: string): boolean =>
+export const surelyBelongsTo = (attempt: ServiceAttempt, id: string): boolean =>
   idsOf(attempt).length === 1 || attempt.ids.includes(id)
 
 /** Compares the attempts of the failing run (`own`) with those of the reference runs, input by input. */

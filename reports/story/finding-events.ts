@@ -8,7 +8,7 @@ import { checkerStorySteps } from './checker-steps.ts'
 import { clientActivity, observedEvents, type EventOfProcess, isSameProcess } from './observed-events.ts'
 import { commitAfter } from './service-commits.ts'
 import { containsRecord, findSubject, type PartitionOffset } from './find-subject.ts'
-import { effectsOf, isRequest, isWrite } from '../chain/effects.ts'
+import { effectsOf, isRequest, isWrite, mayHaveWritten, type UserRequest } from '../chain/effects.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { isHarness } from './host-names.ts'
 import { lateStartOf } from '../chain/positions.ts'
@@ -19,7 +19,7 @@ import { removalOf, type FirstDifference } from './first-difference.ts'
 import { removalsOf } from './removals.ts'
 import { reportedIds, reportsMissingResult } from './finding-fields.ts'
 import { responseTo } from './api-calls.ts'
-import { resultOf, tokensOf } from './compare-runs.ts'
+import { resultOf, surelyBelongsTo, tokensOf } from './compare-runs.ts'
 import { serviceQuestion } from '../chain/service-question.ts'
 import { short, type UserRun } from './action.ts'
 import { untimedStep, type StoryStep } from './story.ts'
@@ -27,6 +27,7 @@ import { confirmedCommits, fetchControlCalls } from './client-calls.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { requestedCommits } from './requested-commits.ts'
+import { rowsIn, valuesIn } from '../chain/values.ts'
 import { namingValues } from './row-match.ts'
 
 const REFERENCE = 'a serial run without faults'
@@ -49,11 +50,29 @@ export function findingEvents(question: FindingQuestion | undefined, run: UserRu
     { ...run.finding, steps: run.finding.steps.filter(({ time }) => time === undefined) },
     run,
   )
+  const events = [...parts.flatMap(one => one.events), ...named.flatMap(({ event }) => event ?? [])]
   return {
-    events: [...parts.flatMap(({ events }) => events), ...named.flatMap(({ event }) => event ?? [])],
+    events: [...events, ...groundsOf(new Set(events), run)],
     decisive: parts.find(({ decisive }) => decisive !== undefined)?.decisive,
     values: [...new Set(parts.flatMap(({ values }) => values))],
   }
+}
+
+/** The rows that a transaction has read before one of these writes, and the statements that had written them. */
+function groundsOf(events: ReadonlySet<number>, run: UserRun): number[] {
+  const requests = effectsOf(run).filter(isRequest)
+  const writes = requests.filter(one => events.has(one.index) && isWrite(one) && one.attempt?.transaction)
+  const isGround = ({ index, attempt }: UserRequest): boolean =>
+    writes.some(write => write.attempt!.transaction === attempt?.transaction && index < write.index)
+  return requests
+    .filter(one => one.writes.length === 0 && one.got.includes('{') && isGround(one))
+    .flatMap(read => {
+      const row = [...valuesIn(rowsIn(read.got)[0]!)]
+      const write = requests.findLast(
+        one => one.index < read.index && mayHaveWritten(one) && one.writes.some(read.reads),
+      )
+      return write && row.every(value => valuesIn(write.given).has(value)) ? [write.index, read.index] : read.index
+    })
 }
 
 const NONE: FindingEvents = { events: [], values: [] }
@@ -278,6 +297,8 @@ export function referenceNote(event: number | null, { difference }: UserRun): st
   }
   const { attempt, reference } = difference?.reason ?? {}
   if (attempt?.index !== event || reference === undefined || !hasSucceeded(attempt)) return ''
+  // Within a batch, it may be the statement for another record.
+  if (!surelyBelongsTo(attempt, difference!.input.id)) return ''
   const isChange = attempt.effect === 'none' && reference.isWrite && reference.effect === 'done'
   const result = short(
     resultOf(reference)

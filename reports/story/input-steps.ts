@@ -60,16 +60,18 @@ export function sentStorySteps(run: UserRun): StoryStep[] {
   const isRead = (record: PartitionOffset | null): boolean =>
     record !== null && polls.some(poll => containsRecord(poll, record) && !isHarness(poll.event.host))
   const isNamed = ids.length > 0 ? ({ id }: SentInput) => ids.includes(String(id)) : inputs.some(isAt) ? isAt : isCopied
+  // The plan may have a placeholder where the record has a value.
+  const destination = ({ record, text }: SentInput): string => {
+    const stored = record && run.timeline.partitions[record.partition]?.records[record.offset]
+    if (isRead(record)) return `${record!.partition}.`
+    return stored ? `${record.partition}: \`${short(stored)}\`.` : short(text)
+  }
   return inputs
     .filter(input => !input.isRequest && isNamed(input))
     .slice(0, MAX_INPUTS)
-    .map(({ id, text, host, time, operation, record }) => ({
-      ...untimedStep(
-        { code: 'sent' },
-        `${host} sends record ${id} to ${isRead(record) ? `${record!.partition}.` : short(text)}`,
-      ),
-      host,
-      time,
-      operation,
-    }))
+    .map(input => {
+      const { id, host, time, operation } = input
+      const text = `${host} sends record ${id} to ${destination(input)}`
+      return { ...untimedStep({ code: 'sent' }, text), host, time, operation }
+    })
 }

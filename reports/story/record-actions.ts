@@ -88,7 +88,8 @@ function sendActions(request: UserRequest, values: readonly string[], run: UserR
       : `${retriedBy} in ${who} retries by itself, and sends ${what} again`
   const sent = (rest: string, ...others: (number | undefined)[]): Action => {
     const own = actionAt({ code: 'written' }, sends + rest, request, ended, ...others)
-    return { ...own, step: { ...own.step, ...(ended !== undefined && { end: ended }) }, isTrouble: error !== undefined }
+    const step = { ...own.step, ...(ended !== undefined && { end: ended }) }
+    return { ...own, step, isTrouble: error !== undefined, key: step.text + request.given }
   }
   const end = timeline.events[ended ?? -1]
   const offset =

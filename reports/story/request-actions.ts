@@ -42,8 +42,8 @@ export function requestActions(values: readonly string[], run: UserRun): Action[
       ...actionAt({ code }, text, request, ended),
       isRoutine: routine.has(request),
       isTrouble: !isAcknowledged(request),
-      // A timer may put the time into each of its requests.
-      key: ofTimers.has(request) ? `${event.host} ${request.shape} ${error ?? request.got}` : undefined,
+      // A timer may put the time into each of its requests. Others may differ in a part that the text leaves out.
+      key: ofTimers.has(request) ? `${event.host} ${request.shape} ${error ?? request.got}` : text + request.given,
     }
     const step = attempt!.query?.end ? { ...action.step, end: ended! } : action.step
     return [{ ...action, step }, ...executionActions(request, requests.slice(nth + 1, nth + OVERTAKERS), run)]

@@ -118,7 +118,8 @@ function actionsOf(question: FindingQuestion | undefined, values: readonly strin
 
 /**
  * Marks the faults that the failure needs. Of a plan that is not shrunk, those count that hit a process, or a server
- * for which it was waiting, between its marked steps. So does the end of such a process.
+ * for which it was waiting, between its marked steps. So do the end of such a process, the error on which it acts,
+ * and the new epoch with which it sends.
  */
 function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: UserRun): RankedAction[] {
   const { events } = timeline
@@ -142,15 +143,23 @@ function withFaults(actions: readonly RankedAction[], { timeline, isMinimal }: U
       time <= (events[step.end ?? -1]?.time ?? step.time! + LATE_US)
     return clients.some(client => isBetween(client, at) || hasJustActed(client, at)) || marked.some(isAffected)
   }
+  const hasLedOn = ({ at, step: { code, time }, isTrouble }: Action): boolean => {
+    const host = events[at]?.host ?? ''
+    const next = byHost.get(host)?.find(one => one.at > at)
+    if (code === 'process-ended') return isBetween(host, at) || hasJustActed(host, at)
+    if (code === 'logged') return isTrouble === true && next?.step.time === time
+    if (code !== 'producer-initialized' || next?.step.code !== 'written' || !isBetween(host, at)) return false
+    return !actions.some(
+      one => one.step.code === code && at < one.at && one.at < next.at && events[one.at]!.host === host,
+    )
+  }
   return actions.map(action => {
-    const { at, rank, step } = action
+    const { at, rank } = action
     if (isFault(action))
       return needsAll || hasHit(at)
         ? { ...action, rank: Math.max(rank, needsAll ? Rank.Required : Rank.Marked) }
         : action
-    return step.code === 'process-ended' && (isBetween(events[at]!.host, at) || hasJustActed(events[at]!.host, at))
-      ? { ...action, rank: Math.max(rank, Rank.Marked) }
-      : action
+    return !action.isRoutine && hasLedOn(action) ? { ...action, rank: Math.max(rank, Rank.Marked) } : action
   })
 }
 

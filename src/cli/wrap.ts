@@ -9,6 +9,8 @@ const LABEL = /^[ >] *(?:\d+\. |[a-z]+(?: [a-z]+)? {2,})/
 const COMMAND = /(?<=^|: | {2})(?:\p{Cc}\[\d+m)*(?:(?:npx )?(?:kafka-)?trial|node (?:'[^']*'|\S+\.js)) .*/u
 /** Commands and quoted code count as one word, so that they can be copied. */
 const WORD = new RegExp(` *(?:${COMMAND.source}|(?:\`[^\`]*\`|[^ ])+)`, 'gu')
+/** The code in a step of a story is to be read, and may be longer than a line. */
+const STEP = /^[ >] *\d+\. /
 
 const widthOf = (text: string): number => stripVTControlCharacters(text).length
 
@@ -17,7 +19,10 @@ export function wrapped(text: string, width: number, indent = 0): string[] {
   if (widthOf(text) <= width) return [text]
   const lines: string[] = []
   let line = ''
-  for (const word of text.trimEnd().match(WORD) ?? []) {
+  const isStep = STEP.test(stripVTControlCharacters(text))
+  const partsOf = (word: string): string[] =>
+    isStep && indent + widthOf(word.trimStart()) > width ? word.match(/ *[^ ]+/g)! : [word]
+  for (const word of (text.trimEnd().match(WORD) ?? []).flatMap(partsOf)) {
     if (widthOf(line) <= indent || widthOf(line + word) <= width) line += word
     else {
       lines.push(line)

@@ -17,6 +17,7 @@ it.each([
   ['  replay  npx trial replay t5 --out x', ['  replay  npx trial replay t5 --out x']],
   ['\u001b[2m  replay  \u001b[22mtrial replay t5 -x 1', ['\u001b[2m  replay  \u001b[22mtrial replay t5 -x 1']],
   ['to go on: node a/main.js run --resume', ['to go on:', '  node a/main.js run --resume']],
+  ['> 1. runs `SELECT a, b FROM bills`.', ['> 1. runs `SELECT a, b', '     FROM bills`.']],
   ['the trial has found a failure', ['the trial has found a', '  failure']],
 ])('wraps %j below its label, and keeps code and commands whole', (line, expected) => {
   expect(wrappedLine(line, 22)).toEqual(expected)

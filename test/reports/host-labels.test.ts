@@ -35,7 +35,7 @@ it('leaves a text of the user that was cut', () => {
 it('keeps the id of a host that is also a whole text of the user', () => {
   expect(shown(['client-3', 'client-3 (billing) logs: client-3', 'client-1'], ['client-3'])).toEqual([
     'client-3',
-    'client-3 (billing) logs: client-3',
+    'client-3 (billing-1) logs: client-3',
     'feeder-1',
   ])
 })

@@ -161,7 +161,7 @@ const RESET_BECAUSE: Readonly<Record<Of<'client-position-reset'>['reason'], stri
 }
 
 const PHASES: Readonly<Record<Of<'client-transaction'>['phase'], readonly [text: string, label: string]>> = {
-  initialized: ['gets a producer id for', 'gets a producer id'],
+  initialized: ['gets a producer id for the transactional id', 'gets a producer id'],
   takeover: ['waits for a producer id, until the coordinator has ended another transaction of', 'waits for its id'],
   begin: ['begins a transaction of', 'begins a transaction'],
   commit: ['has committed the transaction of', 'transaction committed'],

@@ -156,6 +156,11 @@ describe('the cause of a wrong result', () => {
     expect(trace.checkedBy(COUNTER).cause).toBe('stale-view')
   })
 
+  it('is no stale view if the record was appended only after the read', () => {
+    const trace = added().send(1, '8', null).end(1).invoke(2, 'read').end(2, 0).send(1, '8', 0).fetch(2, 0)
+    expect(trace.checkedBy(COUNTER).cause).not.toBe('stale-view')
+  })
+
   it('is a record that the reader fetched twice', () => {
     const trace = added().send(1, '8', 0).end(1).fetch(2, 0).fetch(2, 0).invoke(2, 'read').end(2, 16)
     expect(trace.checkedBy(COUNTER).cause).toBe('not-idempotent')

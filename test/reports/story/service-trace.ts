@@ -10,6 +10,8 @@ import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 export class ServiceTrace {
+  /** The leader asks the transaction coordinator first, so an append does not directly follow from its request. */
+  verifiesPartitions = false
   readonly trace = new ColumnarTrace()
   /** The source line of each send. It is null for a real process, whose lines are unknown. */
   lineOfSends: string | null = 'billing.js:12'
@@ -46,7 +48,7 @@ export class ServiceTrace {
     this.trace.frame('sent', time, traced)
     this.trace.cause = this.trace.length - 1
     this.trace.frame('delivered', time + 1_000, traced)
-    this.trace.cause = this.trace.length - 1
+    this.trace.cause = this.verifiesPartitions ? -1 : this.trace.length - 1
     stampOffsets(records, 0, offset, 0)
     this.batches.set(`${this.broker} ${topic} ${offset}`, records)
     const batch = { baseOffset: offset, lastOffset: lastOffsetOf(records, 0), crc: crcOf(records, 0), producerId }

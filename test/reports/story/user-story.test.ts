@@ -40,6 +40,13 @@ describe('the story of a service', () => {
     ])
   })
 
+  it('tells the append of a batch whose partition the leader has had verified', () => {
+    const run = read()
+    run.verifiesPartitions = true
+    run.bill(1_100_000, A, 7, BILL, 5).confirm(1_110_000, A, 7)
+    expect(linesOf(run).at(-1)).toContain('broker-1 appends it at offset 7')
+  })
+
   it('leaves out starting up and empty polls, but not what a restarted process loads', () => {
     const start = (run: ServiceTrace, time: number, rows: string) =>
       run
@@ -59,6 +66,41 @@ describe('the story of a service', () => {
       run.query(time, A, INSERT, null).fail(time + 1_000, A, '53100 full')
     const failed = `> client-3 runs \`${INSERT}\`, but gets the error 53100 full`
     expect(linesOf(run).slice(1)).toEqual([`${failed}.`, `${failed} (40 times in all).`])
+  })
+
+  it('does not fold statements that differ only in a part that is left out', () => {
+    const run = read()
+    for (const nth of [1, 2, 3])
+      run.query(
+        1_100_000 + nth * 10_000,
+        A,
+        `SELECT ${'1 + '.repeat(50)}${nth}${' + 1'.repeat(50)}`,
+        'SELECT 1 {"n":1}',
+      )
+    expect(linesOf(run).filter(line => line.includes(' runs '))).toHaveLength(3)
+  })
+
+  it('leaves out the columns of a long statement before its values', () => {
+    const columns = Array.from({ length: 12 }, (_, nth) => `"long_column_${nth}"`).join(', ')
+    const values = `VALUES (1000017, NULL, NULL, NULL, '${'a'.repeat(60)}')`
+    const run = read().query(1_100_000, A, `INSERT INTO bills (${columns}) ${values}`, 'INSERT 0 1')
+    expect(linesOf(run)[1]).toContain(`("long_column_0", …, "long_column_11") ${values}`)
+  })
+
+  it('marks what a transaction has read before a repeated write, and the statement that had written that', () => {
+    const run = read()
+    const statements = [
+      ['UPDATE positions SET next = 3', 'UPDATE 1', false],
+      ['SELECT name FROM customers', 'SELECT 1 {"name":"a"}', false],
+      ['BEGIN', 'BEGIN', true],
+      ['SELECT next FROM positions', 'SELECT 1 {"next":3}', true],
+      [INSERT, 'INSERT 0 1', true],
+      ['COMMIT', 'COMMIT', false],
+    ] as const
+    for (const [nth, [sql, result, isOpen]] of statements.entries())
+      run.query(1_100_000 + nth * 10_000, nth < 2 ? B : A, sql, result, isOpen)
+    const marks = linesOf(run, TWICE).flatMap(line => (/positions|customers/.test(line) ? line[0] : []))
+    expect(marks).toEqual(['>', ' ', '>'])
   })
 
   it('selects from a long run, and counts the rest', () => {

@@ -118,7 +118,8 @@ function damageOf(
   const [step] = steps
   if (step === undefined) return []
   const subject = count(steps.length, step.request === undefined ? 'record' : 'request')
-  return [{ limit, amount: steps.length, step, text: `${subject}, such as ${step.id}, ${describe(step)}` }]
+  const example = steps.length === 1 ? step.id : `such as ${step.id}`
+  return [{ limit, amount: steps.length, step, text: `${subject}, ${example}, ${describe(step)}` }]
 }
 
 /**
