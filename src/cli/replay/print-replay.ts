@@ -39,7 +39,7 @@ export function printReplay(replayed: Replayed, output: CliOutput): void {
   if (replayed.versionNote !== undefined) output.line(replayed.versionNote)
   if (failures.length === 0 || output.verbose) printChecked(replayed, output)
   if (run !== undefined) printRun(run, output)
-  if (pin !== undefined) printPin(pin, output)
+  if (pin !== undefined && !hasRisk(replayed)) printPin(pin, output)
   if (failures.length === 0 && pendingReport !== undefined) output.note(`  report       ${pendingReport.path}`)
   if (replayed.excusesClusterBug) output.line(`${verdict}: ${reason ?? 'nothing else was found'}; ${NOT_FAILING}`)
   else if (failures.length > 0 && reason !== undefined) output.line(`${verdict}: ${reason}`)
