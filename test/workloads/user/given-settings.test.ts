@@ -123,10 +123,10 @@ it('a topic has the settings of both `feeds` and `writes`, and `feeds` wins with
   const service = serviceWith({
     entry,
     feeds: [{ name: 'a', configs: { [UNCLEAN]: 'true' } }],
-    writes: [{ name: 'a', replicationFactor: 2, configs: { [MIN_ISR]: '1', [UNCLEAN]: 'false', 'segment.ms': 'x' } }],
+    writes: [{ name: 'a', replicationFactor: 2, configs: { [MIN_ISR]: '1', [UNCLEAN]: 'false' } }],
   })
   expect(durabilityOf(plansOf(service, 1)[0]!)).toEqual([2, 1, true])
-  expect(settingWarnings(service.given, 0)).toHaveLength(2)
+  expect(settingWarnings(service.given, 0)).toHaveLength(1)
 })
 
 const CALM = { brokers: 4, families: [], chaosMs: 500, profile: 'safe' } as const
