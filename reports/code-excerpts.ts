@@ -3,7 +3,8 @@ import { showInvisible } from '../src/base/plain-text.ts'
 import { masked } from '../src/base/secrets/secrets.ts'
 import { type CodeExcerpts, placeOf } from './page/code-frame.ts'
 
-const CONTEXT = 5
+/** The mistake is often in the handler around a call, and not on its line. */
+const CONTEXT = 12
 const MAX_PLACES = 200
 const MAX_LINE = 200
 

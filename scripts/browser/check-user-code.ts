@@ -44,6 +44,8 @@ async function checkCursor(page: Page): Promise<void> {
   await page.click('#tab-step')
   assert.match(await textOf(page, '.code .marked'), /^await consumer\.commitOffsets/m, 'an instance is at its commit')
   assert.match(await textOf(page, '.code .marked + span'), /writeBill/, 'the frame has the line that never ran')
+  await page.click('.code summary')
+  assert.match(await textOf(page, '.code details[open] .frame'), /consumer\.subscribe/, 'more of the file unfolds')
   const logged = await textOf(page, '#tab-console')
   await page.click('#tab-database')
   assert.deepEqual(await textsOf(page, '#database li'), [], 'no row is written yet')

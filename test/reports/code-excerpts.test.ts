@@ -10,11 +10,13 @@ afterEach(forgetSecrets)
 const LINES = Array.from({ length: 40 }, (_, index) => `    line(${index + 1})`).join('\r\n')
 
 it('keeps only lines near a place, and nothing of unknown files and lines', () => {
-  const code = codeExcerpts(['a.ts:2', 'a.ts:20', 'b.ts:41', 'gone.ts:1'], file =>
+  const code = codeExcerpts(['a.ts:2', 'a.ts:30', 'b.ts:41', 'gone.ts:1'], file =>
     file === 'gone.ts' ? undefined : LINES,
   )
   expect(Object.keys(code)).toEqual(['a.ts'])
-  expect(Object.keys(code['a.ts']!).join(' ')).toBe('1 2 3 4 5 6 7 15 16 17 18 19 20 21 22 23 24 25')
+  expect(Array.from({ length: 40 }, (_, index) => index + 1).filter(line => !(line in code['a.ts']!))).toEqual([
+    15, 16, 17,
+  ])
   const frame = frameOf(code, 'a.ts', [20], 1)
   expect(frame.map(({ number, isMarked, pieces }) => [number, isMarked, pieces[0]![0]])).toEqual([
     [19, false, 'line(19)'],

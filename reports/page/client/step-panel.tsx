@@ -1,6 +1,6 @@
 /** The tab of the selected step: its line of code, its request and response, and its causes. */
 import { DATABASE_TITLES } from '../../../src/base/database-titles.ts'
-import { frameOf, placeOf } from '../code-frame.ts'
+import { type FrameLine, frameOf, placeOf } from '../code-frame.ts'
 import { firstAtLeast } from '../search-sorted.ts'
 import { shownTime } from '../shown-time.ts'
 import type { MessageBodies } from './bodies.ts'
@@ -76,40 +76,59 @@ interface Source {
   readonly note: string
 }
 
-/** A step has only its own line. For the end of a process, and between steps, it is the last line that was reached. */
+/**
+ * A step has only its own line. For an automatic commit, the end of a process, and between steps, it is the last line
+ * that was reached.
+ */
 function sourceOf({ run, selected, cursor }: ExplorerState): Source | undefined {
   const { events } = run.timeline
   const step = run.data.story[selected]
   if (step?.source) return { source: step.source, note: '' }
   const own = events[step?.event ?? -1]
-  if (step !== undefined && own?.kind !== 'stopped') return undefined
+  if (step !== undefined && own?.kind !== 'stopped' && step.code !== 'committed') return undefined
   const last = events
     .slice(0, firstAtLeast(run.eventTimes, cursor + 1))
-    .findLast(({ source, host }) => source !== null && host === (own?.host ?? host))
+    .findLast(
+      ({ source, host }) =>
+        source !== null && host === (step?.code === 'committed' ? step.client : (own?.host ?? host)),
+    )
   return last && { source: last.source!, note: `last call of ${last.host}, at ${shownTime(last.time)}` }
 }
 
 function Code({ run, source, note }: Source & { run: Run }) {
   const { file, line } = placeOf(source)
+  const linesWithin = (context: number): FrameLine[] => frameOf(run.data.user?.code ?? {}, file, [line], context)
+  const near = linesWithin(CONTEXT)
+  const all = linesWithin(Infinity)
   return (
     <div class="code">
       <h3>
         {source} <span class="dim">{note}</span>
       </h3>
-      <code class="frame">
-        {frameOf(run.data.user?.code ?? {}, file, [line], CONTEXT).map(({ number, isMarked, pieces }) => (
-          <span key={number} class={isMarked ? 'marked' : ''} data-line={number}>
-            <span>
-              {pieces.map(([text, kind]) => (
-                <span class={kind}>{text}</span>
-              ))}
-            </span>
-          </span>
-        ))}
-      </code>
+      <Frame lines={near} />
+      {all.length > near.length && (
+        <details>
+          <summary>More of this file</summary>
+          <Frame lines={all} />
+        </details>
+      )}
     </div>
   )
 }
+
+const Frame = ({ lines }: { lines: readonly FrameLine[] }) => (
+  <code class="frame">
+    {lines.map(({ number, isMarked, pieces }) => (
+      <span key={number} class={isMarked ? 'marked' : ''} data-line={number}>
+        <span>
+          {pieces.map(([text, kind]) => (
+            <span class={kind}>{text}</span>
+          ))}
+        </span>
+      </span>
+    ))}
+  </code>
+)
 
 function Exchange({ state, bodies }: Props) {
   const { run, selected, shownMessages } = state
