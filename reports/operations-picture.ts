@@ -88,7 +88,8 @@ function faultBars(bars: readonly OperationBar[], { history, timeline }: Finding
       process: `fault ${at}`,
       lane: 'fault',
       note: '',
-      f: text,
+      // The text of a picture has no markup for code.
+      f: text.replaceAll('`', ''),
       outcome: 'fail',
       isFault: true,
     }

@@ -47,7 +47,7 @@ export function barsHtml(drawn: readonly OperationBar[], total: number): string 
   const has = (test: (one: PageOperation) => boolean, text: string): string =>
     drawn.some(test) ? `<span>${text}</span>` : ''
   return `<div class="picture" tabindex="0" role="region" aria-label="Operations">${operationsSvg(drawn)}</div>
-<p class="legend">${has(one => one.order !== null, '① an order that explains the responses before')}${has(({ part }) => part === 'impossible', '✗ no order explains it')}${has(({ part }) => part === 'evidence', '! evidence of the finding')}${has(({ outcome }) => outcome === 'info', 'dashed: outcome unknown, it may take effect at any later time')}<span>${drawn.filter(({ isFault }) => !isFault).length} of ${total} operations are drawn</span></p>`
+<p class="legend">${has(one => one.order !== null, '① an order that explains the responses before')}${has(({ part }) => part === 'impossible', '✗ the first result that no order explains; later ones may be wrong too')}${has(({ part }) => part === 'evidence', '! evidence of the finding')}${has(({ outcome }) => outcome === 'info', 'dashed: outcome unknown, it may take effect at any later time')}<span>${drawn.filter(({ isFault }) => !isFault).length} of ${total} operations are drawn</span></p>`
 }
 
 export function cycleHtml(cycle: ReportedCycle): string {
