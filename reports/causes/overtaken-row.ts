@@ -1,10 +1,10 @@
 /** Detects a relay that took a later row of a key while an earlier one had been taken, but was not yet sent. */
+import { isInSink } from '../story/finding-fields.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { evidenceFor } from '../../checkers/evidence/evidence.ts'
 import { isWrite, type UserRequest } from '../chain/effects.ts'
 import { inputTrails } from '../chain/input-trails.ts'
 import type { Trail } from '../chain/trails.ts'
-import { isInSink } from '../story/row-match.ts'
 import { claim } from './proofs.ts'
 import type { Detector } from './detector.ts'
 

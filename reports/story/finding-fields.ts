@@ -4,12 +4,12 @@
  */
 import { type Cause, losesWork } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
-import { builtInEvidence, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { builtInEvidence, callEvidenceOf, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Attempt } from './attempts.ts'
-import { isInSink } from './row-match.ts'
 
 /**
  * Returns the entry for the `sinks` setting with which a user can declare this failure acceptable, or an empty string
@@ -83,4 +83,31 @@ function stringsIn(value: Json, depth: number): string[] {
   if (typeof value === 'string') return [value]
   if (typeof value !== 'object' || value === null || depth === 0) return []
   return Object.values(value).flatMap(part => stringsIn(part, depth - 1))
+}
+
+/** A story about more records than this is too hard to follow. The HTML report lists them all. */
+export const MAX_INPUTS = 3
+
+/**
+ * Returns the ids of the inputs that the story follows. Many inputs may write one row, and the checker can only guess
+ * which is responsible, so the inputs that the cause names are preferred.
+ */
+export function followedIds(finding: Finding, cause: Cause | undefined): readonly string[] {
+  // The calls of an API have steps of their own, which name them by their callers.
+  if (callEvidenceOf(finding) !== undefined) return []
+  const named = [cause?.evidence['id'], cause?.evidence['laterId'], cause?.evidence['ids']].flat()
+  const writers = stateEvidenceOf(finding)?.writers.filter(({ id }) => named.includes(id)) ?? []
+  return writers.length === 0 ? reportedIds(finding) : writers.slice(0, MAX_INPUTS).map(({ id }) => String(id))
+}
+
+/**
+ * Returns whether an attempt's sink is the one that a finding names. In an HTTP endpoint, `*` matches one path segment.
+ */
+export function isInSink(attemptSink: string, reportedSink: string): boolean {
+  if (parseSink(reportedSink).kind !== 'call') return isSameSink(attemptSink, reportedSink)
+  const [segments, pattern] = [attemptSink.split('/'), reportedSink.split('/')]
+  return (
+    segments.length === pattern.length &&
+    pattern.every((segment, index) => segment === '*' || segment === segments[index])
+  )
 }

@@ -1,11 +1,8 @@
 /**
  * Builds the first steps in the story of a user's code, which show the records and requests that the failure is about.
  */
-import type { Cause } from '../../checkers/catalogue/mistakes.ts'
-import type { Finding } from '../../checkers/contract.ts'
-import { callEvidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { type PartitionOffset, containsRecord } from './find-subject.ts'
-import { reportedIds } from './finding-fields.ts'
+import { followedIds, MAX_INPUTS } from './finding-fields.ts'
 import { type StoryStep, untimedStep } from './story.ts'
 import { namedRecords } from './finding-events.ts'
 import { short, type UserRun } from './action.ts'
@@ -27,21 +24,6 @@ export interface SentInput {
   readonly operation: number
   /** The record's partition and offset. It is null for a request, and if no client learned the offset. */
   readonly record: PartitionOffset | null
-}
-
-/** A story about more records than this is too hard to follow. The HTML report lists them all. */
-export const MAX_INPUTS = 3
-
-/**
- * Returns the ids of the inputs that the story follows. Many inputs may write one row, and the checker can only guess
- * which is responsible, so the inputs that the cause names are preferred.
- */
-export function followedIds(finding: Finding, cause: Cause | undefined): readonly string[] {
-  // The calls of an API have steps of their own, which name them by their callers.
-  if (callEvidenceOf(finding) !== undefined) return []
-  const named = [cause?.evidence['id'], cause?.evidence['laterId'], cause?.evidence['ids']].flat()
-  const writers = stateEvidenceOf(finding)?.writers.filter(({ id }) => named.includes(id)) ?? []
-  return writers.length === 0 ? reportedIds(finding) : writers.slice(0, MAX_INPUTS).map(({ id }) => String(id))
 }
 
 /** Returns the steps in which the trial sends the records that the finding names. */

@@ -5,30 +5,17 @@
 import type { ServiceRun } from './service-run.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { groupBy } from '../../src/base/group-by.ts'
-import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Attempt } from './attempts.ts'
 import { sinksOf, readsFrom } from './service-queries.ts'
 import { idsIn, observedEvents } from './observed-events.ts'
-import { reportedIds } from './finding-fields.ts'
+import { reportedIds, isInSink } from './finding-fields.ts'
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 
 type Cell = readonly [column: string, value: string]
 
 /** Captures the column and the value in `account = 7` or `"account":"7"`. */
 const EQUALITY = /\b(\w+)["`]?\s*[=:]\s*['"]?(-?\d+)(?![\w.-])/g
-
-/**
- * Returns whether an attempt's sink is the one that a finding names. In an HTTP endpoint, `*` matches one path segment.
- */
-export function isInSink(attemptSink: string, reportedSink: string): boolean {
-  if (parseSink(reportedSink).kind !== 'call') return isSameSink(attemptSink, reportedSink)
-  const [segments, pattern] = [attemptSink.split('/'), reportedSink.split('/')]
-  return (
-    segments.length === pattern.length &&
-    pattern.every((segment, index) => segment === '*' || segment === segments[index])
-  )
-}
 
 export const sinksWritten = ({ sink, query }: Attempt): readonly string[] => (query ? sinksOf(query.data) : [sink])
 

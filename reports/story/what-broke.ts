@@ -5,7 +5,7 @@
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { BatchCell, Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
-import { lastTroubleOf } from '../trace/timeline/causes.ts'
+import { lastTroubleOf } from '../trace/timeline/earlier-events.ts'
 import { checkerStorySteps, type FindingRun } from './checker-steps.ts'
 import { firstEventFrom } from './events-at.ts'
 import type { Removal } from './removals.ts'

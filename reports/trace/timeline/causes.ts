@@ -12,9 +12,10 @@
  * If a fault has begun after the cause found by rule 5 or 6, and still lasts on the host of the event, the fault is the
  * cause: the host acts on old knowledge.
  */
-import { type EventCode, faultBegunIn, groupLeftIn, isComeback, isMark } from './event-codes.ts'
+import { beginningOf, isOn, lastTroubleOf, lastWhere } from './earlier-events.ts'
+import { type EventCode, groupLeftIn, isComeback, isMark } from './event-codes.ts'
 import { leaderCause } from './leader-causes.ts'
-import type { FaultSpan, Timeline, TimelineEvent } from './timeline.ts'
+import type { Timeline, TimelineEvent } from './timeline.ts'
 import { WHOLE_ID } from '../../../src/base/record-ids.ts'
 
 export interface CausalLink {
@@ -27,8 +28,6 @@ export interface CausalLink {
 const LONGEST_CHAIN = 12
 /** At most this many messages are followed back, to what their senders knew. */
 const MAX_MESSAGES = 6
-/** Events that are looked at on the way back to a related one. */
-const MAX_EVENTS = 5_000
 /** An event that follows its message later than this has waited. A message that arrives later than this was delayed. */
 const WAIT_US = 20_000
 /** Events that follow from a decision. They do not explain why it was made. */
@@ -211,27 +210,10 @@ const BROKER_CHANGES: ReadonlySet<EventCode> = new Set([
   'unclean-replica-trusted',
   'zk-session-expired',
 ])
-/** A broker that was away longer ago than this explains nothing. */
-const AWAY_US = 10_000_000
 
 /** Whether no message has just led to the event: a member that leaves says so, and one that is silent is removed. */
 const isByTimer = ({ messages }: Timeline, { message, time }: TimelineEvent): boolean =>
   message < 0 || time - messages.arrivedAt[message]! >= WAIT_US
-
-/** The last end, restart or fault of a host in the time before an event; -1: none. */
-export function lastTroubleOf({ events, faults }: Timeline, index: number, host: string): number {
-  const since = events[index]!.time - AWAY_US
-  const restarted = lastWhere(
-    events,
-    index,
-    event => event.host === host && event.time >= since && (event.kind === 'stopped' || isComeback(event)),
-  )
-  if (restarted >= 0) return restarted
-  const fault = faults.findLast(
-    one => one.from <= events[index]!.time && (one.to ?? Infinity) >= since && isOn(one, host),
-  )
-  return fault === undefined ? -1 : beginningOf(events, fault)
-}
 
 /** A timeout: a fault kept a message from an end of the connection on which the host has waited. */
 function faultDuringWait({ faults, events, messages, hosts }: Timeline, event: TimelineEvent): number {
@@ -278,17 +260,6 @@ function faultThatDelayed({ faults, events, messages, hosts }: Timeline, message
   return fault === undefined ? -1 : beginningOf(events, fault)
 }
 
-/** A rolling restart lists only its first server, but goes through all of them. */
-export const isOn = ({ hosts, involved = [], kind, setting }: Omit<FaultSpan, 'from' | 'to'>, host: string): boolean =>
-  hosts.includes(host) ||
-  involved.includes(host) ||
-  setting?.of === host ||
-  (kind === 'rolling-restart' && !host.startsWith('client'))
-
-/** Index of the event with which a fault began; -1: none. */
-export const beginningOf = (events: readonly TimelineEvent[], fault: FaultSpan): number =>
-  events.findIndex(event => event.time === fault.from && faultBegunIn(event) === fault.id)
-
 /** Index of the last event on a host until a time that concerns the same as a later one; -1: none. */
 function lastRelated({ events, hosts }: Timeline, later: number, host: string, time: number): number {
   const event = events[later]!
@@ -317,16 +288,6 @@ function lastRelated({ events, hosts }: Timeline, later: number, host: string, t
 
 /** Of these there are many in a row, and one is not the reason for the next. */
 const SERIES: ReadonlySet<TimelineEvent['kind']> = new Set(['appended', 'committed-offset', 'polled', 'database'])
-
-export function lastWhere(
-  events: readonly TimelineEvent[],
-  before: number,
-  isWanted: (event: TimelineEvent) => boolean,
-): number {
-  for (let index = before - 1; index >= Math.max(0, before - MAX_EVENTS); index--)
-    if (isWanted(events[index]!)) return index
-  return -1
-}
 
 /** Whether a text contains the name, and not only as part of a longer name. */
 export function hasName(text: string, name: string): boolean {

@@ -4,7 +4,7 @@
  * all the same, and something was wrong with the replicas that had them. Also says why records were committed that some
  * replicas lack.
  */
-import { beginningOf, isOn, lastWhere } from './causes.ts'
+import { beginningOf, isOn, lastWhere } from './earlier-events.ts'
 import { isSameBatch } from './same-batch.ts'
 import type { BatchCell, FaultSpan, PartitionTimeline, Timeline } from './timeline.ts'
 import { valueAt } from './track.ts'

@@ -3,7 +3,7 @@
  * If a new leader lacks knowledge that the previous one had, its election is the cause.
  */
 import { isComeback } from './event-codes.ts'
-import { lastTroubleOf, lastWhere } from './causes.ts'
+import { lastTroubleOf, lastWhere } from './earlier-events.ts'
 import type { Timeline, TimelineEvent } from './timeline.ts'
 
 /** Events that follow from an election: a new leader knows only its own log and what others have stored. */

@@ -143,3 +143,11 @@ function encodeVersioned(name: string, version: number, tag: number, body: objec
   message.encode(writer, transferred)
   return writer.bytes
 }
+
+/**
+ * A record without effect, for `--fix deposed-coordinator-answers`. Committing it proves that no newer coordinator had
+ * taken over before the response.
+ */
+export function recordWithoutEffect(group: string): CoordinatorRecord {
+  return { type: 'OffsetCommit', version: 0, key: { group, topic: '', partition: -1 }, value: null }
+}

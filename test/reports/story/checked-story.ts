@@ -7,9 +7,9 @@
  * 4. It tells all events that prove a cause, and has one decisive step.
  * 5. In the story of a user's code, each step has the time, the actor and the outcome of its event.
  */
+import { followedIds } from '../../../reports/story/finding-fields.ts'
 import assert from 'node:assert/strict'
 import { buildStory as build, type StoryInput } from '../../../reports/story/build-story.ts'
-import { followedIds } from '../../../reports/story/input-steps.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
 import { violationOf } from '../../../reports/story/violation.ts'
 import { hasName } from '../../../reports/trace/timeline/causes.ts'

@@ -128,7 +128,9 @@ describe('a service with a schema registry', LONG, () => {
     const { digests } = await run(trace)
     expect((await run()).digests).toEqual(digests)
     const { partitions, events } = buildTimeline(trace, { servers: [], faults: [] })
-    expect(partitions['trips-0']!.records[0]).toBe(`slow: {"tripId":${slow},"from":{"city":"Oslo"},"note":null} [slow: 1]`)
+    expect(partitions['trips-0']!.records[0]).toBe(
+      `slow: {"tripId":${slow},"from":{"city":"Oslo"},"note":null} [slow: 1]`,
+    )
     expect(partitions['fares-0']!.records[0]).toBe(`{"trip":${slow},"city":"Oslo"}`)
     expect(events.filter(({ text }) => text.includes(`${slow}`) && text.includes('Oslo'))).toHaveLength(1)
   })

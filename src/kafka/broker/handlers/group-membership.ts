@@ -3,13 +3,13 @@
  * ConsumerGroupHeartbeat of KIP-848, ShareGroupHeartbeat of KIP-932.
  */
 import type { Task } from '../../../base/task.ts'
+import { recordWithoutEffect } from '../../coordinator/coordinator-record.ts'
 import { validateShareHeartbeat } from '../../coordinator/group/share/heartbeat.ts'
 import type { RequestSender } from '../../coordinator/group/classic/messages.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
-import { recordWithoutEffect } from './group-offsets.ts'
 
 /** From this version on, LeaveGroup names several members. */
 const LEAVE_BATCH_VERSION = 3

@@ -5,7 +5,7 @@
  */
 import { partitionName } from '../../../base/partition-name.ts'
 import type { Future, Task } from '../../../base/task.ts'
-import type { CoordinatorRecord } from '../../coordinator/coordinator-record.ts'
+import { recordWithoutEffect } from '../../coordinator/coordinator-record.ts'
 import { coordinatorError } from '../../coordinator/coordinator-errors.ts'
 import type { GroupScope } from '../../coordinator/group/group-shard.ts'
 import { commitOffsets, commitTransactionalOffsets } from '../../coordinator/group/offsets/commit.ts'
@@ -337,14 +337,6 @@ function readLatest<T>(
   return requireStable && controlPlane.release.waitsForStableOffsets
     ? groups.readLatest(groupId, 'fetch-offsets', read)
     : undefined
-}
-
-/**
- * A record without effect, for `--fix deposed-coordinator-answers`. Committing it proves that no newer coordinator had
- * taken over before the response.
- */
-export function recordWithoutEffect(group: string): CoordinatorRecord {
-  return { type: 'OffsetCommit', version: 0, key: { group, topic: '', partition: -1 }, value: null }
 }
 
 export function* handleOffsetDelete(context: BrokerContext, request: RpcRequest<'OffsetDelete'>): Task<void> {

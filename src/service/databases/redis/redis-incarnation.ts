@@ -10,7 +10,7 @@ import type { EverySecond } from './durability.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { RedisProcess } from './redis-process.ts'
 import { sizeOfCommand } from './resp.ts'
-import { RedisSession } from './redis-session.ts'
+import { MAX_TIMER_MS, RedisSession } from './redis-session.ts'
 
 export class RedisIncarnation {
   readonly machine: StoreMachine
@@ -91,6 +91,3 @@ export class RedisIncarnation {
     this.expiry = { at, timer }
   }
 }
-
-/** Longer than any trial. */
-export const MAX_TIMER_MS = 86_400_000

@@ -9,7 +9,7 @@ import { idsIn } from '../../side-effects.ts'
 import type { Wire } from '../stores/real-server.ts'
 import type { StoreClient, StoreSession } from '../stores/store-machine.ts'
 import { isNothingYet, waitOf, withLastIds } from './blocking.ts'
-import { MAX_TIMER_MS, type RedisIncarnation } from './redis-incarnation.ts'
+import type { RedisIncarnation } from './redis-incarnation.ts'
 import { commandText, isChatter, replyText } from './redis-transcript.ts'
 import * as resp from './resp.ts'
 import { type Command, error, itemsOf, list, OK, type Reply, textOf } from './resp.ts'
@@ -320,3 +320,6 @@ export class RedisSession implements StoreSession {
     if (refusal !== undefined) this.redis.machine.refuse(...refusal)
   }
 }
+
+/** Longer than any trial. */
+export const MAX_TIMER_MS = 86_400_000
