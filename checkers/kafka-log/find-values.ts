@@ -276,7 +276,7 @@ function abortedRead(story: Story, send: SendRecord) {
     },
     steps: story.ordered(...story.sending(send), story.committedRead(send)),
     contradiction:
-      `Record ${show(send.value)} is not in ${show(key)}, because its send failed; however, a reader got it at ` +
+      `Record ${show(send.value)} must not be read from ${show(key)}, because its send failed; however, a reader got it at ` +
       `offset ${offset}.`,
     key,
     offset,
