@@ -59,6 +59,22 @@ it.each([fromFile, fromToken])('a stored plan keeps its fixes, and loses the fie
   for (const field of ['mends', 'waitsForTimers', 'timing.startUs']) expect(plan).not.toHaveProperty(field)
 })
 
+it.each([{ mends: [] }, { mends: undefined }])('a stored plan keeps the fixes that a user has added: %j', former => {
+  const plan = fromFile({ ...STORED.plan, ...former, fixes: ['KAFKA-14359'] })
+  expect(plan).toEqual({ ...fromFile(STORED.plan), fixes: ['KAFKA-14359'] })
+})
+
+it('a plan that does not repeat the format of its file gets a token', () => {
+  const plan = fromFile(without(fromFile(STORED.plan), ['format']) as Plan)
+  const token = encodeToken({ plan, eventBits: 0, historyBits: 0, buildBits: 0, witnessBits: 0 })
+  expect(decodeToken(token).plan.operations).toEqual(plan.operations)
+})
+
+it('a file of a later format is refused as such, and not as damaged', () => {
+  const file = JSON.stringify({ format: PLAN_FORMAT + 1, plan: { renamed: true } })
+  expect(() => parsePlanFile(file, 'plan.json')).toThrow(`has plan format ${PLAN_FORMAT + 1}`)
+})
+
 it('a stored plan gets the settings that it lacks', () => {
   const plan = withCluster({ server: without(STORED.plan.cluster.server, ['groupMaxSize']) })
   expect(fromFile(plan).cluster.server.groupMaxSize).toBe(DEFAULT_SERVER_CONFIG.groupMaxSize)

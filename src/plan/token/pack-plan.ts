@@ -8,7 +8,6 @@
  */
 import { createRequire } from 'node:module'
 import type * as Pako from 'pako'
-import { TrialError } from '../../base/trial-error.ts'
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts'
 import { abbreviate, expand } from './abbreviate.ts'
 import { PLAN_FORMAT, type Plan } from '../plan.ts'
@@ -144,9 +143,8 @@ const hasListed = (value: unknown): boolean => JSON.stringify(value).includes(`"
 /** The scale of a plan in percent, from a timeout that is 200 ms at scale 100. */
 const scaleOf = (plan: Pick<Plan, 'cluster'>): number => Math.round(plan.cluster.server.quorumElectionTimeoutMs / 2)
 
-/** Omits `swarm`, which only describes how the plan was generated. */
-export function packPlan({ swarm: _, format, ...plan }: Plan): Uint8Array {
-  if (format !== PLAN_FORMAT) throw new TrialError('internal', `tokens hold plans of format ${PLAN_FORMAT} only`)
+/** Omits `format`, which the plan in a file may lack, and `swarm`, which only describes how the plan was generated. */
+export function packPlan({ swarm: _swarm, format: _format, ...plan }: Plan): Uint8Array {
   const scale = scaleOf(plan)
   const marker = new Marker(scale)
   const text = encodeUtf8(JSON.stringify(abbreviate(marker.mark(plan, ''), hasListed)))

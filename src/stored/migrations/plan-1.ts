@@ -20,23 +20,28 @@ interface Switches {
 /** These switched on what is now the only behaviour. */
 const DROPPED = ['skipsEmptyPolls', 'waitsForTimers', 'mayLeaveTopics', 'readsItems', 'sendsAllForms'] as const
 
-interface FirstPlan extends Omit<Plan, 'fixes'>, Partial<Record<(typeof DROPPED)[number], true>> {
-  readonly mends: Plan['fixes']
+interface FirstPlan extends Omit<Plan, 'format' | 'fixes'>, Partial<Record<(typeof DROPPED)[number], true>> {
+  readonly format: 1
+  readonly mends?: Plan['fixes']
+  /** A user who edits the file may give today's name. */
+  readonly fixes?: Plan['fixes']
   readonly timing: PlanTiming & { readonly startUs?: number }
 }
 
+/** A token does not store the format of its plan, so there format 1 is recognised by its field `mends`. */
+const isFirst = (stored: Plan | FirstPlan): stored is FirstPlan => stored.format === 1 || 'mends' in stored
+
 /**
- * A token does not store the format of its plan, so format 1 is recognised by its field `mends`.
  * @param stored may be damaged, since plans are checked afterwards
  * @param build that of the plan file
  */
 export function migratedPlan(stored: Plan | FirstPlan, build?: string): Plan {
-  if (!('mends' in stored)) return stored
-  const { mends, cluster, operations, timing } = stored
+  if (!isFirst(stored)) return stored
+  const { mends = [], fixes = [], cluster, operations, timing } = stored
   return {
     ...without(stored, ['mends', ...DROPPED]),
     format: PLAN_FORMAT,
-    fixes: mends,
+    fixes: [...new Set([mends, fixes].flat())],
     cluster: cluster?.server ? migratedCluster(cluster, build) : cluster,
     operations: Array.isArray(operations) && operations.every(Boolean) ? withRecovery(operations) : operations,
     timing: timing && without(timing, ['startUs']),

@@ -77,7 +77,14 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
       'a .trial.json file has the fields format, build, plan and digests',
     )
   }
-  // This comes first, because the inputs of a newer format would be reported as damaged.
+  // The formats come first, because the content of a newer format would be reported as damaged.
+  if (!fits(wholeWithin(1, PLAN_FORMAT), file.format)) {
+    throw new TrialError(
+      'input',
+      `'${name}' has plan format ${String(file.format)}, this version reads formats up to ${PLAN_FORMAT}`,
+      'use the version of kafka-trial that wrote it',
+    )
+  }
   const recording = file.plan.served?.format
   if (typeof recording === 'number' && recording > RECORDING_FORMAT)
     throw new TrialError(
@@ -99,13 +106,6 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
   const wrong = findMismatch(pinSchema, file)
   if (wrong !== undefined)
     throw new TrialError('input', `'${name}' has a damaged field ${wrong.path}`, `it must be ${wrong.expected}`)
-  if (!fits(wholeWithin(1, PLAN_FORMAT), file.format)) {
-    throw new TrialError(
-      'input',
-      `'${name}' has plan format ${String(file.format)}, this version reads formats up to ${PLAN_FORMAT}`,
-      'use the version of kafka-trial that wrote it',
-    )
-  }
   return { ...file, plan } as PlanFile
 }
 
