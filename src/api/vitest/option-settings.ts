@@ -23,8 +23,8 @@ export interface OptionSettings {
   readonly names: ReadonlySet<string>
 }
 
-/** @throws TrialError('usage') for a value of the wrong type */
-export function settingsOf(options: RunTrialsOptions, warn: (sentence: string) => void): OptionSettings {
+/** @throws TrialError('usage') for an unknown option, or a value of the wrong type */
+export function settingsOf(options: RunTrialsOptions): OptionSettings {
   const given: Record<string, unknown> = typeof options === 'object' ? { ...options } : {}
   const settings: Record<string, unknown> = {}
   const names = new Set<string>()
@@ -44,7 +44,9 @@ export function settingsOf(options: RunTrialsOptions, warn: (sentence: string) =
   }
   for (const name of Object.keys(given).filter(one => !Object.hasOwn(OPTIONS, one))) {
     const near = FAST_CHECK_NAMES.get(name) ?? closest(name, Object.keys(OPTIONS))
-    warn(`warning: runTrials ignores the unknown option \`${name}\`${near ? `; did you mean \`${near}\`?` : ''}`)
+    // A suite that ignored it could pass without the faults or the regressions that were meant.
+    const hint = near ? `did you mean \`${near}\`?` : 'see RunTrialsOptions in docs/reference/api.md'
+    throw new TrialError('usage', `runTrials has no option \`${name}\` (${hint})`, hint)
   }
   return { settings, names }
 }

@@ -34,7 +34,7 @@ export async function testRequestOf(
   output: CampaignOutput,
   test?: TestCase,
 ): Promise<CampaignRequest> {
-  const given = settingsOf(options, sentence => output.warn(sentence))
+  const given = settingsOf(options)
   try {
     const request = await requestOf(options, given)
     for (const warning of unusedOptions(request, options, given)) output.warn(inOptionNames(warning))

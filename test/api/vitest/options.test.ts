@@ -72,13 +72,15 @@ it.each<[object, string]>([
   await expect(requestOf(options)).rejects.toMatchObject({ code: 'usage', message: expect.stringContaining(named) })
 })
 
-it('get a warning with the nearest name if they are unknown', async () => {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-  await requestOf({ fautls: [], numRuns: 5 })
-  expect(warn.mock.calls.map(([text]) => text.match(/(?<=`)\w+(?=`)/g))).toEqual([
-    ['fautls', 'faults'],
-    ['numRuns', 'seeds'],
-  ])
+it.each([
+  ['fautls', 'faults'],
+  ['numRuns', 'seeds'],
+  ['defects', 'defect'],
+])('are refused with the nearest name if they are unknown: %s', async (name, near) => {
+  await expect(requestOf({ [name]: [] })).rejects.toMatchObject({
+    message: expect.stringContaining(`no option \`${name}\``),
+    hint: `did you mean \`${near}\`?`,
+  })
 })
 
 it.each<[object, string[]]>([
