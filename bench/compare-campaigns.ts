@@ -31,7 +31,8 @@ const mainOf = (build: string): string => resolve(build, 'dist/src/cli/main.js')
 
 /** In the copy, the config imports the measured build, and no failure of an earlier campaign is replayed. */
 function copyProject(project: string, build: string, copy: string): void {
-  const [modules, reports] = [resolve(project, 'node_modules'), resolve(project, 'reports')]
+  const modules = resolve(project, 'node_modules')
+  const reports = resolve(project, 'reports')
   cpSync(resolve(project), copy, { recursive: true, filter: path => path !== modules && path !== reports })
   mkdirSync(join(copy, 'node_modules'))
   for (const name of readdirSync(modules).filter(one => one !== 'kafka-trial' && !one.startsWith('.')))

@@ -172,7 +172,8 @@ function rateOptionsOf(flags: Flags, { jobs }: Effort): RateOptions[] {
 
 async function main(flags: Flags, pool: WorkerPool, builds: readonly MeasuredBuild[]): Promise<number> {
   const effort = effortOf(flags)
-  const [wanted, rateOptions] = [measurementsOf(flags), rateOptionsOf(flags, effort)]
+  const wanted = measurementsOf(flags)
+  const rateOptions = rateOptionsOf(flags, effort)
   const detections = wholeNumber('--detections', flags.detections, 1, 1_000_000)
   const saved = new SavedResults(flags.results, buildId(), flags.anew)
   const searches = new Searches(effort, saved, pool)

@@ -85,7 +85,8 @@ function converge(members: number, groupProtocol: 'classic' | 'consumer'): Conve
   )
   simulation.run(LIMIT_US, () => isCreated)
   const owned = Array.from({ length: members }, () => 0)
-  const [cpuBegin, virtualBegin] = [process.cpuUsage().user, simulation.now]
+  const cpuBegin = process.cpuUsage().user
+  const virtualBegin = simulation.now
   for (let host = 0; host < HOSTS; host++) {
     const name = `client-${host}`
     simulation.addMachine(name)

@@ -76,7 +76,8 @@ function standardRuns(): Measured {
   const verdicts = new Set<string>()
   let sent = 0
   for (let firstMinute = 0; firstMinute < SCHEDULES; firstMinute++) {
-    const [from, processorFrom] = [clock(), processorClock()]
+    const from = clock()
+    const processorFrom = processorClock()
     const result = runPlan(standardTrial({ ...STANDARD, firstMinute }), produceConsume)
     sum.wall += clock() - from
     sum.processor += processorClock() - processorFrom
@@ -104,7 +105,8 @@ const SHORT_TRIALS = 20
 
 /** Mean time of one-minute trials, with fault schedules spread evenly over the first `minutes`. */
 function minuteByMinute(minutes: number): number {
-  const [from, processorFrom] = [clock(), processorClock()]
+  const from = clock()
+  const processorFrom = processorClock()
   for (let i = 0; i < SHORT_TRIALS; i++)
     runPlan(standardTrial({ ...STANDARD, firstMinute: Math.floor((i * minutes) / SHORT_TRIALS) }), produceConsume)
   return Math.min(clock() - from, processorClock() - processorFrom) / 1000 / SHORT_TRIALS
@@ -119,9 +121,11 @@ function measureGrowth(by: 'rate' | 'duration', times: number): Measured {
   const short = (): number => minuteByMinute(by === 'duration' ? times : 1)
   standardRuns()
   const before = short()
-  const [from, processorFrom] = [clock(), processorClock()]
+  const from = clock()
+  const processorFrom = processorClock()
   const result = runPlan(standardTrial(size), produceConsume)
-  const [wall, processor] = [(clock() - from) / 1000, (processorClock() - processorFrom) / 1000]
+  const wall = (clock() - from) / 1000
+  const processor = (processorClock() - processorFrom) / 1000
   const peak = process.resourceUsage().maxRSS
   const after = short()
   return {
@@ -161,7 +165,8 @@ function measureTrials(count: number): {
   readonly virtualSecondsPerWallSecond: number
 } {
   let virtualUs = 0
-  let [begin, processorBegin] = [0, 0]
+  let begin = 0
+  let processorBegin = 0
   for (let index = -10; index < count; index++) {
     if (index === 0) [begin, processorBegin] = [clock(), processorClock()]
     const workload = WORKLOADS[Math.abs(index) % WORKLOADS.length]!

@@ -83,8 +83,10 @@ async function measureCauses({ services, build, id, saved }: Measurement, { out 
   if (process.versions.node.startsWith('20.')) optimiseLess()
   console.log(causeRow('service', 'cause', 'truth', 'line', 'reworded'))
   for (const service of services) {
-    const [written, other] = [await explain(service, false), await explain(service, true)]
-    const [truth, isSame] = [truthOf(written.causes, service), causeIn(written) === causeIn(other)]
+    const written = await explain(service, false)
+    const other = await explain(service, true)
+    const truth = truthOf(written.causes, service)
+    const isSame = causeIn(written) === causeIn(other)
     const hasLine = written.fails && written.hasLine
     counts[written.fails ? truth : 'passing']++
     if (!isSame) counts.changed++

@@ -61,7 +61,8 @@ const WARM_UP = 4
 
 /** Medians over `pairs` plans, after some trials that only warm up. */
 export async function benchServices(pairs: number, entry?: string): Promise<unknown> {
-  const [asItIs, written] = [service(entry), model()]
+  const asItIs = service(entry)
+  const written = model()
   const measured: { readonly service: Cost; readonly model: Cost }[] = []
   for (let index = -WARM_UP; index < pairs; index++) {
     const seed = trialSeed('services', index)

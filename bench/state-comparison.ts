@@ -36,7 +36,8 @@ function measure(length: number, repeats: number): number {
 export function benchStateComparison(rows: number) {
   measure(rows, GROWTH)
   const rounds = Array.from({ length: ROUNDS }, () => {
-    const [smallMs, largeMs] = [measure(rows, GROWTH), measure(GROWTH * rows, 1)]
+    const smallMs = measure(rows, GROWTH)
+    const largeMs = measure(GROWTH * rows, 1)
     return { rows, smallMs, largeMs, ratio: largeMs / smallMs }
   })
   return rounds.sort((a, b) => a.ratio - b.ratio)[ROUNDS >> 1]

@@ -30,7 +30,8 @@ export function wrongResults(history: History, declared: DeclaredResults): Wrong
     const { process, type, f, value } = completion
     if (type === 'invoke') open.set(process, value)
     if (type !== 'ok' || !Object.hasOwn(types, f)) return []
-    const [resultType, argument] = [types[f]!, open.get(process)!]
+    const resultType = types[f]!
+    const argument = open.get(process)!
     const wrong = (expected: string | undefined, hint = resultType.hint) =>
       expected === undefined ? [] : [{ completion, expected, hint }]
     if (!isIndependent) return wrong(unmetType(resultType, value, argument, storedTypes))

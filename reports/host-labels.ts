@@ -79,7 +79,8 @@ function labelledText(text: string, { hosts, ambiguous = {}, verbatim }: HostLab
   if (!text.includes('client-')) return text
   for (const [id, { label, program }] of Object.entries(ambiguous))
     text = text.replaceAll(`${id} (${program})`, () => `${id} (${label})`)
-  let [shown, end] = ['', 0]
+  let shown = ''
+  let end = 0
   for (const { 0: id, index } of text.matchAll(HOST_ID)) {
     const host = hosts[id]
     if (host === undefined) continue

@@ -167,7 +167,9 @@ describe('a guide', () => {
   })
 
   it('counts only what its first section has', () => {
-    const [head, command, output] = ['# Title\n\nPurpose.\n\n', block('sh', 'echo "## a"'), block('text', '## a')]
+    const head = '# Title\n\nPurpose.\n\n'
+    const command = block('sh', 'echo "## a"')
+    const output = block('text', '## a')
     expect(firstSection(`${head}${command}${output}## Next\n`)).toBe(head + command + output)
     expect(missingFromOpening(`${head}## Next\n${command}${output}`)).toEqual(['example', 'output'])
     expect(missingFromOpening(head + block('sh check=no', 'true'))).toEqual(['example', 'output'])

@@ -36,7 +36,8 @@ function draw(shape: WorkloadShape): Arbitrary<WorkloadDraft> {
   const calls = fc.array(call, operationCount(shape, { closeUp: [20, 50], full: [40, 120] }))
   return fc.record({ clients: fc.integer({ min: 2, max: 4 }), calls }).map(drawn => {
     // Values are unique, so that a read shows which write it has seen.
-    let [at, value] = [0, 0]
+    let at = 0
+    let value = 0
     const drafts = drawn.calls
       .toSorted((a, b) => a.at - b.at)
       .map(({ f, ...one }): OperationDraft => {

@@ -36,7 +36,8 @@ const total = (tallies: readonly Tally[]): Tally => ({
 })
 
 function rateOf(build: string, batches: readonly Tallies[]): Rate {
-  const [closeUp, wide] = [total(batches.map(one => one.closeUp)), total(batches.map(one => one.wide))]
+  const closeUp = total(batches.map(one => one.closeUp))
+  const wide = total(batches.map(one => one.wide))
   return { build, closeUp, wide, all: total([closeUp, wide]) }
 }
 

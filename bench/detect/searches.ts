@@ -150,7 +150,8 @@ export class Searches {
 
   private async search(defect: Defect, oracle: Oracle, baseSeed: string): Promise<SearchResult> {
     const { seeds: _, ...options } = this.effort
-    const [began, used] = [Date.now(), processorSeconds()]
+    const began = Date.now()
+    const used = processorSeconds()
     const { trials, tried, anomaly, busyMs, unrelated } = await detect(defect.id as DefectId, {
       ...options,
       baseSeed,

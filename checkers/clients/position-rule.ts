@@ -80,7 +80,8 @@ export class PositionRule {
   private fetches(exchange: Asked<'Fetch'>): void {
     for (const topic of exchange.request.topics)
       for (const asked of topic.partitions) {
-        const [client, key] = [this.wire.clientOf(exchange), this.wire.keyOf(topic, asked.partition)]
+        const client = this.wire.clientOf(exchange)
+        const key = this.wire.keyOf(topic, asked.partition)
         if (!this.takeOvertaken(this.positionOf(client, key), asked)) this.fetchesAt(client, key, asked.fetchOffset)
       }
   }

@@ -62,7 +62,8 @@ export class SequenceRule {
 
   /** Bytes are not enough, because some libraries give a retry new timestamps. */
   private compare(client: WireClient, key: string, earlier: Attempt, later: Attempt): void {
-    const [first, second] = [namesIn(earlier), namesIn(later)]
+    const first = namesIn(earlier)
+    const second = namesIn(later)
     const before = (at: number): string | undefined => first[later.sequence + at - earlier.sequence]
     const at = second.findIndex((name, index) => (before(index) ?? name) !== name)
     if (at < 0) return

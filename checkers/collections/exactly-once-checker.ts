@@ -99,7 +99,8 @@ class InputStory {
   constructor(pipeline: PipelineHistory, input: number) {
     const { history } = pipeline
     const { value, acknowledged, failed, attempts, aborted } = pipeline.placesOf(input)
-    const [name, outputs] = [inputName(value), pipeline.outputsOf(input)]
+    const name = inputName(value)
+    const outputs = pipeline.outputsOf(input)
     const indexes = (places: readonly number[]): number[] => places.map(at => history[at]!.index)
     const steps = (places: readonly number[], text: string): ExplanationStep[] =>
       places.slice(0, STEPS_SHOWN).map(at => ({ text, operation: history[at]!.index, time: history[at]!.time }))

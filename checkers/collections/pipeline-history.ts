@@ -80,7 +80,8 @@ export class PipelineHistory {
   placesOf(input: number): Places & { readonly value: Json } {
     const places: Places = { acknowledged: [], failed: [], attempts: [], aborted: [] }
     for (let at = this.inputAt.indexOf(input + 1); at !== -1; at = this.inputAt.indexOf(input + 1, at + 1)) {
-      const [outcome, end] = [this.outcomeAt(at), this.endAt[at]!]
+      const outcome = this.outcomeAt(at)
+      const end = this.endAt[at]!
       if (this.history[at]!.f === 'input') {
         if (outcome !== 'info') places[outcome === 'ok' ? 'acknowledged' : 'failed'].push(end)
       } else if (outcome === 'fail') places.aborted.push(end)
@@ -111,7 +112,8 @@ export class PipelineHistory {
   }
 
   private count(at: number, readInvoked: number): void {
-    const [input, outcome] = [this.inputAt[at]! - 1, this.outcomeAt(at)]
+    const input = this.inputAt[at]! - 1
+    const outcome = this.outcomeAt(at)
     if (outcome === 'ok' && this.endAt[at]! < readInvoked) this.flags[input]! |= OWED
     if (this.history[at]!.f === 'input') {
       this.flags[input]! |= outcome === 'fail' ? FAILED : WRITTEN

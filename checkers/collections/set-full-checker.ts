@@ -75,7 +75,9 @@ function checkElements(set: SetHistory, context: CheckContext, linearizable: boo
   let stable = 0
   for (let number = 0; number < known.length; number++) {
     if (invoked.at(number) === NEVER) continue
-    const [since, present, absent] = [known[number]!, lastPresent[number]!, lastAbsent[number]!]
+    const since = known[number]!
+    const present = lastPresent[number]!
+    const absent = lastAbsent[number]!
     const isStable = present > absent
     const isLost = absent > present && since < absent
     if (isStable) stable++

@@ -104,10 +104,8 @@ function checkOperation(history: History, at: number, seen: Seen, found: Finding
   const { wishes, begun, used, expiresAfterUs } = seen
   const operation = history[at]!
   const fields = fieldsOf(operation)
-  const [transactionalId, producer] = [
-    textOf(operation, fields, 'transactionalId'),
-    textOf(operation, fields, 'producer'),
-  ]
+  const transactionalId = textOf(operation, fields, 'transactionalId')
+  const producer = textOf(operation, fields, 'producer')
   const all = wishes.get(transactionalId) ?? []
   const own = all.findLast(wish => wish.producer === producer)
   // Another request may have taken the id, if it was made later or was still open when this producer made its own.

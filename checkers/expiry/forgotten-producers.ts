@@ -26,7 +26,8 @@ export function findForgottenProducers(history: History, context: CheckContext, 
     const { known, written } = fields
     if (!Array.isArray(known) || !Array.isArray(written) || !written.every(Array.isArray))
       throw wrongShape(operation, 'known must be a list of producer ids, and written a list of batches')
-    const [partition, broker] = [textOf(operation, fields, 'partition'), textOf(operation, fields, 'broker')]
+    const partition = textOf(operation, fields, 'partition')
+    const broker = textOf(operation, fields, 'broker')
     for (const [producerId, offset, timestamp] of written as unknown as readonly LastBatch[]) {
       const ageMs = numberOf(operation, fields, 'wallClock') - timestamp
       const key = `${partition} ${broker} ${producerId}`

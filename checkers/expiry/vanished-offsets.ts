@@ -104,7 +104,8 @@ function groupsOf(history: History): ReadonlyMap<string, Group> {
 function takeCallOfMember({ commits, memberships, generations }: Group, call: Call): void {
   const { invoked, completed } = call
   const fields = fieldsOf(invoked)
-  const [member, generation] = [textOf(invoked, fields, 'member'), numberOf(invoked, fields, 'generation')]
+  const member = textOf(invoked, fields, 'member')
+  const generation = numberOf(invoked, fields, 'generation')
   const known = generations.get(member)
   // A group that was deleted begins its generations anew, so each change of the assignment begins a new membership.
   if (invoked.f !== 'commit' || known?.generation !== generation)

@@ -145,11 +145,9 @@ class GroupHistory {
   private takeAssignment(at: number): void {
     const operation = this.history[at]!
     const fields = fieldsOf(operation)
-    const [group, member, generation] = [
-      textOf(operation, fields, 'group'),
-      textOf(operation, fields, 'member'),
-      numberOf(operation, fields, 'generation'),
-    ]
+    const group = textOf(operation, fields, 'group')
+    const member = textOf(operation, fields, 'member')
+    const generation = numberOf(operation, fields, 'generation')
     if (generation <= (this.ended.get(group) ?? -1)) return
     for (const partition of listOf(operation, fields['partitions'])) {
       const key = keyOf(group, partition)
@@ -189,7 +187,8 @@ class GroupHistory {
     const { own, all } = this.instanceOf(at)
     if (all.some(({ began }) => began > own.began)) return
     const fields = fieldsOf(this.history[at]!)
-    const [group, member] = [String(fields['group']), String(fields['member'])]
+    const group = String(fields['group'])
+    const member = String(fields['member'])
     this.found.add('fenced-living-member', () => ({
       title: `${member}, a running member of group ${group}, was fenced.`,
       evidence: { group, member },
@@ -225,11 +224,9 @@ class GroupHistory {
     const operation = this.history[invoked]!
     const { type } = this.history[at]!
     const fields = fieldsOf(operation)
-    const [group, member, generation] = [
-      textOf(operation, fields, 'group'),
-      textOf(operation, fields, 'member'),
-      numberOf(operation, fields, 'generation'),
-    ]
+    const group = textOf(operation, fields, 'group')
+    const member = textOf(operation, fields, 'member')
+    const generation = numberOf(operation, fields, 'generation')
     for (const [key, offset, partition] of this.offsetsOf(invoked)) {
       const commits = this.commits.get(key)!
       const place = commits.findLastIndex(one => one.invoked === invoked)
@@ -284,7 +281,8 @@ class GroupHistory {
   private checkFetch(invoked: number, at: number): void {
     const operation = this.history[at]!
     const fields = fieldsOf(operation)
-    const [group, partition] = [textOf(operation, fields, 'group'), textOf(operation, fields, 'partition')]
+    const group = textOf(operation, fields, 'group')
+    const partition = textOf(operation, fields, 'partition')
     const offset = fields['offset'] ?? null
     const commits = this.commits.get(keyOf(group, partition)) ?? []
     // Search backwards from the last commit, because the right commit is nearly always near. `hiding` is the first
@@ -329,7 +327,8 @@ class GroupHistory {
   private checkStableGroup(at: number): void {
     const operation = this.history[at]!
     const fields = fieldsOf(operation)
-    const [group, generation] = [textOf(operation, fields, 'group'), numberOf(operation, fields, 'generation')]
+    const group = textOf(operation, fields, 'group')
+    const generation = numberOf(operation, fields, 'generation')
     const members = fields['members']
     if (typeof members !== 'object' || members === null || Array.isArray(members))
       throw wrongShape(operation, 'members must be a map of members to their partitions')

@@ -65,7 +65,8 @@ class Members {
   private invoke(operation: Operation): void {
     const { f, process } = operation
     const fields = fieldsOf(operation)
-    const [group, name] = [textOf(operation, fields, 'group'), textOf(operation, fields, 'member')]
+    const group = textOf(operation, fields, 'group')
+    const name = textOf(operation, fields, 'member')
     const key = JSON.stringify([group, name])
     const member = this.members.get(key)
     if (f === 'start-member') {

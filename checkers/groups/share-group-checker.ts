@@ -137,11 +137,9 @@ class ShareHistory {
   private endAcquire(invoked: number, at: number): void {
     const operation = this.history[at]!
     const fields = fieldsOf(operation)
-    const [group, member, limit] = [
-      textOf(operation, fields, 'group'),
-      textOf(operation, fields, 'member'),
-      Number(fields['limit'] ?? Infinity),
-    ]
+    const group = textOf(operation, fields, 'group')
+    const member = textOf(operation, fields, 'member')
+    const limit = Number(fields['limit'] ?? Infinity)
     for (const [partition, records] of mapOf(operation, fields['records'])) {
       for (const record of records) {
         const [offset, value, deliveries, ago = 0] = record as [number, Json, number, number?]
@@ -165,12 +163,10 @@ class ShareHistory {
   private endAcknowledge(invoked: number, at: number): void {
     const operation = this.history[invoked]!
     const fields = fieldsOf(operation)
-    const [group, member, partition, limit] = [
-      textOf(operation, fields, 'group'),
-      textOf(operation, fields, 'member'),
-      textOf(operation, fields, 'partition'),
-      Number(fields['limit'] ?? Infinity),
-    ]
+    const group = textOf(operation, fields, 'group')
+    const member = textOf(operation, fields, 'member')
+    const partition = textOf(operation, fields, 'partition')
+    const limit = Number(fields['limit'] ?? Infinity)
     for (const record of listOf(operation, partition, fields['records'])) {
       const [offset, type, deliveries] = record as [number, string, number]
       // Below the delivery limit a released record becomes available again, so only the last release is final.

@@ -168,7 +168,8 @@ export class ClusterShadow {
     znodes.observe(event, node, time)
     this.brokers.observe(event, node, time)
     for (const replica of znodes.changedPartitions) {
-      const [state, replicas] = [znodes.stateOf(replica), znodes.replicasOf(replica)]
+      const state = znodes.stateOf(replica)
+      const replicas = znodes.replicasOf(replica)
       const observed = { kind: event.kind, host: node }
       this.partitionOf(replica)!.registration = state &&
         replicas && { ...state, replicas, elr: [], metadataOffset: state.write.zxid, time, observed }

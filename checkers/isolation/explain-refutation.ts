@@ -141,7 +141,8 @@ class Teller {
           `${this.path(pathOf(why.contradiction))}. So ${order}; what followed from the supposition no longer holds.`
         )
       case 'seen': {
-        const [writer, reader] = [this.name(before.writer), this.name(why.path.at(-1)!.to)]
+        const writer = this.name(before.writer)
+        const reader = this.name(why.path.at(-1)!.to)
         return (
           `${order}: ${reader} read ${state(after)}, although it had seen ${writer}, which wrote ${state(before)}: ` +
           `${this.path(why.path)}.`
@@ -152,7 +153,8 @@ class Teller {
 
   path(edges: readonly Dependency[]): string {
     if (edges.length <= MAX_EDGES) return edges.map(edge => this.edge(edge)).join('; ')
-    const [first, last] = [edges.slice(0, MAX_EDGES - 1), edges.slice(-1)]
+    const first = edges.slice(0, MAX_EDGES - 1)
+    const last = edges.slice(-1)
     return `${this.path(first)}; ... ${edges.length - MAX_EDGES} more ...; ${this.path(last)}`
   }
 
@@ -163,7 +165,8 @@ class Teller {
 
   private edge(edge: Dependency): string {
     const { reads } = this.rules
-    const [from, to] = [this.name(edge.from), this.name(edge.to)]
+    const from = this.name(edge.from)
+    const to = this.name(edge.to)
     const because = this.because(edge, from, to)
     if (reads !== 'snapshot' && reads !== 'prefix') return `${from} < ${to} (${because})`
     const endsAtCommit = edge.kind === RW || (edge.kind === WW && reads === 'prefix')

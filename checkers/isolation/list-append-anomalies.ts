@@ -309,11 +309,13 @@ function findDirtyUpdates(history: ListAppendHistory, report: IsolationReport): 
       const status = transactions.status(history.appendTransactions.at(append))
       if (status === FAILED) failed = append
       if (status !== OK || failed === NONE) continue
-      const [first, second] = [failed, append]
+      const first = failed
+      const second = append
       failed = NONE
       report.add('dirty-update', () => {
         const [one, other] = [first, second].map(each => history.appendTransactions.at(each)) as [number, number]
-        const [value, next] = [history.appendValues.at(first), history.appendValues.at(second)]
+        const value = history.appendValues.at(first)
+        const next = history.appendValues.at(second)
         return {
           title:
             `A committed transaction appended ${show(next)} to ${show(name)} after ${show(value)}, whose ` +

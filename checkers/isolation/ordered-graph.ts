@@ -101,7 +101,8 @@ export class OrderedGraph {
   sort(preferred: Iterable<number>): number[] | undefined {
     const { into, positions, visited } = this
     const cursors = into.first.slice()
-    const [begun, placed] = [++this.search, ++this.search]
+    const begun = ++this.search
+    const placed = ++this.search
     let position = 0
     for (const start of preferred) {
       if (visited[start] === placed) continue
@@ -146,7 +147,8 @@ export class OrderedGraph {
   private reach(edges: Adjacency, start: number, first: number, last: number): number[] {
     const { positions, visited, sought, via } = this
     const search = ++this.search
-    const [next, end] = [edges.next.view(), edges.end.view()]
+    const next = edges.next.view()
+    const end = edges.end.view()
     const found = [start]
     visited[start] = search
     let steps = MOVE_STEPS
@@ -168,7 +170,8 @@ export class OrderedGraph {
   /** Moves `from` and what leads to it before `to` and what follows from it, within the positions that they have. */
   private reorder(from: number, to: number): void {
     const { positions, nodeAt } = this
-    const [first, last] = [positions[to]!, positions[from]!]
+    const first = positions[to]!
+    const last = positions[from]!
     const earlier = this.reach(this.into, from, first, last)
     const later = this.reach(this.out, to, first, last)
     const places = new Int32Array(earlier.length + later.length)

@@ -72,7 +72,8 @@ export class RegisterGraph {
       for (let b = history.first(second); b < history.end(second); b++) {
         if (history.key(a) !== history.key(b)) continue
         const key = history.keys[history.key(a)]!.name
-        const [before, after] = [history.version(a), history.version(b)]
+        const before = history.version(a)
+        const after = history.version(b)
         const value: Json = before === NONE ? null : history.values[before]!
         const next: Json = after === NONE ? null : history.values[after]!
         if (kind === WR && history.isWrite(a) && before === after && !history.isWrite(b)) {

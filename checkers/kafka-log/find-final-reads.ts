@@ -23,7 +23,9 @@ export function findFinalReads(scan: Scan, story: Story, context: CheckContext, 
   const covered = new Map([...reads].map(([name, all]) => [name, coveredBy(all)]))
   const { read, drained } = finals.proofs
   for (let send = 0; send < sends.count; send++) {
-    const [name, flags, offset] = [sends.keys[send]!, sends.flags[send]!, sends.seenOffsets.at(send)]
+    const name = sends.keys[send]!
+    const flags = sends.flags[send]!
+    const offset = sends.seenOffsets.at(send)
     const range = covered.get(name)
     if (range === undefined || (flags & READ_AT_ALL) === 0) continue
     if (offset >= range.lowest && offset <= range.highest && (!range.hasGroup || (flags & READ_BY_GROUP) !== 0))
@@ -58,7 +60,9 @@ function lacks({ lowest, highest, last, isOfGroup }: FinalRead, send: SendRecord
 }
 
 function missed(story: Story, send: SendRecord, { last, isOfGroup }: FinalRead) {
-  const [key, value, offset] = [send.key!, show(send.value), send.seenOffset]
+  const key = send.key!
+  const value = show(send.value)
+  const offset = send.seenOffset
   const who = isOfGroup ? 'the group of subscribers' : story.who(last.at)
   return {
     title: `Record ${value} was read from ${show(key)}, but the final read of ${who} lacks it.`,

@@ -75,7 +75,9 @@ function addConflict(
       const { offset } = placed
       const send = scan.sends.record(placed.send)
       const proof = proofOf(scan, placed.send)!
-      const [key, value, otherValue] = [scan.names.text(placed.key), show(send.value), show(other.value)]
+      const key = scan.names.text(placed.key)
+      const value = show(send.value)
+      const otherValue = show(other.value)
       return {
         title: `Offset ${offset} of ${show(key)} belongs to record ${value} and to record ${otherValue}.`,
         evidence: { values: [send.value, other.value], offsets: [offset], producer: send.producer },

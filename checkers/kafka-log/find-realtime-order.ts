@@ -84,7 +84,8 @@ function witnessOf(
 }
 
 function tooLow(story: Story, earlier: Witness, later: SendRecord, offset: number) {
-  const [key, value] = [later.key!, show(later.value)]
+  const key = later.key!
+  const value = show(later.value)
   return {
     title: `Record ${value} got offset ${offset} of ${show(key)}, but was sent when offset ${earlier.offset} existed.`,
     evidence: { values: [earlier.value, later.value], offsets: [earlier.offset, offset], producer: later.producer },

@@ -92,7 +92,8 @@ function mustBeThere(scan: Scan, context: CheckContext, send: number): boolean {
 }
 
 function torn(scan: Scan, story: Story, there: readonly SendRecord[], missing: readonly SendRecord[]) {
-  const [one, other] = [there[0]!, missing[0]!]
+  const one = there[0]!
+  const other = missing[0]!
   const last = scan.partitions.get(other.key ?? other.target)?.drainHighestAt ?? -1
   const { at: readAt, offset: readOffset } =
     one.drainAt === -1 ? one.committedRead : { at: one.drainAt, offset: one.drainOffset }

@@ -11,7 +11,8 @@ export function joinDetectors(...tables: readonly Detectors[]): Detectors {
       first === undefined
         ? second
         : (event, node, time) => {
-            const [a, b] = [first(event, node, time), second(event, node, time)]
+            const a = first(event, node, time)
+            const b = second(event, node, time)
             return a === undefined || b === undefined ? (a ?? b) : [a, b].flat()
           }
   }

@@ -57,7 +57,8 @@ export class ReaderPreconditions {
     },
     'log-cleaned': (event, node) => {
       const known = this.cleanings.get(`${node} ${keyOf(event)}`) ?? []
-      const [before, after] = [known.filter(({ to }) => to <= event.from), known.filter(({ from }) => from >= event.to)]
+      const before = known.filter(({ to }) => to <= event.from)
+      const after = known.filter(({ from }) => from >= event.to)
       this.cleanings.set(`${node} ${keyOf(event)}`, [...before, event, ...after])
     },
     'log-start': (event, node) =>

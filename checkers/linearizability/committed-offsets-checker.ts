@@ -68,7 +68,8 @@ function inWordsOfKafka(finding: Finding): Finding {
   const { key, impossible, states } = evidence
   const place = /^(.*)\/([^/]+)$/.exec(String(key))
   if (place === null) return finding
-  const [group, partition] = [place[1]!, place[2]!]
+  const group = place[1]!
+  const partition = place[2]!
   const named = { ...finding, evidence: { ...evidence, group, partition } }
   if (impossible.f === 'commit' || states.length !== 1) return named
   const got =

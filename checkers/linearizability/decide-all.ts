@@ -33,7 +33,8 @@ export function decideAll(
   { budget, deadline }: LinearizabilityLimits,
 ): Decisions {
   const decisions = partitions.map((): PartitionVerdict | undefined => undefined)
-  let [steps, configurations] = [0, 0]
+  let steps = 0
+  let configurations = 0
   const answer = (exhausted: Decisions['exhausted']): Decisions => ({ decisions, steps, configurations, exhausted })
   let waiting = [...partitions.keys()]
   let share = partitions.length === 1 ? budget : Math.min(FIRST_SHARE, Math.ceil(budget / partitions.length))

@@ -20,7 +20,8 @@ interface Order {
 
 export function possibleResults({ table, rows }: KeyHistory, read: number): readonly Json[] | undefined {
   const { model, calls, returns } = table
-  const [call, until] = [table.callOf(read), returns[read]!]
+  const call = table.callOf(read)
+  const until = returns[read]!
   const isOwnResult = (state: Json): boolean =>
     (state === null || typeof state === 'number' || typeof state === 'string') && model.step(state, call, state)[0]
   if (rows.length > MAX_OPERATIONS || model.branches !== undefined || model.changes?.(call) !== false) return undefined

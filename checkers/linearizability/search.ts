@@ -26,7 +26,8 @@ export function search(problem: SearchProblem, transitions: Transitions, limits:
     ...limits,
     budget: rough.isImpossible ? Math.min(left, EXPLAINING_BUDGET) : left,
   })
-  const [steps, configurations] = [rough.steps + exact.steps, rough.configurations + exact.configurations]
+  const steps = rough.steps + exact.steps
+  const configurations = rough.configurations + exact.configurations
   // The first pass has decided. The second pass reached a limit while it looked for the longest correct part.
   if (exact.verdict === 'unknown' && rough.isImpossible) {
     return {

@@ -52,7 +52,8 @@ export class Pairing<R extends IdentifiedRecord> {
    * the surplus.
    */
   *pairs(isDrained: boolean, semantics: DeliverySemantics): Generator<PairedRecord<R>> {
-    const [inputsLeft, outputsLeft] = [this.inputs.slice(), this.outputs.slice()]
+    const inputsLeft = this.inputs.slice()
+    const outputsLeft = this.outputs.slice()
     const { partitions } = this.input
     const ends = partitions.map(one => (isDrained ? one.records.length : this.reachedIn(one, semantics)))
     for (const isReached of [true, false])

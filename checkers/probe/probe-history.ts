@@ -44,7 +44,8 @@ type Polled = readonly [readonly ['poll', Readonly<Record<string, readonly (read
 export const isProbe = ({ probe, f }: Operation): boolean => probe !== undefined || f === 'read-topics'
 
 export function readProbes(history: History): ProbeHistory {
-  const [open, begun] = [new Map<Json, Operation>(), new Map<number, Operation>()]
+  const open = new Map<Json, Operation>()
+  const begun = new Map<number, Operation>()
   const writes = new Map<string, ProbeAttempt[]>()
   const read = { writes, faults: [] as ProbedFault[], topics: {}, found: new Set<Json>(), fetches: new Map() }
   for (const operation of history) {

@@ -72,7 +72,8 @@ function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | un
     } else if (all.length > 0 && holdsWith(all) === true) {
       // The mistake may have happened several times, and not every time with an effect on the result. A binary search
       // finds the occurrence with whose correction the history becomes valid.
-      let [tooFew, enough] = [0, all.length]
+      let tooFew = 0
+      let enough = all.length
       while (enough - tooFew > 1) {
         const middle = (tooFew + enough) >> 1
         if (holdsWith(all.slice(0, middle)) === true) enough = middle

@@ -31,7 +31,8 @@ export const expiredCredential: Detector = context => {
   const isAlike = ({ error, sink }: Attempt): boolean => error === UNAUTHORIZED && hostOf(sink) === hostOf(last.sink)
   if (login === undefined || refused.length < MIN_REFUSALS || !refused.every(isAlike)) return []
   // A credential that is wrong for this record would be refused in a new process too.
-  const [first, id] = [refused[0]!, refused[0]!.ids[0]]
+  const first = refused[0]!
+  const id = refused[0]!.ids[0]
   const hasWorked = calls.some(one => one.sink === last.sink && hasSucceeded(one))
   if ((id === undefined ? undefined : failsInNewProcess(Number(id), context.control)) ?? !hasWorked) return []
 

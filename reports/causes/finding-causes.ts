@@ -22,7 +22,8 @@ export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
   const record = { partition, offset: recordFrom(partition, offset, timeline) }
   const id = idAt(partition, record.offset, timeline)
   const fetches = reads.filter(read => read.event.host === host && containsRecord(read, record))
-  const [first, last] = [fetches[0], fetches.at(-1)]
+  const first = fetches[0]
+  const last = fetches.at(-1)
   if (first === undefined || last === undefined) return []
   const although = committed === null ? '' : `, although it had committed offset ${committed}`
   const text = `${nameOf(host)} fetched ${partition} ${rounds} times in a row from offset ${offset}${although}.`

@@ -37,7 +37,8 @@ export const repeatedWrite: Detector = context => {
 /** Detects a process that wrote two records of one fetched batch in the wrong order. */
 export const overtakenWrite: Detector = context => {
   const { difference } = context
-  const [own, other] = [difference?.delivery, difference?.overwritten?.deliveries[0]]
+  const own = difference?.delivery
+  const other = difference?.overwritten?.deliveries[0]
   if (difference?.kind !== 'late' || !own?.record || !other?.record) return []
   const isEarlier = own.record.partition === other.record.partition && own.record.offset < other.record.offset
   if (!isEarlier || own.start !== other.start) return []

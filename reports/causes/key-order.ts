@@ -22,7 +22,8 @@ export const keyInParallel: Detector = context => {
   const earlier = later && ofEarlier.find(({ read }) => isSameProcess(read, later.read))
   if (earlier === undefined || later?.partition !== earlier.partition) return []
   const writesOf = (id: string) => attempts.filter(({ isWrite, ids }) => isWrite && ids.includes(id))
-  const [first, second] = [writesOf(earlier.id), writesOf(later.id)]
+  const first = writesOf(earlier.id)
+  const second = writesOf(later.id)
   // An error, a restart or a retry topic can also reorder records. In those cases, we blame concurrency only if the two
   // writes began at almost the same time.
   const isPlain = first.every(one => one.error === undefined && isSameProcess(one, earlier.read))

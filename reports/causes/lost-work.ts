@@ -173,7 +173,8 @@ function afterFailure(failure: FailureBeforeCommit, delivery: Delivery, context:
  */
 function wasDoneWith({ activity, read, commit, writes }: Delivery, { timeline, attempts }: DetectorContext): boolean {
   if (recordBefore(activity.record.partition, commit.offset, timeline) === activity.record.offset) return true
-  const [first, last] = [writes[0], writes.at(-1)]
+  const first = writes[0]
+  const last = writes.at(-1)
   if (first === undefined || first === last || first.template !== last!.template) return false
   const next = attempts.find(
     one => one.index > first.index && one.ids.length > 0 && !one.ids.includes(activity.id) && isSameProcess(one, read),

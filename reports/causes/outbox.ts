@@ -31,7 +31,8 @@ export function outboxOf(context: DetectorContext): Outbox | undefined {
   const [id] = reportedIds(context.finding)
   const { missed = [] } = serviceEvidence(context.finding)
   if (id === undefined || missed.length === 0 || !reportsMissingResult(context.finding)) return undefined
-  const [{ attempts }, runs] = [attemptLog(context), runsOf(context)]
+  const { attempts } = attemptLog(context)
+  const runs = runsOf(context)
   const ofTimers = signaturesOfTimers(runs.flat())
   for (const row of attempts.filter(one => one.query && one.isWrite && one.effect === 'done' && one.ids.includes(id))) {
     const reads = runs.flat().filter(one => one.ids.length === 0 && ofTimers.has(one.signature) && isRelayOf(row, one))

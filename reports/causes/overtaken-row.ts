@@ -18,7 +18,8 @@ function relayed({ links }: Trail, sink: string, isFirstTry: boolean) {
   const link = isFirstTry ? writes[0] : done
   const { effect: read, write: stored } = link?.after ?? {}
   if (done === undefined || read?.kind !== 'statement' || stored === undefined) return undefined
-  const [write, tried] = [done.effect as UserRequest, link!.effect as UserRequest]
+  const write = done.effect as UserRequest
+  const tried = link!.effect as UserRequest
   return { write, tried, read, stored: stored.effect as UserRequest }
 }
 

@@ -56,7 +56,8 @@ export function unlessOvertaken(found: FoundCause, context: DetectorContext): Fo
   const failed = attempts.findLast(({ deliveries }) => deliveries[0]!.input.id === String(evidence['id']))
   if (failed === undefined || hasSucceeded(failed)) return found
   const delivery = failed.deliveries[0]!
-  const [activity, commit] = [{ ...delivery.input, record: delivery.record! }, commitOf(delivery, context)]
+  const activity = { ...delivery.input, record: delivery.record! }
+  const commit = commitOf(delivery, context)
   if (commit === undefined) return found
   const { partition, offset } = activity.record
   const passed = attempts

@@ -13,10 +13,8 @@ import { parseSink } from '../../src/base/sink-name.ts'
 /** Says how the two writes came about. */
 function relationOf({ correct, replacing }: Replacement, { finding, timeline }: DetectorContext) {
   const partition = correct.deliveries[0]?.record?.partition
-  const [first, second] = [
-    correct.deliveries[0],
-    replacing.deliveries.find(({ record }) => record?.partition === partition),
-  ]
+  const first = correct.deliveries[0]
+  const second = replacing.deliveries.find(({ record }) => record?.partition === partition)
   if (!first?.record || !second?.record) return undefined
   const newest = Math.max(
     ...correct.deliveries.flatMap(({ record }) => (record?.partition === partition ? record!.offset : [])),

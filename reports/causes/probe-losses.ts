@@ -23,7 +23,8 @@ export function probeLossCauses(plan: Plan, fired: readonly FiredFault[], key: s
   if (topic === undefined || ids === undefined) return ofSettings
   const hitBy = (does: (action: FaultAction) => boolean): string[] =>
     fired.filter(({ id }) => faults.some(fault => fault.id === id && does(fault.action))).flatMap(({ hosts }) => hosts)
-  const [emptied, withoutPower] = [hitBy(emptiesDisk), hitBy(cutsPower)]
+  const emptied = hitBy(emptiesDisk)
+  const withoutPower = hitBy(cutsPower)
   const replicas = cluster.servers.filter(({ nodeId }) => ids.includes(nodeId)).map(({ host }) => host)
   const voters = [...controllersOf(cluster), ...ensembleOf(cluster)].map(({ host }) => host)
   if (voters.every(host => emptied.includes(host)))

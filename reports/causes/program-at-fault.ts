@@ -128,7 +128,8 @@ class SystemRun {
 
   /** The topics whose records reach the program, also through other programs. */
   inputsOf(program: string): ReadonlySet<string> {
-    const [programs, topics] = [new Set([program]), new Set<string>()]
+    const programs = new Set([program])
+    const topics = new Set<string>()
     for (const reader of programs) {
       for (const read of this.reads) if (read.program === reader) topics.add(read.topic)
       for (const send of this.attempts) if (send.kind === 'send' && topics.has(send.sink)) programs.add(send.program)

@@ -126,7 +126,8 @@ export function staleCache({ evidence, accesses }: RowActivity, context: Detecto
   const kept = own.findLast(one => changes.includes(one) && one.index > read.index && one.index < other.index)
   if (!isForNewRecords || kept?.template !== write.template || write.template !== last.template) return undefined
   const overwritten = changes.filter(one => one.index > kept.index && one.index < write.index)
-  const [who, whose] = [context.nameOf(write.event.host), context.nameOf(other.event.host)]
+  const who = context.nameOf(write.event.host)
+  const whose = context.nameOf(other.event.host)
   const text =
     `${who} read a row of ${sink}, and wrote it. Then ${whose} changed that row. ${who} did not read it again, ` +
     'and its next write overwrote that change.'

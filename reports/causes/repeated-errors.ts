@@ -57,7 +57,8 @@ function errorsAt(
   failures: readonly Failure[],
   context: DetectorContext,
 ): FoundCause[] {
-  const [stuck, isShared] = [stuckRecords[0]!, stuckRecords.length > 1]
+  const stuck = stuckRecords[0]!
+  const isShared = stuckRecords.length > 1
   // Take the last error, because earlier ones may be temporary effects of a fault.
   const last = own.findLast(({ how }) => how === 'throws') ?? own.at(-1)
   if (last === undefined) return []
@@ -68,7 +69,8 @@ function errorsAt(
   if (same.length < 2 && !hasStopped) return []
 
   const claimAt = (code: CauseCode, at: Failure, setback?: Setback): FoundCause => {
-    const [does, times] = [`${at.how} ${at.error}`, same.length === 1 ? '' : ` (${same.length} times)`]
+    const does = `${at.how} ${at.error}`
+    const times = same.length === 1 ? '' : ` (${same.length} times)`
     const then = hasStopped
       ? 'Its consumer stops, and the process goes on without it'
       : `It never gets past the ${isShared ? 'records' : 'record'}`

@@ -90,7 +90,8 @@ function deliveredAgain(
   context: DetectorContext,
 ): FoundCause | undefined {
   const { timeline, trace, nameOf, attempts } = context
-  const [read, again] = [readBefore(first, activity), readBefore(second, activity)]
+  const read = readBefore(first, activity)
+  const again = readBefore(second, activity)
   if (read === undefined || again === undefined || read === again) return undefined
   const commit = commitAfter(read, activity.record, timeline, trace, again.index)
   const { account, onlyBaselineCommits = false } = serviceEvidence(context.finding)

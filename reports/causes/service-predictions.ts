@@ -28,7 +28,8 @@ const wasIntended: Prediction = ({ id }, { difference }) => {
 /** After its last error, the service did not pass the record on to a topic that only gets records after errors. */
 const wasDropped: Prediction = ({ id }, context) => {
   const own = attemptsFor(id, context)
-  const [failed, usual] = [own.findLast(one => !hasSucceeded(one)), context.difference?.comparison.reference.attempts]
+  const failed = own.findLast(one => !hasSucceeded(one))
+  const usual = context.difference?.comparison.reference.attempts
   if (failed === undefined || usual === undefined) return true
   const isHandover = (one: ServiceAttempt): boolean =>
     one.kind === 'send' && one.effect === 'done' && usual.every(({ sink }) => sink !== one.sink)
@@ -55,7 +56,8 @@ const followsEachDelivery: Prediction = ({ id, place: sink }, context) => {
 
 /** The earlier record was still in its handler. It was not put aside for a retry, nor left to a relay. */
 const wereBothInProgress: Prediction = ({ id, laterId }, context) => {
-  const [own, [later]] = [attemptsFor(id, context), attemptsFor(laterId, context)]
+  const own = attemptsFor(id, context)
+  const [later] = attemptsFor(laterId, context)
   const hasFailedBefore = (one: ServiceAttempt): boolean =>
     one.error !== undefined &&
     later !== undefined &&

@@ -68,7 +68,8 @@ function silenceBefore(
       !one.end && one.kind === 'call' && isSameProcess(one, refusal) && one.event.time >= since && one.event.time < to,
   )
   if (isHit || isWaiting) return undefined
-  const [who, silence] = [nameOf(host), duration(to - from)]
+  const who = nameOf(host)
+  const silence = duration(to - from)
   const text =
     `${who} sent no heartbeat for ${silence} while it worked on its records. Its session ends after ` +
     `${duration(msToUs(sessionTimeoutMs))}, so group ${groupId} removed it, and refuses its commits.`

@@ -78,7 +78,8 @@ export function hasGrown(values: readonly ChangedValue[]): boolean {
   const growth = values.flatMap(({ column, expected, actual }) => {
     if (expected === null || actual === null) return []
     const itemsOf = (text: string) => (column.includes('[]') ? text.split(', ') : [text])
-    const [before, after] = [itemsOf(expected), itemsOf(actual)]
+    const before = itemsOf(expected)
+    const after = itemsOf(actual)
     if (after.length !== before.length) return after.length - before.length
     return after.map((item, at) => Math.abs(Number(item)) - Math.abs(Number(before[at])))
   })

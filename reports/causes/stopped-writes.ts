@@ -53,7 +53,8 @@ export function whyStopped(
 }
 
 function hostsHit({ cluster, faults }: Plan, voters: readonly string[], fired: readonly FiredFault[]) {
-  const [gone, lagging]: [string[], string[]] = [[], []]
+  const gone: string[] = []
+  const lagging: string[] = []
   for (const { id, hosts, involved = hosts } of fired) {
     const kind = faults.find(fault => fault.id === id)?.action.kind
     // In a network partition, the side with the majority of the voters stays available.

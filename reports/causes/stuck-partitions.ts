@@ -93,8 +93,10 @@ function waitsAt(
     return !hasGoneOn && endOf(one, context) - one.event.time > NEVER_US
   })
   if (waiting === undefined) return []
-  const [who, waited] = [context.nameOf(waiting.event.host), duration(endOf(waiting, context) - waiting.event.time)]
-  const [holder, isLost] = [lockHolder(waiting, context), mayBeLost(waiting, context)]
+  const who = context.nameOf(waiting.event.host)
+  const waited = duration(endOf(waiting, context) - waiting.event.time)
+  const holder = lockHolder(waiting, context)
+  const isLost = mayBeLost(waiting, context)
   const why = holder
     ? ` Transaction ${holder.transaction!.number} has locks in that table, and is never ended.`
     : isLost
@@ -179,7 +181,8 @@ function stoppedConsumer(failures: readonly Failure[], context: DetectorContext)
   const isFromKafkaClient =
     context.isReal === true || [...refused, ...logged.filter(one => one.isFromKafkaClient)].some(isThen)
   if (!hasLeft && (sign === undefined || hasResumed || !isFromKafkaClient)) return []
-  const [who, after] = [context.nameOf(join.event.host), sign === undefined ? '' : `, after ${sign.error}`]
+  const who = context.nameOf(join.event.host)
+  const after = sign === undefined ? '' : `, after ${sign.error}`
   const text = `The consumer of ${who} stopped for ever${after}. The process went on without it.`
   const evidence = { group: join.data.groupId, error: sign?.error ?? null }
   return [claim(causeOf('consumer-stopped', text, evidence, sign?.source), sign)]

@@ -61,7 +61,8 @@ function findMark(
   runs: readonly (readonly ServiceAttempt[])[],
 ): ServiceAttempt | undefined {
   const { id, row, isRead, isChange } = outbox
-  const [attempts, changes] = [runs[0]!, runs.flat().filter(isChange)]
+  const attempts = runs[0]!
+  const changes = runs.flat().filter(isChange)
   // A cursor, a lease or a cleanup job can remove a row too, and the trace does not show which of them did.
   if (!areAlike(runs.flat().filter(isRead), textOf) || !areAlike(changes, kindOf)) return undefined
   const reads = attempts.filter(isRead)
@@ -73,7 +74,8 @@ function findMark(
     (send && reads.findLast(read => read.index < send.index && isSameProcess(read, send)))
   const marks = attempts.filter(one => isChange(one) && emptyAfter(one) !== undefined)
   // Without such a sign, the row went between its commit and the next empty read.
-  const [from, until] = [(row.transaction?.queries.at(-1) ?? row).index, emptyAfter(row)?.index ?? -1]
+  const from = (row.transaction?.queries.at(-1) ?? row).index
+  const until = emptyAfter(row)?.index ?? -1
   const inTime = marks.filter(mark =>
     taken === undefined
       ? (mark.end ?? mark).index > from && mark.index < until && reads.some(read => isSameProcess(read, mark))
@@ -89,7 +91,8 @@ function findMark(
 export const markedWithoutSend: Detector = context => {
   const outbox = outboxOf(context)
   if (outbox === undefined) return []
-  const [{ id, row, sinks, isRead }, { attempts }] = [outbox, attemptLog(context)]
+  const { id, row, sinks, isRead } = outbox
+  const { attempts } = attemptLog(context)
   const sends = attempts.filter(one => one.isWrite && sinks.includes(one.sink) && one.ids.includes(id))
   const mark = sends.some(hasSucceeded) ? undefined : findMark(outbox, sends.at(-1), runsOf(context))
   if (mark === undefined) return []

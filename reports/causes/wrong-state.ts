@@ -114,7 +114,8 @@ const appliedTwice: WriterDetector = (writer, row, context) => {
   const { difference, drift, place: sink } = row.evidence
   if (difference !== 'repeated' && drift !== 'surplus') return undefined
   for (const [first, second] of repetitions(writer, row)) {
-    const [delivery, again] = [deliveryOf(first, writer), deliveryOf(second, writer)]
+    const delivery = deliveryOf(first, writer)
+    const again = deliveryOf(second, writer)
     const isRetry = delivery === again
     // After a confirmed commit, something else must have rewound the consumer.
     if (isRetry ? first.effect === 'done' : commitOf(delivery, context)?.isConfirmed === true) continue
@@ -160,7 +161,8 @@ const leftUnfinished: WriterDetector = (writer, { evidence, accesses, sinkAccess
  * A write to a row is lost for the same reasons as a whole record, so this tags it with the input's id for `lostWork`.
  */
 const lostWrite: WriterDetector = (writer, row, context) => {
-  const [{ id, name }, record] = [writer, recordOf(writer, row)]
+  const { id, name } = writer
+  const record = recordOf(writer, row)
   const { place: sink, difference, drift } = row.evidence
   if (record === undefined || drift === 'surplus' || (difference !== 'missing' && difference !== 'changed'))
     return undefined

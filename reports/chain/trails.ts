@@ -133,7 +133,8 @@ class Linker {
   }
 
   private addRequest(request: UserRequest, trails: readonly GrowingTrail[]): void {
-    const [given, rows] = [valuesIn(request.given), rowsIn(request.got).map(valuesIn)]
+    const given = valuesIn(request.given)
+    const rows = rowsIn(request.got).map(valuesIn)
     const links = new Map<GrowingTrail, TrailLink>()
     const process = processOf(request)
     const own = trails.filter(trail => trail.process === process)
@@ -210,7 +211,8 @@ class Linker {
     const carrying = running.filter(({ origin }) => origin.values.some(value => given.has(value)))
     const [maker, other] = carrying.length > 0 ? carrying : running
     if (maker !== undefined) return other === undefined ? ([maker, { effect: request }] as const) : undefined
-    const [last, fetch] = [own.at(-1), this.lastFetch.get(process)]
+    const last = own.at(-1)
+    const fetch = this.lastFetch.get(process)
     if (fetch === undefined || fetch.index < (last?.origin.operation!.until ?? -1))
       return last && ([last, { effect: request }] as const)
     const [fetched, second] = fetch.trails

@@ -34,7 +34,8 @@ export function clusterOutcome(report: ClusterReport): Outcome {
   })
   const answers = rows.flatMap(({ label, cells }) =>
     cells.map((cell): OutcomeCase => {
-      const [name, details] = [`${cell.topic}: ${label}`, cellText(cell)]
+      const name = `${cell.topic}: ${label}`
+      const details = cellText(cell)
       if (cell.records.outcome === 'kept' && cell.writes.outcome === 'continue')
         return { name, status: 'valid', details }
       const status = cell.records.outcome === 'lost' ? 'warning' : 'skipped'

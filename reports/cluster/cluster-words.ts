@@ -73,7 +73,8 @@ export function classTraits({
 
 export function clusterSentence({ servers, metadata, release, hasElr, acks }: AnsweredCluster): string {
   const having = (role: string) => servers.filter(({ roles }) => roles.some(one => one === role))
-  const [brokers, controllers] = [having('broker'), having('controller')]
+  const brokers = having('broker')
+  const controllers = having('controller')
   const racks = new Set(brokers.flatMap(({ rack }) => rack ?? [])).size
   const combined = controllers.filter(server => brokers.includes(server)).length
   const ephemeral = servers.filter(({ isEphemeral }) => isEphemeral).length
@@ -139,7 +140,8 @@ export function adviceFacts(
   { fixes, costs, caveat, isAdvised }: ClusterAdvice,
   report: AnsweredCluster,
 ): [string, string][] {
-  const [prevented, caused] = [changedWords(fixes, report), changedWords(costs, report)]
+  const prevented = changedWords(fixes, report)
+  const caused = changedWords(costs, report)
   return [
     ...(prevented.length > 0 ? prevented : ['nothing']).map((text): [string, string] => ['prevents', text]),
     ...(caused.length > 0 || !isAdvised ? caused : ['no new loss or stop in any of the failures']).map(

@@ -37,14 +37,16 @@ export function cycleSvg({ anomaly, transactions, edges, omitted }: ReportedCycl
     '<defs><marker id="head" viewBox="0 0 10 10" refX="9" refY="5" markerWidth="9" markerHeight="9" markerUnits="userSpaceOnUse" orient="auto-start-reverse"><path d="M0 0L10 5L0 10z" class="head"/></marker></defs>',
   ]
   for (const { from, to, type, because } of edges) {
-    const [a, b] = [position.get(from), position.get(to)]
+    const a = position.get(from)
+    const b = position.get(to)
     // The edge leads to or from a transaction that is not drawn.
     if (a === undefined || b === undefined) continue
     const [middleX, middleY] = bend(a, b, [width / 2, height / 2], count)
     const [startX, startY] = edgeOfBox(a, [middleX, middleY])
     const [endX, endY] = edgeOfBox(b, [middleX, middleY])
     // The curve's midpoint lies halfway between the middle of its ends and the control point.
-    const [labelX, labelY] = [(startX + endX + 2 * middleX) / 4, (startY + endY + 2 * middleY) / 4]
+    const labelX = (startX + endX + 2 * middleX) / 4
+    const labelY = (startY + endY + 2 * middleY) / 4
     parts.push(
       `<g class="edge ${escapeHtml(type)}"><path d="M${round(startX)} ${round(startY)}Q${round(middleX)} ${round(middleY)} ${round(endX)} ${round(endY)}" marker-end="url(#head)"/><rect class="plate" x="${round(labelX - type.length * 4 - 6)}" y="${round(labelY - 10)}" width="${type.length * 8 + 12}" height="20" rx="4"/><text x="${round(labelX)}" y="${round(labelY + 4)}" text-anchor="middle">${escapeHtml(type)}</text><title>${escapeHtml(`${from} < ${to}, because ${because}`)}</title></g>`,
     )
@@ -71,7 +73,8 @@ function bend(
   [middleX, middleY]: readonly [number, number],
   count: number,
 ): readonly [number, number] {
-  const [x, y] = [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2]
+  const x = (a[0] + b[0]) / 2
+  const y = (a[1] + b[1]) / 2
   if (count === 2) return [x, y + (a[0] < b[0] ? -110 : 110)]
   return [x + (x - middleX) * 0.25, y + (y - middleY) * 0.25]
 }
@@ -81,7 +84,8 @@ function edgeOfBox(
   [x, y]: readonly [number, number],
   [toX, toY]: readonly [number, number],
 ): readonly [number, number] {
-  const [dx, dy] = [toX - x, toY - y]
+  const dx = toX - x
+  const dy = toY - y
   const scale = Math.min(
     Math.abs(dx) < 1 ? Number.POSITIVE_INFINITY : (BOX.width / 2 + 3) / Math.abs(dx),
     Math.abs(dy) < 1 ? Number.POSITIVE_INFINITY : (BOX.height / 2 + 3) / Math.abs(dy),

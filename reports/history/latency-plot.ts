@@ -7,7 +7,12 @@ import { escapeHtml } from '../html/escape.ts'
 import type { Latencies } from './latencies.ts'
 
 /** Pixels. The row `TOP` has operations that never completed, and the row `BOTTOM` those that took no time. */
-const [LEFT, RIGHT, TOP, HIGH, LOW, BOTTOM] = [100, 1270, 30, 50, 220, 240]
+const LEFT = 100
+const RIGHT = 1270
+const TOP = 30
+const HIGH = 50
+const LOW = 220
+const BOTTOM = 240
 /** If identical marks fall within a square of this many pixels, only the first is drawn. */
 const CELL = 3
 /** Outcomes are drawn in this order, so that an `ok` never hides another outcome. */
@@ -69,7 +74,8 @@ export function latencyPlotHtml({ points, faults }: Latencies, isMicros: boolean
       const cells = new Map<number, string>()
       for (const pairs of group.map(f => points.get(f)![outcome]))
         for (let at = 0; at < pairs.length; at += 2) {
-          const [left, top] = [x(pairs[at]!), y(pairs[at + 1]!)]
+          const left = x(pairs[at]!)
+          const top = y(pairs[at + 1]!)
           const cell = Math.floor(left / CELL) * BOTTOM + Math.floor(top / CELL)
           if (!cells.has(cell)) cells.set(cell, `${left},${top}`)
         }
@@ -95,10 +101,14 @@ ${parts.join('\n')}
 
 /** `least` and `most` cover only positive, finite latencies, because the scale is logarithmic. */
 function extentOf(points: Latencies['points']): Record<'start' | 'end' | 'least' | 'most', number> {
-  let [start, end, least, most] = [Infinity, -Infinity, Infinity, 0]
+  let start = Infinity
+  let end = -Infinity
+  let least = Infinity
+  let most = 0
   for (const pairs of [...points.values()].flatMap(Object.values) as number[][])
     for (let at = 0; at < pairs.length; at += 2) {
-      const [time, latency] = [pairs[at]!, pairs[at + 1]! === Infinity ? 0 : pairs[at + 1]!]
+      const time = pairs[at]!
+      const latency = pairs[at + 1]! === Infinity ? 0 : pairs[at + 1]!
       ;[start, end] = [Math.min(start, time), Math.max(end, time + latency)]
       if (latency > 0) [least, most] = [Math.min(least, latency), Math.max(most, latency)]
     }

@@ -9,7 +9,8 @@ type Event = Pick<TimelineEvent, 'time' | 'host' | 'text' | 'weight'>
 
 export function alignEvents(failing: readonly Event[], other: readonly Event[]): AlignedEvent[] {
   const aligned: AlignedEvent[] = []
-  let [left, right] = [0, 0]
+  let left = 0
+  let right = 0
   for (const [nextLeft, nextRight] of [...equalPairs(failing, other), [failing.length, other.length] as const]) {
     // What lies between two equal events is listed in order of time.
     while (left < nextLeft || right < nextRight) {

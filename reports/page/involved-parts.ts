@@ -47,7 +47,8 @@ export function involvedParts(
     return !isOfUser && (isCut || (code === 'checker' && isAdded))
   }
   const times = story.flatMap(({ time }) => time ?? [])
-  const [from, to] = [Math.min(...times), Math.max(...times)]
+  const from = Math.min(...times)
+  const to = Math.max(...times)
   return {
     replicas: !isOfUser || told.some(step => isAbout(step, brokers)),
     quorum: told.some(isOfQuorum) || activeController.slice(1).some(([time]) => time >= from && time <= to),

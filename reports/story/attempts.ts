@@ -65,7 +65,9 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       )
       const request = sendRequest(partitionName(topic, partition))
       const refusal = success ? undefined : refusals.find(error => error.data.request === request && isAfter(error))
-      const [detail, sink, ids] = [`to ${topic}`, sinkName('topic', topic), idsIn(records.join(' '))]
+      const detail = `to ${topic}`
+      const sink = sinkName('topic', topic)
+      const ids = idsIn(records.join(' '))
       return {
         ...send,
         kind: 'send',

@@ -105,7 +105,8 @@ export function followedIds(finding: Finding, cause: Cause | undefined): readonl
  */
 export function isInSink(attemptSink: string, reportedSink: string): boolean {
   if (parseSink(reportedSink).kind !== 'call') return isSameSink(attemptSink, reportedSink)
-  const [segments, pattern] = [attemptSink.split('/'), reportedSink.split('/')]
+  const segments = attemptSink.split('/')
+  const pattern = reportedSink.split('/')
   return (
     segments.length === pattern.length &&
     pattern.every((segment, index) => segment === '*' || segment === segments[index])

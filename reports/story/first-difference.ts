@@ -99,8 +99,10 @@ function lateWrite(
   writes: readonly ServiceAttempt[],
   referenceWrites: readonly ServiceAttempt[],
 ): WriteDifference | undefined {
-  const [write, last] = [writes.at(-1), referenceWrites.at(-1)]
-  const [input, expected] = [write && soleInputOf(write), last && soleInputOf(last)]
+  const write = writes.at(-1)
+  const last = referenceWrites.at(-1)
+  const input = write && soleInputOf(write)
+  const expected = last && soleInputOf(last)
   if (input === undefined || expected === undefined || input.id === expected.id) return undefined
   if (!writes.some(write => soleInputOf(write)?.id === expected.id)) return undefined
   return {

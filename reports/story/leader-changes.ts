@@ -18,7 +18,8 @@ export function leaderChangeStorySteps(
   // The registration is the controller's history of the partition: its leader, epoch and ISR over time.
   const registration = timeline.partitions[key ?? '']?.registration ?? []
   const times = existingSteps.flatMap(step => (step.time === null || isFinalRead(step) ? [] : [step.time]))
-  const [from, to] = [Math.min(...times), Math.max(...times)]
+  const from = Math.min(...times)
+  const to = Math.max(...times)
   let previousLeader: string | null = null
   const changes = registration.flatMap(([time, state]): StoryStep[] => {
     const leader = state?.leader ?? null

@@ -34,7 +34,8 @@ export function operationActions(question: FindingQuestion | undefined, run: Use
   const isRecovering = run.plan.operations.some(one => one.f === 'run' && one.recovers)
   const actions = operations.flatMap((operation, nth): Action[] => {
     const { invoked, begin, end, until } = operation
-    const [who, name] = [run.nameOf(begin.event.host), nameOfOperation(operation)]
+    const who = run.nameOf(begin.event.host)
+    const name = nameOfOperation(operation)
     const isAdded = isRecovering && trails[nth] !== undefined && isAddedByTrial(trails[nth], trails, run.plan)
     const added = isAdded ? ' (which the trial adds after the faults)' : ''
     const own = isOwnText ? given.findLast(step => isAt(operation, step.operation))?.text : undefined

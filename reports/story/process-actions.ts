@@ -255,7 +255,8 @@ function groupActions(start: number, run: UserRun): Action[] {
     const former = keys.map(key => owners.get(key)).find(one => one !== undefined && one.event.host !== event.host)
     for (const key of keys) owners.set(key, change)
     if (index < start || partitions.length === 0 || isHarness(event.host)) return []
-    const [who, list] = [nameOf(event.host), partitionList(partitions)]
+    const who = nameOf(event.host)
+    const list = partitionList(partitions)
     if (data.change === 'lost')
       return [{ ...actionAt({ code: 'revoked' }, `${who} learns that it has lost ${list}`, change), isTrouble: true }]
     if (data.change !== 'assigned') return []

@@ -135,7 +135,8 @@ function replacementById(run: ServiceRun): Replacement | undefined {
   // A service deletes locks and outbox rows on purpose, so the sink must be one that is known to lack the record.
   for (const sink of missed) {
     const history = writes.filter(write => write.query && write.ids.includes(String(id)) && touchesSink(write, sink))
-    const [correct, replacing] = [history.findLast(write => !isRemoval(write)), history.at(-1)]
+    const correct = history.findLast(write => !isRemoval(write))
+    const replacing = history.at(-1)
     if (correct?.effect === 'done' && replacing !== correct)
       return { target: `the id ${id} in ${sink}`, correct, replacing: replacing! }
   }

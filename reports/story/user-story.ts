@@ -46,7 +46,8 @@ export function userStory(question: FindingQuestion | undefined, run: UserRun): 
   )
 
   const decisive = causes[0]?.steps?.some(({ isDecisive }) => isDecisive) ? undefined : (proof[0] ?? found.decisive)
-  const [required, marked] = [new Set([...proof, decisive]), new Set(found.events)]
+  const required = new Set([...proof, decisive])
+  const marked = new Set(found.events)
   const isStall = finding.anomaly === 'no-progress'
   const ranked = all.map((action): RankedAction => {
     const { events, step, isTrouble = false, isRoutine = false } = action

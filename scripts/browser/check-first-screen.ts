@@ -90,7 +90,9 @@ async function checkTabs(subject: Subject): Promise<void> {
     assert.deepEqual(await page.evaluate(SERIOUS), [], `axe finds nothing serious in ${id}`)
   }
   const cursor = await page.evaluate(CURSOR)
-  const [first, second, last] = [ids[0]!, ids[1]!, ids.at(-1)!]
+  const first = ids[0]!
+  const second = ids[1]!
+  const last = ids.at(-1)!
   for (const [key, id] of Object.entries({ ArrowRight: first, ArrowLeft: last, Home: first, End: last })) {
     await page.keyboard.press(key)
     await expectOpen(id, key)

@@ -62,7 +62,8 @@ export const losesCause = (shownText: string, updatedText: string): boolean =>
 
 /** The same excerpt of the real output: each passage runs between the lines most like its first and its last. */
 export function updated(shownText: string, realText: string): string {
-  const [shown, real] = [linesOf(shownText), linesOf(realText)]
+  const shown = linesOf(shownText)
+  const real = linesOf(realText)
   const result: string[] = []
   let next = 0
   for (let first = 0; first < shown.length && next < real.length; first++) {

@@ -14,7 +14,10 @@ export interface Flags {
 export const MAX_STEPS = 20_000_000
 
 const NONE: Uint8Array = new Uint8Array(0)
-let [on, acted, branches, changed] = [NONE, NONE, NONE, NONE]
+let on = NONE
+let acted = NONE
+let branches = NONE
+let changed = NONE
 let steps = 0
 
 export function connect(flags: Flags): void {

@@ -83,7 +83,8 @@ export class Source {
           Number(b.closes === true) - Number(a.closes === true) ||
           (b.width - a.width || a.order - b.order) * (a.closes === true ? -1 : 1),
       )
-    let [result, done] = ['', 0]
+    let result = ''
+    let done = 0
     for (const { start, end, text } of ordered) {
       result += this.text.slice(done, start) + text
       done = end

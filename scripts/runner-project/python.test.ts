@@ -15,7 +15,8 @@ const invoices = (MISTAKE: string) =>
   })
 
 test('a lost order is found, and its pin runs the current code', async ({ signal }) => {
-  const [wrong, fixed] = [invoices('commit-before-write'), invoices('none')]
+  const wrong = invoices('commit-before-write')
+  const fixed = invoices('none')
   const options = { faults: ['kill'], signal } as const
   const message = await runTrials({ workload: wrong, ...options }).then(() => 'valid', String)
   expect(message).toContain('FAIL never-handled')

@@ -57,7 +57,8 @@ export function parseJsonFile(text: string, name: string, cutOffHint = 'the file
 /** For an unexpected token V8 names no position: it is the end of the shortest beginning with that error. */
 function errorPosition(text: string, message: string): number {
   if (!message.startsWith('Unexpected token')) return Number(/at position (\d+)/.exec(message)?.[1] ?? text.length)
-  let [fine, wrong] = [0, text.length]
+  let fine = 0
+  let wrong = text.length
   while (wrong - fine > 1) {
     const middle = (fine + wrong) >>> 1
     if (hasUnexpectedToken(text.slice(0, middle))) wrong = middle

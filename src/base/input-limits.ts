@@ -38,7 +38,8 @@ export function limitOf(name: LimitName): number {
 
 /** Such as `8 MiB` or `10 000 fields`. */
 export function limitText(name: LimitName): string {
-  const [max, { unit }] = [limitOf(name), INPUT_LIMITS[name]]
+  const max = limitOf(name)
+  const { unit } = INPUT_LIMITS[name]
   return unit === 'bytes' ? `${max / MIB} MiB` : `${String(max).replace(/\B(?=(?:\d{3})+$)/g, ' ')} ${unit}`
 }
 

@@ -7,7 +7,9 @@ export interface Span {
 export const isInSpan = (position: number, { start, end }: Span): boolean => start <= position && position < end
 
 /** At one position, parts end before others begin. */
-const [ENDS, IS_EMPTY, BEGINS] = [0, 1, 2]
+const ENDS = 0
+const IS_EMPTY = 1
+const BEGINS = 2
 
 export class Insertions {
   private readonly all: { at: number; phase: number; otherEnd: number; order: number; text: string }[] = []
@@ -24,7 +26,8 @@ export class Insertions {
   /** `shifts`: for each insertion, the offset after it in the new text and in `source`. */
   appliedTo(source: string, marked = (text: string) => text): { text: string; shifts: readonly number[] } {
     const shifts: number[] = []
-    let [text, from] = ['', 0]
+    let text = ''
+    let from = 0
     this.all.sort((a, b) => a.at - b.at || a.phase - b.phase || b.otherEnd - a.otherEnd || a.order - b.order)
     for (const one of this.all) {
       text += source.slice(from, one.at) + marked(one.text)

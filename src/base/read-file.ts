@@ -8,7 +8,8 @@ const CHUNK = 1 << 16
 export function readStart(path: string, length: number): Buffer {
   const descriptor = openSync(path, 'r')
   try {
-    const [chunk, parts] = [Buffer.allocUnsafe(CHUNK), [] as Buffer[]]
+    const chunk = Buffer.allocUnsafe(CHUNK)
+    const parts = [] as Buffer[]
     for (let left = length, got = 1; left > 0 && got > 0; left -= got) {
       got = readSync(descriptor, chunk, 0, Math.min(CHUNK, left), null)
       parts.push(Buffer.from(chunk.subarray(0, got)))

@@ -76,7 +76,9 @@ export class CampaignProgress {
   }
 
   line(counts: Counts): string {
-    const [trials, invalid, unknown] = [counts.trials - this.replayed, counts.invalid - this.replayed, counts.unknown]
+    const trials = counts.trials - this.replayed
+    const invalid = counts.invalid - this.replayed
+    const unknown = counts.unknown
     const { planned } = this
     const { maxFailures } = this.limits
     const probes = this.awaitsProbes ? ' plus the probes' : ''

@@ -27,7 +27,8 @@ const repeats = ({ anomaly, cause }: Risk, failure: DistinctFailure): boolean =>
 
 /** Several probes may find one mistake, and shrinking does not always remove the conditions that it does not need. */
 function addsConditions(risk: Risk, other: Risk): boolean {
-  const [own, fewer] = [Object.keys(risk.conditions), Object.keys(other.conditions)]
+  const own = Object.keys(risk.conditions)
+  const fewer = Object.keys(other.conditions)
   const isAlike = risk.anomaly === other.anomaly && risk.cause === other.cause && risk.variant === other.variant
   const hasCause = fewer.length > 0 || other.variant !== undefined
   return isAlike && hasCause && fewer.length < own.length && fewer.every(name => own.includes(name))

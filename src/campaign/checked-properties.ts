@@ -11,7 +11,8 @@ export function checkedProperties(
   workloads: readonly Workload[],
   checkers: readonly string[] = ['all'],
 ): ReadonlyMap<string, string> {
-  const [all, chosen] = [selectCheckers(['all']).names, selectCheckers(checkers).names]
+  const all = selectCheckers(['all']).names
+  const chosen = selectCheckers(checkers).names
   const propertyOf = ({ property, definition, describes, checkers: own }: Workload): string => {
     if (chosen.size === 0 || own.some(name => all.has(name) && !chosen.has(name)))
       return `limited by --checkers ${checkers.join(',')}`

@@ -66,7 +66,8 @@ export const brokersNeeded = (given: GivenSettings | undefined, requested = 0): 
 /** Says which given values cannot be used. */
 export function settingWarnings(given: GivenSettings | undefined, requested: number): readonly string[] {
   if (given?.cluster !== undefined) return given.warnings ?? []
-  const [wanted, brokers] = [mostReplicas(given), brokersNeeded(given, requested)]
+  const wanted = mostReplicas(given)
+  const brokers = brokersNeeded(given, requested)
   const tooFew =
     `a replication factor or min.insync.replicas asks for ${wanted} brokers, but the cluster has ${brokers}, ` +
     'so topics have fewer replicas, and Kafka requires no more in-sync replicas than a topic has'

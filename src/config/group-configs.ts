@@ -79,7 +79,8 @@ export function groupConfigProblem(name: string, value: string): string | undefi
     const standard = key.isBrokerWide ? BROKER_CONFIGS.get(limiting)?.standard : undefined
     return standard === undefined ? undefined : [limiting, Number(standard)]
   }
-  const [least, most] = [limit('min'), limit('max')]
+  const least = limit('min')
+  const most = limit('max')
   if (least !== undefined && Number(value) < least[1]) return `${name} must be greater than or equal to ${least[0]}`
   return most !== undefined && Number(value) > most[1] ? `${name} must be less than or equal to ${most[0]}` : undefined
 }

@@ -158,6 +158,7 @@ const wordsOf = (name: string): readonly string[] => name.split(/[ /]/)
 /** In `pattern`, a `*` stands for one word or one segment of a path, such as a UUID or a secret. */
 export function fitsPoint(name: string, pattern: string): boolean {
   if (name === pattern || !pattern.includes('*')) return name === pattern
-  const [words, wanted] = [wordsOf(name), wordsOf(pattern)]
+  const words = wordsOf(name)
+  const wanted = wordsOf(pattern)
   return words.length === wanted.length && wanted.every((word, at) => word === '*' || word === words[at])
 }

@@ -10,11 +10,13 @@ function rank(value: Json): number {
 
 export function canonicalOrder(a: Json, b: Json): number {
   if (a === b) return 0
-  const [x, y] = [rank(a), rank(b)]
+  const x = rank(a)
+  const y = rank(b)
   if (x !== y) return x - y
   if (x <= 3) return a! < b! ? -1 : 1
   if (x === 4) return listOrder(a as readonly Json[], b as readonly Json[])
-  const [left, right] = [entries(a as { readonly [key: string]: Json }), entries(b as { readonly [key: string]: Json })]
+  const left = entries(a as { readonly [key: string]: Json })
+  const right = entries(b as { readonly [key: string]: Json })
   return listOrder(left, right)
 }
 

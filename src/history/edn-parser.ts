@@ -190,7 +190,8 @@ export class EdnParser extends EdnTokens {
   /** `space`: the namespace of a map `#:space{...}`. */
   private map(depth: number, space: string): Json {
     this.checkDepth(depth)
-    const [start, line] = [this.at, this.line]
+    const start = this.at
+    const line = this.line
     this.at++
     const object: { [key: string]: Json } = {}
     for (;;) {

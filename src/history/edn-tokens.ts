@@ -57,7 +57,8 @@ export abstract class EdnTokens extends ByteWindow {
 
   /** nil, true, false, every other number, or a symbol. */
   protected symbol(): Json {
-    const [start, line] = [this.at, this.line]
+    const start = this.at
+    const line = this.line
     const token = this.token()
     switch (token) {
       case 'nil':

@@ -124,9 +124,11 @@ export function decimalText(text: string): string {
 }
 
 export function ratioText(numerator: string, denominator: string): number | string | undefined {
-  let [a, b] = [BigInt(numerator.startsWith('+') ? numerator.slice(1) : numerator), BigInt(denominator)]
+  let a = BigInt(numerator.startsWith('+') ? numerator.slice(1) : numerator)
+  let b = BigInt(denominator)
   if (b === 0n) return undefined
-  let [x, y] = [a < 0n ? -a : a, b]
+  let x = a < 0n ? -a : a
+  let y = b
   while (y !== 0n) [x, y] = [y, x % y]
   a /= x
   b /= x

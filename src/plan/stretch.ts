@@ -22,7 +22,8 @@ export function withLongerGaps<T>(part: T, factorOf: FactorOf): { readonly part:
   const moments = new Set([0])
   mapTimes(part, (us, name) => (name === 'at' ? moments.add(us).size : us))
   const moved = new Map<Micros, Micros>()
-  let [before, endUs] = [0, 0]
+  let before = 0
+  let endUs = 0
   for (const at of [...moments].sort((a, b) => a - b)) {
     endUs += longer(at - before, 'gap')
     moved.set(at, endUs)

@@ -130,7 +130,9 @@ export function sentInputs({ operations }: Plan, { input, userCode }: Workload, 
     if (type !== 'invoke' || (f !== 'send' && f !== 'request') || !Array.isArray(value)) return []
     const operation = planned.get(f === 'send' ? value[0]?.[2] : value[1] - firstId)
     if (operation?.f !== f) return []
-    const [id, text, record] = [firstId + operation.id, masked(input.describe(operation)), places.get(operation.id)]
+    const id = firstId + operation.id
+    const text = masked(input.describe(operation))
+    const record = places.get(operation.id)
     const sent = { id, isRequest: f === 'request', text, host: node, time, operation: index, record: record ?? null }
     return [operation.f === 'send' && operation.broken ? { ...sent, isBroken: true } : sent]
   })

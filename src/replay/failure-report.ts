@@ -207,15 +207,11 @@ export function describeRun(
   const continued = finding?.isBuiltIn === true ? request.continued : undefined
   const result = continued ? { ...ofTrial, history: continued.history } : ofTrial
   const { trace = traceOfTrial, addedSteps = [] } = continued ?? {}
-  // The report of a valid run explains the known issue of Kafka that it showed, if any.
-  const known = result.findings.find(({ status }) => status === 'known')
-  // That of a service tells the story of its risk, and that of a session the anomalies that its settings allow.
-  const risk = result.verdict === 'valid' ? riskFinding(plan.workload, result.results) : undefined
-  const subject =
-    finding ?? request.subject ?? risk ?? known ?? (plan.served === undefined ? undefined : result.findings[0])
+  const subject = finding ?? request.subject ?? subjectWithoutFailure(plan, result)
   const checked = { findings: result.findings, history: result.history }
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
-  const [{ userCode }, varied] = [workload, inVariant(workload, plan.variant)]
+  const { userCode } = workload
+  const varied = inVariant(workload, plan.variant)
   const planned = applyConditions(plan, varied.facts)
   const applied = continued ? { ...planned, operations: [...planned.operations, ...addedSteps] } : planned
   const inputs = sentInputs(applied, varied, result.history)
@@ -376,4 +372,14 @@ export function reportIn(folder: string, { model, token, home, file, origin, rep
       ...(test && { test }),
     },
   }
+}
+
+/**
+ * A report without a failure tells the story of a service's risk, of a known issue of Kafka, or of an anomaly that the
+ * settings of a served cluster allow.
+ */
+function subjectWithoutFailure({ workload, served }: Plan, { verdict, results, findings }: TrialResult) {
+  const risk = verdict === 'valid' ? riskFinding(workload, results) : undefined
+  const known = findings.find(({ status }) => status === 'known')
+  return risk ?? known ?? (served === undefined ? undefined : findings[0])
 }

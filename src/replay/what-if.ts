@@ -98,7 +98,8 @@ function endOf(result: TrialResult, workload: Workload, finding: Finding): Pick<
 
 function compare({ timeline, story }: TracedRun, other: Timeline): Variant['events'] {
   const times = story.flatMap(({ time }) => (time === null ? [] : [time]))
-  const [from, to] = [Math.min(...times) - BEFORE_US, Math.max(...times) + AFTER_US]
+  const from = Math.min(...times) - BEFORE_US
+  const to = Math.max(...times) + AFTER_US
   const both = [timeline, other].map(({ events, ...rest }) => {
     const end = Math.min(to, drainStart({ events, ...rest }))
     return events

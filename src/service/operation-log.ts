@@ -114,7 +114,8 @@ export class OperationLog {
   beginCommit(group: string): (partition: string, to: number) => void {
     const before = this.highestCommits.get(group)
     return (partition, to) => {
-      const [from, highest] = [before?.get(partition) ?? 0, this.highestCommits.get(group)]
+      const from = before?.get(partition) ?? 0
+      const highest = this.highestCommits.get(group)
       const seek = this.seekBefore(group, partition, to)
       // kafkajs commits a negative offset in order to reset its position.
       if (to >= 0 && to < from && !this.rewoundAt.has(partition))

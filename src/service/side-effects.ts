@@ -96,7 +96,8 @@ function binary(parts: readonly Uint8Array[]): Pick<SideEffect, 'bytes'> {
 
 /** @param decoded the key and the value, as decoded with their schemas */
 export function sideEffectOf(record: ConsumerRecord, decoded: readonly (string | undefined)[] = []): SideEffect {
-  const [partition, { offset }] = [partitionName(record.topic, record.partition), record]
+  const partition = partitionName(record.topic, record.partition)
+  const { offset } = record
   const name = `${partition} at offset ${offset}`
   return { ...sideEffectOfSent(`topic ${record.topic}`, record, decoded), name, position: { partition, offset } }
 }

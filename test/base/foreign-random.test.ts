@@ -9,10 +9,8 @@ const drawing = (draw: (random: Source) => unknown, seed = 'a') =>
   generate({ generate: (random: Source) => ({ value: draw(random) }), shrink() {} } as never, rootOf(seed).random).value
 
 it('a copy of the random source also gives the large integers of version 3, within their bounds', () => {
-  const [min, max] = [
-    { sign: -1, data: [1, 0] },
-    { sign: -1, data: [0, 0xff_ff_ff_ff] },
-  ]
+  const min = { sign: -1, data: [1, 0] }
+  const max = { sign: -1, data: [0, 0xff_ff_ff_ff] }
   const draw = (random: Source) => (random['clone']!() as Source)['nextArrayInt']!(min, max)
   const drawn = [...'abcdefgh'].map(seed => JSON.stringify(drawing(draw, seed)))
   expect(new Set(drawn)).toEqual(new Set(['{"sign":-1,"data":[1,0]}', '{"sign":-1,"data":[4294967295]}']))

@@ -62,20 +62,23 @@ it('limits the tokens of YAML, and the references of OpenAPI', LONG, () => {
 
 it('reads what is at a limit, or within a raised one', () => {
   expect([yaml(nested(500, 'a')).length, doubled(499, '')]).toEqual([1, ''])
-  const [at, beyond] = [fileBeyond('project-file-size', 0), fileBeyond('project-file-size')]
+  const at = fileBeyond('project-file-size', 0)
+  const beyond = fileBeyond('project-file-size')
   expect(readWithin('project-file-size', at).length).toBe(2 ** 20)
   vi.stubEnv('KAFKA_TRIAL_LIMIT_FACTOR', '2')
   expect(readWithin('project-file-size', beyond).length).toBe(2 ** 20 + 1)
 })
 
 it('warns once of a project file that it skips', () => {
-  const [file, warn] = [fileBeyond('project-file-size'), vi.spyOn(process.stderr, 'write').mockReturnValue(true)]
+  const file = fileBeyond('project-file-size')
+  const warn = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   expect([readText(file), readText(file)]).toEqual([undefined, undefined])
   expect(warn.mock.calls).toEqual([[expect.stringContaining(file)]])
 })
 
 it('masks the secrets of a large file from which a service sets variables', () => {
-  const [file, secret] = [join(emptyFolder(), 'settings'), 'dummy-4hT9zQ1xLp']
+  const file = join(emptyFolder(), 'settings')
+  const secret = 'dummy-4hT9zQ1xLp'
   writeFileSync(file, `# ${'x'.repeat(300_000)}\nLARGE_FILE_KEY=${secret}\n`)
   readForService(file)
   noteVariable('LARGE_FILE_KEY', secret)

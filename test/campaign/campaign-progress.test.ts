@@ -3,7 +3,8 @@ import { expect, it } from 'vitest'
 import { CampaignProgress, type ProgressLimits } from '../../src/campaign/campaign-progress.ts'
 
 function campaign(limits: Partial<ProgressLimits> = {}) {
-  let [now, trials] = [0, 0]
+  let now = 0
+  let trials = 0
   const progress = new CampaignProgress({ planned: 100, timeMs: 0, jobs: 2, maxFailures: 0, ...limits }, () => now)
   const finish = (count: number, eachMs: number) => {
     for (let done = 0; done < count; done++) {

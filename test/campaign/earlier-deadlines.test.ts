@@ -7,10 +7,8 @@ const MINUTE = 60_000
 
 it('begins no replay after half of the time, and lets the running one go on until the deadline', async () => {
   const workload = defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }] })
-  const [request, output] = [
-    { timeMs: 100 * MINUTE, workloads: [workload] },
-    { progress() {}, note() {} },
-  ]
+  const request = { timeMs: 100 * MINUTE, workloads: [workload] }
+  const output = { progress() {}, note() {} }
   const earlier = new EarlierFailures(request as never, { folder: undefined, replays: true }, output as never)
   const failures = [1, 2, 3].map(() => ({ workload, stored: {}, status: 'not replayed' }))
   const minutesLeft: number[] = []

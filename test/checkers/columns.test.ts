@@ -6,7 +6,8 @@ import type { Json, Operation } from '../../src/history/operation.ts'
 
 describe('columns', () => {
   it('grow alike, whatever their kind', () => {
-    const [bytes, numbers] = [new Uint8Array(32).fill(7), new Float64Array(4 * 32).fill(0.5)]
+    const bytes = new Uint8Array(32).fill(7)
+    const numbers = new Float64Array(4 * 32).fill(0.5)
     expect(grown(numbers).length).toBe(4 * grown(bytes).length)
     expect([grown(bytes)[31], grown(bytes)[32], grown(numbers)[127]]).toEqual([7, 0, 0.5])
   })
@@ -69,7 +70,8 @@ describe('columns', () => {
       table.complete(event(2 * i + 1, 'ok'))
     }
     for (let i = 0; i < 70_000; i++) {
-      const [invoked, completed] = [table.invoked(i), table.completed(i)]
+      const invoked = table.invoked(i)
+      const completed = table.completed(i)
       if (invoked.index !== 2 * i || invoked.time !== 20 * i || completed.index !== 2 * i + 1) expect.fail(`${i}`)
     }
   })

@@ -89,7 +89,8 @@ it('an operator aborts the transaction only if both the trial and the topic perm
   const lostMarkers = new LostMarkers()
   lostMarkers.observe(marker(), 'broker-1')
   elect(lostMarkers, {})
-  const [strict, unclean] = [guaranteesFor(STRICT), guaranteesFor({ ...STRICT, uncleanLeaderElection: true })]
+  const strict = guaranteesFor(STRICT)
+  const unclean = guaranteesFor({ ...STRICT, uncleanLeaderElection: true })
   const abortable = (guarantees: typeof strict, ofTopic: typeof strict): unknown =>
     abortableTransactions({ lostMarkers, guarantees, guaranteesOf: () => ofTopic })
   expect(abortable(unclean, unclean)).toEqual([{ topic: 'orders', partition: 1, producerId: 7, firstOffset: 2 }])

@@ -101,7 +101,8 @@ it('a multi-register ignores the result of an operation that only writes', () =>
 
 it.each(['mutex', 'session-lock'])('%s does not take the owner in a pair for the key of a separate lock', name => {
   const check = (...all: readonly Call[]) => checkHistory(calls(...all), { model: name })
-  const [first, second] = [['acquire', ['alice', 500], true] as Call, ['acquire', ['bob', 500], true] as Call]
+  const first = ['acquire', ['alice', 500], true] as Call
+  const second = ['acquire', ['bob', 500], true] as Call
   expect(check(first)).toMatchObject({ verdict: 'valid', independent: false })
   expect(() => check(first, second)).toThrow(expect.objectContaining({ code: 'input' }))
   expect(check(['acquire', ['a', null], true], ['acquire', ['b', null], true])).toMatchObject({ verdict: 'valid' })

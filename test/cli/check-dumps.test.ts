@@ -116,7 +116,8 @@ describe('the verdict on two dumps', () => {
   it('tells apart ids that differ only in a byte, a late digit or a late character', () => {
     const binary = (byte: string): Buffer => Buffer.from(`{"id":"${byte}"}\n`, 'latin1')
     expect(check(binary('\xff'), binary('\xfe')).verdict).toBe('invalid')
-    const [a, b] = ['9007199254740992', '9007199254740993']
+    const a = '9007199254740992'
+    const b = '9007199254740993'
     expect(check(`{"n":${a},"id":${b}}\n`, `{"id":${a}}\n`).verdict).toBe('invalid')
     expect(check(`{"id":{"n":${a}}}\n`, `{"id":{"n":${b}}}\n`).verdict).toBe('invalid')
     expect(check(`{"id":"${'x'.repeat(99)}a"}\n`, `{"id":"${'x'.repeat(99)}b"}\n`).verdict).toBe('invalid')

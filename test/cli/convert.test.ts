@@ -33,7 +33,8 @@ describe('trial convert', () => {
   it('writes over the history that it reads, and leaves it when that breaks off', async () => {
     const cwd = emptyFolder()
     const lines = Array.from({ length: 5_000 }, (_, value) => did(0, 'write', value, value)).flat()
-    const [whole, broken] = [jsonl(...lines), `${jsonl(...lines)}nonsense\n`]
+    const whole = jsonl(...lines)
+    const broken = `${jsonl(...lines)}nonsense\n`
     writeFileSync(join(cwd, 'a.jsonl'), whole)
     writeFileSync(join(cwd, 'b.jsonl'), broken)
     const outcomes = await trials(

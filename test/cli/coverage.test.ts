@@ -26,7 +26,8 @@ export default { workloads: [shop] }
 `
 
 it('names a write that never ran, and sums the lines of shards', LONG, async () => {
-  const [cwd, trial] = [emptyFolder(), sharedProcess()]
+  const cwd = emptyFolder()
+  const trial = sharedProcess()
   const read = (name: string): string => readFileSync(join(cwd, name), 'utf8')
   symlinkSync(join(PACKAGE, 'node_modules'), join(cwd, 'node_modules'))
   writeFileSync(join(cwd, 'main.cjs'), SERVICE)

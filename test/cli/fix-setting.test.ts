@@ -9,7 +9,8 @@ import type { TrialConfig } from '../../src/trial/input/load-config.ts'
 import { runTrials, type RunTrialsOptions } from '../../src/api/vitest/index.ts'
 import { LONG } from '../long.ts'
 
-const [ONE, OTHER] = ['KAFKA-14359', 'KAFKA-17754'] as const
+const ONE = 'KAFKA-14359'
+const OTHER = 'KAFKA-17754'
 
 function fixesOf(words: string[], config: TrialConfig = {}, environment: NodeJS.ProcessEnv = {}): readonly string[] {
   const program = new Command('trial').exitOverride()

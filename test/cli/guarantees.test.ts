@@ -38,7 +38,8 @@ describe('a row that holds', () => {
   const ids = (row: MatrixRow): string[] => row.footnotes.map(({ id }) => id)
 
   it('has the same outcome and footnotes, whichever known issues its trials meet', () => {
-    const [plain, met] = [holding({}), holding({ 'KAFKA-5494-snapshot': 'duplicate' })]
+    const plain = holding({})
+    const met = holding({ 'KAFKA-5494-snapshot': 'duplicate' })
     expect([plain.verdict, met.verdict]).toEqual([VERDICTS.holds, VERDICTS.holds])
     expect(ids(met)).toEqual(ids(plain))
     expect(plain.footnotes[0]).toMatchObject({ kind: 'defaults', wasSeen: true })

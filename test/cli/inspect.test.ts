@@ -141,7 +141,8 @@ describe('a replay of a service', LONG, () => {
   it('stops on the lines of the TypeScript sources, and has the same digests after a wait', async () => {
     const child = spawn(process.execPath, [MAIN, ...REPLAY, '--inspect-brk=0', '--verbose', '--color=never'], { cwd })
     onTestFinished(() => void child.kill('SIGKILL'))
-    const [stdout, exited] = [text(child.stdout), once(child, 'exit')]
+    const stdout = text(child.stdout)
+    const exited = once(child, 'exit')
     const [first] = await once(createInterface({ input: child.stderr }), 'line')
     const { events, post, nextStop, disconnect } = attach(/ws:\/\/127\.0\.0\.1:\S+/.exec(String(first))![0])
     const logged: unknown[] = []

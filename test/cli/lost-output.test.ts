@@ -78,10 +78,8 @@ describe('a full disk', () => {
   it('for reports and reporters: the campaign ends, all is printed, and nothing is left by halves', LONG, async () => {
     const cwd = folder()
     const flags = `${QUICK} --reporter pretty json=results.json jsonl=lines.jsonl --out out`
-    const [fine, doomed] = [
-      await inShell(cwd, `(ulimit -f 0; trial run fine ${flags})`),
-      await inShell(cwd, `(ulimit -f 0; trial run doomed ${flags})`),
-    ]
+    const fine = await inShell(cwd, `(ulimit -f 0; trial run fine ${flags})`)
+    const doomed = await inShell(cwd, `(ulimit -f 0; trial run doomed ${flags})`)
     expect([fine.code, doomed.code]).toEqual([74, 1])
     expect(fine.stdout).toMatch(/\n1 trial: 1 valid/)
     expect(doomed.stdout).toMatch(

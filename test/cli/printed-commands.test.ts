@@ -203,11 +203,9 @@ describe('in a clone', () => {
       const bin = join(emptyFolder(), 'node_modules/.bin')
       mkdirSync(bin, { recursive: true })
       symlinkSync(join(ROOT, 'dist/src/cli/main.js'), join(bin, 'trial'))
-      const [byNpx, elsewhere, byFile] = [
-        await paste(ROOT, `node ${bin}/trial explain KIP-101`),
-        await paste(tmpdir(), `node ${bin}/trial explain KIP-101`),
-        await paste(ROOT, 'node dist/src/cli/main.js explain KIP-101'),
-      ]
+      const byNpx = await paste(ROOT, `node ${bin}/trial explain KIP-101`)
+      const elsewhere = await paste(tmpdir(), `node ${bin}/trial explain KIP-101`)
+      const byFile = await paste(ROOT, 'node dist/src/cli/main.js explain KIP-101')
       expect(byNpx.stdout).toContain('Switch it on: npx trial run --defect KIP-101')
       expect(elsewhere.stdout).toMatch(/Switch it on: node \S+\/\.bin\/trial run --defect KIP-101/)
       expect(byFile.stdout).toContain('Switch it on: node dist/src/cli/main.js run --defect KIP-101')
@@ -216,11 +214,9 @@ describe('in a clone', () => {
 
   it('help, hints and explanations name commands that exist', NIGHTLY, async () => {
     const cwd = emptyFolder()
-    const [help, wrong, explained] = [
-      await trial(cwd, 'run', '--help'),
-      await trial(cwd, 'explain', 'nothing-like-it'),
-      await trial(cwd, 'explain', 'KIP-101'),
-    ]
+    const help = await trial(cwd, 'run', '--help')
+    const wrong = await trial(cwd, 'explain', 'nothing-like-it')
+    const explained = await trial(cwd, 'explain', 'KIP-101')
     const lines = [
       /^ {2}(node .* run .*)$/m.exec(help.stdout),
       /`(.* list)`/.exec(wrong.stderr),

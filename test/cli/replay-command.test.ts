@@ -21,7 +21,8 @@ it.each([
   ['real processes', `${OUT}/copier`, 'replay', ['--', 'python', 'main.py']],
   ['a client', `${OUT}/client`, 'client', ['--producer', 'node a.js']],
 ])('only a terminal gets an id for the token of %s, and only if the run is stored', async (_, folder, name, flags) => {
-  const [out, report] = [dirname(folder), join(folder, 'report.html')]
+  const out = dirname(folder)
+  const report = join(folder, 'report.html')
   const token = / ([trc]\d[\w-]{40,})/.exec(readFileSync(join(folder, 'summary.md'), 'utf8'))![1]!
   const command = trialCommand(name, token, ...flags)
   const short = withReplayCommand(command, { token, report }, TERMINAL)

@@ -40,7 +40,8 @@ function run(cwd: string, args: readonly string[], program = process.execPath): 
     timeout: HANGS_AFTER_MS,
     killSignal: 'SIGKILL',
   })
-  let [stdout, stderr] = ['', '']
+  let stdout = ''
+  let stderr = ''
   child.stdout.setEncoding('utf8').on('data', text => {
     stdout += text
   })

@@ -88,7 +88,9 @@ const endingOf = ({ seed, digest, verdict, failure }: TrialRecord) => ({
 
 describe('printed seeds and commands', NIGHTLY, () => {
   it('of all reporters and reports replay, also those of a merged shard and of long plans', async () => {
-    const [cwd, copy, merged] = [project(), project(), project()]
+    const cwd = project()
+    const copy = project()
+    const merged = project()
     const reporters = REPORTER_NAMES.map(name => `${name}=${name}.txt`).join()
     await trials([
       line(cwd, `run doomed ${SMALL} --ops 150 --seeds 4 --shard 2/2 --shrink-budget 3 --reporter ${reporters}`),
@@ -101,7 +103,8 @@ describe('printed seeds and commands', NIGHTLY, () => {
       .map(name => readFileSync(join(cwd, name), 'utf8'))
     for (const name of REPORTER_NAMES.filter(one => one !== 'lcov'))
       expect(commandsIn(readFileSync(join(cwd, `${name}.txt`), 'utf8')), name).not.toEqual([])
-    const [seeds, commands] = [records.map(({ seed }) => seed), commandsIn(texts.join('\n'))]
+    const seeds = records.map(({ seed }) => seed)
+    const commands = commandsIn(texts.join('\n'))
     const outcomes = await trials([...replays(cwd, seeds), ...replays(merged, seeds), ...replays(copy, commands)])
     expect(outcomes.slice(0, 2).map(ending)).toEqual(records.map(endingOf))
     const known = records.flatMap(record => [endingOf(record), { ...endingOf(record), digest: record.digest }])
@@ -109,7 +112,8 @@ describe('printed seeds and commands', NIGHTLY, () => {
   })
 
   it('of a trial that the search has derived replay, and wrong uses get a hint', NIGHTLY, async () => {
-    const [cwd, copy] = [project(), project()]
+    const cwd = project()
+    const copy = project()
     const plans = [{ workload: 'idle', seed: 'parent', variations: [{ kind: 'redraw', dice: 7 }] }]
     writeFileSync(join(cwd, 'corpus.json'), JSON.stringify({ corpusFormat: 1, plans }))
     await trials([line(cwd, `run idle ${SMALL} --ops 3 --seeds 2 --corpus corpus.json --reporter jsonl=lines`)])
@@ -128,7 +132,8 @@ describe('printed seeds and commands', NIGHTLY, () => {
   })
 
   it('of runTrials replay', NIGHTLY, async () => {
-    const [cwd, copy] = [project(), project()]
+    const cwd = project()
+    const copy = project()
     const suite = `import { runTrials } from ${JSON.stringify(ENTRY.replace('index.js', 'api/vitest/index.js'))}
       const options = { seeds: 1, brokers: 1, ops: 1, simTime: '150ms', shrinkBudget: 0, faults: ['crash', 'network'] }
       await runTrials({ ...options, workload: 'doomed', config: 'own.config.mjs' }).catch(({ message }) => console.log(message))`

@@ -22,7 +22,8 @@ it.each([
   ['to replace its settings', '', './client.properties', '--out'],
   ['to replace a store', 'security.protocol=PLAINTEXT\nssl.keystore.location=store', 'store', '--out'],
 ])('refuses %s, and writes nothing', async (_, setting, out, named) => {
-  const [cwd, [port]] = [emptyFolder(), await reservePorts(1)]
+  const cwd = emptyFolder()
+  const [port] = await reservePorts(1)
   writeFileSync(join(cwd, 'client.properties'), LOGIN + setting)
   writeFileSync(join(cwd, 'store'), Buffer.from('feedfeed00000002', 'hex'))
   const line = `snapshot --bootstrap-server 127.0.0.1:${port} --command-config client.properties --out ${out}`

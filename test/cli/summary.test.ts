@@ -133,7 +133,8 @@ it('calls a fault untried only if no trial has failed, since a failing trial may
 })
 
 it('the page of a campaign replaces an earlier one, but no file of the user', () => {
-  const [out, warnings] = [emptyFolder(), [] as string[]]
+  const out = emptyFolder()
+  const warnings = [] as string[]
   const keep = (html: string) => keepCampaignPage(out, html, sentence => warnings.push(sentence))
   const path = keep('first')!
   expect(readFileSync(keep('second')!, 'utf8')).toMatch(/^second/)
@@ -195,7 +196,8 @@ it('a pass shows its unreached bounds, its excused steps and its risks', async (
 })
 
 it('a pass names weak experiments and dropped variants, and only --verbose lists its error paths', async () => {
-  const [droppedVariants, errorPaths] = [{ 'shared:value.sku': 'refused' }, { 'kill before Produce dlq': '' }]
+  const droppedVariants = { 'shared:value.sku': 'refused' }
+  const errorPaths = { 'kill before Produce dlq': '' }
   const record: Partial<TrialRecord> = {
     pass: { ...SWEEP, tried: [KILL, { ...CUT, isWeak: true }] },
     conditions: { runs: [], risks: [], droppedVariants, errorPaths },

@@ -99,7 +99,8 @@ describe('a pasted run', () => {
   it('may be broken into lines', () => {
     for (const token of [DASHED, LONG]) {
       const at = token === LONG ? half : 12
-      const [start, end] = [token.slice(0, at), token.slice(at)]
+      const start = token.slice(0, at)
+      const end = token.slice(at)
       expect(pastedNames([`${start}\n  ${end}`], 1).names).toEqual([token])
       expect(pastedNames([start, end], 1).names).toEqual([token])
       expect(pastedNames([`trial replay ${start}\\\n${end} --config x`], 1)).toEqual({ names: [token], config: 'x' })

@@ -60,7 +60,8 @@ function* differingFields(
     if (kafka.length !== simulated.length) yield { path, name, kafka, simulated }
     else for (const [index, element] of kafka.entries()) yield* differingFields(element, simulated[index], path, name)
   } else {
-    const [one, other] = [kafka, simulated] as Readonly<Record<string, Plain>>[]
+    const one = kafka as Readonly<Record<string, Plain>>
+    const other = simulated as Readonly<Record<string, Plain>>
     // An error explains the other fields.
     const fields = Object.keys(one!).sort((a, b) => Number(b === 'errorCode') - Number(a === 'errorCode'))
     for (const field of fields)

@@ -179,7 +179,8 @@ export function explanationOf(
   simulated: Transcript,
   mode: MetadataMode,
 ): Explanation | undefined {
-  const [soFar, rest] = [simulated.slice(0, difference.at + 1), simulated.slice(difference.at + 1)]
+  const soFar = simulated.slice(0, difference.at + 1)
+  const rest = simulated.slice(difference.at + 1)
   return EXPLANATIONS.find(
     ({ only = mode, api, path, when }) =>
       only === mode &&

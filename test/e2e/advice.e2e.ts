@@ -22,7 +22,8 @@ async function build(client: ClientName, version: string, name: string, source: 
   const { program, library } = LIBRARIES[client]
   const toolchain = TOOLCHAINS[extname(program)]!
   const folder = join(CACHE, `${program}-${version}`)
-  const [cwd, stamp] = [join(folder, name), join(folder, 'installed')]
+  const cwd = join(folder, name)
+  const stamp = join(folder, 'installed')
   rmSync(cwd, { recursive: true, force: true })
   mkdirSync(cwd, { recursive: true })
   if (!existsSync(stamp)) await toolchain.install(folder, library, version)

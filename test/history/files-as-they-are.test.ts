@@ -216,7 +216,8 @@ describe("Jepsen's log", () => {
 
 describe('a folder', () => {
   it("of Jepsen's store is its history", () => {
-    const [store, test] = [join(folder, 'store'), join(folder, 'store', 'latest')]
+    const store = join(folder, 'store')
+    const test = join(folder, 'store', 'latest')
     mkdirSync(test, { recursive: true })
     writeFileSync(join(test, 'history.jsonl'), TEXT)
     expect(withHistoryFile(test, {}, reader => reader.all())).toEqual(OPERATIONS)

@@ -109,7 +109,9 @@ describe('the kinds', () => {
   })
 
   it('have targets that can be exchanged', () => {
-    const [from, to, other] = [{ host: 'a' }, { host: 'b' }, { host: 'c' }]
+    const from = { host: 'a' }
+    const to = { host: 'b' }
+    const other = { host: 'c' }
     const clog = { kind: 'clog', from, to, durationUs: 1 } as const
     expect(targetsOf(clog)).toEqual([from, to])
     expect(retarget(clog, () => other)).toEqual({ ...clog, from: other, to: other })

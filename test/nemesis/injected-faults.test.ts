@@ -49,7 +49,8 @@ it('when a shutdown takes longer than planned', () => {
 it('for each of two faults with the same text in the history', () => {
   const short = { ...crash, durationUs: 200 * MS }
   const world = begun([short], [short, { when: { at: 500 * MS } }])
-  const [first, second] = [10 * MS, 510 * MS]
+  const first = 10 * MS
+  const second = 510 * MS
   world.run(550)
   world.nemesis.healAll()
   const { injected } = world.nemesis

@@ -242,7 +242,8 @@ describe('a disk', () => {
           world.checksFiles = checksFiles
         },
       })
-    const [plain, checked] = [damaged(false), damaged(true)]
+    const plain = damaged(false)
+    const checked = damaged(true)
     for (const { faults } of [plain, checked]) expect(faults.filter(line => line.includes('damage'))).toHaveLength(1)
     expect(stored(plain)).not.toEqual(batches())
     expect(() => checked.envs.get('broker-1')!.disk.open(LOG).read(0, 1)).toThrow(DiskError)

@@ -105,7 +105,8 @@ describe('any shape', () => {
     expect(cut('one', { target: 'b2', direction: 'out' })).toEqual(['b2>b1', 'b2>b3', 'b2>c1', 'b2>c2'])
     expect(cut('one', { target: 'b2', direction: 'in' })).toEqual(['b1>b2', 'b3>b2', 'c1>b2', 'c2>b2'])
     for (const shape of PARTITION_SHAPES.filter(each => each !== 'majorities-ring')) {
-      const [out, into] = [cut(shape, { direction: 'out' }), cut(shape, { direction: 'in' })]
+      const out = cut(shape, { direction: 'out' })
+      const into = cut(shape, { direction: 'in' })
       expect([...out, ...into].sort()).toEqual(cut(shape))
     }
   })

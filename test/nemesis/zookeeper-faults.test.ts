@@ -10,7 +10,8 @@ import { produceConsume } from '../../workloads/produce-consume.ts'
 import { LONG, variants } from '../long.ts'
 
 const MS = 1_000
-const [FIRST, SECOND] = ['zookeeper-201', 'zookeeper-202']
+const FIRST = 'zookeeper-201'
+const SECOND = 'zookeeper-202'
 const QUIET = generatePlan(
   'a',
   { ...DEFAULT_GENERATE_OPTIONS, metadata: 'zookeeper', profile: 'safe', small: 'no-faults' },
@@ -106,6 +107,7 @@ describe('a ZooKeeper server with a damaged disk', LONG, () => {
 
 it('a fix that only KRaft has changes nothing', LONG, async () => {
   const faults = [[100, { kind: 'restart', target: { host: 'broker-2' }, durationUs: 100 * MS }]] as const
-  const [plain, fixed] = [await run(faults), await run(faults, { fixes: ['min-isr-applied-late'] })]
+  const plain = await run(faults)
+  const fixed = await run(faults, { fixes: ['min-isr-applied-late'] })
   expect(fixed.digests).toEqual(plain.digests)
 })

@@ -22,7 +22,8 @@ async function searched(conditions: Conditions, fails: Rule, stated?: ConditionO
     return outcome === 'unknown' ? { anomalies: [], reason: 'a limit' } : { anomalies: outcome ? ['lost'] : [] }
   })
   await search.probe({ conditions, variant, experiments: [[], KILL] })
-  const [failure, { risks }] = [list.first('failure'), search]
+  const failure = list.first('failure')
+  const { risks } = search
   return { executions, failure, unknownReasons: undecidedIn(list), risks: risks.map(({ choice }) => choice) }
 }
 

@@ -13,7 +13,8 @@ const closeUps = (plans: Plan[]): number => plans.filter(({ swarm }) => swarm.in
 const hasFewRecords = ({ cluster }: Plan): boolean => cluster.server.metadataMaxIdleIntervalMs > 500
 
 test('produce-consume has more single-partition plans, fewer empty records and an early end than others', LONG, () => {
-  const [saving, other] = [plansOf('produce-consume'), plansOf('idempotent')]
+  const saving = plansOf('produce-consume')
+  const other = plansOf('idempotent')
   expect(closeUps(saving)).toBeGreaterThan(closeUps(other) + 10)
   expect(saving.filter(hasFewRecords).length).toBeGreaterThan(8)
   expect(saving.every(({ timing }) => timing.endsWhenIdle === true)).toBe(true)

@@ -48,7 +48,8 @@ describe('a generated plan', () => {
 
   it('survives a token, which is hardly longer than with KRaft', () => {
     const small = { small: 'isolated-leader' } as const
-    const [plan, kraft] = [planOf('a', small), planOf('a', { ...small, metadata: 'kraft' })]
+    const plan = planOf('a', small)
+    const kraft = planOf('a', { ...small, metadata: 'kraft' })
     expect(unpackPlan(packPlan(plan))).toEqual({ ...plan, swarm: [] })
     expect(packPlan(plan).length - packPlan(kraft).length).toBeLessThan(120)
   })

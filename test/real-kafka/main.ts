@@ -79,7 +79,8 @@ async function play(scenes: readonly Scene[], tries: number): Promise<boolean> {
 }
 
 try {
-  const [scenes, tries] = [chosenScenes(), wholeNumber('--tries', options.tries, 1, 100)]
+  const scenes = chosenScenes()
+  const tries = wholeNumber('--tries', options.tries, 1, 100)
   if (options.list) for (const { id, does, control } of scenes) console.log(`${id}\n  ${does}\n  Control: ${control}`)
   else if (!(await play(scenes, tries))) process.exitCode = 1
 } catch (error) {

@@ -9,7 +9,10 @@ import { resultOn } from '../../src/config/known-issues/evidence.ts'
 import { RESULTS_BY_RELEASE } from '../../src/config/known-issues/results-by-release.ts'
 
 const OUTCOMES = { harm: { lost: 1 }, harmless: { lost: 0 } }
-const [HARM, HARMLESS, OTHER, FAILURE] = [{ lost: 1 }, { lost: 0 }, { lost: 2 }, new Error('no leader')]
+const HARM = { lost: 1 }
+const HARMLESS = { lost: 0 }
+const OTHER = { lost: 2 }
+const FAILURE = new Error('no leader')
 
 const settle = (outcome: unknown) => (outcome instanceof Error ? Promise.reject(outcome) : Promise.resolve(outcome))
 

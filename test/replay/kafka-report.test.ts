@@ -10,7 +10,8 @@ import { findWorkload } from '../../workloads/index.ts'
 
 it('does not pass off the injected faults as needed', () => {
   const { plan } = readPlanFile('test/corpus/kip-101-truncation-to-high-watermark.trial.json')
-  const [workload, trace] = [findWorkload(plan.workload)!, new ColumnarTrace()]
+  const workload = findWorkload(plan.workload)!
+  const trace = new ColumnarTrace()
   const result = runPlan(plan, workload, { trace })
   const run = { plan, result, trace, version: '4.3.1', startedAt: '08:00:00.000', logs: {}, doubt: undefined }
   const options = { finding: result.findings[0], home: homeOf(workload, undefined), name: 'run', howFound: '' }

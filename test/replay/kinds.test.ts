@@ -22,7 +22,8 @@ beforeEach(() => void vi.spyOn(console, 'warn').mockImplementation(() => {}))
 afterEach(() => void vi.restoreAllMocks())
 
 const cwd = releasedProject('ccbae3c2')
-const [config, out] = [join(cwd, 'trial.config.ts'), join(cwd, 'runs')]
+const config = join(cwd, 'trial.config.ts')
+const out = join(cwd, 'runs')
 const client = { producer: `node '${join(cwd, 'producer.cjs')}'` }
 const read = (path: string): string => readFileSync(join(cwd, path), 'utf8')
 const copier = { workload: 'copier', anomaly: 'never-handled', instances: 1 }
@@ -60,7 +61,8 @@ it('the token of a library starts nothing unless the user names its programs', a
 })
 
 it('a reporter does not replace the plan file of the replayed folder', async () => {
-  const [file, before] = [join(out, 'unseen/repro.trial.json'), read('runs/unseen/repro.trial.json')]
+  const file = join(out, 'unseen/repro.trial.json')
+  const before = read('runs/unseen/repro.trial.json')
   expect((await trial(emptyFolder(), 'replay', join(out, 'unseen'), '--reporter', `json=${file}`)).code).toBe(64)
   expect(readFileSync(file, 'utf8')).toBe(before)
 })

@@ -12,7 +12,8 @@ import earlier from '../released/c31f6158/tokens.json' with { type: 'json' }
 
 afterAll(removeFolders)
 
-const [SEED, OTHER_SEED] = [seeds[0]!.seed, seeds[2]!.seed]
+const SEED = seeds[0]!.seed
+const OTHER_SEED = seeds[2]!.seed
 const TOKEN = tokens.runs[0]!.run
 const OF_PROCESSES = earlier.runs.find(({ run }) => run.startsWith('r5-'))!.run
 const FORMS = [
@@ -43,7 +44,8 @@ describe.each([
 it('a seed or token may be broken into lines at any letter', () => {
   for (const word of [SEED, TOKEN])
     for (let at = 1; at < word.length; at += at < 40 ? 1 : 97) {
-      const [start, end] = [word.slice(0, at), word.slice(at)]
+      const start = word.slice(0, at)
+      const end = word.slice(at)
       expect(namesIn(`seed ${start}\r\n    ${end}\n  report  x`), start).toEqual([word])
       expect(pastedNames([start, end], 1).names, start).toEqual([word])
     }

@@ -151,7 +151,8 @@ variants.each([
   ['an experiment', '--faults kill'],
   ['a random trial', '--faults crash --fault-rate high --conditions none'],
 ])('%s of a service repeats its digest in another folder', async (kind, faults) => {
-  const [cwd, copy] = [releasedProject('c31f6158'), releasedProject('c31f6158')]
+  const cwd = releasedProject('c31f6158')
+  const copy = releasedProject('c31f6158')
   const flags = '--seed a --jobs 1 -x 1 --no-risks --shrink-budget 2 --no-report --reporter jsonl'
   const [campaign] = await runAll(cwd, `run entities ${faults} ${flags}`)
   const trials = campaign!.stdout

@@ -53,7 +53,8 @@ describe('updates of one row without record ids, from one batch', () => {
   })
 
   it('are a stale write if an old write completes after the newest one, but not if it completes before', () => {
-    const [begins, ends] = [sql(update(6), null), ended(0, 'UPDATE 1')]
+    const begins = sql(update(6), null)
+    const ends = ended(0, 'UPDATE 1')
     const { causes, decisive } = after([5, 6, 7], begins, ...sets(B, 5, 6, 7), ends)
     expect(causes).toMatchObject([{ code: 'stale-write', evidence: { id: SECOND, laterId: THIRD } }])
     expect(decisive?.text).toContain(update(6))
@@ -96,7 +97,8 @@ it('does not blame a failed write that the next delivery leaves out', () => {
 })
 
 describe('an id that is only in a header', () => {
-  const [url, source] = ['http://bank.test/charges', 'billing.js:16']
+  const url = 'http://bank.test/charges'
+  const source = 'billing.js:16'
   const call = (status: number): Step =>
     observe({ kind: 'service-called', method: 'POST', url, body: '', headers: [`x-order: ${ID}`], status, source })
 
@@ -188,7 +190,9 @@ describe('an error after each fetch of two stuck partitions', () => {
 const commitBatch: Step = (trace, time) => trace.commit(time, A, 3, null)
 
 describe('a failed write, and a commit after later records of its batch', () => {
-  const [begins, second, third] = [insert('bills', null), insert('bills', 1, SECOND), insert('bills', 1, THIRD)]
+  const begins = insert('bills', null)
+  const second = insert('bills', 1, SECOND)
+  const third = insert('bills', 1, THIRD)
   const fails = observe({ kind: 'service-query-ended', id: 0, result: '', error: '57014', isOpen: false, source: null })
   const throws = observe({ kind: 'service-threw', error: 'TimeoutError', source: 'a.js:1' })
 

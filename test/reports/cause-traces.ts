@@ -11,8 +11,11 @@ import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 
-export const [A, B] = ['client-3', 'client-4']
-export const [ID, SECOND, THIRD] = [1_000_000, 1_000_001, 1_000_002]
+export const A = 'client-3'
+export const B = 'client-4'
+export const ID = 1_000_000
+export const SECOND = 1_000_001
+export const THIRD = 1_000_002
 const STEP_US = 10_000
 export type Step = (service: ServiceTrace, time: number) => unknown
 

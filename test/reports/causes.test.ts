@@ -183,7 +183,8 @@ it('names two records of one key that are processed concurrently', NIGHTLY, asyn
 })
 
 it('notes a call without a timeout, and fails it beyond `limits`; one that gives up passes', NIGHTLY, async () => {
-  const [silent, limited] = [[firstCall('no-response')], service({ limits: { waitMs: 200_000 } })]
+  const silent = [firstCall('no-response')]
+  const limited = service({ limits: { waitMs: 200_000 } })
   const notesOf = ({ results }: TrialResult) => results.flatMap(({ notes = [] }) => notes.map(({ kind }) => kind))
   const patient = await checked('retries-call', silent)
   expect([patient.verdict, notesOf(patient)]).toEqual(['valid', ['call']])

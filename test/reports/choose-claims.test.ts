@@ -39,10 +39,8 @@ it('keeps one claim for each partition of a stall', () => {
   for (const order of permutations(claims)) expect(chooseClaims(order, true)).toEqual(claims.slice(0, 2))
 })
 
-const [POISON, WAITS] = [
-  claim('poison-record', 1, { partition: 'a-0' }),
-  claim('never-returns', 1, { partition: 'a-1' }),
-]
+const POISON = claim('poison-record', 1, { partition: 'a-0' })
+const WAITS = claim('never-returns', 1, { partition: 'a-1' })
 
 it.each([
   ['partitions have different reasons', [POISON, WAITS], [0, 1]],

@@ -8,7 +8,8 @@ import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 
 const HOST = 'client-3'
-const [ID, OTHER] = [1_000_000, 1_000_001]
+const ID = 1_000_000
+const OTHER = 1_000_001
 type Step = (trace: ServiceTrace, time: number) => unknown
 
 const FINDING = {
@@ -32,7 +33,8 @@ const inserts =
   (id: number, isOpen: boolean): Step =>
   (trace, time) => {
     const sql = `INSERT INTO bills VALUES (${id})`
-    const [statement, result] = [{ kind: 'database-statement', client: HOST, sql } as const, 'INSERT 0 1']
+    const statement = { kind: 'database-statement', client: HOST, sql } as const
+    const result = 'INSERT 0 1'
     trace.observe(time, 'postgres', { ...statement, result })
     trace.observe(time, HOST, { kind: 'service-queried', id, connection: id, sql, source: null })
     trace.observe(time + 1_000, HOST, { kind: 'service-query-ended', id, result, error: null, isOpen, source: null })

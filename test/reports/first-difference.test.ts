@@ -17,8 +17,10 @@ import { isConfirmed } from '../../reports/causes/service-predictions.ts'
 import type { DetectorContext } from '../../reports/causes/detector.ts'
 import { LONG } from '../long.ts'
 
-const [A, B] = ['client-3', 'client-4']
-const [FIRST, SECOND] = [1_000_000, 1_000_001]
+const A = 'client-3'
+const B = 'client-4'
+const FIRST = 1_000_000
+const SECOND = 1_000_001
 
 /**
  * An offset is a fetch, up to the offset in `result`. A text is a statement with its result, and `…` after it leaves

@@ -16,8 +16,11 @@ import { SMALL } from '../plan/fixture.ts'
 import { run, SERVICE, service } from './planted-mistakes.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 
-const [A, B, RELAY] = ['client-3', 'client-4', 'client-5']
-const [ID, OTHER] = [1_000_000, 1_000_001]
+const A = 'client-3'
+const B = 'client-4'
+const RELAY = 'client-5'
+const ID = 1_000_000
+const OTHER = 1_000_001
 type Step = (service: ServiceTrace, time: number) => unknown
 
 const read: Step = (trace, time) => trace.read(time, A, 0)
@@ -88,7 +91,8 @@ describe.each([true, false])('a marker that a record is done, with a reference r
   const reference = (...steps: Step[]) => (hasReference ? [read, ...steps, commit] : undefined)
 
   it('is the one that ended the work, and not an earlier idempotent write', () => {
-    const [begun, guard] = [[insert('customers', 1), insert('seen', 1)], insert('seen', 0)]
+    const begun = [insert('customers', 1), insert('seen', 1)]
+    const guard = insert('seen', 0)
     const steps = [read, ...begun, kill, read, insert('customers', 0), guard, commit]
     const { cause, decisive } = explain(missing('table bills'), steps, reference(...begun, insert('bills', 1)))
     expect(cause).toMatchObject({ code: 'marked-done-before-work', evidence: { place: 'table seen' } })
@@ -133,7 +137,8 @@ describe.each([true, false])('a marker that a record is done, with a reference r
 
   it('is not found by the poll of a timer that happens to run during a delivery', () => {
     const poll = (count: number) => sql('SELECT count(*) FROM seen', `SELECT 1 {"count":${count}}`)
-    const [begun, guard] = [[poll(0), read, poll(0), insert('seen', 1), kill, read], insert('seen', 0)]
+    const begun = [poll(0), read, poll(0), insert('seen', 1), kill, read]
+    const guard = insert('seen', 0)
     const serial = reference(insert('seen', 1), insert('bills', 1))
     const after = (...steps: Step[]) => explain(missing('table bills'), [...begun, ...steps, commit], serial)
     expect(after(guard, poll(1)).decisive).toBe(guard)
@@ -142,7 +147,8 @@ describe.each([true, false])('a marker that a record is done, with a reference r
 
   it('is found by a retry within one delivery', () => {
     const look = (result: string) => sql(`SELECT state FROM payments WHERE id = ${ID}`, result)
-    const [begun, guard] = [[look('SELECT 0'), insert('payments', 1)], look('SELECT 1 {"state":"pending"}')]
+    const begun = [look('SELECT 0'), insert('payments', 1)]
+    const guard = look('SELECT 1 {"state":"pending"}')
     const steps = [read, ...begun, insert('bills', null), fails, guard, commit]
     const { cause, decisive } = explain(missing('table bills'), steps, reference(...begun, insert('bills', 1)))
     expect(cause).toMatchObject({ code: 'marked-done-before-work', evidence: { place: 'table payments' } })
@@ -304,7 +310,8 @@ it('explains a wrong order with the read that took a later row before a failed w
   const write = (id: number, result: string | null = 'INSERT 0 1') => sql(`INSERT INTO bills VALUES (${id})`, result)
   const stores = (id: number) => [request(id, B), sql(`INSERT INTO outbox VALUES (${id})`, 'INSERT 0 1', B)]
   const evidence = { id: ID, key: 'a', request: 'POST /', later: { id: OTHER }, place: 'table bills' }
-  const [begun, passing] = [[...stores(ID), ...stores(OTHER), take(ID)], take(OTHER)]
+  const begun = [...stores(ID), ...stores(OTHER), take(ID)]
+  const passing = take(OTHER)
   const after = (...tries: Step[]) =>
     explain({ anomaly: 'out-of-order', evidence }, [...begun, ...tries, passing, write(OTHER), take(ID), write(ID)])
   const { cause, story } = after(write(ID, null), fails)

@@ -11,7 +11,8 @@ import { LONG, NIGHTLY } from '../long.ts'
 import { run, service } from './planted-mistakes.ts'
 
 const LEDGER = fileURLToPath(new URL('../service/programs/ledger.cjs', import.meta.url))
-const [PLUG, CONNECTOR] = ['order has no plug type', 'order has no connector type']
+const PLUG = 'order has no plug type'
+const CONNECTOR = 'order has no connector type'
 
 afterAll(removeFolders)
 

@@ -15,7 +15,8 @@ import { SMALL } from '../plan/fixture.ts'
 import { model } from './model.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 
-const [A, B] = ['client-3', 'client-4']
+const A = 'client-3'
+const B = 'client-4'
 type Step = (run: ServiceTrace, time: number) => unknown
 
 const read =
@@ -179,7 +180,8 @@ describe('a check before an insert', () => {
   const check = (host: string, key = 'a') => sql(host, `SELECT 1 FROM users WHERE email = '${key}'`, 'SELECT 0')
   const insert = (host: string, id: number, key = 'a') =>
     sql(host, `INSERT INTO users VALUES ('${key}', ${id})`, 'INSERT 0 1')
-  const [first, second] = [insert(A, 1_000_000), insert(B, 1_000_001)]
+  const first = insert(A, 1_000_000)
+  const second = insert(B, 1_000_001)
 
   it.each([
     [['check-then-insert'], [check(A), check(B), first, second]],

@@ -6,8 +6,11 @@ import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 
-const [A, B] = ['client-3', 'client-4']
-const [ID, FIRST, OTHER] = [1_000_000, 1_000_001, 1_000_002]
+const A = 'client-3'
+const B = 'client-4'
+const ID = 1_000_000
+const FIRST = 1_000_001
+const OTHER = 1_000_002
 type Step = (run: ServiceTrace, time: number, host?: string) => unknown
 
 const sql =
@@ -112,7 +115,8 @@ const cleanup = sql('DELETE FROM outbox WHERE sent', 'DELETE 1')
 const markOther = mark('id = 3', 1)
 const pollAudit = sql('SELECT * FROM outbox WHERE NOT sent', 'SELECT 1 {"user":7}')
 const sendAudit: Step = (run, time) => {
-  const [topicPartition, source] = [{ topic: 'audit', partition: 0 }, null]
+  const topicPartition = { topic: 'audit', partition: 0 }
+  const source = null
   run.observe(time, A, {
     kind: 'service-sent',
     id: 900,

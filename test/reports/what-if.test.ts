@@ -84,7 +84,9 @@ describe('the sentence about the faults', () => {
     reportOf(remaining, { variants }).verdict.whichFaults
 
   it('says what the runs have shown', () => {
-    const [a, b, c] = [fault('a'), fault('b'), fault('c')]
+    const a = fault('a')
+    const b = fault('b')
+    const c = fault('c')
     expect(sentence([a], run('a', 'valid'))).toBe('One fault: a. Without it this failure does not occur, as tested.')
     expect(sentence([a], run('a', 'undecided'))).toBe('One fault: a. Whether it is needed was not tested.')
     expect(sentence([a, b], run('a', 'valid'), run('b', 'duplicate'))).toBe(

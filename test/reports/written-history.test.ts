@@ -10,7 +10,8 @@ import { buildTimeline } from '../../reports/trace/timeline/build-timeline.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 
-const [A, B] = ['client-3', 'client-4']
+const A = 'client-3'
+const B = 'client-4'
 const ID = 1_000_000
 const ORDERS = { topic: 'orders', partition: 0 }
 const MEMBER = { groupId: 'billing', memberId: 'm', generationId: 1 }

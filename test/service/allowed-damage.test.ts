@@ -27,7 +27,8 @@ const REFUSED = [{ fault: 'refuse', point: 'before POST /push' }] as const
 
 it('good records among the dead letters are a risk with a story, whose token fails with the limit', LONG, async () => {
   const sinks = { 'topic error-log': { role: 'dead-letter' } } as const
-  const [out, scenario] = [emptyFolder(), `refuse ${REFUSED[0].point}`]
+  const out = emptyFolder()
+  const scenario = `refuse ${REFUSED[0].point}`
   const { valid, damage, sideEffects } = await runTrials({
     workload: notices('', { sinks }),
     scenario,

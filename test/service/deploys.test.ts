@@ -13,7 +13,8 @@ import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { LONG, NIGHTLY } from '../long.ts'
 
-const [FIRST, SPARE] = ['client-3', 'client-4']
+const FIRST = 'client-3'
+const SPARE = 'client-4'
 const DEPLOY: FaultAction = { kind: 'deploy', target: { host: FIRST }, gapUs: 700_000 }
 const SCALE_UP: FaultAction = { kind: 'scale-up', target: { host: SPARE } }
 const SCALE_DOWN: FaultAction = { kind: 'scale-down', target: { host: FIRST } }

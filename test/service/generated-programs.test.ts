@@ -12,7 +12,8 @@ import { MISTAKE_NAMES, nameOf, NAMES, reduced, serviceNamed, services } from '.
 
 it.each(MISTAKE_NAMES)('records the line of %s', mistake => {
   for (const service of fc.sample(services(mistake), 3)) {
-    const [{ source, mistakeLine }, correct] = [programOf(service), programOf({ ...service, mistake: undefined })]
+    const { source, mistakeLine } = programOf(service)
+    const correct = programOf({ ...service, mistake: undefined })
     const line = source.split('\n')[mistakeLine! - 1]
     const [now, before] = [source, correct.source].map(text => text.split('\n').filter(one => one === line).length)
     expect(correct.mistakeLine).toBeUndefined()

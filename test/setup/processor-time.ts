@@ -24,7 +24,8 @@ function processorSeconds(pid = String(process.pid)): number {
 /** @returns a function that appends a line with the processor seconds and the wall seconds since this call */
 export function startMeasuring(): (name: string) => void {
   if (TIMES_FILE === undefined) return () => {}
-  const [used, began] = [processorSeconds(), performance.now()]
+  const used = processorSeconds()
+  const began = performance.now()
   return name => {
     const seconds = [processorSeconds() - used, (performance.now() - began) / 1000]
     appendFileSync(TIMES_FILE, `${seconds.map(each => each.toFixed(2)).join('\t')}\t${name.replaceAll('\n', ' ')}\n`)

@@ -6,7 +6,8 @@ import { NIGHTLY } from '../long.ts'
 import { billedOnce, billing, storedPlan } from '../reports/own-workloads.ts'
 
 it('names the given setting, and not one whose default only keeps the fault from firing', NIGHTLY, async () => {
-  const [plan, workload] = [storedPlan('billed-twice'), billing('dups', 'after', billedOnce)]
+  const plan = storedPlan('billed-twice')
+  const workload = billing('dups', 'after', billedOnce)
   const result = await runAttributed(plan, workload, { coverage: false })
   const failed = { plan, workload, result, finding: result.findings[0]! }
   const shrunk = await shrinkFailure(failed, { shrinkBudget: 24, settingsBudget: 22, coverage: false })

@@ -26,10 +26,8 @@ const planOf = (seed: string, options: Partial<GenerateOptions>): Plan =>
   )
 
 const topic = 'register'
-const [ONE, TWO] = [
-  { client: 'client-1', topic },
-  { client: 'client-2', topic },
-]
+const ONE = { client: 'client-1', topic }
+const TWO = { client: 'client-2', topic }
 
 function smallPlan(operations: readonly OperationDraft[], faults: readonly Fault[] = []): Plan {
   return { ...planOf('a', { small: 'no-faults' }), operations: inTimeOrder(operations), faults }

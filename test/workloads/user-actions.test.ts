@@ -225,7 +225,8 @@ describe('retention', () => {
       withConfigs('again', { 'retention.ms': '604800000' }),
     ]
     for (const { result } of stories) {
-      const [first, second] = [readBy(result.history, 'client-3'), readBy(result.history, 'client-4')]
+      const first = readBy(result.history, 'client-3')
+      const second = readBy(result.history, 'client-4')
       // Readers stop when the trial ends, so either reader may lack the last records.
       for (const [key, entries] of second) {
         const length = Math.min(entries.length, first.get(key)?.length ?? 0)

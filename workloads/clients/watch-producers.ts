@@ -125,7 +125,8 @@ class ReplicaWatch {
     if (data?.errorCode !== ErrorCode.NONE) return 0
     const bytes = data.records ?? new Uint8Array()
     for (let at = 0; isWholeBatchAt(bytes, at) && isValidBatch(bytes, at); at += batchSizeOf(bytes, at)) {
-      const [producerId, offset] = [producerIdOf(bytes, at), lastOffsetOf(bytes, at)]
+      const producerId = producerIdOf(bytes, at)
+      const offset = lastOffsetOf(bytes, at)
       this.position = Math.max(this.position, offset + 1)
       if (producerId >= 0 && offset >= (this.lastBatches.get(producerId)?.[1] ?? 0))
         this.lastBatches.set(producerId, [producerId, offset, maxTimestampOf(bytes, at)])

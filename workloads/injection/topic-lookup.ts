@@ -2,7 +2,8 @@
 import type { LogEnd } from '../contract.ts'
 
 export function topicLookup(ends: () => Iterable<LogEnd>) {
-  const [ids, names] = [new Map<string, string>(), new Map<string, string>()]
+  const ids = new Map<string, string>()
+  const names = new Map<string, string>()
   const find = (known: ReadonlyMap<string, string>, key: string): string | undefined => {
     for (const { topic, topicId } of known.has(key) ? [] : ends()) {
       ids.set(topic, topicId)

@@ -129,7 +129,9 @@ export function* fetchOffset(admin: Admin, group: string): Task<AdminResult<numb
 function committer({ recorder, outside }: ClientContext, admin: Admin, topic: TopicSpec, partition: number): Write {
   const probe = partitionName(topic.name, partition)
   const groups = PROBED_GROUPS.of(outside)
-  let [group, offset, acknowledged] = [idIn(topic, partition), 0, 0]
+  let group = idIn(topic, partition)
+  let offset = 0
+  let acknowledged = 0
   function* commit(): Task<AdminResult> {
     const fetched = yield* fetchOffset(admin, group)
     if (!fetched.ok) return fetched

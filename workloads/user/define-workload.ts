@@ -258,7 +258,8 @@ function generatedClientsOf(definition: WorkloadDefinition): GeneratedClients | 
 }
 
 function givenOf(definition: WorkloadDefinition, folder: string): GivenSettings {
-  const [server, producer] = [serverConfigOf(definition.brokerConfig), givenOnly(definition.producerConfig ?? {})]
+  const server = serverConfigOf(definition.brokerConfig)
+  const producer = givenOnly(definition.producerConfig ?? {})
   const topics = topicsOf(definition)
   const refuse = refuserFor('workload', definition.name)
   const { cluster, warnings } = givenClusterOf(definition.cluster, folder, { topics, server, producer }, refuse)

@@ -50,7 +50,8 @@ function calmness(watch: Watch): (needsUs?: number) => boolean {
   const faults = watch.view(faultsView)
   // A limit on new connections delays servers, too.
   let isOver = setting.server.maxConnectionCreationRate !== undefined
-  let [seen, preemptionUs] = [0, 0]
+  let seen = 0
+  let preemptionUs = 0
   for (const api of CHANGES) watch.sent(api, () => (isOver = true))
   return (slack = Infinity) => {
     if (isOver || faults.hasAny || !setting.isUnderWay()) return false
@@ -83,7 +84,8 @@ export const calm: Rule = {
     'Before the first fault there is no election, fencing, smaller ISR, truncation, or error that needs ' +
     'one of them',
   watch(watch, broke) {
-    const [isCalm, quorum] = [calmness(watch), watch.view(quorumView)]
+    const isCalm = calmness(watch)
+    const quorum = watch.view(quorumView)
     const { server, buggify } = watch.setting
     // What follows a disturbance has a cause, also if that was at the start of the cluster.
     let isSettled = true

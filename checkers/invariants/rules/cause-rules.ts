@@ -40,7 +40,8 @@ const election: Rule = {
       contact.endedEpoch = Math.max(contact.endedEpoch, request.topics[0]?.partitions[0]?.leaderEpoch ?? -1)
     })
     watch.on('raft-role', ({ role, epoch }, node) => {
-      const [contact, { previous }] = [contacts(node), quorum.of(node)]
+      const contact = contacts(node)
+      const { previous } = quorum.of(node)
       const heardAt = Math.max(contact.handledAt, previous?.since ?? 0)
       Object.assign(contact, { responses: 0, deliveredAt: -1, handledAt: -1 })
       // A single voter elects itself when it starts.
@@ -110,7 +111,8 @@ const partitionChange: Rule = {
     'A broker in good standing leaves an ISR only at the wish of the leader, by a reassignment or with its log ' +
     'directory, and loses its leadership only to the preferred replica',
   watch(watch, broke) {
-    const [controllers, alterations] = [watch.view(controllerView), watch.pending('AlterPartition')]
+    const controllers = watch.view(controllerView)
+    const alterations = watch.pending('AlterPartition')
     const direct = (['AlterPartitionReassignments', 'ElectLeaders', 'AssignReplicasToDirs'] as const).map(api =>
       watch.pending(api),
     )
@@ -202,7 +204,8 @@ const memberRemoval: Rule = {
   watch(watch, broke) {
     const groups = watch.view(groupViews)
     const { server } = watch.setting
-    const [leaves, joins] = [watch.pending('LeaveGroup'), watch.pending('JoinGroup')]
+    const leaves = watch.pending('LeaveGroup')
+    const joins = watch.pending('JoinGroup')
     const heartbeats = [watch.pending('ConsumerGroupHeartbeat'), watch.pending('ShareGroupHeartbeat')]
     /** `dueSince`: since when the coordinator waits for the member in a rebalance. */
     const check = (node: string, groupId: string, memberId: string, sessionMs: number, dueSince: Micros): void => {

@@ -76,7 +76,8 @@ const respondsWhenCommitted: Rule = {
   id: 'responds-when-committed',
   says: 'The controller confirms a registration or a new ISR only when its record is committed',
   watch(watch, broke) {
-    const [controllers, quorum] = [watch.view(controllerView), watch.view(quorumView)]
+    const controllers = watch.view(controllerView)
+    const quorum = watch.view(quorumView)
     watch.responded('BrokerRegistration', ({ server, request: { brokerId }, response }) => {
       if (response.errorCode === NONE && response.brokerEpoch >= quorum.of(server).highWatermark)
         broke(

@@ -68,7 +68,8 @@ export function controllerView(watch: Watch): ControllerView {
     const isStaying = !response.isFenced && request.brokerEpoch > (leaving.get(request.brokerId) ?? -1)
     known.heardAt = isStaying && arrivedAt > known.fencedAt ? Math.max(known.heardAt, arrivedAt) : -1
   })
-  const [heartbeats, envelopes] = [watch.pending('BrokerHeartbeat'), watch.pending('Envelope')]
+  const heartbeats = watch.pending('BrokerHeartbeat')
+  const envelopes = watch.pending('Envelope')
   return {
     of,
     broker,

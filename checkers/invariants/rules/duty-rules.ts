@@ -125,7 +125,8 @@ const spreadsRacks: Rule = {
   says: 'The controller places the replicas of a new partition in as many racks as it can',
   watch(watch, broke) {
     const { rackOf } = watch.setting
-    const [controllers, faults] = [watch.view(controllerView), watch.view(faultsView)]
+    const controllers = watch.view(controllerView)
+    const faults = watch.view(faultsView)
     const racksOf = (brokers: readonly number[]): number => new Set(brokers.map(rackOf)).size
     watch.on('partition-registered', ({ topic, partition, partitionEpoch, replicas }, node) => {
       // The controller passes over brokers that are stopping or have no log directory.

@@ -67,7 +67,8 @@ const dropsLaggingFollower: Rule = {
   id: 'drops-lagging-follower',
   says: 'A leader takes a follower out of the ISR that has lacked a record for replica.lag.time.max.ms',
   watch(watch, broke) {
-    const [replicas, faults] = [watch.view(replicaViews), watch.view(faultsView)]
+    const replicas = watch.view(replicaViews)
+    const faults = watch.view(faultsView)
     const proposedAt = new Map<ReplicaView, Micros>()
     /** By broker: the highest offset that it has asked for. */
     const asked = new Map<ReplicaView, number[]>()

@@ -91,7 +91,8 @@ const keepsWaitingMember: Rule = {
   id: 'keeps-waiting-member',
   says: 'The session of a member does not expire while its JoinGroup or SyncGroup waits for the other members',
   watch(watch, broke) {
-    const [groups, faults] = [watch.view(groupViews), watch.view(faultsView)]
+    const groups = watch.view(groupViews)
+    const faults = watch.view(faultsView)
     // By member, since a request that a later one has replaced never gets a response.
     const waiting = watch.perProcess(() => new Map<string, Micros>())
     for (const api of ['JoinGroup', 'SyncGroup'] as const) {

@@ -30,7 +30,8 @@ export const controllerFollowsQuorum: Rule = {
   id: 'controller-follows-quorum',
   says: 'A controller is not active after its epoch of the quorum, and does not stay inactive while it leads',
   watch(watch, broke) {
-    const [quorum, faults] = [watch.view(quorumView), watch.view(faultsView)]
+    const quorum = watch.view(quorumView)
+    const faults = watch.view(faultsView)
     const claims = watch.perProcess(() => ({ isActive: false, epoch: -1, since: 0 }))
     for (const kind of ['controller-active', 'controller-inactive'] as const)
       watch.on(kind, ({ epoch }, node) =>
@@ -45,7 +46,9 @@ export const controllerFollowsQuorum: Rule = {
     watch.arrived('BrokerHeartbeat', ({ server }) => check(server))
     watch.serverSettled(check)
     function check(node: string): void {
-      const [claim, commit, { role, epoch, since }] = [claims(node), firstCommits(node), quorum.of(node)]
+      const claim = claims(node)
+      const commit = firstCommits(node)
+      const { role, epoch, since } = quorum.of(node)
       const mustBeActive = role === 'leader' && (epoch === claim.epoch || epoch === commit.epoch)
       const isWrong = claim.isActive ? epoch > claim.epoch : mustBeActive
       if (!isWrong || !faults.isOverdue(node, Math.max(claim.since, commit.at, since), 0)) return
@@ -159,7 +162,8 @@ export const holdsRecordLock: Rule = {
     'A member of a share group holds a record until it acknowledges it, its session ends or the lock expires, ' +
     'and no longer',
   watch(watch, broke) {
-    const [faults, mayHaveEnded] = [watch.view(faultsView), watch.view(shareSessionEnds)]
+    const faults = watch.view(faultsView)
+    const mayHaveEnded = watch.view(shareSessionEnds)
     const { groupShareRecordLockDurationMs: lockMs } = shareSettings(watch.setting.server)
     const hosts = watch.perProcess(() => new Map<string, Map<number, RecordLock>>())
     const open = SHARE_REQUESTS.map(api => watch.pending(api))

@@ -16,7 +16,8 @@ const votesByRules: Rule = {
   watch(watch, broke) {
     const quorum = watch.view(quorumView)
     watch.responded('Vote', ({ server, arrivedAt, request, response }) => {
-      const [asked, answer] = [request.topics[0]?.partitions[0], response.topics[0]?.partitions[0]]
+      const asked = request.topics[0]?.partitions[0]
+      const answer = response.topics[0]?.partitions[0]
       if (asked === undefined || answer?.errorCode !== ErrorCode.NONE) return
       const { replicaId, replicaEpoch, lastOffset, lastOffsetEpoch, preVote } = asked
       const { role, epoch, votedFor, since, previous, end, lastEpoch } = quorum.of(server)
@@ -135,7 +136,8 @@ const flushesBeforeFetch: Rule = {
   id: 'flushes-before-fetch',
   says: 'A controller has every record on its disk that its fetches have reported, even after a power failure',
   watch(watch, broke) {
-    const [quorum, faults] = [watch.view(quorumView), watch.view(faultsView)]
+    const quorum = watch.view(quorumView)
+    const faults = watch.view(faultsView)
     const reported = new Map<string, number>()
     /** Where the latest fetched batch begins. An earlier process may have left its log unflushed. */
     const fetchedFrom = watch.perProcess(() => ({ offset: Infinity }))

@@ -7,6 +7,7 @@ import {
   lastOffsetDeltaOf,
 } from '../../../src/kafka/protocol/records/record-batch.ts'
 import { faultsView } from './faults.ts'
+import { keepsFetchSession } from './fetch-session-rule.ts'
 import { replicaIdOf, type ReplicaView, replicaViews } from './replica-views.ts'
 import type { Rule } from './rule-monitor.ts'
 import { type Answered, entry, type Watch } from './watch.ts'
@@ -76,7 +77,8 @@ const keepsMinIsr: Rule = {
   id: 'keeps-min-isr',
   says: 'A leader commits and accepts writes with acks=all if and only if its ISR has min.insync.replicas members',
   watch(watch, broke) {
-    const [replicas, bounds] = [watch.view(replicaViews), watch.view(minIsrBounds)]
+    const replicas = watch.view(replicaViews)
+    const bounds = watch.view(minIsrBounds)
     watch.on('high-watermark', (event, node) => {
       if (!event.asLeader) return
       const { isr, key, names } = replicas.of(node, event)
@@ -186,7 +188,8 @@ const showsCommitted: Rule = {
   id: 'shows-committed',
   says: 'Consumers get no records and no end offset beyond the high watermark, or the last stable offset',
   watch(watch, broke) {
-    const [replicas, faults] = [watch.view(replicaViews), watch.view(faultsView)]
+    const replicas = watch.view(replicaViews)
+    const faults = watch.view(faultsView)
     // A response that waits for its socket gets whatever the file has by then.
     let mayBeRewritten = false
     watch.on('thread-stalled', ({ point }) => (mayBeRewritten ||= point === 'fetch-send'))
@@ -330,7 +333,8 @@ const reloadsLog: Rule = {
   id: 'reloads-log',
   says: 'A log has all its records after a restart, unless its machine has lost power or its disk has failed',
   watch(watch, broke) {
-    const [replicas, faults] = [watch.view(replicaViews), watch.view(faultsView)]
+    const replicas = watch.view(replicaViews)
+    const faults = watch.view(faultsView)
     const logs = new Map<string, Map<string, ReplicaView>>()
     const of = (node: string): Map<string, ReplicaView> => entry(logs, node, () => new Map())
     watch.on('machine-crash-loss', (_event, node) => logs.delete(node))
@@ -356,30 +360,6 @@ const reloadsLog: Rule = {
           `loads ${before.key} only up to offset ${event.endOffset}, although the log ended at ${before.end} ` +
             'and neither its power nor its disk has failed',
           before.names,
-        )
-    })
-  },
-}
-
-const keepsFetchSession: Rule = {
-  id: 'keeps-fetch-session',
-  says: 'A broker accepts the next epoch of a fetch session',
-  watch(watch, broke) {
-    const latest = new Map<number, Answered<'Fetch'>>()
-    watch.responded('Fetch', exchange => {
-      const { server, connection, request, response } = exchange
-      const before = latest.get(connection)
-      latest.set(connection, exchange)
-      if (response.errorCode !== ErrorCode.INVALID_FETCH_SESSION_EPOCH || before?.response.errorCode !== NONE) return
-      const { sessionId, throttleTimeMs } = before.response
-      if (
-        throttleTimeMs === 0 &&
-        sessionId === request.sessionId &&
-        request.sessionEpoch === before.request.sessionEpoch + 1
-      )
-        broke(
-          server,
-          `refuses epoch ${request.sessionEpoch} of fetch session ${sessionId}, although it is the next one`,
         )
     })
   },

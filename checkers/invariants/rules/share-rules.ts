@@ -9,10 +9,13 @@ import { type Asked, entry, type Watch } from './watch.ts'
 
 const { NONE } = ErrorCode
 /** Types of acknowledgements on the wire. */
-const [ACCEPT, RELEASE, REJECT] = [1, 2, 3]
+const ACCEPT = 1
+const RELEASE = 2
+const REJECT = 3
 export const RENEW = 4
 /** States of records in the share coordinator. */
-const [ACKNOWLEDGED, ARCHIVED] = [2, 4]
+const ACKNOWLEDGED = 2
+const ARCHIVED = 4
 
 type Records = ObservationOf<'share-records'>
 

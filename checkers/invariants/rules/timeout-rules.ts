@@ -19,7 +19,8 @@ const brokerSession: Rule = {
   id: 'broker-session',
   says: 'The controller fences a broker that sends no heartbeat for a session',
   watch(watch, broke) {
-    const [controllers, faults] = [watch.view(controllerView), watch.view(faultsView)]
+    const controllers = watch.view(controllerView)
+    const faults = watch.view(faultsView)
     const pending = watch.pending('BrokerHeartbeat')
     const activeAt = watch.perProcess(() => new Map<number, Micros>())
     watch.responded('BrokerHeartbeat', ({ server, request }) => activeAt(server).set(request.brokerId, watch.now))
@@ -69,7 +70,8 @@ const quorumLeader: Rule = {
   id: 'quorum-leader',
   says: 'A voter gives up a leader that does not respond, and a leader resigns when no other voter fetches',
   watch(watch, broke) {
-    const [quorum, faults] = [watch.view(quorumView), watch.view(faultsView)]
+    const quorum = watch.view(quorumView)
+    const faults = watch.view(faultsView)
     const heard = watch.perProcess(() => ({ at: 0 }))
     const check = (host: string, role: string, timeouts: number): void => {
       const member = quorum.of(host)
@@ -105,14 +107,16 @@ interface Member {
   readonly memberId: string
 }
 
+const MEMBER_APIS = [...HEARTBEATS, 'JoinGroup', 'SyncGroup', 'OffsetCommit'] as const
+
 const memberSession: Rule = {
   id: 'member-session',
   says: 'A coordinator removes a member that sends nothing for a session',
   watch(watch, broke) {
-    const [groups, faults] = [watch.view(groupViews), watch.view(faultsView)]
+    const groups = watch.view(groupViews)
+    const faults = watch.view(faultsView)
     const { server: settings } = watch.setting
-    const apis = [...HEARTBEATS, 'JoinGroup', 'SyncGroup', 'OffsetCommit'] as const
-    const open = apis.map(api => watch.pending(api))
+    const open = MEMBER_APIS.map(api => watch.pending(api))
     const sessionMs = ({ api, groupId }: Member): number =>
       api === 'ConsumerGroupHeartbeat'
         ? settings.groupConsumerSessionTimeoutMs
@@ -142,7 +146,7 @@ const memberSession: Rule = {
     }
     /** By the view of a member, which ends with the loaded group. A later request may overtake the heartbeat. */
     const silent = new WeakMap<object, { readonly request: object; readonly what: string }>()
-    for (const api of apis) {
+    for (const api of MEMBER_APIS) {
       watch.arrived(api, ({ server, request }) =>
         silent.delete(groups.member(server, request.groupId, request.memberId)),
       )
@@ -184,7 +188,8 @@ const watermarkCheckpoint: Rule = {
   id: 'watermark-checkpoint',
   says: 'A broker writes its high watermarks to a checkpoint at the configured interval',
   watch(watch, broke) {
-    const [replicas, faults] = [watch.view(replicaViews), watch.view(faultsView)]
+    const replicas = watch.view(replicaViews)
+    const faults = watch.view(faultsView)
     const { replicaHighWatermarkCheckpointIntervalMs: intervalMs } = watch.setting.server
     /** By host, then by topic id and partition: the replicas that a process has led, and what its checkpoint has. */
     const led = new Map<string, Map<string, ReplicaView>>()
@@ -223,7 +228,8 @@ const electionTimeout: Rule = {
   id: 'election-timeout',
   says: 'A voter gives up an election that it has not won within the election timeout',
   watch(watch, broke) {
-    const [quorum, faults] = [watch.view(quorumView), watch.view(faultsView)]
+    const quorum = watch.view(quorumView)
+    const faults = watch.view(faultsView)
     // Each election gets a random timeout between the setting and twice as much.
     const longestMs = 2 * watch.setting.server.quorumElectionTimeoutMs
     const check = (node: string, { role, since }: { role: string | undefined; since: Micros }): void => {

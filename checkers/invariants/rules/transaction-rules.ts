@@ -240,7 +240,8 @@ const storesDecisions: Rule = {
   id: 'stores-decisions',
   says: 'A broker confirms a marker or a new epoch only when it has written a record, and that is committed',
   watch(watch, broke) {
-    const [replicas, hasCommitted] = [watch.view(replicaViews), hasCommittedSince(watch)]
+    const replicas = watch.view(replicaViews)
+    const hasCommitted = hasCommittedSince(watch)
     watch.responded('WriteTxnMarkers', ({ server, arrivedAt, response }) => {
       for (const { name, partitions } of response.markers.flatMap(({ topics }) => topics))
         for (const { partitionIndex, errorCode } of partitions) {

@@ -73,7 +73,8 @@ export const commitsAfterIsrChange: Rule = {
       const isChange = isr.length !== known.last.length || isr.some(id => !known.last.includes(id))
       known.last = isr
       if (!isChange || isr.length < (bounds.get(topic)?.most ?? Infinity)) return
-      const [from, to] = [view.highWatermark, replicatedEnd(node, view, maximalIsr, known.first)]
+      const from = view.highWatermark
+      const to = replicatedEnd(node, view, maximalIsr, known.first)
       if (to > from) due.set(view, { node, at: watch.now, isr, from, to })
     })
     watch.on('high-watermark', (event, node) => {

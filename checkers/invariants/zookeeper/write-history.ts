@@ -120,7 +120,8 @@ function branches(
   left: ObservedWrite | undefined,
   right: ObservedWrite | undefined,
 ): readonly [ObservedWrite[], ObservedWrite[]] {
-  const [ofLeft, ofRight]: [ObservedWrite[], ObservedWrite[]] = [[], []]
+  const ofLeft: ObservedWrite[] = []
+  const ofRight: ObservedWrite[] = []
   while (left !== right) {
     if (left !== undefined && (right === undefined || left.zxid >= right.zxid)) {
       ofLeft.push(left)

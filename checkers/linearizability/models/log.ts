@@ -53,7 +53,8 @@ export const log: ShippedModel<LogState> = {
   changes: ({ f }) => f === 'append',
   hash: ({ hash }) => hash,
   equal(a, b) {
-    let [one, other]: [LogState | null, LogState | null] = [a, b]
+    let one: LogState | null = a
+    let other: LogState | null = b
     for (; one !== other; one = one!.before, other = other!.before)
       if (one === null || other === null || one.hash !== other.hash || one.text !== other.text) return false
     return true

@@ -10,13 +10,16 @@ const LOST = 2
 /** Returns a phrase such as `Fetch from broker-1 to broker-2`. */
 export function messageTitle(run: Run, message: number): string {
   const { hosts, messages } = run.timeline
-  const [from, to] = [hosts[messages.from[message]!]!.name, hosts[messages.to[message]!]!.name]
+  const from = hosts[messages.from[message]!]!.name
+  const to = hosts[messages.to[message]!]!.name
   return `${messageName(run, message)} from ${from} to ${to}`
 }
 
 /** Returns a phrase such as `sent 3.0448 s, arrived 3.0449 s`. */
 export function messageFate({ timeline: { messages } }: Run, message: number): string {
-  const [sentAt, arrivedAt, fate] = [messages.sentAt[message]!, messages.arrivedAt[message]!, messages.fate[message]!]
+  const sentAt = messages.sentAt[message]!
+  const arrivedAt = messages.arrivedAt[message]!
+  const fate = messages.fate[message]!
   const sent = `sent ${shownTime(sentAt)}`
   if ((fate & LOST) !== 0) return `${sent}, lost`
   if (arrivedAt < 0) return `${sent}, never arrived`

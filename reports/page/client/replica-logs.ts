@@ -63,7 +63,8 @@ export function logBounds(
 /** Returns the offset at which a log grows or is truncated at this time, or null if none does. */
 export function changedOffset(partition: PartitionTimeline, time: number): number | null {
   for (const index of indexOf(partition).replicas.values()) {
-    const [before, now] = [index.end(time - 1), index.end(time)]
+    const before = index.end(time - 1)
+    const now = index.end(time)
     if (before !== now) return Math.min(before, now)
   }
   return null

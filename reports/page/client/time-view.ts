@@ -138,7 +138,8 @@ export class TimeView {
   fit(): void {
     const { axis } = this
     const { storyTimes, end } = this.times
-    const [from, to] = [axis.position(storyTimes[0] ?? 0), axis.position(storyTimes.at(-1) ?? end)]
+    const from = axis.position(storyTimes[0] ?? 0)
+    const to = axis.position(storyTimes.at(-1) ?? end)
     const margin = Math.max((to - from) * 0.07, this.isToScale ? 2_000 : 1.2)
     this.show(from - margin, to + margin * 1.4)
   }

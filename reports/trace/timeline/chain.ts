@@ -84,7 +84,8 @@ function leaveOutRepeated({ events }: Timeline, links: Links, ends: readonly num
   for (const event of Array.from(links.keys())) {
     const cause = links.get(event)?.cause?.event
     if (cause === undefined) continue
-    const [later, earlier] = [events[event]!, events[cause]!]
+    const later = events[event]!
+    const earlier = events[cause]!
     const isRepeated = later.host === earlier.host && withoutNumbers(later) === withoutNumbers(earlier)
     if (isRepeated && !ends.includes(cause)) leaveOut(links, cause)
     const isSaid = later.kind === 'stopped' && earlier.kind === 'fault' && later.time === earlier.time
@@ -112,7 +113,8 @@ const withoutNumbers = ({ text }: TimelineEvent): string => text.replace(/\d+/g,
 /** The late message that led to the event, or else those that its host has missed since a fault began. */
 function missingBetween(timeline: Timeline, { event: cause, message }: CausalLink, event: number): string {
   const { events, hosts, messages } = timeline
-  const [{ kind, time: since, involved: hit }, { host, time, involved }] = [events[cause]!, events[event]!]
+  const { kind, time: since, involved: hit } = events[cause]!
+  const { host, time, involved } = events[event]!
   if (kind !== 'fault') return ''
   if (message >= 0) return countMessages(timeline, [message])
   const place = hosts.findIndex(({ name }) => name === host)

@@ -134,7 +134,8 @@ function whyEligible({ events }: Timeline, election: Election, { batch }: Lacked
     ([, now], row) => row > 0 && now!.isr.includes(leader) && !rows[row - 1]![1]!.isr.includes(leader),
   )
   if (back < 0 || rows[back]![0] < batch.from) return -1
-  const [[left], [returned]] = [rows[back - 1]!, rows[back]!]
+  const [left] = rows[back - 1]!
+  const [returned] = rows[back]!
   const undone = lastWhere(events, index, event => {
     return event.time > left && event.time <= returned && event.code === 'raft-truncate'
   })

@@ -199,7 +199,8 @@ class KafkaWorld extends World {
   }
 
   override readonly process: WorldPort['process'] = host => {
-    const [machine, server] = [this.machine(host), this.servers.get(host)]
+    const machine = this.machine(host)
+    const server = this.servers.get(host)
     if (server === undefined) return machine
     return {
       get isRunning() {

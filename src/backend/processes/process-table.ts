@@ -53,7 +53,8 @@ export function ownUse(): { readonly processorMs: number; readonly bytes: number
 }
 
 function descendants(rows: readonly Row[], groups: ReadonlySet<number>): readonly Row[] {
-  const [found, pids] = [new Set<number>(), new Set<number>()]
+  const found = new Set<number>()
+  const pids = new Set<number>()
   for (let known = -1; pids.size > known;) {
     known = pids.size
     for (const { pid, parent, group } of rows) {

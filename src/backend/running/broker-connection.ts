@@ -93,7 +93,8 @@ export class BrokerConnection {
 
   /** The newest version of an API that both sides know. */
   versionOf(apiKey: number): number | undefined {
-    const [ours, theirs] = [apiDescription(apiKey), this.versions.apiKeys.find(one => one.apiKey === apiKey)]
+    const ours = apiDescription(apiKey)
+    const theirs = this.versions.apiKeys.find(one => one.apiKey === apiKey)
     const version = Math.min(ours.max, theirs?.maxVersion ?? -1)
     return version < Math.max(ours.min, theirs?.minVersion ?? 0) ? undefined : version
   }

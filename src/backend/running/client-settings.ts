@@ -115,7 +115,8 @@ function loginOf(
   }
   const { place = given!.place, options, lack, hint } = credentialsOf(get, jaasFile, javaFlags)
   if (options.get('tokenauth') === 'true') throw errorAt(place, 'delegation tokens are not supported', OTHER_WAY)
-  const [username, password] = [options.get('username'), options.get('password')]
+  const username = options.get('username')
+  const password = options.get('password')
   if (!username || !password) throw errorAt(place, lack, hint)
   return { mechanism, username, password }
 }

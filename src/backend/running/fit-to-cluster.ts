@@ -102,7 +102,8 @@ function clientFaults({ rootKey, clients, cluster, timing }: Plan, { families, f
     const upTo = (limit: number): number => below(draw32(rootKey, 'client-fault', id, draws++), limit)
     const among = <T>(all: readonly T[]): T => all[upTo(all.length)]!
     const { host, kind } = among(clients)
-    const [target, broker] = [{ host }, { host: among(cluster.servers).host }]
+    const target = { host }
+    const broker = { host: among(cluster.servers).host }
     const apiKeys = among(HELD[kind] ?? [[ApiKey.Fetch]])
     const durationUs = 1 + upTo(MAX_FAULT_US)
     const held = { kind: 'hold-message', target, peers: 'brokers', apiKeys, durationUs } as const

@@ -12,8 +12,10 @@ import type { RunningCluster } from './running-cluster.ts'
 const PATIENCE_MS = 30_000
 const RETRY_MS = 250
 const TIMEOUT_MS = 8_000
-const [TOPIC, BROKER] = [2, 4]
-const [GROUP, TRANSACTION] = [0, 1]
+const TOPIC = 2
+const BROKER = 4
+const GROUP = 0
+const TRANSACTION = 1
 
 /** These configs rule out retention and compaction, so a missing record was lost. Others keep the cluster's values. */
 const KEEPS_RECORDS = { 'cleanup.policy': 'delete', 'retention.ms': '604800000', 'retention.bytes': '-1' }

@@ -29,7 +29,8 @@ export class FieldSecret {
   constructor(name: string, values: readonly string[]) {
     const forms = values.flatMap(value => [value, encodeURIComponent(value), JSON.stringify(value).slice(1, -1)])
     const longestFirst = [...new Set(forms)].sort((a, b) => b.length - a.length)
-    const [field, value] = [namePattern(name), `(?:${longestFirst.map(literalPattern).join('|')})${WORD_END}`]
+    const field = namePattern(name)
+    const value = `(?:${longestFirst.map(literalPattern).join('|')})${WORD_END}`
     this.name = name
     this.field = new RegExp(`${field}$`, 'i')
     this.values = new RegExp(`(?<!\\[(?=${field}\\]))${WORD_START}${value}`, 'gi')

@@ -198,7 +198,8 @@ class Masker {
   }
 
   private replaced(text: string, maskOf: MaskOf): string {
-    let [shown, end] = ['', 0]
+    let shown = ''
+    let end = 0
     // Secrets may overlap, so the search goes on within each one.
     for (let found = this.search.next(text, 0); found !== undefined; found = this.search.next(text, found.at + 1)) {
       const { at: index, matches } = found
@@ -218,7 +219,8 @@ class Masker {
 
 /** How many characters of the secret stand at this place; 0 if they are something else. */
 function lengthAt(text: string, at: number, { text: secret, isEmbedded, end, covered }: Secret & Spelled): number {
-  const [length, next] = [end - at, text[end]]
+  const length = end - at
+  const next = text[end]
   if (covered === secret.length) return isEmbedded || !(followsWord(text, at) || isInWord(next)) ? length : 0
   if (next === '…') return length
   // The beginning of a URL is also that of others. Its confidential parts are secrets of their own.

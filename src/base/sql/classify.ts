@@ -114,7 +114,8 @@ class ParsedStatement implements SqlStatement {
     const isRecursive = tokens[1]?.word === 'RECURSIVE'
     let name = ''
     for (let at = isRecursive ? 2 : 1; at < tokens.length; at++) {
-      const [before, token] = [tokens[at - 1]!, tokens[at]!]
+      const before = tokens[at - 1]!
+      const token = tokens[at]!
       if (name === '' || before.word === ',') name = lowered(token)
       else if (MAIN_VERBS.has(token.word) || (token.inner && before.inner)) return at
       else if (token.inner && (before.word === 'AS' || before.word === 'MATERIALIZED')) {
@@ -207,7 +208,8 @@ class ParsedStatement implements SqlStatement {
     if (!isName(tokens[start])) return undefined
     let end = start + 1
     while (tokens[end]?.word === '.' && isName(tokens[end + 1])) end += 2
-    const [last, alias] = [tokens[end - 1]!, tokens[tokens[end]?.word === 'AS' ? end + 1 : end]]
+    const last = tokens[end - 1]!
+    const alias = tokens[tokens[end]?.word === 'AS' ? end + 1 : end]
     const parts = tokens.slice(start, end).map(({ text }) => text)
     return { table: { name: unquoted(last), text: parts.join('') }, names: [last, alias ?? last].map(lowered), end }
   }

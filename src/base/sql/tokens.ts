@@ -52,7 +52,8 @@ function endOfComment(sql: string, from: number, mayNest: boolean): number {
  */
 export function normalizeSql(sql: string, dialect: Dialect, inPlaceOf?: (value: string) => string): string {
   const { noCode } = LEXERS[dialect]
-  let [text, from] = ['', 0]
+  let text = ''
+  let from = 0
   for (let found; (found = noCode.exec(sql)) !== null;) {
     if (found[1] !== undefined) continue
     if (found[0] === '/*') noCode.lastIndex = endOfComment(sql, noCode.lastIndex, dialect === 'postgres')
@@ -85,7 +86,8 @@ const UNCOUNTED: ReadonlySet<string | undefined> = new Set(['IF', 'LOOP', 'WHILE
 export function splitStatements(normalized: string, dialect: Dialect): readonly (readonly Token[])[] {
   const tokens = tokensOf(normalized, dialect)
   const statements: (readonly Token[])[] = []
-  let [from, depth] = [0, 0]
+  let from = 0
+  let depth = 0
   for (const [at, { word }] of tokens.entries()) {
     if (word === ';' && depth <= 0) {
       statements.push(tokens.slice(from, at))

@@ -88,7 +88,8 @@ export class EarlierFailures implements TrialListener {
   /** @returns a trial for each failure that has recurred */
   private async replayAll(thread: ReplayThread, signal: AbortSignal): Promise<TrialSummary[]> {
     const { request, failures, output } = this
-    const [began, timeMs] = [Date.now(), request.timeMs || Infinity]
+    const began = Date.now()
+    const timeMs = request.timeMs || Infinity
     const failed: TrialSummary[] = []
     // As in a campaign, the commands of `setup` run before any thread starts.
     for (const workload of new Set(failures.map(one => one.workload))) {

@@ -73,7 +73,8 @@ function load<Package>(name: keyof typeof PACKAGES): Package {
 /** Why a server cannot hold campaigns, by its response to INFO, which also works where CONFIG is disabled. */
 export function serverProblem(info: string): { readonly problem: string; readonly hint: string } | undefined {
   const field = (name: string): string | undefined => new RegExp(`^${name}:(.*?)\\r?$`, 'm').exec(info)?.[1]
-  const [version = '', policy] = [field('redis_version'), field('maxmemory_policy')]
+  const version = field('redis_version') ?? ''
+  const policy = field('maxmemory_policy')
   const [major = 0, minor = 0] = version.split('.').map(Number)
   if (major < 6 || (major === 6 && minor < 2))
     return { problem: `has version ${version || 'unknown'}`, hint: 'use Redis 6.2 or newer, or Valkey' }

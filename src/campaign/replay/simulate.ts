@@ -43,7 +43,8 @@ export async function simulate(
     const point = runsFurther ? await findRegressionPoint(run, workload) : undefined
     output.attempt(() => prepared.write(whatIf, point))
   }
-  const [shown, path] = [{ ...run, model: prepared.model }, prepared.report]
+  const shown = { ...run, model: prepared.model }
+  const path = prepared.report
   return { ...replayed, run: shown, failures: failuresOf(shown, path), pendingReport: { path, write } }
 }
 

@@ -169,7 +169,8 @@ function currentCommit(): string {
 function shardOf(text: string | undefined): CampaignShard | undefined {
   if (text === undefined) return undefined
   const match = /^(\d+)\/(\d+)$/.exec(text)
-  const [index, of] = [Number(match?.[1]), Number(match?.[2])]
+  const index = Number(match?.[1])
+  const of = Number(match?.[2])
   if (match === null || index < 1 || index > of)
     throw new TrialError('usage', `--shard takes I/N with I from 1 to N, not '${text}'`, 'for example --shard 1/4')
   return { index: index - 1, of }

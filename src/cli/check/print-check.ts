@@ -21,7 +21,8 @@ export function outcomeOfCheck(request: CheckRequest, checked: CheckOutcome): Ou
   const { verdict, operations, independent, notes = [], results, cut } = checked
   const cases = results.map((result): OutcomeCase => {
     const finding = result.findings.find(({ status }) => status === 'bad')
-    const [message, details] = [finding?.title ?? result.reason, resultLines(result).join('\n')]
+    const message = finding?.title ?? result.reason
+    const details = resultLines(result).join('\n')
     return { name: result.checker, status: result.verdict, anomaly: finding?.anomaly, message, details }
   })
   if (cut !== undefined)

@@ -95,7 +95,8 @@ export class ClusterPrinter {
     output.row(output.style('dim', `  ${'failure'.padEnd(columns)}  ${'records'.padEnd(WORD_COLUMNS)}  writes`))
     for (const { label, cells } of rows) {
       const cell = cells.find(({ topic }) => topic === own.name)!
-      const [records, writes] = [recordWords(cell.records), writeWords(cell.writes)]
+      const records = recordWords(cell.records)
+      const writes = writeWords(cell.writes)
       const detail = [writes.detail, records.detail].find(text => text !== undefined && !warnings.includes(text))
       const reason = detail === undefined ? '' : output.style('dim', `: ${detail}`)
       output.row(`  ${label.padEnd(columns)}  ${this.styled(records, WORD_COLUMNS)}  ${this.styled(writes)}${reason}`)

@@ -41,7 +41,8 @@ export async function confirmAnswers(plan: Plan, options: ConfirmOptions, output
     reason === undefined
       ? await tryOnKafka(plan, options, output)
       : { answer: 'unknown', agrees: null, reason, topics: [], kafka: null, tries: 0 }
-  const [lines, message] = [comparisonLines(attempt), `${attempt.answer}: ${attempt.reason}`]
+  const lines = comparisonLines(attempt)
+  const message = `${attempt.answer}: ${attempt.reason}`
   output.line(output.style(attempt.answer === 'seen' ? 'red' : 'yellow', message))
   for (const line of lines) output.row(line)
   return confirmOutcome(attempt, { name: 'real brokers', message, details: lines.join('\n') })
@@ -55,7 +56,8 @@ async function tryOnKafka(plan: Plan, { install, tries, signal }: ConfirmOptions
   try {
     const attempts: Attempt[] = []
     while (attempts.length < tries && attempts.at(-1)?.agrees !== true) {
-      const [began, what] = [Date.now(), `try ${attempts.length + 1} of ${tries}`]
+      const began = Date.now()
+      const what = `try ${attempts.length + 1} of ${tries}`
       const onTick = (): void => {
         signal.throwIfAborted()
         output.progress(`${what}, on Kafka ${group.kafka.version}: ${Math.round((Date.now() - began) / 1_000)} s`)

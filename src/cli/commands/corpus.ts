@@ -104,7 +104,8 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: CliO
     const expected = expectationIn(path)
     const target = await findTarget({ source: path, workloads }, text => output.warn(text))
     const { result, likeness = 'same', divergence, versionNote } = await replay(target, settings, output)
-    const [name, seen] = [basename(path, SUFFIX), expectationOf(result!)]
+    const name = basename(path, SUFFIX)
+    const seen = expectationOf(result!)
     const isExpected = expected === undefined || describe(expected) === describe(seen)
     const ok = isExpected && divergence === undefined
     const comparison = LIKENESS_NOTES[likeness] + (divergence ?? '')

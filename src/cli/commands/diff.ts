@@ -69,7 +69,8 @@ function differentLines(
   { row, context }: { readonly row: number; readonly context: number },
 ): string[] {
   // Without the results of the runs, faults have their planned lengths: how long they lasted belongs to later events.
-  const [leftNames, rightNames] = [namesOf(left), namesOf(right)]
+  const leftNames = namesOf(left)
+  const rightNames = namesOf(right)
   const lines: string[] = []
   for (let at = Math.max(0, row - context); at < row; at++) lines.push(`    ${eventLine(left.at(at), leftNames)}`)
   const a = row < left.length ? eventLine(left.at(row), leftNames) : '(ended)'
@@ -83,7 +84,8 @@ function differentLines(
 function firstDifferentOperation(a: TrialResult, b: TrialResult): number | undefined {
   const length = Math.max(a.history.length, b.history.length)
   for (let i = 0; i < length; i++) {
-    const [x, y] = [a.history[i], b.history[i]]
+    const x = a.history[i]
+    const y = b.history[i]
     if (x === undefined || y === undefined || formatOperation(x) !== formatOperation(y)) return i
   }
   return undefined

@@ -132,7 +132,8 @@ const modeFlags = ({ only }: InModes): string[] => (only === 'zookeeper' ? ['--m
 
 /** One ticket can name both a historical defect and a known issue. */
 function explainBugOfKafka(name: string): string[] | undefined {
-  const [defect, issue] = [explainDefect(name), explainKnownIssue(name)]
+  const defect = explainDefect(name)
+  const issue = explainKnownIssue(name)
   return defect && issue ? [...defect, '', ...issue] : (defect ?? issue)
 }
 

@@ -44,7 +44,8 @@ async function work(flags: WorkerFlags, output: CliOutput): Promise<ExitCode> {
     }
     return "the worker's files have changed since it started; restart it"
   }
-  const [note, warn] = [(text: string) => output.note(text), (text: string) => output.warn(text)]
+  const note = (text: string) => output.note(text)
+  const warn = (text: string) => output.warn(text)
   const redis = await RedisConnection.open(address, warn)
   const interrupt = onInterrupt(output, 'stopping: handing the running trials back')
   note(`kafka-trial ${packageVersion()}, build ${fingerprint.build}, Node ${process.versions.node}`)

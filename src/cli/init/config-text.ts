@@ -65,7 +65,8 @@ function startFields(program: DraftProgram, path: (file: string) => string) {
   const { entry, preload, cwd, ports, database, written, envFile = [], setup = [] } = program
   const commandText = (one: string | readonly string[]): string =>
     typeof one === 'string' ? quoted(written.text(one)) : listed(written.words(one))
-  const [command, args] = [program.command && written.words(program.command), written.words(program.args)]
+  const command = program.command && written.words(program.command)
+  const args = written.words(program.args)
   const env = Object.fromEntries(Object.entries(program.env).map(([key, value]) => [key, written.setting(key, value)]))
   return [
     command ? block('command: ', command.map(quoted), '[]') : `entry: ${entry === '' ? "''" : path(entry)}`,
@@ -172,7 +173,9 @@ function entitiesText(draft: Draft): readonly string[] {
 
 function sinksText({ sinks = {}, proposedSinks = {}, relayedTopics = [] }: Draft): readonly string[] {
   const entries = Object.keys({ ...sinks, ...proposedSinks }).map(sink => {
-    const [start, role, proposed] = [`${quoted(sink)}: `, sinks[sink], proposedSinks[sink]]
+    const start = `${quoted(sink)}: `
+    const role = sinks[sink]
+    const proposed = proposedSinks[sink]
     const written = [
       ...(role === undefined || role === 'result' ? [] : [`role: '${role}'`]),
       ...(relayedTopics.includes(sink) ? ["delivery: 'at-least-once'"] : []),

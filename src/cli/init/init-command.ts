@@ -80,7 +80,8 @@ export async function tellCommand(
   const [draft, observed] = hasSideEffects
     ? await triedWithLines(tried.draft, examine, one => (hasLooped(one) ? [] : (one.process!.failures ?? [])))
     : [tried.draft, last]
-  const [learned, survey] = [withUnfedTopics({ ...tried, draft, observed }), observed?.process]
+  const learned = withUnfedTopics({ ...tried, draft, observed })
+  const survey = observed?.process
   const loses = survey?.anomaly === 'never-handled' && lostInputs(draft, observed!).length > 0
   const hasInput = draft.feeds.length > 0 || 'requests' in draft.fields
   const isReady = survey

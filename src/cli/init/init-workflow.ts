@@ -35,7 +35,8 @@ export async function initWorkflow(file: string, isNamed: boolean) {
   )
   // The list of a project's sources leaves out the folders that builds write.
   const built = (config?.workloads ?? []).flatMap(({ serviceDefinition, userCode }) => {
-    const [entry, folder = '.'] = [(serviceDefinition as ServiceDefinition | undefined)?.entry, userCode?.folder]
+    const entry = (serviceDefinition as ServiceDefinition | undefined)?.entry
+    const folder = userCode?.folder ?? '.'
     return entry === undefined || listFiles(folder).includes(way(folder, resolve(folder, entry)))
       ? []
       : way(root, folder)

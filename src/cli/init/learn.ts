@@ -101,7 +101,8 @@ const withChecks = (draft: Draft, observed: Observed, own: RuntimeLearners): Dra
 
 /** Completes a draft with the likeliest records and requests, without running the service. */
 export function surmise(first: Draft, given: GivenInput, guesses?: RecordGuesses): Learned {
-  const [routes, candidates] = [new RoutesLearner(given.routes), new CandidatesLearner(given.records, guesses)]
+  const routes = new RoutesLearner(given.routes)
+  const candidates = new CandidatesLearner(given.records, guesses)
   const draft = prepared(withGivenTopics(first, given, false), [routes, candidates, new GivenLearner(given)])
   const assumes = [
     ...routes.tell().assumes,
@@ -114,9 +115,11 @@ export function surmise(first: Draft, given: GivenInput, guesses?: RecordGuesses
 /** Improves the draft `first`. If it has several `programs`, the side effects of all programs count. */
 export async function learn(first: Draft, own: RuntimeLearners, learning: Learning) {
   const { given, tries, fails, keeps } = learning
-  const [checks, variety] = [new ChecksLearner(given.records), new VarietyLearner()]
+  const checks = new ChecksLearner(given.records)
+  const variety = new VarietyLearner()
   const candidates = new CandidatesLearner(given.records, own.guesses)
-  const [givenLearner, routes] = [new GivenLearner(given), new RoutesLearner(given.routes)]
+  const givenLearner = new GivenLearner(given)
+  const routes = new RoutesLearner(given.routes)
   const common = [routes, new PartialEntitiesLearner(), new SeedsLearner(own.hints ?? NO_HINTS), candidates]
   const closing = [new SamplesLearner(), ownGuessesLearner(), checks, lastTopicsLearner(), variety]
   const learners: readonly Learner[] = [...own.starting, ...common, ...(own.later ?? []), ...closing]
@@ -137,8 +140,8 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     const observed = await run(draft, { because: next.because })
     const isKept = next.isKept ?? (next.isGuess === true ? isFurther : undefined)
     const why = whyFailed(observed)
-    const isLater = latest !== undefined && stageNumber(observed) > stageNumber(latest.observed)
-    if (!isLater && isKept?.(observed, latest.observed) === false) fails?.(`undone: ${why ?? 'it did not help'}`)
+    if (!isLaterStage(observed, latest?.observed) && isKept?.(observed, latest.observed) === false)
+      fails?.(`undone: ${why ?? 'it did not help'}`)
     else {
       latest = { draft: withChecks(draft, observed, own), observed }
       if (why !== undefined) fails?.(why)
@@ -160,12 +163,9 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   const told = [givenLearner, ...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
   const others = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))
   const working = [...checks.working(tried, observed), ...(own.withoutIds?.(draft, observed) ?? [])]
-  // Of several files for one topic, the first that works is taken.
-  const isUsed = ({ topic }: GivenRecords): boolean =>
-    draft.feeds.some(one => working.includes(one.topic) && (topic ?? one.topic) === one.topic && one.records?.samples)
   const files = routes.workingFiles(observed)
   const failed = [
-    ...given.records.filter(one => !isUsed(one)),
+    ...given.records.filter(one => !isUsed(one, draft, working)),
     ...given.routes.filter(one => !files.includes(one.plans[0]!.from)),
   ]
   return {
@@ -208,6 +208,14 @@ function isFurther(now: Observed, before: Observed): boolean {
 }
 
 function whyFailed(observed: Observed): string | undefined {
-  const [stage, detail] = [failedStage(observed), observed.refusal?.message ?? observed.ends[0]?.split('\n')[0] ?? '']
+  const stage = failedStage(observed)
+  const detail = observed.refusal?.message ?? observed.ends[0]?.split('\n')[0] ?? ''
   return stage === undefined ? undefined : `it failed at the stage "${stage}"${detail && `: ${detail}`}`
 }
+
+const isLaterStage = (observed: Observed, earlier: Observed | undefined): boolean =>
+  earlier !== undefined && stageNumber(observed) > stageNumber(earlier)
+
+/** Of several files for one topic, the first that works is taken. */
+const isUsed = ({ topic }: GivenRecords, { feeds }: Draft, working: readonly string[]): boolean =>
+  feeds.some(one => working.includes(one.topic) && (topic ?? one.topic) === one.topic && one.records?.samples)

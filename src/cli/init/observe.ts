@@ -65,7 +65,9 @@ export function refused(error: TrialError & { setup?: FailedSetup }, workload?: 
 
 /** @param given entries with which the run's `outside` begins */
 export async function observeSimulated(workload: Workload, plan: Plan, given?: ReadonlyOutside): Promise<Observed> {
-  const [watch, topics, service] = [newWatch(), noRequestedTopics(), serviceOf(workload)]
+  const watch = newWatch()
+  const topics = noRequestedTopics()
+  const service = serviceOf(workload)
   const outside = new Map([...(given ?? []), ...SERVICE_WATCH.given(watch), ...REQUESTED_TOPICS.given(topics)])
   try {
     const run = await runControl(plan, workload, outside)
@@ -129,7 +131,8 @@ export function observedProcess(survey: CommandSurvey, workload: Workload): Obse
 }
 
 function tablesOf(outside: ReadonlyOutside): readonly string[] {
-  const [postgres, mysql] = [POSTGRES_DATABASE.in(outside), STORE_TRIALS.in(outside).get('mysql')]
+  const postgres = POSTGRES_DATABASE.in(outside)
+  const mysql = STORE_TRIALS.in(outside).get('mysql')
   const ofMysql = (mysql?.query(['show tables']) ?? []) as readonly Readonly<Record<string, string>>[]
   const names = [...(postgres === undefined ? [] : new Tables(postgres).names()), ...ofMysql.flatMap(Object.values)]
   return names.map(name => sinkName('table', name.replaceAll('"', '')))
@@ -157,7 +160,9 @@ const NO_WORK: Work = {
 /** Collects the side effects of a run's input, ignoring the sinks and checks that the definition names. */
 function workOf(ended: FinishedRun, given: ResolvedService): Work {
   const { history, outside, isDrained } = ended
-  const [traffic, sideEffects, tables] = [TRAFFIC.in(outside), SIDE_EFFECTS.in(outside), tablesOf(outside)]
+  const traffic = TRAFFIC.in(outside)
+  const sideEffects = SIDE_EFFECTS.in(outside)
+  const tables = tablesOf(outside)
   if (!isDrained || traffic === undefined || traffic.reads === 0) return { ...NO_WORK, sideEffects, tables, history }
   const named = (topics: readonly { readonly name: string }[] = []) => topics.map(({ name }) => ({ name }))
   const definition = resolveService({

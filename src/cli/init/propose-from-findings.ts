@@ -73,7 +73,8 @@ export async function triedWithLines<T>(
   findingsOf: (tried: T) => readonly Finding[],
 ): Promise<readonly [Draft, T]> {
   const plain = await trial(first)
-  let [draft, tried] = [first, plain]
+  let draft = first
+  let tried = plain
   for (let count = 1; count < MAX_TRIALS; count++) {
     const next = await withLinesOf(findingsOf(tried), draft)
     if (next === draft) break

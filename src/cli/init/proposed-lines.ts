@@ -48,7 +48,8 @@ const EXCUSES: Readonly<Record<string, Omit<ProposedLine, 'code'>>> = {
  * @param input the topic or route
  */
 export function inputField(input: string, field: string, value: string): string {
-  const [code, excuse] = [`${field}: ${value}`, EXCUSES[field]]
+  const code = `${field}: ${value}`
+  const excuse = EXCUSES[field]
   if (excuse === undefined) return code
   return proposedText({
     code,

@@ -13,7 +13,8 @@ import { withoutProposed } from './proposed-lines.ts'
 const MIN_SHARE = 0.9
 /** A trial should have at most this many side effects, since each costs a request and an event in the report. */
 const MAX_SIDE_EFFECTS = 480
-const [MIN_RECORDS, USUAL_RECORDS] = [2, 60]
+const MIN_RECORDS = 2
+const USUAL_RECORDS = 60
 /** The service's work in a trial should take at most this much virtual time. */
 const MAX_WORK_US = msToUs(300_000)
 

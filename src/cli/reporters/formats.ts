@@ -81,7 +81,9 @@ function withUniqueNames(cases: readonly OutcomeCase[]): OutcomeCase[] {
 }
 
 function junitCase(one: OutcomeCase): JunitCase {
-  const [{ name, status }, message, text] = [one, messageOf(one), detailsOf(one)]
+  const { name, status } = one
+  const message = messageOf(one)
+  const text = detailsOf(one)
   if (status === 'invalid') return { name, failure: { message, text } }
   const passed = { name, ...(text !== '' && { output: text }) }
   if (status === 'valid') return passed

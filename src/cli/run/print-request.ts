@@ -186,7 +186,8 @@ function printDisabledParts(
 /** The lines above a campaign: what is needed to run the same one again. */
 export function printHeader(request: RunRequest, output: CliOutput): void {
   const { baseSeed, trials, timeMs, maxFailures, workloads, flags, stored } = request
-  const [simulated, real] = [workloads.filter(hasTrials), workloads.filter(one => !hasTrials(one))]
+  const simulated = workloads.filter(hasTrials)
+  const real = workloads.filter(one => !hasTrials(one))
   const names = simulated.length > MAX_NAMED && !output.verbose ? `${simulated.length} workloads` : namesOf(simulated)
   const until = maxFailures > 0 ? `until ${count(maxFailures, 'failure')}` : 'until stopped'
   const all = `${endsWithSchedule(request) ? 'the whole schedule' : count(trials, 'trial')} of ${names}`

@@ -35,7 +35,9 @@ export function faultLines(outcome: CampaignOutcome): readonly string[] {
   if (all.length === 0) return []
   const fired = (kinds: readonly FaultKind[]): number =>
     all.flatMap(marks => kinds.map(kind => marks[firedMark(kind)] ?? 0)).reduce((sum, times) => sum + times, 0)
-  const [partitions, crashes, clocks] = [fired(FAULT_FAMILIES.partition), fired(CRASHES), fired(FAULT_FAMILIES.clock)]
+  const partitions = fired(FAULT_FAMILIES.partition)
+  const crashes = fired(CRASHES)
+  const clocks = fired(FAULT_FAMILIES.clock)
   const counts = [
     count(partitions, 'network partition'),
     count(crashes, 'crash', 'crashes'),

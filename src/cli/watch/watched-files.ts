@@ -93,7 +93,8 @@ export class WatchedFiles {
 const withParents = (path: string): string[] => (dirname(path) === path ? [] : [path, ...withParents(dirname(path))])
 
 function differentEntries({ path, state }: FileRead, now: string): string[] {
-  const [before, after] = [new Set(state.split('/')), new Set(now.split('/'))]
+  const before = new Set(state.split('/'))
+  const after = new Set(now.split('/'))
   return [...before, ...after]
     .filter(name => name !== '' && before.has(name) !== after.has(name) && !isScratch(name))
     .map(name => join(path, name))

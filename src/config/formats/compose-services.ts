@@ -185,7 +185,8 @@ export class ComposeProject {
     const base = nodeAt(service, 'extends')
     if (base === undefined) return [service]
     checkLimit('includes', ++this.followed, base.place.file)
-    const [name, path] = [base.text ?? textAt(base, 'service') ?? '', nodeAt(base, 'file')]
+    const name = base.text ?? textAt(base, 'service') ?? ''
+    const path = nodeAt(base, 'file')
     const project = this.included.get(base.place)
     const other =
       path === undefined ? document : this.load(path, project && { ...project, folder: dirname(this.pathOf(path)) })[0]
@@ -233,7 +234,8 @@ export class ComposeProject {
     const variables = new Map<string, PlacedValue>()
     const missingFiles = []
     for (const item of joined(layers, 'env_file').flatMap(node => node.items ?? [node])) {
-      const [file, { place }] = [this.pathOf(nodeAt(item, 'path') ?? item), item]
+      const file = this.pathOf(nodeAt(item, 'path') ?? item)
+      const { place } = item
       if (this.host.exists(file))
         for (const [name, value] of this.envFile(file, this.lookupFor(place), place)) variables.set(name, value)
       else if (textAt(item, 'required') !== 'false') missingFiles.push({ file, place })

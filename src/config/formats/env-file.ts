@@ -44,7 +44,8 @@ function closingQuote(text: string, start: number): number {
 export function assignmentsIn(content: string): readonly Assignment[] {
   const text = withPlainLines(content)
   const assignments: Assignment[] = []
-  let [line, counted] = [1, 0]
+  let line = 1
+  let counted = 0
   for (let match; (match = NAME.exec(text)) !== null;) {
     const [, name = '', rest = ''] = match
     for (; counted < match.index; counted++) if (text[counted] === '\n') line++
@@ -164,7 +165,8 @@ export function readComposeEnvFile(
   const variables = new Map<string, PlacedValue>()
   for (const assignment of assignmentsIn(text).map(upToClosingQuote)) {
     const { name, line, quote } = assignment
-    const [place, written] = [{ file, line }, asCompose(assignment, '$$')]
+    const place = { file, line }
+    const written = asCompose(assignment, '$$')
     if (quote === "'" || !written.includes('$')) {
       variables.set(name, placed(place, name, written))
       continue

@@ -72,7 +72,8 @@ function filledIn(text: string, lookup: VariableLookup, place: FilePlace, rules:
     if (sign === '+') return isSet ? interpolate(other, lookup, place, rules) : ''
     return isSet ? value : sign === '-' ? interpolate(other, lookup, place, rules) : unset(name, reference)
   }
-  let [result, rest] = ['', text]
+  let result = ''
+  let rest = text
   for (let match; (match = SIGNS[rules].exec(rest)) !== null;) {
     const start = match.index + match[0].length
     const end = match[0] === '${' ? closingBrace(rest, start) + 1 : start

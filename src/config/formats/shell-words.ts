@@ -9,7 +9,8 @@ export function shellWordAt(text: string, from: number, delimiters = '') {
   let quote: string | undefined
   let at = from
   for (; at < text.length; at++) {
-    const [sign, next = ''] = [text[at]!, text[at + 1]]
+    const sign = text[at]!
+    const next = text[at + 1] ?? ''
     if (sign === '\\' && quote !== "'" && (quote === undefined || '"\\$`\n'.includes(next))) {
       if (next !== '\n') word = (word ?? '') + next
       at++

@@ -106,7 +106,8 @@ export class MetadataDelta {
       }
     }
     for (const id of new Set([...image.brokers.keys(), ...next.brokers.keys()])) {
-      const [before, after] = [image.brokers.get(id), next.brokers.get(id)]
+      const before = image.brokers.get(id)
+      const after = next.brokers.get(id)
       if (
         before?.brokerEpoch !== after?.brokerEpoch ||
         before?.fenced !== after?.fenced ||

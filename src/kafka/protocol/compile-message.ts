@@ -142,7 +142,8 @@ return {
    * receiver gets a new default, never the object of the sender.
    */
   private transferTagged(field: FieldTable, v: string): string[] {
-    const [before, length] = [`before_${field.name}`, `length_${field.name}`]
+    const before = `before_${field.name}`
+    const length = `length_${field.name}`
     const lines = [
       `if (${this.values.differsFromDefault(field, v)}) {`,
       `const ${before} = size`,

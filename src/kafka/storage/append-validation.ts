@@ -96,7 +96,8 @@ function validateEachRecord(
   config: TopicConfig,
   now: number,
 ): void {
-  const [first, last] = [now - config.messageTimestampBeforeMaxMs, now + config.messageTimestampAfterMaxMs]
+  const first = now - config.messageTimestampBeforeMaxMs
+  const last = now + config.messageTimestampAfterMaxMs
   const timestampProblem = (timestamp: number, index: number): string | undefined => {
     if (config.messageTimestampType !== 'CreateTime' || timestamp === NO_TIMESTAMP)
       return claimsLogAppendTime ? 'A producer must not set the timestamp type to LogAppendTime' : undefined

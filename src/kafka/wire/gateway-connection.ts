@@ -83,7 +83,9 @@ export class GatewayConnection {
 
   private request(bytes: Uint8Array): void {
     const header = new DataView(bytes.buffer, bytes.byteOffset)
-    const [apiKey, apiVersion, correlationId] = [header.getInt16(4), header.getInt16(6), header.getInt32(8)]
+    const apiKey = header.getInt16(4)
+    const apiVersion = header.getInt16(6)
+    const correlationId = header.getInt32(8)
     if (apiKey === ApiKey.ApiVersions && apiVersion > apiDescription(apiKey).max)
       return this.respond(unknownApiVersions(correlationId))
     const { readsOldVersions = false, onUnsupported } = this.options

@@ -102,7 +102,8 @@ interface LogDir {
  */
 function findLogDir(context: InjectionContext<'process' | 'disks'>, { target, pick: chosen }: LogDirAction): LogDir {
   const host = context.runningHost(target)
-  const [machine, disks] = [context.world.process(host), context.world.disks(host)]
+  const machine = context.world.process(host)
+  const disks = context.world.disks(host)
   if (disks.length < 2) refuse('it has no second log directory')
   const { topic, partition } = partitionOf(target, context.view)
   const own = slotOf(disks, topic, partition)

@@ -14,7 +14,8 @@ export function viewsOf(entries: readonly ListedRun[]): Omit<ConditionResults, '
     masked(Object.fromEntries(runs.map(one => [nameOf(one), one.reason ?? ''])))
   // A later entry replaces an earlier one, so a pass replaces a missed fault, but never an unknown result.
   const paths = select('error-path', 'not-run', 'missed', 'valid', 'invalid', 'unknown')
-  const [untried, unsent] = [select('variant', 'not-run'), select('variant', 'not-sent')]
+  const untried = select('variant', 'not-run')
+  const unsent = select('variant', 'not-sent')
   const gaps = entries.filter(one => countsAs(one) === 'gap').map(gapOf)
   return {
     runs: [...select('conditions', 'valid', 'invalid'), ...select('variant', 'valid', 'invalid')]

@@ -116,7 +116,8 @@ export function planConditions(
 }
 
 function inVirtualTime(service: ServiceFacts, planning: Planning): Cases {
-  const [{ restarts }, { points, faults, possible, bound, most }] = [service, planning]
+  const { restarts } = service
+  const { points, faults, possible, bound, most } = planning
   // The first experiment of a fault comes when most of the work on a record is done.
   const first = (fault: ExperimentFault) =>
     faults.includes(fault) ? planSweep(points, { faults: [fault], seed: '' }).firstTier.slice(0, 1) : []

@@ -48,14 +48,16 @@ const MAX_CANDIDATES = 10_000
 async function descend(failing: FailingInput, start: Shrinkable<Group>, startPath: readonly number[]): Promise<void> {
   const ids = new Set(start.value.map(({ id }) => id))
   const tried = new Set([contentOf(start.value)])
-  let [path, index] = [startPath, 0]
+  let path = startPath
+  let index = 0
   let candidates = start.shrink()[Symbol.iterator]()
   for (let count = 0; count < MAX_CANDIDATES && !failing.isOver; count++) {
     // The user's `map` or `chain` may throw for a smaller value.
     const [next] = unlessRejected(() => candidates.next())
     if (next === undefined || next.done === true) return
     const candidate = next.value
-    const [content, nextPath] = [contentOf(candidate.value), [...path, index++]]
+    const content = contentOf(candidate.value)
+    const nextPath = [...path, index++]
     if (tried.has(content)) continue
     tried.add(content)
     if (await failing.tryOperations(replaced(failing.operations, ids, candidate.value, nextPath)))

@@ -76,7 +76,8 @@ export class CallGenerator {
     const oneOf = <T>(all: readonly T[]): T => all[random.nextInt(0, all.length - 1)]!
     const drafts: (Omit<StoredCall, 'value'> & { readonly at: Micros; readonly route: string })[] = []
     while (drafts.length < count) {
-      const [key, pauseUs] = [oneOf(keys), oneOf(PAUSES_US)]
+      const key = oneOf(keys)
+      const pauseUs = oneOf(PAUSES_US)
       let at = random.nextInt(0, withinUs)
       for (let left = random.nextInt(BURST.least, BURST.most); left > 0 && drafts.length < count; left--) {
         const caller = random.nextInt(1, callers)

@@ -53,7 +53,8 @@ function failingWrite({ steps, intervals, writes, errors }: RunObservation, sink
   for (const [sink, own] of groupBy(refused, error => sinks.endpointOf(error.sink!))) {
     if (sinks.of(sink).role !== 'result') continue
     const successes = writes.filter(write => isSameResource(sinks.endpointOf(write.sink), sink))
-    const [failures, retries] = [byStep(intervals, own), byStep(intervals, successes)]
+    const failures = byStep(intervals, own)
+    const retries = byStep(intervals, successes)
     const hasFailed = ({ id }: { readonly id: number }): boolean => {
       const last = own.findLast(({ ids }) => ids.has(id)) ?? failures.get(id)?.at(-1)
       const later = [...(retries.get(id) ?? []), ...successes.filter(({ ids }) => ids.has(id))]

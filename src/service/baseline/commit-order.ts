@@ -61,7 +61,8 @@ export function ordersFor(
   steps: readonly ObservedStep[],
   writes: readonly SinkWrite[],
 ): readonly Order[] {
-  const [all, own] = [writeTimes(writes), writeTimes(writes.filter(write => isSameSink(write.sink, sink)))]
+  const all = writeTimes(writes)
+  const own = writeTimes(writes.filter(write => isSameSink(write.sink, sink)))
   const first = ({ id, deliveries }: ObservedStep): Micros => (own.get(id) ?? all.get(id) ?? deliveries)[0] ?? 0
   const last = ({ id, deliveries }: ObservedStep): Micros => (own.get(id) ?? deliveries).at(-1) ?? 0
   const start = (step: ObservedStep, previous: ObservedStep | undefined): Micros =>

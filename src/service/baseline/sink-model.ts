@@ -163,8 +163,10 @@ function withoutVarying(model: SinkModel | undefined, pair: RowsPair): SinkModel
     a.length,
   )
   if (classes === undefined) return undefined
-  const [skipped, onlyNullness] = [new Map(model.skipped), new Set(model.onlyNullness)]
-  const [inA, inB] = [new Set(columnsOf(a)), new Set(columnsOf(b))]
+  const skipped = new Map(model.skipped)
+  const onlyNullness = new Set(model.onlyNullness)
+  const inA = new Set(columnsOf(a))
+  const inB = new Set(columnsOf(b))
   const distinct = new Map(columnsOf(rows).map(column => [column, new Set<string>()]))
   for (const { cells } of rows) for (const [column, value] of cells) distinct.get(column)!.add(value)
   // The columns that tell most rows apart come first, so that the others are compared row by row.

@@ -69,7 +69,8 @@ export function learnParts(
       texts.flatMap(text => partsOf(text, inputWords)),
       ({ position }) => position,
     )
-  const [inPairs, inRuns] = [pairs.map(pair => pair.map(byPosition)), runs.map(({ texts }) => byPosition(texts))]
+  const inPairs = pairs.map(pair => pair.map(byPosition))
+  const inRuns = runs.map(({ texts }) => byPosition(texts))
   const partsAt = (position: string) => runs.map((run, at) => ({ ...run, parts: inRuns[at]!.get(position) ?? [] }))
   const isComparable = (position: string): boolean => {
     if (inPairs.some(([a, b]) => contentOf(a!.get(position)) !== contentOf(b!.get(position)))) return false
@@ -95,7 +96,8 @@ function partsOf(owner: RowText, inputWords: ReadonlySet<string>): readonly Part
   const entries = [...owner.words.entries()]
   return [entries, entries.toReversed()].flatMap((words, side) => {
     const occurrences = new Map<string, number>()
-    let [label, distance] = ['', 0]
+    let label = ''
+    let distance = 0
     return words.flatMap(([index, word]) => {
       if (NUMBER.test(word) || inputWords.has(word))
         return { position: `${side} ${label} ${++distance}`, index, word, owner }

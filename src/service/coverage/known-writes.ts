@@ -51,7 +51,8 @@ export class KnownWrites {
       path: withSlashes(relative('', file)),
       lines: counters.map(({ line }) => line),
       writes: calls.flatMap(call => {
-        const [{ counter, line, isInCatch }, text] = [call, this.textOf(call)]
+        const { counter, line, isInCatch } = call
+        const text = this.textOf(call)
         return text === undefined ? [] : { counter, line, text, isInCatch }
       }),
     }))

@@ -16,7 +16,8 @@ const LONGEST = 400
 export function observeSqlite(env: Env, line: () => OfLine, number: () => number) {
   const connection = number()
   return (statement: Statement): ((end: StatementEnd) => void) => {
-    const [id, at] = [number(), line()]
+    const id = number()
+    const at = line()
     const text = statement.expanded(parameterText)
     const sql = shortened(text.replace(/\s+/g, ' ').trim(), LONGEST)
     const access = accessOf(statement.sql, 'sqlite')

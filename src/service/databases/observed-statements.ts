@@ -108,7 +108,8 @@ export class ObservedStatements implements ByteTap {
   private begin(text: string, isSimple: boolean): void {
     const { env, connection } = this
     const sql = shortened(text.replace(/\s+/g, ' ').trim(), LONGEST)
-    const [id, batch] = [this.number(), this.sentBatches]
+    const id = this.number()
+    const batch = this.sentBatches
     const statement = { id, sql: text, line: this.line(), isSimple, batch, result: '', error: null }
     this.running.push(statement)
     const details = { access: accessOf(text, 'postgres'), ...uncutField(text, LONGEST) }

@@ -112,7 +112,8 @@ export class PostgresHost {
     const real = REAL_POSTGRES.set(outside, this.real)
     const isFirst = POSTGRES_DATABASE.in(outside) === undefined
     const database = real?.database ?? this.loaded!
-    const [changed, onSettled] = [(): void => TRAFFIC.in(outside)?.works(), notePostgresWrites(env, outside)]
+    const changed = (): void => TRAFFIC.in(outside)?.works()
+    const onSettled = notePostgresWrites(env, outside)
     if (real !== undefined) real.serve(env, outside, { changed, onSettled, dependencies: DEPENDENCIES.of(outside) })
     else if (isFirst) this.loaded!.reset()
     POSTGRES_DATABASE.set(outside, database)
@@ -140,7 +141,8 @@ export class PostgresHost {
    * Reports rows as side effects to the default check. @throws TrialError('config') if the seeds' tables never appeared
    */
   leaveTraces(outside: Outside): void {
-    const [database, seeding] = [POSTGRES_DATABASE.in(outside), POSTGRES_SEEDS.in(outside)]
+    const database = POSTGRES_DATABASE.in(outside)
+    const seeding = POSTGRES_SEEDS.in(outside)
     if (seeding?.wasLate === true) seeding.insert(false)
     const rows = database === undefined ? [] : rowsIn(database)
     const seeded = seeding?.allRows()
@@ -195,7 +197,8 @@ export class PostgresHost {
       await afterwards?.run({ ...asStore(database, exhausted), failure: () => failure })
     }
     const extensions = [...(definition.extensions ?? []), ...inSql]
-    const [key, kept] = [JSON.stringify([folder, migrations, nowMs, afterwards?.key]), migrated.get(definition)]
+    const key = JSON.stringify([folder, migrations, nowMs, afterwards?.key])
+    const kept = migrated.get(definition)
     // Without a reload in between, another service with the same definition may still use that database.
     const isKept = kept?.key === key && kept.reloads < reloads && migrations.every(migration => 'sql' in migration)
     const database = isKept

@@ -83,7 +83,8 @@ function seedPglite(database: PostgresDatabase, statements: readonly string[]): 
 /** Builds the SQL of a seed. A row is passed as JSON, so that PostgreSQL converts it to the column types. */
 function sqlOf(step: SeedStep): string {
   if ('sql' in step) return step.sql
-  const [table, columns] = [quotedTable(step.table), columnsOf(step.row).map(quotedName).join(', ')]
+  const table = quotedTable(step.table)
+  const columns = columnsOf(step.row).map(quotedName).join(', ')
   if (columns === '') return `insert into ${table} default values`
   const json = toJson(step.row, bytes => `\\x${Buffer.from(bytes).toString('hex')}`).replaceAll("'", "''")
   return `insert into ${table} (${columns}) overriding system value

@@ -67,7 +67,8 @@ export function sqlOfPrisma(schema: string): string {
     }))
     return { kind, name, body, fields }
   })
-  const [enums, models] = [blocks.filter(({ kind }) => kind === 'enum'), blocks.filter(({ kind }) => kind === 'model')]
+  const enums = blocks.filter(({ kind }) => kind === 'enum')
+  const models = blocks.filter(({ kind }) => kind === 'model')
   return [
     ...[...new Set(blocks.map(schemaOf))].map(name => `create schema if not exists ${name}`),
     ...enums.map(one => `create type ${fullName(one)} as enum (${one.fields.map(mapped).map(literal)})`),
@@ -97,7 +98,8 @@ function defaultOf({ type, arity, attributes }: Field, blocks: readonly Block[])
 function tableOf(model: Block, blocks: readonly Block[]): readonly string[] {
   const fields = model.fields.filter(({ type }) => !blocks.some(one => one.kind === 'model' && one.name === type))
   const columns = fields.map(field => {
-    const [type, preset] = [typeOf(field, blocks), defaultOf(field, blocks)]
+    const type = typeOf(field, blocks)
+    const preset = defaultOf(field, blocks)
     const counts = field.attributes.includes('autoincrement()')
     return [
       quotedName(mapped(field)),

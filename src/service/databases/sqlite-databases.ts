@@ -79,7 +79,8 @@ class SqliteDatabases {
     const { files, seeded } = this
     const start = seeded && new DatabaseCopy(seeded.files).connection
     for (const opened of files) {
-      const [database, rows] = [this.nameOf(opened), this.rowsOf(opened)]
+      const database = this.nameOf(opened)
+      const rows = this.rowsOf(opened)
       const effects =
         seeded?.path === opened.path
           ? withoutSeeds(

@@ -19,7 +19,9 @@ export function sqliteErrors(
   onWrite: (statement: SqlStatement, ids: readonly number[], inTransaction: InjectionPoint['inTransaction']) => void,
 ) {
   /** These describe the open transaction. */
-  let [hasLock, hasWritten, ids] = [false, false, [] as readonly number[]]
+  let hasLock = false
+  let hasWritten = false
+  let ids = [] as readonly number[]
   return (statement: Statement): SqliteFailure | undefined => {
     const { connection, verb, classified } = statement
     if (!connection.isInTransaction) [hasLock, hasWritten, ids] = [false, false, []]

@@ -57,7 +57,8 @@ export class SqliteStart {
     const storage = this.put(process, this.files)
     const seeds = TRIAL_FEEDS.in(outside)?.seeds
     if (seeds === undefined) return
-    const [{ path }, databases] = [this, SQLITE_DATABASES.of(outside)]
+    const { path } = this
+    const databases = SQLITE_DATABASES.of(outside)
     databases.seeded ??= { path, files: seeded(filesIn(storage, path), seeds.steps), ids: seeds.ids }
     putFiles(storage, path, databases.seeded.files)
   }

@@ -55,7 +55,8 @@ export class StoreHost {
   }
 
   private constructor(name: StoreName, service: ServiceDefinition, folder: string) {
-    const [given, engine] = [service[name]!, ENGINES[name]]
+    const given = service[name]!
+    const engine = ENGINES[name]
     if (engine === undefined) throw new TrialError('config', `this version cannot run ${STORES[name].title}`)
     this.name = name
     this.engine = engine

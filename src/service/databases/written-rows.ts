@@ -54,7 +54,8 @@ export function notePostgresWrites(env: Env, outside: Outside): (session: Sessio
   const writers = new WeakSet<SessionState>()
   return (session, settled) => {
     const { unit, response, volatileRoutines } = settled
-    const [rowWrites, time] = [ROW_WRITES.of(outside), env.now()]
+    const rowWrites = ROW_WRITES.of(outside)
+    const time = env.now()
     if (settled.hasWritten) writers.add(session)
     const statements = unit.statements.flatMap((sql, text) => classifySql(sql, 'postgres').map(one => ({ one, text })))
     const results = response.filter(({ type }) => type === 'C' || type === 's' || type === 'E')

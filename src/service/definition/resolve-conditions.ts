@@ -23,7 +23,8 @@ export function resolveConditions(given: Given): ResolvedConditions {
   const isOn = (field: boolean | readonly unknown[]) => Number(typeof field === 'boolean' ? field : field.length > 0)
   const ofInput = { brokenRecords: isOn(brokenRecords), backlog, lateTopics: isOn(lateTopics) }
   const variants = Object.entries(given.variants || {}).flatMap(([name, isStated]) => (isStated ? name : []))
-  const [statedUpdates, statedCollisions] = [variants.filter(isUpdates), variants.filter(isCollisions)]
+  const statedUpdates = variants.filter(isUpdates)
+  const statedCollisions = variants.filter(isCollisions)
   return {
     stated,
     bounds: boundsOf(stated),

@@ -102,13 +102,15 @@ export const isWithin = (column: string, parent: string): boolean =>
   column === parent || column.startsWith(`${parent}.`) || column.startsWith(`${parent}[]`)
 
 function matchesEndpoint(pattern: string, endpoint: string): boolean {
-  const [wanted, given] = [pattern.split('/'), endpoint.split('/')]
+  const wanted = pattern.split('/')
+  const given = endpoint.split('/')
   return wanted.length === given.length && wanted.every((segment, at) => segment === '*' || segment === given[at])
 }
 
 /** Whether an entry of `sinks` names this sink. It may leave out the schema of a table, and its SQLite file. */
 function matchesEntry(entry: string, sink: string): boolean {
-  const [wanted, given] = [parseSink(entry), parseSink(sink)]
+  const wanted = parseSink(entry)
+  const given = parseSink(sink)
   if (wanted.kind !== given.kind || given.kind === 'topic' || given.kind === 'key') return false
   if (given.kind === 'call') return entry === hostOf(sink) || matchesEndpoint(entry, sink)
   const [name, whole] = [wanted.name, given.name].map(text => text.replaceAll('"', '').toLowerCase())

@@ -53,7 +53,8 @@ const originOf = ({ url }: HttpRequest): string => url.split('/', 3).join('/')
  * only if it asks for a credential or has one.
  */
 function mayBeLogin(call: HttpRequest): boolean {
-  const [presented, name] = [presentedIn(call), call.url.split('?')[0]!.split('/').at(-1)!]
+  const presented = presentedIn(call)
+  const name = call.url.split('?')[0]!.split('/').at(-1)!
   if (call.method !== 'POST' || presented.includes(MISSING)) return false
   return isSecretName(name) || presented.length > 0 || credentialsIn('', call.body).length > 0
 }
@@ -111,7 +112,8 @@ export class ObtainedCredentials {
 
   /** @param now undefined if credentials do not expire in this run */
   isRefused(process: string, call: HttpRequest, now: Micros | undefined): boolean {
-    const [used, revoked] = [this.usedIn(process, call), this.holders.get(process)?.revoked]
+    const used = this.usedIn(process, call)
+    const revoked = this.holders.get(process)?.revoked
     const isRevoked = !!revoked?.size && presentedIn(call).some(one => revoked.get(one) === originOf(call))
     const hasExpired = now !== undefined && used.some(one => now > (this.expiries.get(one) ?? Infinity))
     if (used.length === 0 && !isRevoked) return false

@@ -51,7 +51,8 @@ export function withBrokenValues(payload: PayloadOf, operations: readonly PlanOp
   const broken = brokenIn(operations)
   if (broken.size === 0) return payload
   const value: PayloadOf = (id, key, size) => {
-    const [good, kind] = [payload(id, key, size), broken.get(FIRST_ID + id)]
+    const good = payload(id, key, size)
+    const kind = broken.get(FIRST_ID + id)
     if (kind === undefined || good === null) return good
     return BREAKS[kind](typeof good === 'string' ? encodeUtf8(good) : good, FIRST_ID + id)
   }

@@ -48,7 +48,8 @@ export function payloadOf(
   const value: PayloadOf = (id, key, size) => {
     // A service may have written a record with a header that looks like one of the reference producers.
     const feed: FedTopicDefinition = feeds[size] ?? { name: '' }
-    const [data, ageMs] = [partOf(feed, 'value', FIRST_ID + id, key, stored.get(id)), agesMs?.get(id)]
+    const data = partOf(feed, 'value', FIRST_ID + id, key, stored.get(id))
+    const ageMs = agesMs?.get(id)
     return encodePart(schemas, feed.name, 'value', ageMs ? withOldDates(data, ageMs, feed.schema !== undefined) : data)
   }
   const envelope: NonNullable<PayloadOf['envelope']> = (id, drawn, size) => {

@@ -129,7 +129,8 @@ export function checkRecords(
     return { data, parts: parts.map(bytes => bytes ?? new Uint8Array()) }
   }
   for (const drawn of hasSingleRecords(definition, feed) ? ['k1', null] : []) {
-    const [{ data, parts }, other] = [recordOf(FIRST_ID, drawn), recordOf(FIRST_ID + 1, drawn)]
+    const { data, parts } = recordOf(FIRST_ID, drawn)
+    const other = recordOf(FIRST_ID + 1, drawn)
     // Bytes may hold the id in any way, so they only have to depend on it.
     const hasId = (bytes: Uint8Array, at: number): boolean =>
       isText(bytes) ? carriesId(bytes) : Buffer.compare(bytes, other.parts[at] ?? new Uint8Array()) !== 0
@@ -178,7 +179,8 @@ function checkedCall(
       return refuse(`${what} threw ${thrown}${place === undefined ? '' : ` at ${place}`}`, HINTS[field])
     }
   }
-  const [[first, text], [second, again]] = [attempt(), attempt()]
+  const [first, text] = attempt()
+  const [second, again] = attempt()
   if (containsArbitrary(first)) refuse(`${what} has an arbitrary in a field`, NESTED_ARBITRARY)
   if (!FITS[field](first)) refuse(`${what} returned ${isPromise(first) ? 'a promise' : shown(first)}`, HINTS[field])
   if (text !== again)

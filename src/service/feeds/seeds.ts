@@ -85,7 +85,8 @@ export function seedsOf(
   const steps = [seed ?? {}, ...(definition.seedsOfEntities?.(plan) ?? []), ...ofSamples].flatMap(one =>
     stepsOf(one, '`seed`'),
   )
-  const [ids, decoys] = [new Set<number>(), new Set<number>()]
+  const ids = new Set<number>()
+  const decoys = new Set<number>()
   for (const [index, { name, seed: rowsOf }] of inputs.entries()) {
     if (rowsOf === undefined) continue
     const own = plan.flatMap(one => (inputOf(one) === name ? [FIRST_ID + one.id] : []))
@@ -108,7 +109,8 @@ function byDatabase(definition: ServiceDefinition, all: readonly SeedStep[]): Pi
   for (const step of all) {
     const text = 'sql' in step ? step.sql : step.table
     const named = stores.find(name => text.startsWith(`${name}:`))
-    const [store, rest] = [named ?? main, named === undefined ? text : text.slice(named.length + 1)]
+    const store = named ?? main
+    const rest = named === undefined ? text : text.slice(named.length + 1)
     if (store === undefined) steps.push(step)
     else (ofStores[store] ??= []).push('sql' in step ? { ...step, sql: rest } : { ...step, table: rest })
   }

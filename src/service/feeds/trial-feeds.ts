@@ -75,7 +75,8 @@ export class TrialFeeds {
     const unchecked = [...this.input].filter(([, step]) => (step as StoredStep).checked === false)
     this.uncheckedSteps = new Set(unchecked.map(([id]) => FIRST_ID + id))
     for (const operation of plan) {
-      const [entity, step] = [storedInputOf(operation)?.entity, this.input.get(operation.id) as StoredStep | undefined]
+      const entity = storedInputOf(operation)?.entity
+      const step = this.input.get(operation.id) as StoredStep | undefined
       if (step?.isLarge) this.largeSteps.add(FIRST_ID + operation.id)
       if (entity && step?.name !== undefined) this.stepKinds.set(FIRST_ID + operation.id, `${entity.name} ${step.name}`)
     }
@@ -94,7 +95,8 @@ export class TrialFeeds {
   /** Responds to an HTTP call of a service. A call to the schema registry (`isOfRegistry`) is no side effect. */
   respond(call: OutsideCall): { readonly response: OutsideAnswer | undefined; readonly isOfRegistry: boolean } {
     if (call.status !== undefined) return { response: { status: call.status }, isOfRegistry: false }
-    let [response, isOfRegistry]: [OutsideAnswer | undefined, boolean] = [undefined, false]
+    let response: OutsideAnswer | undefined = undefined
+    let isOfRegistry: boolean = false
     if (URL.canParse(call.url))
       this.guarded(() => {
         const url = new URL(call.url)

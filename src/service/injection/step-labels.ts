@@ -22,9 +22,11 @@ export interface StepLabel {
 }
 
 export function labelOf(definition: SeededDefinition, step: InputOperation): StepLabel {
-  const [id, source] = [FIRST_ID + step.id, sourceOf(step)]
+  const id = FIRST_ID + step.id
+  const source = sourceOf(step)
   const feed = definition.feeds.find(({ name }) => name === source)
-  const [loaded, ofEntity] = [feed && loadedSamplesOf(feed), sampleStepOf(definition, step)]
+  const loaded = feed && loadedSamplesOf(feed)
+  const ofEntity = sampleStepOf(definition, step)
   const mayBeFiltered = Boolean(feed?.filtered)
   const sample =
     loaded !== undefined && (mayBeFiltered || loaded.steps.length > 0)

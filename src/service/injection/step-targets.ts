@@ -42,7 +42,8 @@ const changesOf = (step: BaselineStep): readonly StepPoint[] =>
 
 /** The sinks in which a fault at this point could lose a change. */
 function sinksAt(step: BaselineStep, name: string): Sinks {
-  const [point, writes] = [pointIn(step, name), writesOf(step)]
+  const point = pointIn(step, name)
+  const writes = writesOf(step)
   if (point === undefined) return []
   // The write of a step that must have one may have come later, by a timer.
   if (writes.length === 0) return step.mayBeFiltered ? [] : [undefined]

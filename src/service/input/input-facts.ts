@@ -80,7 +80,8 @@ export function inputFacts(service: InputDefinition): InputFacts {
       return { ...send, input: { seed: 0, ...send.input, data } }
     },
     enlarged(send, bytes) {
-      const [feed, stored] = [feeds[send.size]!, storedParts(send)]
+      const feed = feeds[send.size]!
+      const stored = storedParts(send)
       const encode = (data: RecordData) => encodePart(schemas, feed.name, 'value', data)
       const value = largeValue(valueOf(send), bytes, feed.schema === undefined ? undefined : encode)
       if (value === undefined) return undefined

@@ -110,9 +110,11 @@ function partsOf({ feed, model }: StepModel, key: string): SampleParts {
 
 export function recordOfSample(definition: Definition, operation: InputOperation): Required<RecordParts> {
   const { own, all, entity } = sampleStepOf(definition, operation)!
-  const [id, { key }] = [FIRST_ID + operation.id, operation.input!.entity!]
+  const id = FIRST_ID + operation.id
+  const { key } = operation.input!.entity!
   const { feed, model, identities } = own
-  const [parts, links] = [partsOf(own, key), linksOf(own, all)]
+  const parts = partsOf(own, key)
+  const links = linksOf(own, all)
   const fields = fieldsOfSample(parts)
   // Each sample numbers its UUIDs by itself, so a shared value takes its text from the first step that has it.
   const linkedText = (path: string): string => {

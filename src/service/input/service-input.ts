@@ -46,7 +46,8 @@ const feedOf = ({ definition }: InputDefinition, { size, topic }: SendOperation)
   definition.feeds[size] ?? { name: topic }
 
 function wholeRecord(service: InputDefinition, send: SendOperation, stored: RecordParts) {
-  const [feed, id] = [feedOf(service, send), FIRST_ID + send.id]
+  const feed = feedOf(service, send)
+  const id = FIRST_ID + send.id
   const key = partOf(feed, 'key', id, send.key, stored)
   const text = textOfKey(service.schemas, feed.name, key)
   return { key, value: partOf(feed, 'value', id, text, stored), headers: headersOf(feed, id, text, stored) }
@@ -54,7 +55,8 @@ function wholeRecord(service: InputDefinition, send: SendOperation, stored: Reco
 
 function generateSend(service: InputDefinition, send: SendOperation, seed: string): Shrinkable<RecordParts> {
   const { definition, schemas } = service
-  const [feed, id] = [feedOf(service, send), FIRST_ID + send.id]
+  const feed = feedOf(service, send)
+  const id = FIRST_ID + send.id
   const generated = generateRecord(feed, {
     id,
     key: send.key,
@@ -73,7 +75,8 @@ function generateSend(service: InputDefinition, send: SendOperation, seed: strin
 
 function generateBody(service: InputDefinition, operation: RequestOperation, seed: string) {
   const { definition } = service
-  const [request, id] = [findRequest(definition, operation.route), FIRST_ID + operation.id]
+  const request = findRequest(definition, operation.route)
+  const id = FIRST_ID + operation.id
   if (request === undefined) return constant({})
   return map(generateRecord({ value: request.body }, { id, key: null, seed, textOfKey: () => null }), parts => {
     if (parts.value === undefined) return parts

@@ -41,7 +41,8 @@ export function numberSteps<T>(
 function remainingPositions<T>(before: readonly T[], after: readonly T[], positions: readonly number[]) {
   const removed = before.length - after.length
   if (removed <= 0) return removed === 0 ? [positions] : []
-  const [old, wanted] = [before.map(step => stringify(step)), after.map(step => stringify(step))]
+  const old = before.map(step => stringify(step))
+  const wanted = after.map(step => stringify(step))
   const starts = Array.from({ length: after.length + 1 }, (_, start) => start)
   const matching = starts.filter(start => old.toSpliced(start, removed).every((text, index) => text === wanted[index]))
   return (matching.length > 0 ? matching : [after.length, 0]).map(start => positions.toSpliced(start, removed))

@@ -18,7 +18,8 @@ export function recordOfStep(
   { value = null, headers, sample, isLarge }: StoredStep,
 ): Required<RecordParts> {
   if (sample !== undefined) return { ...recordOfSample(definition, operation), ...(isLarge && { value }) }
-  const [{ feeds }, { id, key, size }] = [definition, operation]
+  const { feeds } = definition
+  const { id, key, size } = operation
   const ofFeed = evaluate(feeds[size]!.headers, FIRST_ID + id, key)
   // Generated headers of the feed are among the stored ones.
   return { key, value, headers: { ...(isArbitrary(ofFeed) ? {} : (ofFeed as object)), ...headers } }

@@ -42,7 +42,8 @@ export function locateSteps(run: RunObservation, sinks: Sinks): readonly Located
     }
   })
   const topics = new Set([...run.intermediate].filter(topic => !sinks.isFinal(topic)))
-  const [all, ends] = [byId(named), byId(withoutFruitlessCalls(named.filter(({ sink }) => !topics.has(sink))))]
+  const all = byId(named)
+  const ends = byId(withoutFruitlessCalls(named.filter(({ sink }) => !topics.has(sink))))
   return run.steps.map(step => {
     const own = [...(ends.get(step.id) ?? [])]
     const results = new Map(own.filter(([, [effect]]) => sinkOf(effect!).role === 'result'))

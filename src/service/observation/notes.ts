@@ -50,7 +50,8 @@ export function withoutFaults(
   const { latency, jitter } = run.facts.conditions
   // Added latency is a fault that lasts for the whole run. Jitter lengthens a wait, but excuses no crash.
   const untilUs = latency === undefined ? faultAt : 0
-  const [wait, crashes] = [longestWait(run, jitter === undefined ? untilUs : 0), crashesIn(run.outside, untilUs)]
+  const wait = longestWait(run, jitter === undefined ? untilUs : 0)
+  const crashes = crashesIn(run.outside, untilUs)
   const own: Note[] = []
   const findings: (ServiceFinding<'consumer-crashed'> | ServiceFinding<'waited-too-long'>)[] = []
   const [first] = crashes

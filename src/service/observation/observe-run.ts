@@ -24,7 +24,8 @@ import { OBTAINED_CREDENTIALS } from '../dependencies/obtained-credentials.ts'
 
 export function observeRun(definition: ResolvedService, run: RunToCheck & { isDrained: boolean }): RunObservation {
   const { history, facts, outside, isDrained } = run
-  const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
+  const traffic = TRAFFIC.in(outside)
+  const activity = SERVICE_ACTIVITY.in(outside)
   const { neverRead = [], wasRebalancing = false, readTopics = new Set<string>(), reads = 0 } = traffic ?? {}
   const { outsideOrigins, responses } = DEPENDENCIES.in(outside)
   const groups = [...OPERATIONS.in(outside).groups]
@@ -87,7 +88,8 @@ function positionsOf(traffic: ServiceTraffic, isStuck: boolean): ReadPositions {
 }
 
 function operationsIn({ sinks }: ResolvedService, outside: ReadonlyOutside): Pick<RunObservation, 'writes' | 'errors'> {
-  const [{ writes, errors }, { committed, failed }] = [OPERATIONS.in(outside), ROW_WRITES.in(outside)]
+  const { writes, errors } = OPERATIONS.in(outside)
+  const { committed, failed } = ROW_WRITES.in(outside)
   // A statement names its table without schema or database file, so the full name is looked up among these sinks.
   const known = [...new Set(FINAL_STATE.in(outside).state.map(({ sink }) => sink)), ...Object.keys(sinks)]
   const names = new Map<string, string>()

@@ -48,7 +48,8 @@ export function observeSteps(
   const feeds = TRIAL_FEEDS.in(outside)
   const unchecked = new Set([...BROKEN_IDS.in(outside), ...(feeds?.uncheckedSteps ?? [])])
   const before = (offsets: Offsets) => idsBefore(offsets, log, id => feeds?.origins.get(id)?.follows !== undefined)
-  const [byAll, bySome] = [before(positions.beginnings), before(positions.latestBeginnings)]
+  const byAll = before(positions.beginnings)
+  const bySome = before(positions.latestBeginnings)
   const steps = [
     ...recordSteps(definition, run, log, positions),
     ...requestSteps(definition, run, before(positions.resets)),
@@ -89,7 +90,8 @@ function recordSteps(
   log: Log,
   { resets, stuckAt }: ReadPositions,
 ): readonly ObservedStep[] {
-  const [sent, acknowledged] = [new Map<number, string>(), new Set<number>()]
+  const sent = new Map<number, string>()
+  const acknowledged = new Set<number>()
   const aborted = new Set<unknown>()
   for (const { type, f, value, error } of history) {
     if (f !== 'send') continue
@@ -167,7 +169,8 @@ function loggedInput(log: Log, fed: ReadonlySet<string>) {
   const records = new Map<number, Pick<ObservedStep, 'record' | 'key' | 'headers' | 'timestamp'>>()
   for (const [name, content] of Object.entries(log)) {
     const dash = name.lastIndexOf('-')
-    const [topic, partition] = [name.slice(0, dash), Number(name.slice(dash + 1))]
+    const topic = name.slice(0, dash)
+    const partition = Number(name.slice(dash + 1))
     for (const { id, offset, key, value = null, headers, record } of fed.has(topic) ? content : [])
       if (typeof id === 'number' && !records.has(FIRST_ID + id))
         records.set(FIRST_ID + id, {

@@ -94,7 +94,8 @@ export function itemsOf({ source, ids, unnamed = [] }: StateRow): readonly State
     if (Array.isArray(value)) return value.flatMap(item => search(`${column}[]`, item, true))
     if (!isItem) return Object.entries(value).flatMap(([name, inner]) => search(`${column}.${name}`, inner, false))
     const text = JSON.stringify(value)
-    const [own, cells] = [idsIn(text), cellsOf({ ...source, row: { [column]: value } })]
+    const own = idsIn(text)
+    const cells = cellsOf({ ...source, row: { [column]: value } })
     const named = ids.filter(id => own.has(id))
     const isOfStep = named.length > 0 || unnamedIn({ text }).length > 0
     return isOfStep && cells.size > 1 ? [{ cells, ids: named, source: { ...source, key: [] } }] : []

@@ -74,7 +74,8 @@ const isInProgress = ({ deliveries: [from = 0], committedAt = Infinity }: Observ
 /** @param writes those of the run that matter to the caller, in the order of their times */
 export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]): StepWrites {
   const unnamed = writesWithoutId(run, writes)
-  const [named, during] = [writesById(writes), unnamedWritesDuring(run, writes)]
+  const named = writesById(writes)
+  const during = unnamedWritesDuring(run, writes)
   const of: StepWrites['of'] = ({ id }) => [...(named.get(id) ?? []), ...(during.get(id) ?? [])]
   const inProgress = new Set(
     run.steps.flatMap(step => (during.get(step.id) ?? []).filter(({ time }) => isInProgress(step, time))),

@@ -55,7 +55,8 @@ export function operationsVerdict(
   const { outside } = trial
   if (!context.drained)
     return unknownResult(name, coded('final-read-incomplete', 'the final read did not reach the end of the log'))
-  const [traffic, activity] = [TRAFFIC.in(outside)!, SERVICE_ACTIVITY.in(outside)]
+  const traffic = TRAFFIC.in(outside)!
+  const activity = SERVICE_ACTIVITY.in(outside)
   const recovery = recoveryVerdict(outside)
   const unsupported = coded('unsupported', activity.refusal ?? activity.unsupported)
   if (NEVER_WORKS.in(outside)) {

@@ -9,7 +9,8 @@ import { compactJson, identityOf, parseSchemaJson } from './schema-text.ts'
 const OPTIONS = { strict: false, validateSchema: false, validateFormats: false, format: false, logger: false } as const
 
 export function jsonCodec(text: string, dependencies: readonly Dependency[], libraries: Libraries): Codec {
-  const [compact, schema] = [compactJson(text), parseSchemaJson(text)]
+  const compact = compactJson(text)
+  const schema = parseSchemaJson(text)
   let validate: ValidateFunction | undefined
   const compile = (): ValidateFunction => {
     const loaded = libraries<typeof Ajv & { readonly default?: typeof Ajv }>('ajv')

@@ -45,7 +45,9 @@ const TYPES =
   '- double float int64 uint64 int32 fixed64 fixed32 bool string group message bytes uint32 enum sfixed32 sfixed64 sint32 sint64'.split(
     ' ',
   )
-const [OPTIONAL, REQUIRED, REPEATED] = [1, 2, 3]
+const OPTIONAL = 1
+const REQUIRED = 2
+const REPEATED = 3
 
 export const isMessage = (one: protobuf.ReflectionObject): one is protobuf.Type => 'fieldsArray' in one
 const isEnum = (one: protobuf.ReflectionObject): one is protobuf.Enum => 'valuesById' in one

@@ -36,7 +36,8 @@ export function detailsOfDescriptor(bytes: Buffer, { Reader }: typeof protobuf):
   const reader = Reader.create(bytes)
   let kept = ''
   while (reader.pos < reader.len) {
-    const [start, tag] = [reader.pos, reader.uint32()]
+    const start = reader.pos
+    const tag = reader.uint32()
     reader.skipType(tag & 7)
     if (!DROPPED_FIELDS.has(tag >>> 3)) kept += bytes.toString('hex', start, reader.pos)
   }

@@ -75,7 +75,8 @@ export function checkHeaders(headers: Readonly<Record<string, string>>, place: s
 }
 
 function checkPart(request: RequestDefinition, part: keyof typeof PARTS, place: string, refuse: Refuse): void {
-  const [given, [fits, hint]] = [request[part], PARTS[part]]
+  const given = request[part]
+  const [fits, hint] = PARTS[part]
   if (given === undefined && part !== 'path') return
   // Headers may hold secrets.
   const named = (value: unknown): string => (part === 'headers' ? 'something else' : shown(value))
@@ -93,7 +94,8 @@ function checkPart(request: RequestDefinition, part: keyof typeof PARTS, place: 
       return refuse(`has a \`${part}\`${place} that threw ${String(error)}${at === undefined ? '' : ` at ${at}`}`, hint)
     }
   }
-  const [[first, text], [, again]] = [attempt(), attempt()]
+  const [first, text] = attempt()
+  const [, again] = attempt()
   if (containsArbitrary(first))
     refuse(`has an arbitrary within \`${part}\`${place}`, part === 'body' ? NESTED_ARBITRARY : 'only `body` takes one')
   if (!fits(first)) refuse(`has a \`${part}\`${place} that returned ${named(first)}`, hint)

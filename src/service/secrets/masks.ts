@@ -67,7 +67,8 @@ export class Masks {
 
   /** @param otherMask makes masks that `reveal` cannot undo, from the text as it stands there and the secret's name */
   hide(text: string, otherMask?: (secret: string, name: string) => string): string {
-    let [shown, end] = ['', 0]
+    let shown = ''
+    let end = 0
     for (let found = this.search.next(text, 0); found; found = this.search.next(text, Math.max(end, found.at + 1))) {
       const { at, matches } = found
       const [match] = matches.filter(one => isWhole(text, at, one)).sort((a, b) => b.end - a.end)

@@ -218,7 +218,8 @@ export class BrokerConnection implements Subscriber {
 
   private wrote(partition: string, records: Uint8Array, errorCode: number, offset: number): void {
     const { traffic } = this
-    const [sink, time] = [sinkName('topic', partition.replace(/-\d+$/, '')), traffic.now()]
+    const sink = sinkName('topic', partition.replace(/-\d+$/, ''))
+    const time = traffic.now()
     if (errorCode !== 0) {
       const ids = idsInBatches(records)
       return void traffic.operations.errors.push({

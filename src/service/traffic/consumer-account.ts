@@ -94,7 +94,8 @@ export class ConsumerAccount {
   assigned(reader: Reader, group: string, partition: string, end: number): void {
     this.joins(reader, group)
     reader.owners.set(partition, (reader.owners.get(partition) ?? new Set<string>()).add(group))
-    const [key, assignment] = [`${group} ${partition}`, { reader, time: this.now() }]
+    const key = `${group} ${partition}`
+    const assignment = { reader, time: this.now() }
     if (!this.endsAtJoin.has(key)) this.endsAtJoin.set(key, end)
     if (this.assignments.get(key)?.push(assignment) === undefined) this.assignments.set(key, [assignment])
   }
@@ -107,7 +108,8 @@ export class ConsumerAccount {
   }
 
   fetches(reader: Reader, partition: string, offset: number, logStart: number): void {
-    const [time, current] = [this.now(), reader.readings.get(partition)]
+    const time = this.now()
+    const current = reader.readings.get(partition)
     const isReset = reader.resetting.delete(partition)
     const position = current?.positions.at(-1)!.offset ?? Infinity
     if (current !== undefined && !isReset && offset >= position && offset <= Math.max(position, endOf(current))) {

@@ -93,7 +93,8 @@ export function updatesCandidates(input: VariableInput, baseline: RunObservation
         if (field === undefined || sampledSteps(template, field).length > 0) return []
         const write = baseline.writes.find(({ sink, ids }) => isSameSink(sink, row.sink) && ids.has(id))
         const isKeyed = [...template.copiesOf(field, id).keys()].some(isOfKey)
-        const [name, shared] = [variantName({ kind: 'updates', field }), variantName({ kind: 'shared', field })]
+        const name = variantName({ kind: 'updates', field })
+        const shared = variantName({ kind: 'shared', field })
         return write === undefined ? [] : { name, shared, isKeyed, isUpsert: write.overwrites === true }
       }),
     ),

@@ -81,7 +81,8 @@ export function collisions(input: VariableInput, { field = '', upserting }: Inpu
       const [model] = sends.toSorted((a, b) => Number(isEntityStep(a)) - Number(isEntityStep(b)))
       if (model === undefined) return operations
       const times = sends.map(({ at }) => at)
-      const [start, end] = [Math.min(...times), Math.max(...times)]
+      const start = Math.min(...times)
+      const end = Math.max(...times)
       const timeAt = (share: number): number => start + Math.floor((end - start) * share)
       const steps = rows.flatMap(([{ template }], row) =>
         [0, 1].map((step): Send => {
@@ -109,7 +110,8 @@ function stepOf(
   pair: readonly [RowKind, RowKind],
   { id, row, step }: Readonly<Record<'id' | 'row' | 'step', number>>,
 ): RecordChange {
-  const [{ template }, number] = [pair[0], FIRST_ENTITY + row]
+  const { template } = pair[0]
+  const number = FIRST_ENTITY + row
   const [first, second] = pair.map(({ models }, at) => models[(row + at) % models.length]!) as [number, number]
   const model = step === 0 ? first : second
   const keyIn = (one: number): Fields => new Map(renumbered([...template.identitiesOf(one)], one, number))

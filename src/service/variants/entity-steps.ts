@@ -41,7 +41,8 @@ export function entitySteps({ definition, templates }: VariableInput): Variation
   // If the definition says which samples of a feed belong together, nothing is left to guess.
   const open = fed.filter(({ loaded }) => !loaded?.steps.length)
   const kinds = open.flatMap(template => template.kinds.map(model => ({ template, model })))
-  const [sampled, others] = [kinds.filter(one => one.template.loaded), kinds.filter(one => !one.template.loaded)]
+  const sampled = kinds.filter(one => one.template.loaded)
+  const others = kinds.filter(one => !one.template.loaded)
   const chains = [...chainsOfSamples(sampled), ...chainsOfSeeds(others)].slice(0, MAX_CHAINS)
   if (chains.length === 0) return undefined
   // The baseline has both orders, so a service that relies on one of them rejects this variant.

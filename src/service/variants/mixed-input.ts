@@ -93,7 +93,8 @@ export function mixedInput(
       return (entity < LASTING_ENTITIES && step === 0) || (isSingle(id) && partOf(template, id) === undefined)
     },
     orderedEntityOf(template, id) {
-      const [own, { entity } = {}] = [steps.get(template), entityStepOf(id)]
+      const own = steps.get(template)
+      const { entity } = entityStepOf(id) ?? {}
       return own !== undefined && entity !== undefined && (entity < LASTING_ENTITIES || own.grows) ? entity : undefined
     },
   }
@@ -101,7 +102,8 @@ export function mixedInput(
 
 /** @returns undefined if the records cannot share this field */
 function stepsOf(input: VariableInput, template: Template, variant: InputVariant): EntityChanges | undefined {
-  const [path, isInferred] = [variant.field!, variant.kind === 'updates']
+  const path = variant.field!
+  const isInferred = variant.kind === 'updates'
   if (template.loaded?.singles.length === 0) return undefined
   const sampled = sampledSteps(template, path)
   const growing = growingFields(template, sampled)
@@ -121,7 +123,8 @@ function stepsOf(input: VariableInput, template: Template, variant: InputVariant
   }
   const changeOf = (id: number): RecordChange | undefined => {
     const { entity, step } = entityStepOf(id)!
-    const [model, number] = [modelOf(id, step), FIRST_NUMBER + entity]
+    const model = modelOf(id, step)
+    const number = FIRST_NUMBER + entity
     const change = stepOfEntity(
       input,
       template,

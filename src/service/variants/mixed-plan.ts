@@ -125,7 +125,8 @@ const together = (steps: readonly InputOperation[], early: number): readonly Inp
   steps.map((one, at) => (at < early ? one : { ...one, at: steps.at(-1)!.at }))
 
 function evenlySpaced(steps: readonly InputOperation[]): readonly InputOperation[] {
-  const [first, last] = [steps[0]!.at, steps.at(-1)!.at]
+  const first = steps[0]!.at
+  const last = steps.at(-1)!.at
   return steps.map((one, at) => ({ ...one, at: first + Math.floor(((last - first) * at) / (steps.length - 1)) }))
 }
 

@@ -33,7 +33,8 @@ export const largeAmounts = (input: VariableInput): Variation | undefined =>
 export const valueNear = (input: VariableInput, path: string, value: string | number): Variation | undefined =>
   ifItChanges(input, {
     changeOf(template, id) {
-      const [field, turn] = [template.fieldsOf(id).get(path), turnOf(id, 6)]
+      const field = template.fieldsOf(id).get(path)
+      const turn = turnOf(id, 6)
       if (field === undefined || hasNumber(field, id) || turn > 2) return undefined
       return { fields: new Map([[path, typeof value === 'string' ? value : inFormatOf(field, value + turn - 1)]]) }
     },

@@ -63,7 +63,8 @@ export function updatedFields(
   { first, model, step }: Readonly<Record<'first' | 'model' | 'step', number>>,
   seeded: readonly TableRow[],
 ): Fields {
-  const [initial, identities] = [template.fieldsOf(first), template.identitiesOf(model)]
+  const initial = template.fieldsOf(first)
+  const identities = template.identitiesOf(model)
   const isKept = (path: string): boolean =>
     isOfKey(path) || identities.has(path) || template.amounts.includes(path) || !!template.loaded?.shared.has(path)
   const updated = new Map<string, FieldValue>()

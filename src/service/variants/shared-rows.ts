@@ -22,7 +22,8 @@ export function roleOfField(
   varied: RunObservation,
   shares: (step: ObservedStep) => boolean,
 ): 'eventId' | 'replaced' | 'accumulated' {
-  const [before, now] = [keptIds(definition, plain), keptIds(definition, varied)]
+  const before = keptIds(definition, plain)
+  const now = keptIds(definition, varied)
   const sharing = varied.steps.filter(shares)
   const isOfEntity = (id: number): boolean => varied.steps.every(step => step.id !== id || shares(step))
   const keptShare = (steps: RunObservation['steps'], sinks: readonly (ReadonlySet<number> | undefined)[]): number =>
@@ -66,7 +67,8 @@ export function hidesLosses(
   varied: RunObservation,
   shares: (id: number) => boolean,
 ): boolean {
-  const [before, now] = [finalState(definition, plain), finalState(definition, varied)]
+  const before = finalState(definition, plain)
+  const now = finalState(definition, varied)
   return [...new Set([...before.keys(), ...now.keys()])].some(sink => {
     const changes = varied.rowHistory?.changes.get(sink)
     // Entities also share seeded rows that the service only reads.

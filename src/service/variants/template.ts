@@ -103,12 +103,14 @@ export class Template {
    * races as in production.
    */
   copiesOf(path: string, id: number): Fields {
-    const [identities, sample] = [this.identitiesOf(id), this.sampleOf(id)]
+    const identities = this.identitiesOf(id)
+    const sample = this.sampleOf(id)
     if (!identities.has(path)) return new Map()
     const original: Fields = sample === undefined ? new Map() : fieldsOfSample(sample)
     const isCopy = (other: string): boolean => {
       const fields = original.has(path) && original.has(other) ? original : identities
-      const [own, text] = [String(fields.get(path)), String(fields.get(other))]
+      const own = String(fields.get(path))
+      const text = String(fields.get(other))
       if (isOfKey(other)) return text.includes(own)
       // All ids that are plain numbers are equal, so that proves nothing.
       return other === path || (text === own && own !== String(id))

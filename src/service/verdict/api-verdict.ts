@@ -172,10 +172,8 @@ const hasSeenWrite = (api: ServiceApi, calls: readonly ApiCall[]): boolean =>
  */
 function whyNoReadSeesWrites(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
   const [calls = []] = runs
-  const [write, read] = [
-    calls.findLast(one => one.f !== 'read' && isOk(one)),
-    calls.findLast(one => one.f === 'read' && isOk(one)),
-  ]
+  const write = calls.findLast(one => one.f !== 'read' && isOk(one))
+  const read = calls.findLast(one => one.f === 'read' && isOk(one))
   if (dataTypeOf(api) === undefined || !write || !read || runs.some(run => hasSeenWrite(api, run))) return undefined
   const readOfKey = calls.findLast(one => one.f === 'read' && isOk(one) && one.key === write.key) ?? read
   const [written, got] = [write, readOfKey].map(call =>

@@ -190,7 +190,8 @@ export class ApiCallers {
   private *send({ id, instance, shared = this.state.shared, ...recorded }: PlannedCall): Task<void> {
     const { api, state } = this
     const { caller, f, key, value } = recorded
-    const [{ timeoutMs = DEFAULT_TIMEOUT_MS }, target] = [api.definition, api.targetOf(f)]
+    const { timeoutMs = DEFAULT_TIMEOUT_MS } = api.definition
+    const target = api.targetOf(f)
     // The request is built after this wait, or it would use what the callers knew long before its invocation.
     yield* this.caller.listeners(target.service, apiRouteOf(target.service), target.port)
     if (caller === 0 || !state.sessions.has(caller)) state.sessions.set(caller, {})

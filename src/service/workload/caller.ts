@@ -60,7 +60,8 @@ export class Caller {
     call?: CallOptions,
   ): Task<Future<Outcome> | undefined> {
     const { env, outside, recorder } = this.context
-    const [balancer, sent] = [LOAD_BALANCER.of(outside), SENT_REQUESTS.of(outside)]
+    const balancer = LOAD_BALANCER.of(outside)
+    const sent = SENT_REQUESTS.of(outside)
     const { route } = operation
     const balanced = call === undefined ? route : apiRouteOf(service)
     const listeners = yield* this.listeners(service, balanced, port)

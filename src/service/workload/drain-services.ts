@@ -43,7 +43,8 @@ export function* drainServices(
   traffic?.concludes(fed)
   doubtUnplannedAborts(outside)
   SERVICE_ACTIVITY.of(outside).concludes(context.env.now())
-  const [rows, otherKeys] = [databaseRows(outside), undeclaredKeys(outside)]
+  const rows = databaseRows(outside)
+  const otherKeys = undeclaredKeys(outside)
   ROW_HISTORY.in(outside)?.update(rows, undefined)
   const producerIds = traffic?.producerIds ?? new Set()
   const areFeedersIdempotent = clients.every(

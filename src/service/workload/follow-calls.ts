@@ -76,7 +76,8 @@ export function followCalls(
   line: () => OfLine,
 ) {
   const { env, outside, facts } = context
-  const [credentials, process] = [OBTAINED_CREDENTIALS.of(outside), processOf(env)]
+  const credentials = OBTAINED_CREDENTIALS.of(outside)
+  const process = processOf(env)
   const expiresCredentials = facts.refusesOldCredentials === true && 'idleTime' in facts.conditions
   const secrets = credentialsOfRun(context)
   const noteCall = noteCalls(context, name, traffic)
@@ -92,7 +93,8 @@ export function followCalls(
   const surroundings: Pick<Surroundings, 'beginsCall' | 'calls' | 'called'> = {
     beginsCall(method, path) {
       if (!env.isTraced) return
-      const [key, own] = [`${method} ${path}`, line()]
+      const key = `${method} ${path}`
+      const own = line()
       const { pending = 0, line: other = own } = lines.get(key) ?? {}
       // Concurrent calls of one path from different lines cannot be told apart.
       const common = other.source === own.source ? { source: own.source } : NO_LINE
@@ -181,7 +183,8 @@ function observeCall(
 
 function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall): CallFate | undefined {
   const { method, url } = request
-  const [subject, ids] = [`${method} ${url}`, [...idsIn(sideEffectOfCall(request).text)]]
+  const subject = `${method} ${url}`
+  const ids = [...idsIn(sideEffectOfCall(request).text)]
   const scope = originOf(request)
   const injected = DEPENDENCIES.of(outside).use(env, { client: env.node, operations: ['call'], subject, ids, scope })
   if (injected === undefined) return undefined

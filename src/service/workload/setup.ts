@@ -118,7 +118,8 @@ export class Setup {
 
   private async record(nowMs: Millis): Promise<Recording> {
     const { runSetup } = await import('../runtime/process/run-setup.ts')
-    const [id, sessions] = [randomUUID(), new Map<string, SetupSession>()]
+    const id = randomUUID()
+    const sessions = new Map<string, SetupSession>()
     let result: Pick<Recording, 'output' | 'files'> = { output: [], files: undefined }
     // A command may use all databases, so each waits after its migrations until the others have had theirs.
     const prepare = async ([first, ...others]: Databases): Promise<void> => {

@@ -56,7 +56,8 @@ export class MachineClock implements Clock {
   }
 
   get range(): ClockRange {
-    const [{ from, until }, now] = [this.stepped, this.wallClock()]
+    const { from, until } = this.stepped
+    const now = this.wallClock()
     return { from: Math.min(from, now), until: Math.max(until, now) }
   }
 

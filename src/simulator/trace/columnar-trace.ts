@@ -66,7 +66,12 @@ export type TraceEvent = Caused &
   )
 
 const TYPES = ['frame', 'connection', 'process', 'fsync', 'choice', 'observation'] as const
-const [FRAME, CONNECTION, PROCESS, FSYNC, CHOICE, OBSERVATION] = [0, 1, 2, 3, 4, 5]
+const FRAME = 0
+const CONNECTION = 1
+const PROCESS = 2
+const FSYNC = 3
+const CHOICE = 4
+const OBSERVATION = 5
 
 export class ColumnarTrace implements TraceSink {
   cause = -1

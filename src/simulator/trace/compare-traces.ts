@@ -30,7 +30,8 @@ export function differenceOf(left: TraceEvent, right: TraceEvent): Difference | 
 
 function compare(field: string, left: unknown, right: unknown): Difference | undefined {
   if (Object.is(left, right)) return undefined
-  const [a, b] = [plain(left), plain(right)]
+  const a = plain(left)
+  const b = plain(right)
   if (!isObject(a) || !isObject(b) || Array.isArray(a) !== Array.isArray(b))
     return Object.is(a, b) ? undefined : { field, left, right }
   if (a instanceof Uint8Array && b instanceof Uint8Array)

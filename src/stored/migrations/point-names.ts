@@ -20,7 +20,8 @@ function namesWithoutPrograms(points: readonly InjectionPoint[]): ReadonlyMap<st
   const currentByOldName = new Map<string, string>()
   for (const point of points) {
     const { name, program } = point
-    const [withProgram, programSuffix] = [messageOf(name), inProgram('', program)]
+    const withProgram = messageOf(name)
+    const programSuffix = inProgram('', program)
     const message = withProgram.slice(0, withProgram.length - programSuffix.length)
     // A message at the start of a process belongs to no feed.
     const feed = isOfStart(point) ? undefined : / for (\S+)$/.exec(name)?.[1]

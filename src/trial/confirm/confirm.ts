@@ -65,7 +65,8 @@ async function checkSighting(question: Question, seen: KafkaRun): Promise<Pick<C
   if (seen.result.faults.length === 0 && seen.result.choicesFired.length === 0)
     return { answer: 'unknown', reason: unneeded }
   const control = await question.run(withoutFaults(plan), 'without faults')
-  const [finding, doubt] = [findIn(control.result, wanted), doubtAbout(control)]
+  const finding = findIn(control.result, wanted)
+  const doubt = doubtAbout(control)
   tell(`without faults: ${finding?.anomaly ?? doubt ?? 'not seen'}`)
   if (finding !== undefined) return { answer: 'unknown', reason: unneeded }
   if (doubt !== undefined) return { answer: 'unknown', reason: `the run without faults proves nothing: ${doubt}` }

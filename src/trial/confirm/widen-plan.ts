@@ -68,7 +68,8 @@ const CHANGES: readonly Change[] = [
   ({ plan, draw }) => ({ ...plan, operations: one(plan.operations, draw, op => ({ ...op, at: moved(op.at, draw) })) }),
   // All from some moment on comes later, so that what came before has time to settle.
   ({ plan, draw }) => {
-    const [from, byUs] = [choose(plan.operations, draw)?.at ?? 0, choose(STEPS_US.slice(3), draw)]
+    const from = choose(plan.operations, draw)?.at ?? 0
+    const byUs = choose(STEPS_US.slice(3), draw)
     const later = (at: Micros): Micros => (at >= from ? at + byUs : at)
     const operations = plan.operations.map(op => ({ ...op, at: later(op.at) }))
     const faults = plan.faults.map(fault =>
@@ -83,7 +84,8 @@ const CHANGES: readonly Change[] = [
       draw,
     )
     if (send === undefined || !mayAddOperations) return plan
-    const [id, everyUs] = [Math.max(...plan.operations.map(op => op.id)) + 1, choose(STEPS_US.slice(0, 5), draw)]
+    const id = Math.max(...plan.operations.map(op => op.id)) + 1
+    const everyUs = choose(STEPS_US.slice(0, 5), draw)
     const copies = Array.from({ length: COPIES }, (_, n) => ({ ...send, id: id + n, at: send.at + (n + 1) * everyUs }))
     return { ...plan, operations: [...plan.operations, ...copies] }
   },

@@ -9,7 +9,8 @@ export const NO_WRITE = 'no-write-acknowledged'
 
 /** With acks=0 no broker responds, so a record that was read counts instead. */
 export function hasAcknowledgedWrite(history: Iterable<Operation>): boolean {
-  let [usesAcks0, isRead] = [false, false]
+  let usesAcks0 = false
+  let isRead = false
   for (const operation of history) {
     usesAcks0 ||= operation.error === 'acks=0'
     isRead ||= hasRead(operation)

@@ -93,7 +93,8 @@ function movedText(first: RunWithPoints, { plan }: RunWithPoints, missed: readon
     const planned = first.plan.faults[index]!
     if (fault === planned) return []
     if (fault.when === planned.when) return `plan.faults[${index}] was replaced by a kill of the instance`
-    const [now, before] = [describeTrigger(fault.when), describeTrigger(planned.when)]
+    const now = describeTrigger(fault.when)
+    const before = describeTrigger(planned.when)
     return `plan.faults[${index}] was injected ${now}, ${now === before ? 'in a longer fault phase' : `not ${before}`}`
   })
   const why =

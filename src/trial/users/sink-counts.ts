@@ -44,7 +44,8 @@ export function addSinkCounts(sum: SinkCounts | undefined, more: SinkCounts): Si
     Object.keys({ ...sum?.[field], ...more[field] })
       .sort()
       .map(name => [name, (sum?.[field]?.[name] ?? 0) + (more[field]?.[name] ?? 0)])
-  const [filtered, pairsBySink] = [sumsOf('filtered'), sumsOf('orderedPairsBySink')]
+  const filtered = sumsOf('filtered')
+  const pairsBySink = sumsOf('orderedPairsBySink')
   const apis = [sum?.api ?? [], more.api ?? []].flat()
   const hasState = (sum?.state ?? more.state) !== undefined
   const uncomparedRecords = (sum === undefined ? 0 : uncomparedIn(sum)) + uncomparedIn(more)

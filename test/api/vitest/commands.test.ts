@@ -36,7 +36,8 @@ describe('a pinned fault', () => {
   })
 
   it('with stored input runs first, and then keeps its position in the sequence', () => {
-    const [before, rare] = [[], kill('before Produce rare')]
+    const before: never[] = []
+    const rare = kill('before Produce rare')
     const pinned = new PinnedExperiments({ experiments: [before, rare], input: [] }, points)
     expect(pinned.initialExperiments()).toEqual([before, rare])
     const played = pinned.initialExperiments().map(experiment => ({ experiment, isInjected: false }))

@@ -31,7 +31,8 @@ const mailerWith = (MISTAKE: string, feeds = ['orders']) =>
     feeds: feeds.map(name => ({ name })),
     records: [6, 6],
   })
-const [fixed, faulty] = [mailerWith(''), mailerWith('gives-up')]
+const fixed = mailerWith('')
+const faulty = mailerWith('gives-up')
 const OPTIONS = { ...DEFAULT_GENERATE_OPTIONS, workload: 'mailer' }
 
 describe('the option `at`', () => {

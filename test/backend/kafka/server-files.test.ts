@@ -24,7 +24,8 @@ function server(quorumLeader: number, leader: number) {
   const seen: Observation[] = []
   const shared = { endOffset: 0 }
   const start = () => new ServerObserver({ nodeId: 1, logDir: dir, metadata: shared, observe: one => seen.push(one) })
-  let [observer, offset] = [start(), 1]
+  let observer = start()
+  let offset = 1
   const write = (...records: MetadataRecord[]): void => {
     const values = records.map(record => ({ timestamp: 1, key: null, value: encodeMetadataRecord(record) }))
     append(dir, METADATA, [batchAt(offset, 1, { records: values })])

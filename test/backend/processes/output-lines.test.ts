@@ -7,7 +7,8 @@ import { MAX_LINE_LENGTH, MAX_READ_LENGTH, readLines } from '../../../src/backen
 
 /** Null ends the output. */
 async function linesOf(...chunks: (string | Buffer | null)[]): Promise<string[]> {
-  const [output, lines] = [new PassThrough(), [] as string[]]
+  const output = new PassThrough()
+  const lines = [] as string[]
   readLines(output, line => lines.push(line))
   for (const chunk of chunks) {
     output.push(chunk)
@@ -25,7 +26,8 @@ it('joins line ends and characters that are split between chunks', async () => {
 })
 
 it('reports a long line once, before it ends', async () => {
-  const [dots, shown] = ['.'.repeat(MAX_READ_LENGTH), '.'.repeat(MAX_LINE_LENGTH)]
+  const dots = '.'.repeat(MAX_READ_LENGTH)
+  const shown = '.'.repeat(MAX_LINE_LENGTH)
   expect(await linesOf(dots, dots)).toEqual([shown])
   expect(await linesOf(dots, dots, dots, '\nnext\n', null)).toEqual([shown, 'next'])
 })

@@ -15,7 +15,9 @@ import { type RealCluster, startRealCluster } from './real-cluster.ts'
 afterAll(removeFolders)
 
 /** The workloads use these names too, before they get their prefix. */
-const [TOPIC, GROUP, TRANSACTIONAL_ID] = ['orders', 'analytics', 'app-1']
+const TOPIC = 'orders'
+const GROUP = 'analytics'
+const TRANSACTIONAL_ID = 'app-1'
 
 /** Commits an offset, and leaves a transaction open. @returns what reads all this back */
 async function otherClient({ plaintextServer }: RealCluster) {
@@ -102,7 +104,9 @@ it.each([
   const denied = await campaignOn(cluster.bootstrapServer, `idempotent ${flags} --seeds 1`)
   expect([denied.code, denied.stdout]).toEqual([2, expect.stringContaining('TOPIC_AUTHORIZATION_FAILED')])
 
-  const [PREFIXED, ALL_OPERATIONS, ALLOW] = [4, 2, 3]
+  const PREFIXED = 4
+  const ALL_OPERATIONS = 2
+  const ALLOW = 3
   const creations = Object.values({ topic: 2, group: 3, transactionalId: 5 }).map(resourceType => ({
     resourceType,
     resourceName: 'trial-',

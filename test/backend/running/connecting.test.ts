@@ -25,7 +25,8 @@ describe('the login', () => {
 
   function accessWith(settings: string, jaas = JAAS) {
     const folder = emptyFolder()
-    const [file, jaasFile] = [join(folder, 'client.properties'), join(folder, 'jaas.conf')]
+    const file = join(folder, 'client.properties')
+    const jaasFile = join(folder, 'jaas.conf')
     writeFileSync(file, `security.protocol=sasl_plaintext\nsasl.mechanisms=PLAIN\n${settings}`)
     writeFileSync(jaasFile, jaas)
     return {

@@ -13,7 +13,8 @@ import type { Frame } from '../../../src/simulator/api/network.ts'
 import { trialError } from '../../trial-error.ts'
 
 const PREFIX = 'trial-1-'
-const [OWN_ID, OTHER_ID] = [uuidFromDraws(1, 2, 3, 4), uuidFromDraws(5, 6, 7, 8)]
+const OWN_ID = uuidFromDraws(1, 2, 3, 4)
+const OTHER_ID = uuidFromDraws(5, 6, 7, 8)
 
 const frame = (apiKey: number, apiVersion: number, body: object): Frame => {
   return { apiKey, apiVersion, body, isResponse: false, correlationId: 1, clientId: 'a' }

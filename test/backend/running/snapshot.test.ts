@@ -38,7 +38,8 @@ function worstOf(rows: readonly ClusterRow[]): Record<string, Record<string, str
 }
 
 async function snapshotOf({ password }: RealCluster, servers: string, config: string) {
-  const [file, started] = [join(emptyFolder(), 'cluster.json'), Date.now()]
+  const file = join(emptyFolder(), 'cluster.json')
+  const started = Date.now()
   const args = ['--bootstrap-server', servers, '--command-config', config, '--out', file]
   const outcome = await trial(emptyFolder(), 'snapshot', ...args)
   const text = existsSync(file) ? readFileSync(file, 'utf8') : undefined

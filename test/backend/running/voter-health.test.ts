@@ -67,7 +67,8 @@ it('meets --require broker only while all three controllers run', NIGHTLY, async
   const healthy = { code: 0, brokers: 3, lagging: [], warns: false, doubts: [] }
   const down = (ms: unknown) => ({ ...healthy, lagging: [{ id: 9, ms }], warns: true, doubts: ['voter-lagging'] })
 
-  const [brokers, controller] = [BROKERS.map(serverOf), serverOf(9)]
+  const brokers = BROKERS.map(serverOf)
+  const controller = serverOf(9)
   for (const server of [...brokers, controller]) await server.format()
   for (const broker of brokers) broker.start()
   await expect

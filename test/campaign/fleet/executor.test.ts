@@ -54,7 +54,8 @@ const twice: Answer = (id, { trials, shrinks }, listener) => {
 async function campaign(answer: Answer, options: Partial<CampaignOptions> = {}) {
   const waiting: [string, TrialBatch][] = []
   const results: TrialSummary[] = []
-  let [listener, mostWaiting] = [undefined as JobListener | undefined, 0]
+  let listener = undefined as JobListener | undefined
+  let mostWaiting = 0
   const queue: JobQueue = {
     threads: 3,
     open: opened => (listener = opened),

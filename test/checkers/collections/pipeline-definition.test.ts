@@ -25,7 +25,8 @@ function compare(count: number): void {
 it('agrees with the definition on 1 000 histories', LONG, () => compare(1_000))
 it('agrees with the definition on 20 000 histories', LONG, () => compare(20_000))
 
-const [A, B] = ['["x",0]', '["x",7]']
+const A = '["x",0]'
+const B = '["x",7]'
 
 it.each<readonly [string, object, readonly string[], string]>([
   [

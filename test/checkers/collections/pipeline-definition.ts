@@ -25,7 +25,8 @@ function callsOf(history: readonly Operation[]): Call[] {
   return history.flatMap(({ type, process, f, value }, start) => {
     if (type !== 'invoke') return []
     const end = history.find(other => other.index > start && other.process === process)
-    const [id, outcome] = [JSON.stringify(value), end?.type ?? 'info']
+    const id = JSON.stringify(value)
+    const outcome = end?.type ?? 'info'
     return [{ f, id, outcome, start, end: outcome === 'info' ? Infinity : end!.index, result: end?.value }]
   })
 }

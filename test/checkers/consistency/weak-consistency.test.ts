@@ -32,7 +32,9 @@ function histories(type: DataType): fc.Arbitrary<readonly ApiCall[]> {
   const step = fc.tuple(fc.integer({ min: 1, max: 3 }), fc.nat(9), fc.noBias(fc.nat(1_000)))
   const steps = fc.noBias(fc.array(step, { minLength: 8, maxLength: 26, size: 'max' }))
   return fc.tuple(steps, fc.noBias(fc.tuple(fc.nat(1_000), fc.nat(3)))).map(([all, [last, other]]) => {
-    const [events, open, written]: [Event[], Map<number, string>, number[]] = [[], new Map(), []]
+    const events: Event[] = []
+    const open: Map<number, string> = new Map()
+    const written: number[] = []
     const resultOf = (pick: number): Json => {
       const known = pick % 97 === 0 ? [...written, written.length + 1] : written
       if (type === 'register') return known.at(-1 - (pick % 3)) ?? null
@@ -70,7 +72,8 @@ function holdsByDefinition(calls: readonly ApiCall[], type: DataType, promised: 
   const isWritten = (read: ApiCall) => (value: Json) =>
     writes.some(write => write.value === value && write.invoked.index < read.completed.index)
   if (!reads.every(read => valuesOf(read).every(isWritten(read)))) return false
-  const [finals, ofSessions] = [reads.filter(({ final }) => final), reads.filter(({ final }) => !final)]
+  const finals = reads.filter(({ final }) => final)
+  const ofSessions = reads.filter(({ final }) => !final)
   return [...permutations(writes)].some(order => {
     if (order.some((write, at) => order.slice(0, at).some(earlier => precedes(write, earlier)))) return false
     const shownBy = (read: ApiCall): readonly ApiCall[] =>

@@ -228,7 +228,8 @@ function suspects(events: Events, change: Partial<Finding> = {}, metadata: Metad
   const trace = events(new ZooKeeperTrace())
   const [finding] = trace.findings()
   expect(finding?.status).toBe('bad')
-  const [changed, { seen }] = [{ ...finding!, ...change }, trace.recorder]
+  const changed = { ...finding!, ...change }
+  const { seen } = trace.recorder
   return suspectsFor(changed, seen, { metadata }).flatMap(suspect => withHarm(suspect, changed, seen)?.issue ?? [])
 }
 

@@ -40,7 +40,8 @@ function build(nodes: number, edges: readonly Edge[]): DependencyGraph {
 function randomEdges(random: KeyedRandom, nodes: number, count: number, kinds: readonly number[]): Edge[] {
   return Array.from({ length: count }, () => {
     const kind = kinds[random.below(kinds.length)]!
-    const [a, b] = [random.below(nodes), random.below(nodes)]
+    const a = random.below(nodes)
+    const b = random.below(nodes)
     return kind === PROCESS || kind === REALTIME
       ? { from: Math.min(a, b), to: Math.max(a, b), kind }
       : { from: a, to: b, kind }
@@ -132,7 +133,8 @@ describe('cycles of random graphs', () => {
       const random = new KeyedRandom(seed)
       const [readers, writers] = [0, 1].map(() => Array.from({ length: 30 }, () => random.below(40)))
       const edges = randomEdges(random, 40, 12, [WW, WR])
-      const [packed, plain] = [new GraphBuilder(40), new GraphBuilder(40)]
+      const packed = new GraphBuilder(40)
+      const plain = new GraphBuilder(40)
       for (const { from, to, kind } of edges) for (const builder of [packed, plain]) builder.link(from, to, kind)
       packed.linkAll([...new Set(readers)], [...new Set(writers)])
       for (const reader of readers!) for (const writer of writers!) plain.link(reader, writer, RW)

@@ -39,7 +39,8 @@ describe('dependencies', () => {
       // Failed transactions have no edges.
       const alive = Array.from({ length: count }, (_, i) => i).filter(one => table.status(one) !== FAILED)
       for (let i = random.below(8); i > 0 && alive.length > 0; i--) {
-        const [a, b] = [alive[random.below(alive.length)]!, alive[random.below(alive.length)]!]
+        const a = alive[random.below(alive.length)]!
+        const b = alive[random.below(alive.length)]!
         const forward = random.below(5) > 0
         builder.link(
           forward ? Math.min(a, b) : Math.max(a, b),

@@ -71,7 +71,8 @@ it('an outline says who is in a cycle, and whether clients saw another order', L
     const log = new LogGraph(scan)
     const builder = new GraphBuilder(scan.transactions.table.count)
     log.link(builder)
-    const [outline, all] = [log.outline(), builder.build()]
+    const outline = log.outline()
+    const all = builder.build()
     const [one, other] = [outline, all].map(graph => findComponents(graph, DATA, new Budget()))
     for (let a = 0; a < all.nodes; a++)
       for (let b = 0; b < a; b++)

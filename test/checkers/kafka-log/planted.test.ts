@@ -125,7 +125,8 @@ describe('planted', () => {
 
   it('a reorder: two neighbours of one producer change places, in the log and in their answers', () => {
     const offset = offsetWhere(middle, one => {
-      const [a, b] = [log[one]!, log[one + 1]!]
+      const a = log[one]!
+      const b = log[one + 1]!
       return (
         a.acknowledged &&
         b.acknowledged &&
@@ -133,7 +134,8 @@ describe('planted', () => {
         readersOf(operations, KEY, one).every(at => at > sendOf(operations, b.value))
       )
     })
-    const [a, b] = [log[offset]!.value, log[offset + 1]!.value]
+    const a = log[offset]!.value
+    const b = log[offset + 1]!.value
     const other = (value: unknown): string => (value === a ? b : a)
     const answers = [sendOf(operations, a, 'ok'), sendOf(operations, b, 'ok')]
     const swapped = rewriteReads(operations, KEY, records =>
@@ -240,7 +242,8 @@ describe('planted', () => {
 
   it('poll order: two records of one poll change places', () => {
     const offset = offsetWhere(middle, one => {
-      const [a, b] = [readersOf(operations, KEY, one)[0], readersOf(operations, KEY, one + 1)[0]]
+      const a = readersOf(operations, KEY, one)[0]
+      const b = readersOf(operations, KEY, one + 1)[0]
       return a !== undefined && a === b
     })
     const [at] = readersOf(operations, KEY, offset)

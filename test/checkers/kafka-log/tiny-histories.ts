@@ -218,11 +218,13 @@ const CHANGES: { readonly [name: string]: (model: Model) => void } = {
     remove(someReader(model), ([offset]) => offset < start)
   },
   'a record vanishes': model => {
-    const [polls, gone] = [pollsOf(model), 1 + model.below(model.values)]
+    const polls = pollsOf(model)
+    const gone = 1 + model.below(model.values)
     remove(listsOf(polls.slice(model.below(polls.length + 1) >> 1)), ([, value]) => value === gone)
   },
   'two offsets are swapped everywhere': model => {
-    const [lists, a] = [listsOf(pollsOf(model), 'x'), model.below(2)]
+    const lists = listsOf(pollsOf(model), 'x')
+    const a = model.below(2)
     const b = a + 1 + model.below(2)
     for (const pair of [...lists.flat(), ...acknowledgedOf(model, 'x')])
       pair[0] = pair[0] === a ? b : pair[0] === b ? a : pair[0]

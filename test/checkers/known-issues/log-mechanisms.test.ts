@@ -75,7 +75,8 @@ describe('a cleaner', () => {
       for (const event of [...removed, copied(3, 6)]) recorded.see({ ...event, topic } as Observation)
       return recorded.issuesAbout('two-owners', { groupId: 'billing' })
     }
-    const [marker, tombstone] = [cleaned('marker', 3), cleaned('tombstone', 4)]
+    const marker = cleaned('marker', 3)
+    const tombstone = cleaned('tombstone', 4)
     expect(suspects('__consumer_offsets', marker, tombstone)).toEqual(['cleaned-before-copied'])
     expect(suspects('__consumer_offsets', marker, cleaned('tombstone', 6))).toEqual([])
     expect(suspects('__transaction_state', tombstone)).toEqual([])

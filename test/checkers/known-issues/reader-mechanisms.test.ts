@@ -82,7 +82,8 @@ it('a timestamp is hidden only by a matching record in a segment that remains be
 })
 
 it('a timestamp is also hidden by a segment that has it only because the cleaner has emptied it', () => {
-  const [record, emptyBatch] = [batch(0, { maxTimestamp: 50 }), batch(1, { maxTimestamp: 60, recordCount: 0 })]
+  const record = batch(0, { maxTimestamp: 50 })
+  const emptyBatch = batch(1, { maxTimestamp: 60, recordCount: 0 })
   const appended = (offset: number, wallClock: number): Observation => ({
     kind: 'log-append',
     ...WHERE,

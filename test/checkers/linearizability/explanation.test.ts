@@ -35,7 +35,8 @@ it('tells the state without the name of the model, which need not be a singular 
 it.each(['counter', 'register', 'cas-register'])(
   'lists exactly the results that a read of a %s could have had',
   name => {
-    const [model, context] = [MODELS[name]!, contextOf(settingsOf({}), () => false)]
+    const model = MODELS[name]!
+    const context = contextOf(settingsOf({}), () => false)
     const candidates = [null, ...Array.from({ length: 61 }, (_, nth) => nth - 20)]
     const histories = FAMILIES.filter(family => family.model === model).flatMap(family =>
       Array.from({ length: 40 }, (_, seed) => smallHistory(family, seed)),

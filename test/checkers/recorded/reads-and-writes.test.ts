@@ -109,7 +109,8 @@ it('knows the roles for every checker and model', () => {
   expect(Object.keys(OPERATION_ROLES).sort()).toEqual([...new Set(names)].sort())
 })
 
-const [register, pipeline] = [{ model: 'register' }, { checkers: ['exactly-once'] }]
+const register = { model: 'register' }
+const pipeline = { checkers: ['exactly-once'] }
 const lists = { checkers: ['list-append'], consistencyModel: 'snapshot-isolation' }
 const misspelled = (events: HistoryEvent[]) => events.map(({ value, ...rest }) => ({ ...rest, val: value }))
 const INPUT = ['orders-0', 1]

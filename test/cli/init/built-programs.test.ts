@@ -12,8 +12,11 @@ type Files = Readonly<Record<string, string | Buffer>>
 
 /** A zip archive of only the manifest, with the names of these classes in its comment, where a search finds them. */
 function jarOf(mainClass: string, ...classes: string[]): Buffer {
-  const [name, text] = [Buffer.from('META-INF/MANIFEST.MF'), Buffer.from(`Main-Class: ${mainClass}\n`)]
-  const [local, central, end] = [Buffer.alloc(30), Buffer.alloc(46), Buffer.alloc(22)]
+  const name = Buffer.from('META-INF/MANIFEST.MF')
+  const text = Buffer.from(`Main-Class: ${mainClass}\n`)
+  const local = Buffer.alloc(30)
+  const central = Buffer.alloc(46)
+  const end = Buffer.alloc(22)
   local.writeUInt16LE(name.length, 26)
   central.write('PK\x01\x02')
   central.writeUInt32LE(text.length, 20)

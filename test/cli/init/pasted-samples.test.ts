@@ -92,7 +92,8 @@ it('tells a value with the field `value: null` from a tombstone in an envelope',
 
 it('sends numbers as they are written, and gives checks ordinary numbers', () => {
   const rest = '"a":[1234567.123456789012345678,1E+3,-0.0],"b":"{\\"c\\":1.50}"}'
-  const [text, sent] = [`{"id":1,"price":10.0,${rest}`, `{"id":${ID},"price":9.0,${rest}`]
+  const text = `{"id":1,"price":10.0,${rest}`
+  const sent = `{"id":${ID},"price":9.0,${rest}`
   const value = sentValue(text, { amounts: ['value.price'] })
   const samples = { file: fileWith(text), ids: ['value.id'], amounts: ['value.price'] }
   const [request] = withSamples({ name: 'a', requests: [{ path: '/', samples }] }, '.').requests!

@@ -39,7 +39,8 @@ function failing(errors: readonly Failure[], { reason = '', written = '', inputA
     rows.fail([], new Set(), { code, message, isConflict: false }, time)
   rows.commit([{ table: written, ids: new Set(), hasChanged: true, overwrites: false, isDelete: false }], errors.length)
   const history = inputAt < 0 ? [] : [{ index: 0, time: inputAt, process: 0, type: 'invoke', f: 'send', value: [] }]
-  const [facts, topics] = [{ conditions: {} }, noRequestedTopics()]
+  const facts = { conditions: {} }
+  const topics = noRequestedTopics()
   const run = { facts, outside, history, isDrained: false, topics } as NonNullable<CommandSurvey['run']>
   return { ...NOTHING, verdict: 'unknown', reason, output: errors.map(([, message]) => message), run }
 }

@@ -43,7 +43,8 @@ it('writes a config that excuses nothing, and that loads with each line accepted
   const load = async (text: string) =>
     (await evaluateConfig(text, file)).workloads![0]!.serviceDefinition as ResolvedService
   const text = configText(draft, './')
-  const [written, accepted] = [await load(text), await load(withLinesAccepted(text))]
+  const written = await load(text)
+  const accepted = await load(withLinesAccepted(text))
   expect(written.sinks).toEqual({ 'topic bills': { role: 'result', delivery: 'at-least-once' } })
   expect(written.feeds.filter(({ times, checked }) => times !== undefined || checked === false)).toEqual([])
   expect(accepted.sinks).toEqual({

@@ -27,7 +27,8 @@ it.each([
   ['store poll sendWithoutId mark poll store sendWithoutId mark poll', false],
 ])('%s is a relay: %s', (events, isRelay) => {
   const outside = new Map()
-  const [rows, { writes }] = [ROW_WRITES.of(outside), OPERATIONS.of(outside)]
+  const rows = ROW_WRITES.of(outside)
+  const { writes } = OPERATIONS.of(outside)
   for (const [time, event] of events.split(' ').entries()) {
     const sql = SQL[event]
     const ids = new Set(event === 'send' ? [FIRST_ID] : [])

@@ -40,7 +40,8 @@ function recordsFrom(text: string, samples: Omit<SamplesDefinition, 'file'>) {
 }
 
 it('reads JSON in a string as fields, and writes it back as a string', () => {
-  const [body, signed] = ['{"user":{"id":"CTS042"},"big":12345678901234567890}', '{ "a": 1 }']
+  const body = '{"user":{"id":"CTS042"},"big":12345678901234567890}'
+  const signed = '{ "a": 1 }'
   const record = recordsFrom(JSON.stringify({ body, signed, note: '[no JSON' }), { ids: ['value.body.user.id'] })
   expect(record(ID).value).toEqual({ body: body.replace('042', String(ID)), signed, note: '[no JSON' })
 })

@@ -3,7 +3,10 @@ import { type Move, move, type Theme, type Turn } from '../move.ts'
 import { bytes, CREATE_FIRST, groupOf, topicOf } from './names.ts'
 import { CONFIGS } from './topics.ts'
 
-const [TOPIC, BROKER, CLIENT_METRICS, GROUP] = [2, 4, 16, 32]
+const TOPIC = 2
+const BROKER = 4
+const CLIENT_METRICS = 16
+const GROUP = 32
 
 const GROUP_CONFIGS: typeof CONFIGS = [
   ['consumer.session.timeout.ms', '50000'],

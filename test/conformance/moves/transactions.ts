@@ -61,7 +61,8 @@ const produce = move('Produce', 8, turn => {
   const { dice, memory, client } = turn
   const { transactionalId, ...producer } = producerOf(turn)
   const { sequences } = memory.producers[client]!
-  const [topic, index] = [namedTopic(turn), partitionOf(turn)]
+  const topic = namedTopic(turn)
+  const index = partitionOf(turn)
   const place = `${topic.name}-${index}`
   const baseSequence = Math.max(0, (sequences.get(place) ?? 0) + dice.usually(0, -1, -1, 2))
   const isTransactional = dice.withProbability(0.75) && producer.producerId >= 0

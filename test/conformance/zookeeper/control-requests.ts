@@ -10,7 +10,8 @@ import { APPEND, batchOf, CREATE_FIRST, namedTopic, TIMEOUT_MS, topicOf } from '
 import { LATER_BROKER_EPOCH, learnBrokers } from './known-brokers.ts'
 
 const CONTROLLER_EPOCH = 1
-const [NO_LEADER, BEING_DELETED] = [-1, -2]
+const NO_LEADER = -1
+const BEING_DELETED = -2
 
 const senderOf = ({ dice }: Turn) => ({
   controllerId: CONTROLLER,

@@ -25,7 +25,8 @@ async function describeBrokers(cluster: Cluster): Promise<KnownBroker[]> {
 /** No API tells a broker's epoch, so this searches for the lowest that it accepts in an empty StopReplica. */
 async function epochOf(cluster: Cluster, broker: number): Promise<number> {
   const connection = new Connection(cluster, broker, 'conform')
-  let [stale, accepted] = [0, LATER_BROKER_EPOCH]
+  let stale = 0
+  let accepted = LATER_BROKER_EPOCH
   while (accepted - stale > 1) {
     const brokerEpoch = Math.floor((stale + accepted) / 2)
     const body = { controllerEpoch: 0, brokerEpoch }

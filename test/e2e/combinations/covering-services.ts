@@ -24,7 +24,8 @@ function pairsOf(service: Traits): readonly number[] {
 export function coveringServices(seed: number): readonly Traits[] {
   const samples = fc.sample(services(), { seed, numRuns: SAMPLES })
   const counts = new Uint8Array(NAMES.length ** 4)
-  let [missing, draws] = [new Set(samples.flatMap(pairsOf)).size, 0]
+  let missing = new Set(samples.flatMap(pairsOf)).size
+  let draws = 0
   const random = (): number => draw32(seed, 'pairs', draws++) / 2 ** 32
   const pick = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)]!
   const chosen: Traits[] = []
@@ -43,8 +44,11 @@ export function coveringServices(seed: number): readonly Traits[] {
     // The two traits with the most values need this many services for their pairs alone.
     if (chosen.length < most! * second!) continue
     for (let move = 0; move < MOVES_PER_SIZE && !isComplete(); move++) {
-      const [at, name, before] = [move % chosen.length, pick(NAMES), missing]
-      const [old, changed] = [chosen[at]!, { ...chosen[at]!, [name]: pick<string>(TRAITS[name]) }]
+      const at = move % chosen.length
+      const name = pick(NAMES)
+      const before = missing
+      const old = chosen[at]!
+      const changed = { ...chosen[at]!, [name]: pick<string>(TRAITS[name]) }
       if (changed[name] === old[name] || conflictIn(changed) !== undefined) continue
       put(at, changed)
       if (random() > SETBACK_CHANCE ** (missing - before)) put(at, old)

@@ -12,7 +12,8 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 
 function schemaOf(service: Service): string {
   const { guard, total, history, timer, cache } = service
-  const [serial, time] = ['BIGSERIAL PRIMARY KEY', 'TIMESTAMPTZ NOT NULL DEFAULT now()']
+  const serial = 'BIGSERIAL PRIMARY KEY'
+  const time = 'TIMESTAMPTZ NOT NULL DEFAULT now()'
   const tables = [
     `plans (pk ${serial}, id TEXT UNIQUE NOT NULL, customer_id TEXT NOT NULL, cents INT NOT NULL, ` +
       `currency TEXT NOT NULL, status TEXT NOT NULL, version INT NOT NULL, updated_at ${time})`,
@@ -66,7 +67,8 @@ function samplesOf(service: Service): string {
     samples
       .filter(sample => sample !== false)
       .map((sample, offset) => {
-        const [event, ts] = [eventOf(service, sample), 1798e9 + offset * 60_000]
+        const event = eventOf(service, sample)
+        const ts = 1798e9 + offset * 60_000
         return { topic, partition: 0, offset, tstype: 'create', ts, key: event.planId, payload: JSON.stringify(event) }
       }),
   )
@@ -96,7 +98,8 @@ export async function initProject(service: Service, folder: string) {
   const requests = service.secondInput === 'requests' ? ['--request', 'POST /plans=request.json'] : []
   const result = withAcceptedLines(folder, await trial(folder, ['init', '--record', 'samples.jsonl', ...requests]))
   if (result.code === 0 && mayRepeatOutput(service)) {
-    const [path, sink] = [join(folder, 'trial.config.ts'), "'topic plan-changes'"]
+    const path = join(folder, 'trial.config.ts')
+    const sink = "'topic plan-changes'"
     writeFileSync(path, readFileSync(path, 'utf8').replace(`${sink}: {}`, `${sink}: { delivery: 'at-least-once' }`))
   }
   return result

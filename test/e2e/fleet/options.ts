@@ -20,10 +20,8 @@ export function checkOptions(): Promise<string> {
     fleet.trial('worker', ['worker', ...redis, '--jobs', '2'])
     const compare = async ([name, flags]: [string, string[]]): Promise<void> => {
       const args = ['run', CHEAP[0]!, ...flags, ...CHEAP.slice(1), ...REPORTERS]
-      const [plain, spread] = [
-        fleet.trial(`${name}-plain`, [...args, '--jobs', '1']),
-        fleet.trial(name, [...args, ...redis]),
-      ]
+      const plain = fleet.trial(`${name}-plain`, [...args, '--jobs', '1'])
+      const spread = fleet.trial(name, [...args, ...redis])
       assert.deepEqual(await answersOf(fleet, name, spread), await answersOf(fleet, `${name}-plain`, plain))
     }
     await Promise.all(Object.entries(CAMPAIGNS).map(compare))

@@ -30,14 +30,16 @@ export function checkRefusals(): Promise<string> {
 
 export function checkTls(): Promise<string> {
   return LocalFleet.with([], async fleet => {
-    const [key, certificate] = [join(fleet.folder, 'key.pem'), join(fleet.folder, 'certificate.pem')]
+    const key = join(fleet.folder, 'key.pem')
+    const certificate = join(fleet.folder, 'certificate.pem')
     const request = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=redis -addext subjectAltName=IP:127.0.0.1'.split(' ')
     execFileSync('openssl', [...request, '-keyout', key, '-out', certificate], { stdio: 'ignore' })
     const port = `${await freePort()}`
     await fleet.server.stop('SIGTERM')
     const files = ['--tls-cert-file', certificate, '--tls-key-file', key]
     await fleet.startServer(['--tls-port', port, ...files, '--tls-auth-clients', 'no'])
-    const [bare, url] = [`rediss://127.0.0.1:${port}/1`, `rediss://default:${fleet.password}@127.0.0.1:${port}/1`]
+    const bare = `rediss://127.0.0.1:${port}/1`
+    const url = `rediss://default:${fleet.password}@127.0.0.1:${port}/1`
     await assertRefused(fleet, ['worker', '--redis', url], /certificate[^]*NODE_EXTRA_CA_CERTS/)
 
     const trust = { NODE_EXTRA_CA_CERTS: certificate }

@@ -65,7 +65,8 @@ for (const baseSeed of options.seed)
     onRow: async outcome =>
       void (await check(`seed ${baseSeed}, ${outcome.row.id}`, async () => {
         const { row, verdict, witness } = outcome
-        const [own, expected] = [outcomeOf(outcome), first.get(row.id) ?? outcomeOf(outcome)]
+        const own = outcomeOf(outcome)
+        const expected = first.get(row.id) ?? outcomeOf(outcome)
         first.set(row.id, expected)
         if (own !== expected || (verdict !== 'holds' && verdict !== 'witnessed'))
           throw new Error(`its outcome is ${own}`)

@@ -78,7 +78,8 @@ async function witnesses(): Promise<string> {
   type Row = { readonly id: string; readonly verdict: string; readonly witness?: { readonly token: string } }
   const all = (JSON.parse(readFileSync(join(folder, 'rows.json'), 'utf8')) as { rows: Row[] }).rows
   const waiting = all.filter(({ verdict }) => verdict === 'witnessed')
-  const [asked, seen] = [waiting.map(({ id }) => id), new Set<string>()]
+  const asked = waiting.map(({ id }) => id)
+  const seen = new Set<string>()
   const work = async (): Promise<void> => {
     for (let row = waiting.shift(); row !== undefined; row = waiting.shift()) {
       const answer = await confirm(folder, row.witness!.token)

@@ -24,7 +24,8 @@ export function multipliedIssues(recorded: IssueCounts, measured: IssueCounts): 
   // At equal rates, each occurrence falls into the measured campaign with this probability.
   const share = measured.trials / (measured.trials + recorded.trials)
   return Object.keys(measured.issues).filter(id => {
-    const [before, now] = [recorded.issues[id] ?? 0, measured.issues[id]!]
+    const before = recorded.issues[id] ?? 0
+    const now = measured.issues[id]!
     const hasDoubled = now / measured.trials >= (LEAST_FACTOR * before) / recorded.trials
     return hasDoubled && binomialTail(before + now, now, share) < SIGNIFICANCE
   })

@@ -98,7 +98,8 @@ export const missingTools = ({ tools }: Example): readonly string[] =>
 
 /** Copies the examples and their config into a folder, and builds one there unless its sources are the same as before. */
 export function build({ folder, build: commands }: Example, below: string): string {
-  const [from, cwd] = [join(SOURCES, folder), join(below, folder)]
+  const from = join(SOURCES, folder)
+  const cwd = join(below, folder)
   const hash = createHash('sha256')
   const add = (path: string): void => {
     for (const entry of readdirSync(path, { withFileTypes: true }).filter(({ name }) => !NOT_COPIED.includes(name)))
@@ -106,7 +107,8 @@ export function build({ folder, build: commands }: Example, below: string): stri
       else if (entry.name !== 'README.md') hash.update(readFileSync(join(path, entry.name)))
   }
   add(from)
-  const [stamp, digest] = [join(cwd, '.built'), hash.digest('hex')]
+  const stamp = join(cwd, '.built')
+  const digest = hash.digest('hex')
   // The config names the folders of all.
   for (const other of EXAMPLES)
     cpSync(join(SOURCES, other.folder), join(below, other.folder), { recursive: true, filter })

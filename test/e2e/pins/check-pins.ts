@@ -45,7 +45,9 @@ function expectOutcome(name: string, { code, stdout, stderr }: Outcome, fails: b
 }
 
 async function checkCommand(): Promise<void> {
-  const [cwd, copy, fixed] = [project(COMMIT, SEND), project(COMMIT, SEND), project(SEND, COMMIT)]
+  const cwd = project(COMMIT, SEND)
+  const copy = project(COMMIT, SEND)
+  const fixed = project(SEND, COMMIT)
   const flags = ['--config', 'own.config.mjs', '--faults', 'kill', '--reporter', 'pretty,json=results.json']
   expectOutcome('the campaign', await trial(cwd, 'run', ...flags), true)
   const { failures } = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8')) as { failures: ReportedFailure[] }

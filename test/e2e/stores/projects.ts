@@ -14,7 +14,8 @@ const MAX_COMMAND_MS = 3_600_000
 /** Packages that are there for the same lock stay. @returns the folder with the programs and their packages */
 export async function install(folder: string, below: string): Promise<string> {
   const path = join(below, folder)
-  const [lock, own] = [join(path, 'package-lock.json'), join(path, 'node_modules/kafka-trial')]
+  const lock = join(path, 'package-lock.json')
+  const own = join(path, 'node_modules/kafka-trial')
   cpSync(join(HERE, folder), path, { recursive: true })
   const wanted = readFileSync(join(path, 'lock.json'), 'utf8')
   if (!existsSync(own) || readFileSync(lock, 'utf8') !== wanted) {

@@ -16,8 +16,14 @@ import type {
 } from '../../../src/kafka/protocol/generated/types.ts'
 import { World } from './simulated-cluster.ts'
 
-const [TOPIC, BROKER, METRICS, GROUP] = [2, 4, 16, 32]
-const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
+const TOPIC = 2
+const BROKER = 4
+const METRICS = 16
+const GROUP = 32
+const SET = 0
+const DELETE = 1
+const APPEND = 2
+const SUBTRACT = 3
 const { NONE, INVALID_REQUEST, INVALID_CONFIG } = ErrorCode
 
 let world: World
@@ -143,7 +149,8 @@ test('a group can have settings of its own', () => {
 })
 
 test('a share group begins where its own setting says', () => {
-  const [EARLIEST, LATEST] = ['all', 'new']
+  const EARLIEST = 'all'
+  const LATEST = 'new'
   alter(GROUP, EARLIEST, ['share.auto.offset.reset', 'earliest'])
   const settings = [EARLIEST, LATEST].map(name => entries(GROUP, name).get('share.auto.offset.reset')!.value)
   expect(settings).toEqual(['earliest', 'latest'])

@@ -190,7 +190,8 @@ test('Produce names the records that a leader refuses', () => {
       })
       return response?.responses[0]?.partitionResponses[0]
     })
-  const [key, value] = [new Uint8Array(1), new Uint8Array(1)]
+  const key = new Uint8Array(1)
+  const value = new Uint8Array(1)
   const timely = { timestamp: now, key, value }
   const reason = 'Compacted topic cannot accept message without key'
   expect(produce('compact', [timely, { ...timely, key: null }, timely])).toMatchObject({
@@ -200,7 +201,8 @@ test('Produce names the records that a leader refuses', () => {
       `errors at most: [RecordError(batchIndex=1, message='${reason}')]`,
     recordErrors: [{ batchIndex: 1, batchIndexErrorMessage: reason }],
   })
-  const [early, late] = [now - 2 * day, now + 2 * day]
+  const early = now - 2 * day
+  const late = now + 2 * day
   expect(produce('delete', [timely, { ...timely, timestamp: early }, { ...timely, timestamp: late }])).toMatchObject({
     errorCode: ErrorCode.INVALID_TIMESTAMP,
     errorMessage: 'One or more records have been rejected due to invalid timestamp',
@@ -222,7 +224,8 @@ test('DescribeQuorum tells when each replica fetched last', () => {
 })
 
 test('credentials of users are stored and listed', () => {
-  const [salt, saltedPassword] = [new Uint8Array(3), new Uint8Array(3)]
+  const salt = new Uint8Array(3)
+  const saltedPassword = new Uint8Array(3)
   const ada = { name: 'ada', mechanism: 1, iterations: 4_096, salt, saltedPassword }
   const codes = (body: object): number[] => {
     const all = { deletions: [], upsertions: [], ...body }

@@ -21,7 +21,8 @@ const RECORDS = [commitOf('a', 1), commitOf('b', 1), commitOf('c', 1), commitOf(
 function load(count: number, rounds: number, afterCleaning?: (compacted: CompactedLog) => void): LoadObserver {
   const compacted = new CompactedLog()
   for (const record of RECORDS) {
-    const [key, value] = [encodeCoordinatorKey(record), encodeCoordinatorValue(record)]
+    const key = encodeCoordinatorKey(record)
+    const value = encodeCoordinatorValue(record)
     compacted.write(buildBatch({ records: [{ timestamp: compacted.env.clock, key, value }] }))
   }
   const observer = new LoadObserver({ record() {}, endTransaction() {} })

@@ -34,7 +34,8 @@ function untilPreVote(quorum: Quorum): number {
 
 describe('the election timeout', () => {
   it('goes on through new epochs', () => {
-    const [calm, disturbed] = [isolated(), isolated()]
+    const calm = isolated()
+    const disturbed = isolated()
     disturbed.run(TIMEOUT_MS - 50)
     isGranted(disturbed, 5, true)
     for (const quorum of [calm, disturbed]) untilPreVote(quorum)
@@ -43,7 +44,8 @@ describe('the election timeout', () => {
   })
 
   it.each(['unattached', 'prospective'])('begins anew with the vote of a node that is %s', role => {
-    const [calm, quorum] = [isolated(), isolated()]
+    const calm = isolated()
+    const quorum = isolated()
     // Epoch 0 has no leader.
     for (const each of [calm, quorum]) isGranted(each, 1, true)
     for (let i = 0; i < 2; i++) untilPreVote(calm)

@@ -66,7 +66,8 @@ describe('intermittent sites', () => {
     const idle = new Set<BuggifySite>(INTERMITTENT_SITE_IDS)
     for (const [index, drawn] of drawnPlans(130).entries()) {
       if (![...idle].some(site => needs[site]?.(drawn) ?? true)) continue
-      const [plan, workload] = [{ ...drawn, buggify: INTERMITTENT_SITE_IDS }, findWorkload(drawn.workload)!]
+      const plan = { ...drawn, buggify: INTERMITTENT_SITE_IDS }
+      const workload = findWorkload(drawn.workload)!
       const { choicesFired: fired, digests } = runPlan(plan, workload, { coverage: false })
       const texts = fired.map(describeChoice)
       for (const site of idle) if (texts.some(text => text.includes(site))) idle.delete(site)

@@ -19,7 +19,8 @@ function clusterWith(o: ConstructorParameters<typeof SmallCluster>[0] = {}): Sma
 test('coordinators list what they know, leaders whose transactions are open', () => {
   const cluster = clusterWith()
   const seen = cluster.client(function* (clients) {
-    const [a, b] = [new TransactionClient(clients.env, 'a', 2), new TransactionClient(clients.env, 'b', 2)]
+    const a = new TransactionClient(clients.env, 'a', 2)
+    const b = new TransactionClient(clients.env, 'b', 2)
     const producer = yield* a.init()
     yield* b.init()
     yield* a.write(producer, 'orders', 0, 'x')

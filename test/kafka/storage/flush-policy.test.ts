@@ -42,6 +42,7 @@ oneIn(3).each([
 })
 
 it('changes nothing that clients see without a power failure', LONG, async () => {
-  const [flushed, unflushed] = [{ 'flush.messages': '1' }, { 'flush.messages': '999' }]
+  const flushed = { 'flush.messages': '1' }
+  const unflushed = { 'flush.messages': '999' }
   expect(await run(flushed, {}, 'broker-killed')).toEqual(await run(unflushed, {}, 'broker-killed'))
 })

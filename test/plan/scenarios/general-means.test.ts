@@ -88,7 +88,8 @@ it('shrinking restores the unusual settings that it does not keep', () => {
       elements,
       elements.map(element => element.kind !== 'setting' || names.includes(element.name)),
     )!
-  const [none, one] = [keep(), keep(name)]
+  const none = keep()
+  const one = keep(name)
   const { server } = drawBasis(
     plan.seed,
     { ...DEFAULT_GENERATE_OPTIONS, workload: plan.workload },

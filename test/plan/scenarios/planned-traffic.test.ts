@@ -34,7 +34,8 @@ it('passes a correct client that reads its own writes under a quota', LONG, asyn
     writes: [{ name: 'log', partitions: 1 }],
     generator: fc.constant({ f: 'generate' }),
     client(context) {
-      const [producer, consumer] = [context.producer(), context.consumer()]
+      const producer = context.producer()
+      const consumer = context.consumer()
       consumer.assign([{ topic: 'log', partition: 0 }])
       return async () => {
         const { offset } = await producer.send({ topic: 'log', value: 'x' })

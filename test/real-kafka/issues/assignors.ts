@@ -5,7 +5,8 @@ import { PATIENT_LEADERS } from '../stage/replicas.ts'
 import type { Response } from '../stage/requests.ts'
 import type { Stage } from '../stage/stage.ts'
 
-const [LEAVES, LEAVES_FOR_NOW] = [-1, -2]
+const LEAVES = -1
+const LEAVES_FOR_NOW = -2
 
 async function describeGroup(stage: Stage) {
   return (await stage.ask(1, 'ConsumerGroupDescribe', { groupIds: [stage.name] })).groups[0]!

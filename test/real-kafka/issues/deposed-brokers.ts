@@ -27,7 +27,8 @@ const coordinatorAnswers = defineScene({
   shape: THREE_BROKERS,
   seconds: 26,
   async play(stage, isControl) {
-    const [topic, offsets] = [await stage.topic(), await stage.internalTopic('__consumer_offsets')]
+    const topic = await stage.topic()
+    const offsets = await stage.internalTopic('__consumer_offsets')
     const { name } = topic
     async function commit(at: number, committedOffset: number): Promise<void> {
       const request = { groupId: stage.name, topics: [{ name, partitions: [{ partitionIndex: 0, committedOffset }] }] }
@@ -84,7 +85,8 @@ const coordinatorKeepsMembers = defineScene({
   shape: THREE_BROKERS,
   seconds: 52,
   async play(stage, isControl) {
-    const [topic, offsets] = [await stage.topic({}, [3]), await stage.internalTopic('__consumer_offsets')]
+    const topic = await stage.topic({}, [3])
+    const offsets = await stage.internalTopic('__consumer_offsets')
     await stage.configure('group', stage.name, { 'consumer.session.timeout.ms': 10_000 })
     await topic.produce(['first'])
     const old = await stage.member(topic, 'consumer')

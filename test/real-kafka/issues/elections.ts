@@ -209,7 +209,8 @@ const withoutBrokerEpoch = defineScene({
   seconds: 45,
   async play(stage, isControl) {
     const { cluster, network } = stage
-    const [topic, follower] = [await stage.topic({}, [1, 2]), cluster.server(2)]
+    const topic = await stage.topic({}, [1, 2])
+    const follower = cluster.server(2)
     await topic.produce(['acknowledged'])
     await follower.stop('SIGTERM')
     await topic.awaitIsr([1], 1)
@@ -274,7 +275,8 @@ const lateRegistration = defineScene({
   shape: PATIENT_LEADERS,
   seconds: 90,
   async play(stage, isControl) {
-    const [{ network }, server] = [stage, stage.cluster.server(1)]
+    const { network } = stage
+    const server = stage.cluster.server(1)
     await server.stop('SIGTERM')
     const late = network.delay({ api: 'BrokerRegistration', from: 1 })
     const retries = network.hold({ api: 'BrokerRegistration', from: 1 })

@@ -25,14 +25,16 @@ const staleWatermark = defineScene({
   shape: PATIENT_LEADERS,
   seconds: 8,
   async play(stage, isControl) {
-    const [{ name }, offsets] = [await stage.topic({}, [3]), await stage.internalTopic('__consumer_offsets')]
+    const { name } = await stage.topic({}, [3])
+    const offsets = await stage.internalTopic('__consumer_offsets')
     async function commit(at: number, groupId: string): Promise<void> {
       const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset: 4 }] }]
       const send = async () => (await stage.ask(at, 'OffsetCommit', { groupId, topics }, 8)).topics[0]!.partitions[0]!
       mustSucceed('OffsetCommit', await stage.untilCoordinated(send))
     }
     await commit(1, `${stage.name}-before`)
-    const [id, end] = [await topicIdOf(stage, offsets), (await logEnd(stage, offsets, 1))!]
+    const id = await topicIdOf(stage, offsets)
+    const end = (await logEnd(stage, offsets, 1))!
     stage.network.holdResponses({
       api: 'Fetch',
       from: fetcherOf(2),
@@ -158,7 +160,8 @@ async function shareSession(stage: Stage, topic: Topic, at: number) {
     memberEpoch = response.memberEpoch
     return (response.assignment?.topicPartitions.length ?? 0) > 0
   })
-  const [topicId, connection] = [await topicIdOf(stage, topic), stage.connect(at)]
+  const topicId = await topicIdOf(stage, topic)
+  const connection = stage.connect(at)
   let epoch = 0
   async function fetch() {
     const topics = [{ topicId, partitions: [{ partitionIndex: 0 }] }]

@@ -70,7 +70,8 @@ const abortIndex = defineScene({
     const topic = await stage.topic({ 'index.interval.bytes': 0 }, [1])
     const addReplica = () => topic.reassign([1, 2]).then(() => topic.awaitIsr([1, 2], 1))
     if (isControl) await addReplica()
-    const [aborter, other] = [await javaProducer(stage), await javaProducer(stage, '-other')]
+    const aborter = await javaProducer(stage)
+    const other = await javaProducer(stage, '-other')
     await aborter.begin(topic, 'aborted first')
     await aborter.abort()
     await aborter.begin(topic, 'aborted second')
@@ -152,7 +153,8 @@ const markersEarly = defineScene({
   seconds: 14,
   async play(stage, isControl) {
     const log = await stage.internalTopic('__transaction_state')
-    const [debits, credits] = [await stage.topic({}, [3]), await stage.topic({}, [1])]
+    const debits = await stage.topic({}, [3])
+    const credits = await stage.topic({}, [1])
     const instance = await newInstance(stage, 1)
     await write(stage, debits, instance, 'debit')
     await write(stage, credits, instance, 'credit')

@@ -229,7 +229,9 @@ export class Network {
   private join(client: Socket, to: number, port: number): void {
     const server = connect({ host: LOOPBACK, port, noDelay: true })
     const link: Link = { to, client, server, queues: { request: [], response: [] }, clientId: '', isKept: false }
-    const [requests, responses, calls] = [new FrameSplitter(), new FrameSplitter(), new Map<number, Call>()]
+    const requests = new FrameSplitter()
+    const responses = new FrameSplitter()
+    const calls = new Map<number, Call>()
     const view = (frame: Uint8Array) => Buffer.from(frame.buffer, frame.byteOffset, frame.length)
     this.links.add(link)
     client.on('data', chunk => {

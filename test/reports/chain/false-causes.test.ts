@@ -117,11 +117,9 @@ describe('no cause rests on', () => {
 })
 
 describe('a job that two dequeues race for is not blamed on', () => {
-  const [ENQUEUE, NEXT, DELETE] = [
-    'INSERT INTO jobs VALUES (12)',
-    'SELECT * FROM jobs',
-    'DELETE FROM jobs WHERE id = 1',
-  ]
+  const ENQUEUE = 'INSERT INTO jobs VALUES (12)'
+  const NEXT = 'SELECT * FROM jobs'
+  const DELETE = 'DELETE FROM jobs WHERE id = 1'
   const enqueue = (): SuiteTrace => new SuiteTrace().invoke(1, 'enqueue', 12)
   function causeOfRace(trace: SuiteTrace) {
     trace.end(1).invoke(1, 'dequeue').invoke(2, 'dequeue')
@@ -144,7 +142,8 @@ describe('a job that two dequeues race for is not blamed on', () => {
 })
 
 describe('a record that two processes get explains a doubled sum only if both add it', () => {
-  const [ADD, AUDIT] = ['UPDATE counter SET n = n + 8', 'INSERT INTO audit VALUES (8)']
+  const ADD = 'UPDATE counter SET n = n + 8'
+  const AUDIT = 'INSERT INTO audit VALUES (8)'
 
   it.each([
     [[AUDIT], [ADD], undefined],

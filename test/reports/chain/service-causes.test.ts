@@ -10,7 +10,10 @@ import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts
 import { ServiceTrace } from '../story/service-trace.ts'
 import { FINDING } from '../story/story-parts.ts'
 
-const [A, B, ID, LATER] = ['client-3', 'client-4', 1_000_017, 1_000_018]
+const A = 'client-3'
+const B = 'client-4'
+const ID = 1_000_017
+const LATER = 1_000_018
 
 function causesOf({ trace }: ServiceTrace, found: Partial<Finding>, control?: AskControl) {
   const timeline = buildTimeline(trace, { servers: [], faults: [] })

@@ -7,11 +7,9 @@ const COUNTER = { name: 'linearizable', model: 'counter' }
 const REGISTER = { name: 'linearizable', model: 'register' }
 
 describe('a job that two dequeues return', () => {
-  const [NEXT, JOB, DELETE] = [
-    'SELECT id, v FROM jobs LIMIT 1',
-    'SELECT 1 {"id":1,"v":12}',
-    'DELETE FROM jobs WHERE id = 1',
-  ]
+  const NEXT = 'SELECT id, v FROM jobs LIMIT 1'
+  const JOB = 'SELECT 1 {"id":1,"v":12}'
+  const DELETE = 'DELETE FROM jobs WHERE id = 1'
   const queued = (): SuiteTrace =>
     new SuiteTrace().invoke(1, 'enqueue', 12).sql(1, 'INSERT INTO jobs (v) VALUES (12)', 'INSERT 0 1').end(1)
   const causeOf = (trace: SuiteTrace) => trace.invoke(1, 'drain').end(1, []).checkedBy({ name: 'total-queue' }).cause
@@ -96,14 +94,16 @@ it.each([
 })
 
 it('shows a statement that the database ran after a later one', () => {
-  const [ADD, READ] = ['UPDATE counter SET n = n + 3', 'SELECT n FROM counter']
+  const ADD = 'UPDATE counter SET n = n + 3'
+  const READ = 'SELECT n FROM counter'
   const trace = new SuiteTrace().invoke(1, 'add', 3).sql(1, ADD, null)
   trace.invoke(2, 'add', 4).sql(2, READ, 'SELECT 1 {"n":0}').end(2).ran(1, ADD)
   expect(trace.refused().story.at(-1)!.text).toMatch(/^postgres runs the UPDATE of client-1/)
 })
 
 it('shows a statement that has waited for a lock after the one that releases it at the same time', () => {
-  const [TAKE, RELEASE] = ['UPDATE locks SET owner = 3', 'DELETE FROM locks WHERE owner = 4']
+  const TAKE = 'UPDATE locks SET owner = 3'
+  const RELEASE = 'DELETE FROM locks WHERE owner = 4'
   const trace = new SuiteTrace().invoke(1, 'add', 3).sql(1, TAKE, null).invoke(2, 'add', 4).sql(2, RELEASE, null)
   const time = trace.now
   const { story } = trace.ran(2, RELEASE, time).ran(1, TAKE, time).refused()
@@ -117,7 +117,8 @@ describe("the cause of a finding of the user's check", () => {
       trace.sql(client, write(client), write(1).startsWith('INSERT') ? 'INSERT 0 1' : 'UPDATE 1').end(client)
     return trace
   }
-  const [READ, ROW] = ['SELECT n FROM seats', 'SELECT 1 {"n":100}']
+  const READ = 'SELECT n FROM seats'
+  const ROW = 'SELECT 1 {"n":100}'
 
   it.each([
     ['check-then-insert', race(READ, 'SELECT 0', () => 'INSERT INTO seats VALUES (23)')],
@@ -128,7 +129,8 @@ describe("the cause of a finding of the user's check", () => {
     expect([trace.refused().cause, trace.refused(false).cause]).toEqual([cause, undefined])
   })
 
-  const [DEBIT, CREDIT] = ['UPDATE a SET n = n - 1', 'UPDATE b SET n = n + 1']
+  const DEBIT = 'UPDATE a SET n = n - 1'
+  const CREDIT = 'UPDATE b SET n = n + 1'
   const interrupted = (): SuiteTrace =>
     new SuiteTrace()
       .invoke(2, 'move')

@@ -41,7 +41,8 @@ export class SuiteTrace {
   }
 
   private record(process: number, type: Operation['type'], f: string, value: Json, invocation: number): this {
-    const [time, node] = [this.now, `client-${process}`]
+    const time = this.now
+    const node = `client-${process}`
     const error = type === 'fail' || type === 'info' ? { error: 'timed out' } : {}
     this.history.push({ index: this.history.length, time, process, node, type, f, value, ...error })
     this.run.observe(time, node, { kind: 'operation-recorded', invocation, type, f, source: null })

@@ -86,7 +86,8 @@ describe('the cause of a wrong result', () => {
   })
 
   it('is the operation that wrote a list back without the element', () => {
-    const [LIST, set] = ['SELECT items FROM lists', (value: number | string) => `UPDATE lists SET items = '[${value}]'`]
+    const LIST = 'SELECT items FROM lists'
+    const set = (value: number | string) => `UPDATE lists SET items = '[${value}]'`
     const trace = added()
       .invoke(2, 'add', 9)
       .sql(1, LIST, 'SELECT 1 {"items":"[]"}')

@@ -20,7 +20,8 @@ const callsIn = (trace: ColumnarTrace) =>
 /** The text below each call of a run, whose digests must not depend on the trace. */
 async function detailsOf(options: ServiceOptions): Promise<string[]> {
   const workload = defineService({ instances: 1, records: [1, 1], ...options })
-  const [plan, trace] = [baselinePlan(workload, 1), new ColumnarTrace()]
+  const plan = baselinePlan(workload, 1)
+  const trace = new ColumnarTrace()
   const { digests } = await runTrial(plan, workload, { trace })
   expect((await runTrial(plan, workload)).digests).toEqual(digests)
   return callsIn(trace).map(({ fields = [] }) => fields.join('\n'))

@@ -72,7 +72,8 @@ function brokenRules(story: readonly StoryStep[], input: RuleInput): string[] {
 }
 
 function untruthsOf({ text, time, event: index, end, isAdded }: StoryStep, events: Timeline['events']): string[] {
-  const [event, response] = [events[index ?? -1], events[end ?? -1]]
+  const event = events[index ?? -1]
+  const response = events[end ?? -1]
   if (event === undefined || !isAdded) return []
   const error =
     response?.code === 'service-query-ended' || response?.code === 'service-refused' ? response.fields.error : null

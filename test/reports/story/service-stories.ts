@@ -17,7 +17,8 @@ export function textsOf(run: ServiceTrace, title: string, evidence: Finding['evi
     .map(({ text, source }) => (source === null ? text : `${text} ${source}`))
 }
 
-export const [NEVER, TWICE] = ['Record 1000017 was never handled.', 'Record 1000017 was handled twice.']
+export const NEVER = 'Record 1000017 was never handled.'
+export const TWICE = 'Record 1000017 was handled twice.'
 
 export function runOf(
   { trace }: ServiceTrace,

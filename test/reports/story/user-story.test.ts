@@ -7,7 +7,8 @@ import { SMALL } from '../../plan/fixture.ts'
 import { BILL, NEVER, ORDER, runOf, textsOf, TWICE } from './service-stories.ts'
 import { ServiceTrace } from './service-trace.ts'
 
-const [A, B] = ['client-3', 'client-4']
+const A = 'client-3'
+const B = 'client-4'
 const CRASH = { kind: 'process-stopped', how: 'crash', reason: 'killed' } as const
 const INSERT = 'INSERT INTO bills VALUES (1000017)'
 const read = (run = new ServiceTrace()): ServiceTrace =>
@@ -233,7 +234,9 @@ it('each statement has a step with its time, its host and its outcome, and a fai
   const isTrue = fc.property(fc.array(statement, { maxLength: 8 }), statements => {
     const run = read()
     for (const [nth, { host, outcome, waitUs, isRun }] of statements.entries()) {
-      const [sql, time, result] = [sqlOf(nth), timeOf(nth), outcome.startsWith('UPDATE') ? outcome : '']
+      const sql = sqlOf(nth)
+      const time = timeOf(nth)
+      const result = outcome.startsWith('UPDATE') ? outcome : ''
       run.observe(time, host, { kind: 'service-queried', id: nth, connection: nth, sql, source: null })
       if (isRun) run.observe(time + waitUs, 'postgres', { kind: 'database-statement', client: host, sql, result })
       const end = { id: nth, result, error: outcome === 'error' ? '40P01 deadlock' : null, isOpen: false, source: null }

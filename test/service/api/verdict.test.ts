@@ -13,7 +13,8 @@ import { REGISTER } from './services.ts'
 function callsOf(text: string) {
   const history = (text.match(/\S+/g) ?? []).flatMap((word, id): Operation[] => {
     const [kind, given] = word.split(':')
-    const [f, value] = [kind === 'w' ? 'write' : 'read', JSON.parse(given!)]
+    const f = kind === 'w' ? 'write' : 'read'
+    const value = JSON.parse(given!)
     const item = /\d/.test(kind!) && { item: Number(kind), final: { round: 1, isOverdue: true } }
     const call = { caller: 1, f, key: 'a', value: f === 'write' ? value : null, host: 'client-1', ...item }
     const invoked = { index: 2 * id, time: id, process: 1, type: 'invoke', f: 'request', value: [f, id], call } as const

@@ -42,7 +42,8 @@ it.each([
   ['retry', 1, {}],
   ['dead', 0, { brokenRecords: ['not-json'] }],
 ] as const)('finds a send to the topic %s that is not awaited', LONG, async (topic, index, more) => {
-  const [kill, refuse] = [`kill before Produce ${topic}`, `refuse before Produce ${topic}`]
+  const kill = `kill before Produce ${topic}`
+  const refuse = `refuse before Produce ${topic}`
   expect(await trial(index, retrier('none', more))).toMatchObject({
     verdict: 'valid',
     conditions: { risks: [], errorPaths: { [kill]: '', [refuse]: '' } },

@@ -54,7 +54,8 @@ it.each([
   ['the token that the default response lacks', undefined, 'Bearer undefined', true],
   ['a token from the settings', ISSUED, 'Bearer configured', false],
 ])('after a 401, %s stays refused until the next login, if the process can obtain it', (_, issued, header, stays) => {
-  const [credentials, use] = [new ObtainedCredentials(), call('https://api.test/events/1000001', header)]
+  const credentials = new ObtainedCredentials()
+  const use = call('https://api.test/events/1000001', header)
   for (const process of ['a', 'b']) credentials.got(process, LOGIN, issued, 0)
   credentials.revoke('a', use)
   const isRefused = (process: string, one = use) => credentials.isRefused(process, one, undefined)
@@ -71,7 +72,8 @@ it.each([
   ['its refresh token', 'Bearer def'],
   ['its old token', 'Bearer abc'],
 ])('a process may renew a token that is revoked and has expired, by presenting %s', (_, header) => {
-  const [credentials, use] = [new ObtainedCredentials(), call('https://api.test/events/1000001', 'Bearer abc')]
+  const credentials = new ObtainedCredentials()
+  const use = call('https://api.test/events/1000001', 'Bearer abc')
   credentials.got('a', LOGIN, { body: '{"access_token":"abc","refresh_token":"def","expires_in":30}' }, 0)
   credentials.revoke('a', use)
   const calls = [use, call('https://api.test/refresh', header)]
@@ -79,7 +81,8 @@ it.each([
 })
 
 it('a token that the settings lack is accepted again after a 401, although an earlier call had no id', () => {
-  const [credentials, use] = [new ObtainedCredentials(), call('https://api.test/events/1000001', 'Bearer undefined')]
+  const credentials = new ObtainedCredentials()
+  const use = call('https://api.test/events/1000001', 'Bearer undefined')
   credentials.got('a', { ...call('https://chat.test/messages'), body: '{"text":"started"}' }, undefined, 0)
   credentials.revoke('a', use)
   expect(credentials.isRefused('a', use, undefined)).toBe(false)
@@ -97,7 +100,8 @@ it.each([
 })
 
 it('a login renews a token even if it carries the id of the record that needs it', () => {
-  const [credentials, use] = [new ObtainedCredentials(), call('https://api.test/events/1000001', 'Bearer abc')]
+  const credentials = new ObtainedCredentials()
+  const use = call('https://api.test/events/1000001', 'Bearer abc')
   credentials.got('a', LOGIN, ISSUED, 0)
   credentials.revoke('a', use)
   credentials.got('a', { ...LOGIN, headers: { 'x-correlation-id': '1000001' } }, ISSUED, 1)

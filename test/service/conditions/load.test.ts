@@ -75,7 +75,8 @@ const CASES: readonly LoadCase[] = [
 
 for (const [nth, { name, under, mistake, anomaly, options, scenario }] of CASES.entries())
   it(`shows the mistake ${mistake} only under ${name}`, nth < 3 ? LONG : NIGHTLY, async () => {
-    const [faulty, { [name]: _, ...others }] = [sessions(mistake, options), under]
+    const faulty = sessions(mistake, options)
+    const { [name]: _, ...others } = under
     expect((await runUnder(faulty, others, scenario)).verdict).toBe('valid')
     expect((await runUnder(faulty, under, scenario)).findings[0]).toMatchObject({ anomaly })
     expect(await runUnder(sessions('none', options), under, scenario)).toMatchObject({ verdict: 'valid', findings: [] })
@@ -83,7 +84,8 @@ for (const [nth, { name, under, mistake, anomaly, options, scenario }] of CASES.
 
 it('shows whether a service writes batches, and exceeds their limit', NIGHTLY, async () => {
   const bulk = sessions('first-page', { env: { SINK: 'bulk' } })
-  const [batched, single] = [await runUnder(bulk, { backlog: 40 }), await runUnder(sessions('none'), { backlog: 40 })]
+  const batched = await runUnder(bulk, { backlog: 40 })
+  const single = await runUnder(sessions('none'), { backlog: 40 })
   expect([batched, single].map(({ results }) => results.some(one => one.writesBatches))).toEqual([true, false])
   expect(batched.verdict).toBe('valid')
   expect((await runUnder(bulk, { backlog: BEYOND_BATCH_LIMITS })).findings[0]).toMatchObject({
@@ -123,7 +125,8 @@ it('fails a service that drops a record within its stated `recordSize`', LONG, a
 })
 
 it('lengthens a free text, and adds a field only without a schema', () => {
-  const [order, mail] = [{ at: '2026-01-01 10:00' }, { to: 'Ada Lovelace', text: 'see you soon' }]
+  const order = { at: '2026-01-01 10:00' }
+  const mail = { to: 'Ada Lovelace', text: 'see you soon' }
   expect(largeValue(order, 999, undefined)).toEqual({ ...order, padding: expect.any(String) })
   expect(largeValue(order, 999, () => {})).toBeUndefined()
   expect(largeValue(mail, 999, undefined)).toEqual({ ...mail, text: expect.stringMatching(/^see you soon.{900}/) })

@@ -23,7 +23,8 @@ const service = (mistake: string, more: Partial<ServiceOptions> = {}) =>
     env: { MISTAKE: mistake },
     ...more,
   })
-const [correct, called] = [service(''), service('', CALLED)]
+const correct = service('')
+const called = service('', CALLED)
 
 type Case = readonly [ConditionName, mistake: string, anomaly: string, evidence?: object]
 

@@ -52,7 +52,8 @@ function withoutBaselines(defined: Workload): Workload {
 
 async function resultOf(model: Model, fault: string): Promise<TrialResult> {
   const deliveries = [0, [1, fault], 2] as const
-  const [checked, { compared }] = [await wholeVerdict({ model, deliveries }), await verdictOf(model, deliveries)]
+  const checked = await wholeVerdict({ model, deliveries })
+  const { compared } = await verdictOf(model, deliveries)
   const topics = compared.run.writes.map(({ sink }) => sink).filter(sink => sink.startsWith('topic'))
   const outside = SENT_WRITES.given(new Map(topics.map(sink => [sink.replace('topic', 'before Produce'), sink])))
   const results = [{ ...checked, ...sentWrites(compared.definition, outside, name => name) }]

@@ -96,7 +96,8 @@ it('blames no broker when old records, a pause and a downtime come together', NI
 it('moves the times in a value, and keeps their forms and all other fields', () => {
   const kept = { id: 1_000_001, born: '1990-05-01', note: 'at "2026-01-01T00:00:00Z"', price: 0.17672256 }
   const value = (ms: number, local: string) => ({ ...kept, ms, seconds: `${ms / SECOND}`, date: new Date(ms), local })
-  const [now, old] = [value(EPOCH_MS, '2026-01-01 10:00:00.5+02'), value(EPOCH_MS - DAY, '2025-12-31 10:00:00.5+02')]
+  const now = value(EPOCH_MS, '2026-01-01 10:00:00.5+02')
+  const old = value(EPOCH_MS - DAY, '2025-12-31 10:00:00.5+02')
   expect(withOldDates(now, DAY, true)).toEqual(old)
   expect(withOldDates(now, DAY, false)).toBe(JSON.stringify(old))
 })

@@ -43,7 +43,8 @@ it.each(['cjs', 'mjs', 'ts'])('a program in a .%s file does the same with counte
     (await output(AWKWARD, { coverage, ending })).map(line => line.replace(/alone-\d+/, ''))
   const plain = await run(undefined)
   expect(plain.at(-1)).toBe('fourth')
-  const [counted, surveyed] = [new RunCoverage(false), new RunCoverage(true)]
+  const counted = new RunCoverage(false)
+  const surveyed = new RunCoverage(true)
   expect.soft(await run(counted)).toEqual(plain)
   expect.soft(await run(surveyed)).toEqual(plain)
   expect(counted.files[0]!.counts).toEqual(surveyed.files[0]!.counts)

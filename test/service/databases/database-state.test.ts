@@ -101,7 +101,8 @@ describe.each(['sqlite', 'mysql', 'mongodb', 'redis'] as const)('the verdict on 
 describe('an UPDATE within WITH', LONG, () => {
   const debit = (table: string, card: number): string =>
     `with debit as (update ${table} set uses = uses + 1 where code = ${card} returning 1)`
-  const [NONE, ONE] = ['select 1 from debit where false', 'select count(*) from debit']
+  const NONE = 'select 1 from debit where false'
+  const ONE = 'select count(*) from debit'
   const STATEMENTS = JSON.stringify([
     'create table cards (code int primary key, uses int)',
     'insert into cards values (1, 0)',
@@ -236,7 +237,8 @@ describe('while a client holds locks, rows are read and keys are skipped', LONG,
   it('in PostgreSQL', async () => {
     const database = await createDatabase(`create table a (n serial); create table b (n serial);
       create sequence small maxvalue 3; create sequence down increment -50; insert into a default values`)
-    const [sessions, outside] = [new Sessions(database), new Map<string, unknown>()]
+    const sessions = new Sessions(database)
+    const outside = new Map<string, unknown>()
     POSTGRES_DATABASE.set(outside, database)
     sessions.run(0, 'begin; update a set n = 7; drop table b')
     skipGeneratedKeys(outside)
@@ -249,7 +251,8 @@ describe('while a client holds locks, rows are read and keys are skipped', LONG,
   it('in MySQL', ({ onTestFinished }) => {
     const mysqld = new Mysqld(findProgram('mysql', MYSQL.program, undefined, '.'))
     onTestFinished(() => mysqld.real.remove())
-    const [databases, client] = [new Databases(mysqld, undefined), mysqld.connect()]
+    const databases = new Databases(mysqld, undefined)
+    const client = mysqld.connect()
     for (const [table, type] of Object.entries({ a: 'int', b: 'tinyint', c: 'int' }))
       databases.execute(`create table ${table} (n ${type} auto_increment primary key)`)
     client.call(['use app', 'begin', 'insert into c values ()'])

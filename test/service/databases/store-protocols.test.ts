@@ -73,7 +73,8 @@ describe('MongoDB', () => {
     const { seen, begin } = recorder()
     const session = { lsid: { id: new (bson().UUID)() }, txnNumber: 1, autocommit: false }
     for (const one of [{ insert: 'orders', documents: [{ id: 7 }] }, { commitTransaction: 1 }]) {
-      const [transcript, request] = [followMongodb(begin), encode({ ...one, ...session })]
+      const transcript = followMongodb(begin)
+      const request = encode({ ...one, ...session })
       transcript.request(request)
       transcript.response(encode({ n: 1, ok: 1 }, decode(request)))
     }

@@ -202,7 +202,8 @@ it('runs the experiments that other threads have not passed in their order, afte
 })
 
 it('shows a failure at the experiment that its confirmation has found', () => {
-  const [kill, cut] = [[{ fault: 'kill', point: 'a' }], [{ fault: 'cut', point: 'a' }]] as const
+  const kill = [{ fault: 'kill', point: 'a' }] as const
+  const cut = [{ fault: 'cut', point: 'a' }] as const
   const common = { isInjected: true, seconds: 1 }
   const tried = [
     { ...common, experiment: kill, verdict: 'valid' },

@@ -65,7 +65,8 @@ describe('a fault that waits for a record that never comes', LONG, () => {
     const { finding, origin, plan } = failure as SeededFailure
     expect([finding.anomaly, experiment?.isInjected]).toEqual(['handled-twice', 'scenario' in more ? undefined : true])
     expect(origin).toMatchObject({ seed: missing.seed, options: { scenario: [{ nth: 1 }] } })
-    const [bySeed, byPlan] = [await runTrial(await planOfOrigin(origin!, mailer), mailer), await runTrial(plan, mailer)]
+    const bySeed = await runTrial(await planOfOrigin(origin!, mailer), mailer)
+    const byPlan = await runTrial(plan, mailer)
     expect([bySeed.verdict, bySeed.digests]).toEqual(['invalid', byPlan.digests])
   })
 })

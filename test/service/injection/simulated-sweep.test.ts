@@ -161,7 +161,8 @@ describe('the injection points', () => {
 
   it('of SQLite keep the name that released plans have, which has no table', LONG, async () => {
     const killAt = (before: `sqlite ${string}`) => tried(booker, [{ fault: 'kill', before, nth: 2 }])
-    const [released, present] = [await killAt('sqlite INSERT [object Object]'), await killAt('sqlite INSERT books')]
+    const released = await killAt('sqlite INSERT [object Object]')
+    const present = await killAt('sqlite INSERT books')
     expect([released.isInjected, present.isInjected]).toEqual([true, true])
     expect(released.result.digests).toEqual(present.result.digests)
   })

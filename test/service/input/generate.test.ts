@@ -66,7 +66,8 @@ describe('generated values', () => {
   })
 
   it('are refused if they contain a credential of the project, and shown without known secrets', () => {
-    const [folder, secret] = [emptyFolder(), 'sk9Xw2Lq7Zr4Tn8Vb']
+    const folder = emptyFolder()
+    const secret = 'sk9Xw2Lq7Zr4Tn8Vb'
     onTestFinished(removeFolders)
     onTestFinished(forgetSecrets)
     writeFileSync(join(folder, 'main.js'), '')

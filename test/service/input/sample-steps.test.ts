@@ -23,7 +23,8 @@ import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { LONG } from '../../long.ts'
 
-const [file, amounts] = ['./bookings.jsonl', ['value.cents']]
+const file = './bookings.jsonl'
+const amounts = ['value.cents']
 const BOOKINGS = { name: 'bookings', filtered: [4], samples: { file, amounts, ids: ['key', 'value.bookingId'] } }
 const REFUNDS = {
   name: 'refunds',

@@ -116,7 +116,8 @@ it('keeps the default check of feeds, except for the state that operations write
     records: [6, 6],
     instances: 1,
   })
-  const [apart, shared] = [await run(writingTo('tickets')), await run(writingTo('copies'))]
+  const apart = await run(writingTo('tickets'))
+  const shared = await run(writingTo('copies'))
   expect([apart.verdict, apart.stats!['generate']!.ok, shared.verdict]).toEqual(['valid', 10, 'valid'])
   expect(notesOf(apart.results).filter(({ kind }) => kind === 'sink')).toEqual([])
   expect(notesOf(shared.results).filter(({ kind }) => kind === 'sink')).toMatchObject([{ sink: 'topic copies' }])

@@ -4,7 +4,9 @@ import { withGeneratedIds } from '../../../src/service/requests/generated-ids.ts
 import { idsIn } from '../../../src/service/side-effects.ts'
 
 const uuid = (digit: string): string => `${digit.repeat(8)}-aaaa-4aaa-8aaa-aaaaaaaaaaaa`
-const [FIRST, SECOND, TENANT] = [uuid('b'), uuid('c'), uuid('d')]
+const FIRST = uuid('b')
+const SECOND = uuid('c')
+const TENANT = uuid('d')
 
 it('follows a UUID of one request, but no shared one, and not into a topic that has ids', () => {
   const traces = [

@@ -46,7 +46,8 @@ it('takes overtaking in an outbox for a risk, and for a failure if `ordered` nam
     [{ limit: 'ordered', ordered: ['POST /changes'] }],
   ])
 
-  const [ordered, trace] = [['POST /changes'], new ColumnarTrace()]
+  const ordered = ['POST /changes']
+  const trace = new ColumnarTrace()
   const { verdict, findings } = await runTrial(plan, relay({ ordered }), { trace })
   expect([verdict, findings[0]]).toMatchObject([
     'invalid',

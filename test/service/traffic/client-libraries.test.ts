@@ -133,7 +133,8 @@ describe('a stall', () => {
     blockages.failsAtAbortMarker('main', 100_000)
     const sights = new Map([['main', new Set(['abort marker'])]])
     const traffic = { sights, blockages, abortedIds: new Map(), neverRead: stallOf('main', 'orders-0').unread }
-    const [stall, loss] = [found('no-progress'), found('never-handled')]
+    const stall = found('no-progress')
+    const loss = found('never-handled')
     const attribute = clientBugAttributor([], [stall as never], {
       traffic: traffic as unknown as ServiceTraffic,
       activity: new ServiceActivity(),

@@ -14,7 +14,8 @@ import type { ResolvedService } from '../../../src/service/definition/resolved-s
 
 function inputOf(variant: string, options?: Partial<ServiceOptions>) {
   const workload = inVariant(stockroom(options), variant)
-  const [definition, { operations }] = [workload.serviceDefinition as ResolvedService, baselinePlan(workload, 40)]
+  const definition = workload.serviceDefinition as ResolvedService
+  const { operations } = baselinePlan(workload, 40)
   const records = operations.flatMap(send => {
     if (send.f !== 'send') return []
     const part = (name: 'key' | 'value') => partOf(definition.feeds[send.size]!, name, FIRST_ID + send.id, send.key)

@@ -114,7 +114,8 @@ describe('a sweep', () => {
   ])('tries the variants $tried $when', async one => {
     const { waiting = [later], experiments = singles, deadline = Infinity, commitMs = 0, rejects } = one
     const plain = Object.assign(new SweepRunner(stock(), OPTIONS), { baseline: { commitMs } })
-    const [id, sink] = [FIRST_ID + 1, 'table stock']
+    const id = FIRST_ID + 1
+    const sink = 'table stock'
     const row = { sink: sink, text: `LAMP-${id}`, key: ['sku'], row: { sku: `LAMP-${id}` } }
     const observed = {
       steps: [{ id, source: 'orders' }],

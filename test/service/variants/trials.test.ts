@@ -37,7 +37,8 @@ it("drops an event's own id, and input that the service skips", LONG, async () =
 it('lets records of one key overwrite a row only if their order is stated', NIGHTLY, async () => {
   const key = (id: number) => `payment-${id}`
   const value = (id: number) => ({ paymentId: key(id), orderId: `order-${id}` })
-  const [feeds, variant] = [[{ name: 'assignments', key, value, vary: true }], 'shared:value.paymentId']
+  const feeds = [{ name: 'assignments', key, value, vary: true }]
+  const variant = 'shared:value.paymentId'
   const ordered = (MISTAKE: string) => stockroom({ feeds, conditions: { ordered: true }, env: { MISTAKE } })
   const right = ordered('none')
   expect(await whyDropped(stockroom({ feeds }), variant)).toBeDefined()

@@ -107,7 +107,8 @@ it.each([
   [{ values: ['query'] }, []],
   [{ values: [] }, []],
 ])('takes a value from a comparison with %j for the fields %j', (seen, fields) => {
-  const [left, right] = [{ name: 'type', ...seen }, { values: ['sum'] }]
+  const left = { name: 'type', ...seen }
+  const right = { values: ['sum'] }
   const guard: Guard = { place: 'main.js:1', operator: '==', outcome: false, left, right }
   const input = variableInput(accounts().serviceDefinition as ResolvedService)
   expect(guardedValues(input, [guard]).map(({ field }) => field)).toEqual(fields)

@@ -168,7 +168,8 @@ it('`limits.deadLetters` accepts that many dead letters, and fails for more', as
 })
 
 it('the step counts of a campaign are the sums of those of its trials', async () => {
-  const [refused, plain] = [await verdictOf(requests(503), DROP), await verdictOf({ handle: bills }, SIX)]
+  const refused = await verdictOf(requests(503), DROP)
+  const plain = await verdictOf({ handle: bills }, SIX)
   const sum = addSinkCounts(refused.counts, plain.counts)
   expect(sum.steps).toEqual({ checked: 11, refused: 1 })
   expect([sentParts(plain.counts), sentParts(sum).join().match(/\d+/g)]).toEqual([[], ['12', '11', '1']])

@@ -6,7 +6,8 @@ import { type Handler, type Model, outcomeOf, verdictOf } from './model-service.
 const bills: Handler = ({ id }, world) => world.put('bills', { id, copy: id, ttl: 1_800_000 })
 
 describe('the baseline', () => {
-  const [topics, dead] = [{ 'topic events': {} }, { 'topic events': { role: 'dead-letter' } } as const]
+  const topics = { 'topic events': {} }
+  const dead = { 'topic events': { role: 'dead-letter' } } as const
   const unchecked = { 'table cards': { role: 'bookkeeping' } } as const
 
   it.each<[string, Handler, Model['sinks'], string | undefined]>([

@@ -7,7 +7,9 @@ import { type Delivery, type Handler, type Model, requestOf, upTo } from './mode
 
 export const SIX = upTo(6)
 export const faultAtRecord2 = (fault: string): readonly Delivery[] => SIX.map(n => (n === 2 ? [n, fault] : n))
-export const [DROP, DOWN, TWICE] = [faultAtRecord2('drop'), faultAtRecord2('down'), [...SIX, 2]]
+export const DROP = faultAtRecord2('drop')
+export const DOWN = faultAtRecord2('down')
+export const TWICE = [...SIX, 2]
 /** Record 2 comes a second time, and meets a fault then. */
 export const CHANGED: readonly Delivery[] = [...SIX, [2, 'down']]
 

@@ -28,7 +28,9 @@ const table = ({ store, hasCache = true, skipsInBatch, fields, ...rest }: Table 
   ...rest,
 })
 const withFault = (at: number, fault: string): Delivery[] => upTo(6).map(n => (n === at ? [n, fault] : n))
-const [COMBINED, LOSES_EARLIER, LOSES_LATEST] = [withFault(1, 'batch'), withFault(1, 'drop'), withFault(5, 'drop')]
+const COMBINED = withFault(1, 'batch')
+const LOSES_EARLIER = withFault(1, 'drop')
+const LOSES_LATEST = withFault(5, 'drop')
 const totals = (more: Table = {}): Model =>
   table({
     fields: (total, random) => ({ total, random }),

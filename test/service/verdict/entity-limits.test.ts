@@ -19,7 +19,8 @@ const accountOf = (n: number): number => 8_000_000 + (n % 2)
 const sendsTotal =
   (entityOf: (n: number) => number): Handler =>
   ({ n, fault }, world) => {
-    const [account, cents] = [entityOf(n), 100 + n]
+    const account = entityOf(n)
+    const cents = 100 + n
     if (fault === 'dead') return world.send('dlq', { account, cents })
     world.add('totals', account, cents)
     if (fault !== 'mute') world.send('statements', { account, total: world.get('totals', account)!['total'] })
@@ -29,7 +30,8 @@ const takesSeat: Handler = ({ n, fault }, world) => {
   world.put('seats', { key: memberOf(n), seat: fault === 'stale' ? world.memory.length : world.memory.push(n) })
 }
 const credits: Handler = ({ n, fault }, world) => {
-  const [account, cents] = [accountOf(n), 100 + n]
+  const account = accountOf(n)
+  const cents = 100 + n
   if (fault === 'dead') world.send('dlq', { account, cents, attempts: 3 })
   else if (fault === 'misfiled') world.send('dlq', { account, cents: 101, attempts: 3 })
   else world.add('totals', account, cents)

@@ -191,7 +191,8 @@ export const isRejected = (given: Case): boolean =>
 
 /** Returns all rows, records and calls, with each item of a batch by itself. It uses no code of the verdict. */
 function resultOf(given: Case, deliveries: Deliveries): readonly string[] {
-  const [{ handle, end }, world] = [modelOf(given), new World(0)]
+  const { handle, end } = modelOf(given)
+  const world = new World(0)
   for (const [n, fault] of deliveries) handle({ n, id: idOf(n), fault }, world)
   end!(world, true)
   const all = [...world.rows, ...world.sent].flatMap(({ sink, text }) =>

@@ -64,7 +64,8 @@ function modelOf(graph: Graph): Model {
 async function checkGraphs(numRuns: number): Promise<void> {
   let lossesOnCycles = 0
   const property = fc.asyncProperty(graphs, async graph => {
-    const [model, lost] = [modelOf(graph), graph.loss.node % graph.nodes.length]
+    const model = modelOf(graph)
+    const lost = graph.loss.node % graph.nodes.length
     const withLoss = STEPS.map(n => (n === graph.loss.step ? ([n, 'lose'] as const) : n))
     expect(await outcomeOf(model, withLoss)).not.toBe('valid')
     // Records that only reach intermediate topics may all be waiting for a retry.

@@ -215,7 +215,8 @@ describe('a secret in an address', () => {
 
 describe('fields that are named after windows of the clock', () => {
   const handle: Handler = ({ id, n }, world) => {
-    const [row, window] = [world.get('usage', n % 2) ?? { key: n % 2, unit: 'call' }, `t${Math.floor(world.now / 2e6)}`]
+    const row = world.get('usage', n % 2) ?? { key: n % 2, unit: 'call' }
+    const window = `t${Math.floor(world.now / 2e6)}`
     world.claim('seen', id)
     world.put('usage', { ...row, [window]: Number(row[window] ?? 0) + 5 })
   }

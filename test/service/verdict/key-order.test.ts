@@ -86,7 +86,8 @@ it.each<[string, (ids: number[]) => [SideEffect[], number[]]]>([
   ['table parcels', ids => [ids.map(row), ids]],
   ['topic out', ids => [ids.map(id => output(id, null)), []]],
 ])('the order check compares results in %s even if they do not contain the key', (sink, resultsOf) => {
-  const [wrong, right] = [resultsOf([3, 1, 2]), resultsOf([4, 1, 2, 3, 2])]
+  const wrong = resultsOf([3, 1, 2])
+  const right = resultsOf([4, 1, 2, 3, 2])
   expect(orderOf(...wrong, {})).toMatchObject({ findings: [], risks: [{ limit: 'ordered', amount: 2 }] })
   expect(orderOf(...wrong, {}, { ordered: 1 }).findings).toHaveLength(2)
   expect(orderOf(...right, {})).toMatchObject({ findings: [], risks: [], pairsBySink: { [sink]: 2 } })

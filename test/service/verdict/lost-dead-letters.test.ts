@@ -8,7 +8,9 @@ import type { RunObservation } from '../../../src/service/observation/observatio
 import { lostDeadLetters } from '../../../src/service/verdict/ids/lost-dead-letters.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 
-const [ID, SINK, POINT] = [1_000_001, 'topic dead', 'before Produce dead']
+const ID = 1_000_001
+const SINK = 'topic dead'
+const POINT = 'before Produce dead'
 const STEP = { id: ID, source: 'in', record: { topic: 'in', partition: 0, offset: 0, value: '' }, deliveries: [0] }
 
 const runWith = (...sinks: readonly string[]) =>

@@ -10,7 +10,10 @@ import { missedSinks, requiredSinks } from '../../../src/service/baseline/requir
 import { LONG, NIGHTLY } from '../../long.ts'
 import { stepIn as record } from './model-service.ts'
 
-const [SEEN, OK, NO, MAIL] = ['table seen', 'topic confirmed', 'topic failed', 'POST https://mail.example/send']
+const SEEN = 'table seen'
+const OK = 'topic confirmed'
+const NO = 'topic failed'
+const MAIL = 'POST https://mail.example/send'
 
 describe('among the sinks that the baseline requires, a sink', () => {
   const branches = [

@@ -153,7 +153,8 @@ export class World {
   }
 
   wrote(sink: string, content: unknown): void {
-    const [ids, { transaction }] = [idsIn(JSON.stringify(content)), this]
+    const ids = idsIn(JSON.stringify(content))
+    const { transaction } = this
     const transactionIds = transaction === undefined ? ids : new Set([transaction].flat())
     this.writes.push({ sink, ids, transactionIds, hasChanged: true, time: ++this.now })
   }

@@ -12,7 +12,8 @@ const LEDGER: Model = {
   },
 }
 
-const [BEFORE, AFTER] = ['fails before the entry', 'fails after the entry']
+const BEFORE = 'fails before the entry'
+const AFTER = 'fails after the entry'
 const DEAD_LETTERS = { 2: BEFORE, 5: AFTER, 8: BEFORE, 9: AFTER }
 
 const withFaults = (faults: Readonly<Record<number, string>>): readonly Delivery[] =>

@@ -14,7 +14,10 @@ import {
 import { whyStartedAtEnd } from '../../../src/service/verdict/positions/skipped-records.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
 
-const [P0, P1, TABLE, REPLIES] = ['orders-0', 'orders-1', 'prices-0', 'replies-0']
+const P0 = 'orders-0'
+const P1 = 'orders-1'
+const TABLE = 'prices-0'
+const REPLIES = 'replies-0'
 const FIRST = { [P0]: 0, [P1]: 10, [TABLE]: 20 } as Record<string, number>
 const idAt = (partition: string, offset: number): number => FIRST_ID + FIRST[partition]! + offset
 const OFFSETS = [0, 1, 2]
@@ -101,10 +104,8 @@ class Run {
   }
 
   risks(more = {}): string[] {
-    const [definition, run] = [
-      { feeds: [{ name: 'orders' }], allowed: [], defaultCheck: true, ...more },
-      this.accounted,
-    ]
+    const definition = { feeds: [{ name: 'orders' }], allowed: [], defaultCheck: true, ...more }
+    const run = this.accounted
     const all = [...unexplainedSkips(definition, run), ...unexplainedRereads(definition, run)]
     return all.map(({ cause, amount }) => `${cause} ${amount}`)
   }
@@ -163,7 +164,8 @@ describe('a handled partition that a commit leaves out', () => {
 
   describe('after a rebalance', () => {
     const moved = (act: (other: Run) => Run) => (run: Run) => run.write(P0).wait(2_000).meanwhile(act).wait(1)
-    const [assigned, read] = [moved(other => other.assign(P0)), moved(other => other.read(P0).write(P0))]
+    const assigned = moved(other => other.assign(P0))
+    const read = moved(other => other.read(P0).write(P0))
     const committed = moved(other => other.read(P0).write(P0).commit(P0))
     itHasRisks(
       [
@@ -202,7 +204,8 @@ describe('a handled partition that a commit leaves out', () => {
 
 describe('a partition that is read again', () => {
   const begin = () => new Run().start('a').read(P0).write(P0).wait(15_000)
-  const [NEW, OTHER] = [['new-group-id 3'], { others: [idAt(TABLE, 0)] }]
+  const NEW = ['new-group-id 3']
+  const OTHER = { others: [idAt(TABLE, 0)] }
   itHasRisks(
     [
       ['is a risk under a new group id', run => run.start('b').read(P0, -1).write(P0), NEW],

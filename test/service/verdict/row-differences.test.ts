@@ -11,7 +11,8 @@ const invoice = (number: number, id: number) =>
   }) as unknown as StateRow
 
 it('rowDifferences pairs rows by the id of their record rather than by their primary key', () => {
-  const [first, second] = [invoice(1, 1_000_001), invoice(2, 1_000_002)]
+  const first = invoice(1, 1_000_001)
+  const second = invoice(2, 1_000_002)
   const found = rowDifferences([first, second], [invoice(2, 1_000_001), invoice(3, 1_000_002)])
   expect(found).toMatchObject([
     { kind: 'changed', expected: first, key: ['order'], keyHolders: [second] },

@@ -39,7 +39,8 @@ it.each<[string, Partial<ObservedStep>, number]>([
 ])(
   'a recovery step of a real process is a risk unless it is committed without a redelivery: %s',
   (_, changes, risks) => {
-    const [none, commitWait] = [new Set<number>(), { ids: [idOf(1)], waitedMs: 1, endedAt: 10 }]
+    const none = new Set<number>()
+    const commitWait = { ids: [idOf(1)], waitedMs: 1, endedAt: 10 }
     const realTime = { faultFree: none, uncommitted: none, unknownReason: undefined, commitWait }
     expect(stoppedCommitsInRealTime({ steps: [recordAt(0), { ...recordAt(1), ...changes }], realTime })).toHaveLength(
       risks,

@@ -153,7 +153,8 @@ class Plans {
     if (service.mistake === 'guard-in-cache') return this.cache.size < this.cache.add(n).size
     if (service.guard === 'version') return Number(world.get('plans', planId)?.['version'] ?? 0) < version
     if (service.guard === 'inbox') return world.claim('inbox', eventId ?? `${planId}/${version}`)
-    const [key, offset] = [`${sourceOf(service, n)}-${n % 2}`, n >> 1]
+    const key = `${sourceOf(service, n)}-${n % 2}`
+    const offset = n >> 1
     if (Number(world.get('positions', key)?.['offset'] ?? -1) >= offset) return false
     world.put('positions', { key, offset })
     return true

@@ -72,7 +72,8 @@ it.each([90, 600])('an expiry with a jitter of %d s passes, unless a fault moves
 
 it('times pass that differ by ignored attempts or by a random expiry', async () => {
   const handle: Handler = ({ id, fault }, world) => {
-    const [now, attempts] = [nowIn(world), fault ? 8 : 1]
+    const now = nowIn(world)
+    const attempts = fault ? 8 : 1
     world.put('reminders', { key: id, attempts, next: iso(now + attempts * DAY) })
     world.put('cache', { key: id, expires: iso(now + (world.random() % (30 * DAY))) })
   }

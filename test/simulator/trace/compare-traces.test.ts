@@ -17,13 +17,15 @@ describe('two traces', () => {
   const LONG = 'x'.repeat(1_000)
 
   it('differ at the first event with another field, however late in its body', () => {
-    const [a, b] = [trace({ n: 1 }, { LONG, list: [{ n: 1 }] }), trace({ n: 1 }, { LONG, list: [{ n: 2 }] })]
+    const a = trace({ n: 1 }, { LONG, list: [{ n: 1 }] })
+    const b = trace({ n: 1 }, { LONG, list: [{ n: 2 }] })
     expect(firstDifferentEvent(a, b)).toBe(1)
     expect(differenceOf(a.at(1), b.at(1))).toEqual({ field: 'frame.body.list.0.n', left: 1, right: 2 })
   })
 
   it('differ in bytes, and in fields that only one of them has', () => {
-    const [bytes, others] = [trace({ v: Uint8Array.of(1, 2) }), trace({ v: Uint8Array.of(1, 3) })]
+    const bytes = trace({ v: Uint8Array.of(1, 2) })
+    const others = trace({ v: Uint8Array.of(1, 3) })
     expect(firstDifferentEvent(bytes, others)).toBe(0)
     expect(firstDifferentEvent(bytes, trace({ v: Uint8Array.of(1, 2) }))).toBeUndefined()
     expect(differenceOf(trace({}).at(0), trace({ more: 1 }).at(0))).toMatchObject({

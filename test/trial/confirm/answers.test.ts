@@ -51,7 +51,8 @@ async function answerTo(runs: readonly KafkaRun[], more: Partial<Question> = {})
 }
 
 describe('the answer', () => {
-  const [clean, lost] = [ran([]), ran([LOST])]
+  const clean = ran([])
+  const lost = ran([LOST])
   it.each([
     ['seen 110', [clean, lost, clean]],
     ['not seen 11', [clean, ran([{ ...LOST, key: 'orders-1' }])]],

@@ -38,7 +38,8 @@ const probe = (allowsLoss = true): Workload =>
     clients: {
       async worker(context) {
         Object.assign(seen, { transactions: [], sends: [], losses: 0 })
-        const [consumer, producer] = [context.consumer({ groupId: 'workers' }), context.producer()]
+        const consumer = context.consumer({ groupId: 'workers' })
+        const producer = context.producer()
         consumer.subscribe(['seat'], { onPartitionsLost: () => void seen.losses++ })
         await Promise.all([
           repeat(context, seen.transactions, () => context.transaction(tx => tx.put('alive', true))),

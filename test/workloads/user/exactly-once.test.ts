@@ -153,7 +153,8 @@ describe('the checker of two topics', () => {
         },
       }
     })
-  const [one, two] = ['{"id":1}', '{"id":2}']
+  const one = '{"id":1}'
+  const two = '{"id":2}'
 
   it.each<[(string | null)[], string[], Partial<PipelineChecker>, string[], string?]>([
     [[one, two, one, null], [two, one, one], {}, []],

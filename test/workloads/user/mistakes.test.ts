@@ -143,10 +143,8 @@ describe('what a config file leaves running', () => {
     expect(await run('timer.ts', text)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\w+ offsets: /) })
     // More than the buffer of a pipe holds.
     const line = `trial list defects --reporter json --config timer.ts | (sleep 1; wc -l)`
-    const [{ stdout }, whole] = [
-      await inShell(folder, line),
-      await inShell(folder, 'trial list defects --reporter json | wc -l'),
-    ]
+    const { stdout } = await inShell(folder, line)
+    const whole = await inShell(folder, 'trial list defects --reporter json | wc -l')
     expect([Number(stdout) > 100, stdout]).toEqual([true, whole.stdout])
   })
 

@@ -180,7 +180,8 @@ describe('a right consumer', () => {
 
   it('keeps in its database and its history what it wrote, not what it changed in memory later', LONG, async () => {
     const state = { counts: [1], at: new Date(0), names: new Set(['a']) }
-    let [row, recorded]: unknown[] = []
+    let row: unknown
+    let recorded: unknown
     await trialOf(
       {
         async counter(context) {

@@ -133,10 +133,8 @@ it(
 const SMALL = { seeds: 1, faults: 'none', brokers: 1, simTime: '500ms' } as const
 
 it('runTrials prints the outcomes and the errors of a pass', LONG, async () => {
-  const [log, warn] = [
-    vi.spyOn(process.stderr, 'write').mockReturnValue(true),
-    vi.spyOn(console, 'warn').mockReturnValue(),
-  ]
+  const log = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  const warn = vi.spyOn(console, 'warn').mockReturnValue()
   onTestFinished(() => void vi.restoreAllMocks())
   const { stats } = await runTrials({ ...SMALL, workload: register(odd), out: emptyFolder() })
   const { ok, info } = stats!['write']!

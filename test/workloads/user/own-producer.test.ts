@@ -77,7 +77,8 @@ describe("records of a user's own producer", () => {
   it('may be copies that keep the headers of the original, in another topic or the same', LONG, async () => {
     const { log } = await finished(
       async context => {
-        const [consumer, producer] = [context.consumer({ groupId: 'copies' }), context.producer()]
+        const consumer = context.consumer({ groupId: 'copies' })
+        const producer = context.producer()
         consumer.subscribe(['in'])
         let copied = 0
         while (!context.isStopping) {

@@ -52,7 +52,8 @@ it('a workload gets unclean elections only if it asks for them, or requires noth
 })
 
 it('a built-in workload keeps its plans and seeds in a campaign with a workload of the user', async () => {
-  const [mixed, alone] = [await optionsOf(adder()), await optionsOf(produceConsume)]
+  const mixed = await optionsOf(adder())
+  const alone = await optionsOf(produceConsume)
   const seed = 's14'
   expect(generatePlan(seed, mixed, produceConsume)).toEqual(generatePlan(seed, alone, produceConsume))
   expect(originOf({ seed }, { generate: mixed }, produceConsume).options).toEqual({})

@@ -53,7 +53,8 @@ function counter(isAtomic: boolean): Workload {
     },
   })
 }
-const [racy, atomic] = [counter(false), counter(true)]
+const racy = counter(false)
+const atomic = counter(true)
 
 const optionsOf = ({ name }: Workload, text: string) => ({
   ...DEFAULT_GENERATE_OPTIONS,
@@ -122,7 +123,8 @@ describe('a workload', LONG, () => {
 
   it.each(['pause', 'delay'])('goes on after a %s exactly where the other client is', async fault => {
     const until = (point: string): string => `${fault} before database COMMIT #2 until ${point}`
-    const [early, late] = [until('before database COMMIT'), until('after database COMMIT')]
+    const early = until('before database COMMIT')
+    const late = until('after database COMMIT')
     expect(await tried(racy, early)).toEqual({ outcome: 'valid', hasFired: true })
     expect(await tried(racy, late)).toEqual({ outcome: 'lost-update', hasFired: true })
   })

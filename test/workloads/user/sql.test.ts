@@ -25,7 +25,8 @@ async function billing(context: ScriptContext): Promise<void> {
 const schema = 'CREATE TABLE bills (part INTEGER, pos INTEGER, PRIMARY KEY (part, pos))'
 
 it('keeps what clients wrote, and the check can query it', async () => {
-  let [written, logged] = [0, 0]
+  let written = 0
+  let logged = 0
   const workload = defineWorkload({
     name: 'bills',
     schema,

@@ -16,7 +16,8 @@ it.each([
   LONG,
   async (fixes, expected) => {
     const errors = new Set<string>()
-    let [read, refusals] = [0, 0]
+    let read = 0
+    let refusals = 0
     const workload = defineWorkload({
       name: 'static',
       records: [3, 3],

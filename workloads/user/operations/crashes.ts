@@ -79,13 +79,15 @@ export function checkCrashes(outside: ReadonlyOutside, { folder, hosts }: UserCo
   const lineOf = ({ stack }: Crash): string | null => callingLine(folder, stack)
   const alike = (crashes: readonly Crash[]) => [...groupBy(crashes, one => `${one.kind} ${lineOf(one) ?? ''}`)]
   const described = (crash: Crash): string => {
-    const [name, line] = [hosts[crash.host]?.label ?? crash.host, lineOf(crash)]
+    const name = hosts[crash.host]?.label ?? crash.host
+    const line = lineOf(crash)
     return `${name} ended with ${crash.text}${line === null ? '' : ` (${line})`}`
   }
   const failures = [...CRASHES.in(outside), ...CONTROL_CRASHES.in(outside)].filter(isFailure)
   const failed = new Map(failures.length > limit ? alike(failures) : [])
   const findings = [...failed.values()].map(([crash]): ExplainedFinding => {
-    const [{ host: node, time }, place] = [crash!, lineOf(crash!)]
+    const { host: node, time } = crash!
+    const place = lineOf(crash!)
     return {
       anomaly: 'client-error',
       title: `Without any fault, ${described(crash!)}`,

@@ -46,7 +46,8 @@ export function recoveryVerdict(outside: ReadonlyOutside): RecoveryVerdict {
   const { clients } = progress
   const stuck = clients.find(({ phase }) => phase === 'stuck')
   const unrecovered = clients.filter(one => one.isUnrecovered && one.phase !== 'stuck')
-  const [errors, incomplete] = [errorNotes(outside), whyIncomplete(progress)]
+  const errors = errorNotes(outside)
+  const incomplete = whyIncomplete(progress)
   const findings = checkFinalOperations(progress)
   if (findings.length > 0) return { findings, notes: errors, incomplete }
   if (recoversWithoutFaults(progress) && (stuck !== undefined || unrecovered.length === clients.length))

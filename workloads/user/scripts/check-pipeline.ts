@@ -36,7 +36,8 @@ export function checkPipeline(checker: PipelineChecker, log: Pick<DrainedLog, 't
   const numbers = new Map<string, number>()
   const read = (topic: string, path: string): FinalRecord[] =>
     records.filter(record => record.topic === topic).map(record => identified(record, path, numbers))
-  const [inputs, outputs] = [read(input, id), read(output, outputId)]
+  const inputs = read(input, id)
+  const outputs = read(output, outputId)
   const withoutId = [...inputs, ...outputs].find(({ idText }) => idText === '')
   if (withoutId !== undefined) {
     const path = withoutId.record.topic === input ? id : outputId
@@ -68,7 +69,8 @@ const placeOf = ({ record: { topic, partition, offset } }: FinalRecord): string 
 const textOf = (data: Buffer | null): string | null => data && data.toString(isUtf8(data) ? 'utf8' : 'hex')
 
 function identified(record: ConsumedRecord, path: string, numbers: Map<string, number>): FinalRecord {
-  const [key, value] = [textOf(record.key), textOf(record.value)]
+  const key = textOf(record.key)
+  const value = textOf(record.value)
   const headers = Object.fromEntries(Object.entries(record.headers).map(([name, data]) => [name, textOf(data)]))
   const parse = (text: string) => exactStructureOf(text, record.topic)
   const field = fieldOf({ key, value, headers }, path.split('.'), { parse }) ?? ''
@@ -90,7 +92,9 @@ function findingOf(
   { input, output }: PipelineChecker,
 ): UserFinding {
   const { record, id, idText } = pair.record
-  const [inputs, outputs, shownId] = [pairing.inputs[id]!, pairing.outputs[id]!, shortened(idText, 80)]
+  const inputs = pairing.inputs[id]!
+  const outputs = pairing.outputs[id]!
+  const shownId = shortened(idText, 80)
   const has = pair.outputs === 0 ? 'no output' : count(pair.outputs, 'output')
   return {
     anomaly,

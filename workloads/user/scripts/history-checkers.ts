@@ -142,7 +142,8 @@ export function checkCheckers(
 }
 
 function checkOptions(checker: NamedChecker, refuse: Refuse): string[] {
-  const [{ name }, names] = [checker, checkerNames()]
+  const { name } = checker
+  const names = checkerNames()
   if (!names.includes(name)) {
     const near = closest(name, names)
     const hint =

@@ -109,7 +109,8 @@ function findingOfAssertion(error: Error, place: string | undefined): UserFindin
 
 /** vitest leaves the diff to its reporter, and so does Node for an assertion with a message. */
 function diffOf(error: Error): readonly string[] {
-  const [actual, expected] = [fieldOf(error, 'actual'), fieldOf(error, 'expected')]
+  const actual = fieldOf(error, 'actual')
+  const expected = fieldOf(error, 'expected')
   if (fieldOf(error, 'showDiff') === false || Object.is(actual, expected)) return []
   const { message } = new AssertionError({ actual, expected, operator: 'deepStrictEqual' })
   return stripVTControlCharacters(message).split('\n').slice(1)

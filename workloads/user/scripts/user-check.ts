@@ -132,7 +132,9 @@ export async function runUserCheck(
 
 type Store = 'redis' | 'mongodb' | 'mysql'
 
-const [EVERY_TOPIC, EVERY_TABLE, EVERY_HOST] = [sinkName('topic', '*'), sinkName('table', '*'), 'host *']
+const EVERY_TOPIC = sinkName('topic', '*')
+const EVERY_TABLE = sinkName('table', '*')
+const EVERY_HOST = 'host *'
 
 function sinksReadBy(kind: Store | 'sql', [first, second]: readonly unknown[]): readonly string[] {
   if (kind === 'redis') return [sinkName('key', String(second))]

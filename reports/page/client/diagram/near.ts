@@ -28,7 +28,8 @@ function closest<T>(items: readonly T[], distanceOf: (item: T) => number, reach:
 }
 
 function distanceTo({ x0, y0, x1, y1 }: MessageLine, x: number, y: number): number {
-  const [width, height] = [x1 - x0, y1 - y0]
+  const width = x1 - x0
+  const height = y1 - y0
   const along = ((x - x0) * width + (y - y0) * height) / (width * width + height * height || 1)
   const part = Math.min(Math.max(along, 0), 1)
   return Math.hypot(x - x0 - part * width, y - y0 - part * height)

@@ -39,7 +39,8 @@ export function isInside(box: Box, frame: Box): boolean {
 
 /** Returns whether a line touches the box, by clipping the line against each side in turn. */
 export function crosses({ x0, y0, x1, y1 }: Line, { x, y, width, height }: Box): boolean {
-  let [from, to] = [0, 1]
+  let from = 0
+  let to = 1
   const sides = [
     [x0 - x1, x0 - x],
     [x1 - x0, x + width - x0],

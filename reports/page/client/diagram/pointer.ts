@@ -30,7 +30,9 @@ export class PointerControl {
 
   /** @returns whether the movement changed the view or the cursor */
   move(event: PointerEvent): boolean {
-    const [view, start, pointers] = [this.#view, this.#start, this.#pointers]
+    const view = this.#view
+    const start = this.#start
+    const pointers = this.#pointers
     if (start === null || !pointers.has(event.pointerId)) return false
     const { offsetX: x, offsetY: y } = event
     const width = (event.currentTarget as HTMLElement).clientWidth

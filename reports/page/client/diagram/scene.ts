@@ -90,7 +90,8 @@ function messageLines(state: ExplorerState, lanes: DiagramLayout['lanes'], width
   const { from, to, sentAt, arrivedAt } = timeline.messages
   const { strong, faint } = chooseMessages(state, lanes)
   return [...faint, ...strong].map((message, index) => {
-    const [y0, y1] = [lanes.get(from[message]!)!, lanes.get(to[message]!)!]
+    const y0 = lanes.get(from[message]!)!
+    const y1 = lanes.get(to[message]!)!
     const x0 = state.x(sentAt[message]!, width)
     const isLost = arrivedAt[message]! < 0
     return {
@@ -108,7 +109,8 @@ function messageLines(state: ExplorerState, lanes: DiagramLayout['lanes'], width
 
 function eventMarks(state: ExplorerState, lanes: DiagramLayout['lanes'], width: number): EventMark[] {
   const { eventTimes, eventWeights, eventHosts, timeline } = state.run
-  const [first, last] = [firstAtLeast(eventTimes, state.view[0]), firstAtLeast(eventTimes, state.view[1] + 1)]
+  const first = firstAtLeast(eventTimes, state.view[0])
+  const last = firstAtLeast(eventTimes, state.view[1] + 1)
   const least = last - first > MAX_MARKS ? 2 : 1
   const marks: EventMark[] = []
   for (let event = first; event < last; event++) {
@@ -188,7 +190,8 @@ function eventWishes({ run, cursor }: ExplorerState, { textWidth }: Layout, mark
     const isNow = time === cursor
     if (!isNow && weight < 2 && marks.length > FEW_MARKS) return []
     const width = textWidth(text, false) + 6
-    const [places, rank] = [placesAround(x, y, width, 6), weight * 2 + (isNow ? 10 : 0) + 1]
+    const places = placesAround(x, y, width, 6)
+    const rank = weight * 2 + (isNow ? 10 : 0) + 1
     return { width, height: TEXT_HEIGHT, places, rank, text, isStrong: false, isDecisive: false, message: -1 }
   })
 }
@@ -206,7 +209,8 @@ function messageWishes(state: ExplorerState, { textWidth }: Layout, lines: reado
     const text = messageName(state.run, message)
     const width = textWidth(text, false) + 6
     const places = [0.5, 0.32, 0.68].flatMap(part => {
-      const [x, y] = [x0 + (x1 - x0) * part, y0 + (y1 - y0) * part - TEXT_HEIGHT / 2]
+      const x = x0 + (x1 - x0) * part
+      const y = y0 + (y1 - y0) * part - TEXT_HEIGHT / 2
       return [[x + 4, y] as const, [x - width - 4, y] as const]
     })
     const rank = state.shownMessages.includes(message) ? 20 : weight * 2

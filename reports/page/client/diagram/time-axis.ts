@@ -53,7 +53,8 @@ function axisThrough(stops: ArrayLike<number>, positions: ArrayLike<number>): Ti
 function between(from: ArrayLike<number>, to: ArrayLike<number>, value: number): number {
   if (from.length < 2) return to[0]!
   const index = Math.min(Math.max(firstAtLeast(from, value), 1), from.length - 1)
-  const [low, high] = [from[index - 1]!, from[index]!]
+  const low = from[index - 1]!
+  const high = from[index]!
   const part = high === low ? 0 : (value - low) / (high - low)
   return to[index - 1]! + (to[index]! - to[index - 1]!) * Math.min(Math.max(part, 0), 1)
 }

@@ -33,7 +33,8 @@ export function processRows(all: readonly PageOperation[]): ProcessRow[] {
     else row.push(operation)
   }
   const marked = all.filter(({ part }) => part !== 'none')
-  const [from, to] = [Math.min(...marked.map(one => one.from)), Math.max(...marked.map(one => one.to ?? one.from))]
+  const from = Math.min(...marked.map(one => one.from))
+  const to = Math.max(...marked.map(one => one.to ?? one.from))
   const near = all.filter(one => one.from <= to && (one.to ?? Infinity) >= from)
   const chosen = new Set([...marked, ...near, ...all].map(({ process }) => process))
   const kept = new Set([...chosen].slice(0, MAX_PROCESSES))

@@ -9,7 +9,8 @@ import { closeDatabase, writeBill, type Order } from './bills.ts'
 class Orders implements OnApplicationShutdown {
   @EventPattern('orders')
   async bill(@Payload() order: Order, @Ctx() context: KafkaContext): Promise<void> {
-    const [topic, partition] = [context.getTopic(), context.getPartition()]
+    const topic = context.getTopic()
+    const partition = context.getPartition()
     const next = String(BigInt(context.getMessage().offset) + 1n)
     await context.getConsumer().commitOffsets([{ topic, partition, offset: next }])
     await writeBill(order)

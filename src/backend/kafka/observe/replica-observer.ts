@@ -57,7 +57,8 @@ export class ReplicaObserver {
   }
 
   scan(): void {
-    const [before, after] = [this.log, this.files.read()]
+    const before = this.log
+    const after = this.files.read()
     if (after !== undefined) {
       this.log = after
       const { truncatedTo, appended } = changeOf(before, after)

@@ -94,7 +94,8 @@ export class Layer {
     }
     mkdirSync(lower)
     const parts = entriesOf(path).flatMap(({ name }): readonly Part[] => {
-      const [source, target] = [join(path, name), join(lower, name)]
+      const source = join(path, name)
+      const target = join(lower, name)
       const stats = ifReadable(() => lstatSync(source))
       if (stats?.isDirectory() === true) {
         mkdirSync(target)

@@ -104,8 +104,10 @@ export class ProjectCopy {
   private async restorePath(path: string, signal: AbortSignal | undefined): Promise<void> {
     if (performance.now() > this.pausesAt) this.pausesAt = (await setImmediate(), performance.now() + SLICE_MS)
     if (signal?.aborted === true) return
-    const [from, to] = [this.source + path, this.folder + path]
-    const [original, copy] = [statOf(from), statOf(to)]
+    const from = this.source + path
+    const to = this.folder + path
+    const original = statOf(from)
+    const copy = statOf(to)
     if (original?.isDirectory() === true) {
       if (copy?.isDirectory() !== true) {
         remove(to)

@@ -14,7 +14,10 @@ import {
 } from './bad-request.ts'
 
 const TIMEOUT = { timeoutMs: 500 }
-const [TOPIC, BROKER, CLIENT_METRICS, GROUP] = [2, 4, 16, 32]
+const TOPIC = 2
+const BROKER = 4
+const CLIENT_METRICS = 16
+const GROUP = 32
 
 const placed = (...assignments: readonly (readonly [partitionIndex: number, ...brokerIds: number[]])[]): Flaw => ({
   numPartitions: -1,

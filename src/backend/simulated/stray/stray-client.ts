@@ -107,7 +107,8 @@ export class StrayClient implements StrayPort {
       const bad = badRequest(requests, flaw, known, copy)
       if (bad === undefined) continue
       if (before !== undefined) send(...before(copy?.body as never))
-      const [sentAt, sent] = [this.simulation.now, send(api, bad.body, bad.version)]
+      const sentAt = this.simulation.now
+      const sent = send(api, bad.body, bad.version)
       sent.onSettled(() => {
         const result = sent.result()
         // A fetch beyond its quota gets an empty response, whatever it has asked for.

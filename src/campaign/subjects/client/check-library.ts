@@ -69,7 +69,8 @@ function findUndelivered(
     let next = logStarts.get(key) ?? 0
     for (const later of [...deliveries, ...(commit === undefined ? [] : [commit])]) {
       while (isHidden(key, next)) next++
-      const [first, did] = [next, later === commit ? 'commits offset' : 'gets the record at offset']
+      const first = next
+      const did = later === commit ? 'commits offset' : 'gets the record at offset'
       if (later.offset > next) found.add('skipped-record', () => undelivered(first, later, did))
       next = later.offset + 1
     }

@@ -43,7 +43,8 @@ export function* sendUpstream(context: ClientContext, closeMs: Millis): Task<voi
   let number = 0
   function* send(length: number, headers: typeof PADDING, isAborted = false): Task<void> {
     const sends = Array.from({ length }, () => {
-      const [partition, key] = [number % PARTITIONS, encodeUtf8(`${number % KEYS}`)]
+      const partition = number % PARTITIONS
+      const key = encodeUtf8(`${number % KEYS}`)
       const value = `${PREFIX + env.incarnation}.${number++}`
       const record = { topic: TOPIC, partition, key, value: encodeUtf8(value), headers }
       return history.follow(value, () => producer.send(record, isAborted))

@@ -138,7 +138,8 @@ async function compare(before: ClusterTrials, after: ClusterTrials, kinds: reado
   const changed = { fixes: [] as ChangedAnswer[], costs: [] as ChangedAnswer[] }
   for (const harm of HARMS) {
     for (const kind of kinds) {
-      const [fixed, broken]: [string[], string[]] = [[], []]
+      const fixed: string[] = []
+      const broken: string[] = []
       for (const { name } of before.originalClasses) {
         const states = `${await worst(before, kind, name, harm)} ${await worst(after, kind, name, harm)}`
         if (states === 'bad good') fixed.push(name)

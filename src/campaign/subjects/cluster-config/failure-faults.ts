@@ -63,7 +63,8 @@ export class FailureFaults {
     this.times = times
     const hit = failing.flat().filter(server => servers.includes(server))
     const [first, second] = hit as [DescribedServer, DescribedServer]
-    const [target, durationUs] = [{ host: first.host }, times.lastsUs]
+    const target = { host: first.host }
+    const durationUs = times.lastsUs
     const racks = [...new Set(servers.map(({ rack, host }) => rack ?? host))]
     const atWorstTime = (action: FaultAction): void => this.fail(BEGIN_US, hit, action)
     const cutPower = (together: FaultAction): void => {

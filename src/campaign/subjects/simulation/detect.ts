@@ -75,7 +75,8 @@ export async function detect(defect: DefectId, options: DetectOptions): Promise<
   const began = Date.now()
   const isGuided = options.without !== 'follow-ups' && selectCheckers(options.checkers).monitors.length === 0
   const unrelated: ShrunkFailure[] = []
-  let [busyMs, tried] = [0, 0]
+  let busyMs = 0
+  let tried = 0
   let ended: Ended[] = []
   let stage: Stage = isGuided ? { end: nextStageEnd(0), pace: {} } : { end: Infinity }
   for (;;) {

@@ -29,7 +29,8 @@ export class ProbeSchedule {
     const progress = progressOf(this.context)
     const { points } = await surveyPoints(workload, progress)
     const { mixed = [], others } = await experimentInputs(workload, progress)
-    const [{ probes }, combined] = [await this.conditions.plan(), await this.combinedProbes()]
+    const { probes } = await this.conditions.plan()
+    const combined = await this.combinedProbes()
     const probe = async (one: RiskProbe | undefined): Promise<Conditions> => (one ? search.probe(one) : {})
     const combine = async (one: CombinedProbe | undefined, passed: Conditions): Promise<void> => {
       if (one === undefined) return

@@ -36,7 +36,8 @@ export function withInput(
   const { choice, experiment } = run
   const faults = experiment?.faults ?? choice.scenario
   if (!choosesInput(options, workload) || hasPause(faults)) return run
-  const [facts, baseSeed] = [workload.facts!, options.baseSeed!]
+  const facts = workload.facts!
+  const baseSeed = options.baseSeed!
   const isEarly = job.index < FIRST_TRIALS * options.sweepsEvery!
   if (experiment !== undefined) {
     const names = CHANGE_INPUT.filter(name => choice.conditions?.[name] !== undefined)

@@ -214,7 +214,8 @@ export class SimulatedSubject implements Subject<number> {
     const { failing, needNoFault, options } = this
     if (failure === undefined || this.isEndingEarly || !this.seeksAllFailures || this.workloads.length > 1) return
     const { anomaly } = failure.finding
-    const [failed, trials] = [(failing.get(anomaly) ?? 0) + 1, this.trialsBefore(index + 1)]
+    const failed = (failing.get(anomaly) ?? 0) + 1
+    const trials = this.trialsBefore(index + 1)
     failing.set(anomaly, failed)
     if (early?.needsNoFault === true) needNoFault.add(anomaly)
     if (trials < MAX_FAILING_AT_START || !needNoFault.has(anomaly) || failed <= trials / 2) return

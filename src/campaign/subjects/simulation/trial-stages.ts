@@ -192,7 +192,8 @@ export class TrialStages {
     const { options, workload } = this.context
     const damage = damageIn(result.results)
     if (damage.length === 0) return {}
-    const [token, home] = [tokenOf(plan, result.digests, undefined), homeOf(workload, options.configFile, options.test)]
+    const token = tokenOf(plan, result.digests, undefined)
+    const home = homeOf(workload, options.configFile, options.test)
     const command =
       seedCommand(origin, home) ??
       reproduceLines({ home, target: token, anomaly: 'limit-exceeded', expect: 'valid' }).command

@@ -21,7 +21,8 @@ export function checkPairs(
   context: CheckContext,
 ): CheckedPairs {
   const checker = exactlyOnceChecker(semantics)
-  const [counts, bad]: [Record<string, number>, Record<string, number>] = [{}, {}]
+  const counts: Record<string, number> = {}
+  const bad: Record<string, number> = {}
   const found: CheckedPairs['found'][number][] = []
   let why: UnknownReason | undefined
   for (const batch of batchesOf(pairs)) {

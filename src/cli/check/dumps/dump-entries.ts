@@ -39,7 +39,9 @@ const MESSAGE = new RegExp(`^(?:${MESSAGES.map(({ source }) => source).join('|')
 /** @param other is filled while the lines are read. @throws TrialError('input') */
 export function* dumpEntries(lines: Iterable<string>, path: string, other: OtherLines): Generator<DumpEntry> {
   let entry: DumpEntry | undefined
-  let [line, depth, emptyLines] = [0, 0, 0]
+  let line = 0
+  let depth = 0
+  let emptyLines = 0
   for (const raw of lines) {
     const text = raw.startsWith('\ufeff') ? raw.slice(1) : raw
     line++

@@ -25,15 +25,19 @@ export function placeOf({ of: { topic, partition }, offset, line }: KeptRecord, 
 export function dumpFindings(found: CheckedPairs['found'], dumps: ComparedDumps): Finding[] {
   const { input, output, ids, pairing } = dumps
   const wanted = found.map(({ pair }) => pair.record.id)
-  const [inputsById, outputsById] = [recordsWith(wanted, input), recordsWith(wanted, output)]
+  const inputsById = recordsWith(wanted, input)
+  const outputsById = recordsWith(wanted, output)
   const findings = found.map(({ finding: { anomaly, checker, status, guarantee }, pair: { record } }): Finding => {
-    const [inputs, outputs] = [inputsById.get(record.id)!, outputsById.get(record.id)!]
-    const [inputCount, outputCount] = [pairing.inputs[record.id]!, pairing.outputs[record.id]!]
+    const inputs = inputsById.get(record.id)!
+    const outputs = outputsById.get(record.id)!
+    const inputCount = pairing.inputs[record.id]!
+    const outputCount = pairing.outputs[record.id]!
     // A whole value may be confidential.
     const id = input.id === 'value' || output.id === 'value' ? null : shortened(ids[record.id]!, 80)
     const name = id === null ? 'this value' : `the id ${JSON.stringify(id).slice(1, -1)}`
     const step = (dump: Dump, side: string) => (one: KeptRecord) => {
-      const [place, line] = [placeOf(one, dump), `line ${one.line} of '${dump.path}'`]
+      const place = placeOf(one, dump)
+      const line = `line ${one.line} of '${dump.path}'`
       return { text: `The ${side} at ${place}${place === line ? '' : ` (${line})`} has ${name}.` }
     }
     const { topic, partition } = record.of

@@ -32,7 +32,9 @@ export function* dumpLines(path: string, hash: Hash): Generator<string> {
 }
 
 function* linesOf(source: ByteSource, path: string, hash: Hash): Generator<string> {
-  let [buffer, length, hasLineFeed] = [Buffer.allocUnsafe(CHUNK), 0, false]
+  let buffer = Buffer.allocUnsafe(CHUNK)
+  let length = 0
+  let hasLineFeed = false
   for (;;) {
     if (length === buffer.length) {
       checkLimit('data-size', 2 * length + 1, path)

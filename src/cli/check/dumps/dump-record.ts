@@ -131,7 +131,8 @@ function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, readi
   while (columns.length > 1 && isMetadataColumn(columns[0]!)) metadata.push(columns.shift()!)
   const numberOf = (name: string) => metadata.find(column => column.startsWith(name))?.slice(name.length)
   const most = Math.min(columns.length - 1, /^NO_HEADERS$|^[^{[].*:/.test(columns[0]!) ? 2 : 1)
-  let [before, data] = [most, undefined as object | undefined]
+  let before = most
+  let data = undefined as object | undefined
   while (before >= 0 && (data = parse(columns.slice(before).join('\t'))) === undefined) before--
   if (data === undefined) before = most
   const value = data === undefined ? columns.slice(before).join('\t') : ''

@@ -67,10 +67,14 @@ export class IdTable {
  */
 export function readDump(file: DumpFile, table: IdTable, keepsTombstones: boolean, report: (n: number) => void): Dump {
   const { path } = file
-  const [field, hash] = [new IdField(file), createHash('sha1')]
+  const field = new IdField(file)
+  const hash = createHash('sha1')
   const other: OtherLines = { empty: 0, total: undefined }
   const byName = new Map<string, DumpPartition>()
-  let [seen, tombstones, leftOut, joined] = [0, 0, 0, 0]
+  let seen = 0
+  let tombstones = 0
+  let leftOut = 0
+  let joined = 0
   let first: DumpRecord | undefined
   let guess: string | undefined
   for (const entry of dumpEntries(dumpLines(path, hash), path, other))

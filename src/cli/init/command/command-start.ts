@@ -195,7 +195,8 @@ export class CommandStart implements Learner {
   /** Tries other tables after a crash, since a schema check such as Hibernate's fails without an SQL error. */
   private guessedTables(draft: Draft, observed: Observed): Proposal | undefined {
     const hasConnected = observed.process!.unusedDatabases?.includes(this.sql!) === false
-    const [before, next] = [this.source, this.source + this.tableGuesses + 1]
+    const before = this.source
+    const next = this.source + this.tableGuesses + 1
     if (!hasConnected || !hasCrashed(observed) || this.tableGuesses >= MAX_TABLE_GUESSES) return undefined
     if (next > this.sources.others().length) return undefined
     const isKept = (now: Observed): boolean => {

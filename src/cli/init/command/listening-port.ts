@@ -13,7 +13,8 @@ import { systemAt } from './setting-values.ts'
 
 /** Few ports are tried, because each wrong port costs the whole time that a run waits for a server. */
 const MAX_PORTS = 2
-const [MIN_PORT, MAX_PORT] = [1024, 65_535]
+const MIN_PORT = 1024
+const MAX_PORT = 65_535
 
 /** Returns the port of `:8080` or `0.0.0.0:8080`. Only a server uses such an address. */
 function wildcardPortIn(text: string): number | undefined {

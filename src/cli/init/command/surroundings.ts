@@ -104,7 +104,8 @@ function databasesOf(
   const ofUrls = drivers.some(isSql) ? [] : settings.flatMap(([, value]) => systemAt(value) ?? []).filter(isSql)
   const used = [...new Set([...(ofUrls as Database[]), ...drivers])]
   const values = settings.map(([, value]) => value).join()
-  const [postgres, mysql] = [used.includes('postgres'), used.includes('mysql')]
+  const postgres = used.includes('postgres')
+  const mysql = used.includes('mysql')
   const unused =
     postgres && mysql ? (/mysql|mariadb/.test(values) && !/postgres/.test(values) ? 'postgres' : 'mysql') : undefined
   return used.filter(database => database !== unused)

@@ -72,7 +72,8 @@ export function tableSourcesOf(
       from: 'SQL in other files',
       migrations: migrations as readonly string[],
     }))
-  const [near, far] = [ofFiles.filter(one => one.isNear), ofFiles.filter(one => !one.isNear)]
+  const near = ofFiles.filter(one => one.isNear)
+  const far = ofFiles.filter(one => !one.isNear)
   const likely = [...(isOwn ? [own] : []), ...tools, ...near, ...(hibernate ? [own] : []), ...far]
   let known: readonly TableSource[] | undefined
   const all = () => (known ??= [...new Set([...likely, ...(takesQuoted ? quoted() : []), own])].filter(isUsable))

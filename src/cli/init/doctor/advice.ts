@@ -67,10 +67,8 @@ const MAX_STATEMENT = 200
  */
 export function adviceFor(symptoms: Symptoms): readonly Advice[] {
   const { stage } = symptoms
-  const [ofServers, ofTopics] = [
-    [...requestVersions(symptoms), ...servers(symptoms), ...tables(symptoms)],
-    refusedTopics(symptoms),
-  ]
+  const ofServers = [...requestVersions(symptoms), ...servers(symptoms), ...tables(symptoms)]
+  const ofTopics = refusedTopics(symptoms)
   const named = namedVariables(symptoms)
   if (ofServers.length + named.length > 0 || stage === undefined || stage === 'committed')
     return [...ofServers, ...ofTopics, ...named]

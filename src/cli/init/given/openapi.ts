@@ -81,7 +81,8 @@ class OpenApi {
         const headers = parameters.filter(one => one.in === 'header' && one.required === true)
         const changes = headers.flatMap(one => this.fieldsOf(one.schema ?? one, pathOf('headers', one.name), 0))
         const plans = shapes.map(shape => ({ from: this.name, kinds: [{ shape: changed(shape, changes), rows: [] }] }))
-        const [template, target] = [path.replace(/\{[^}]*\}/g, ID), this.target(path, parameters)]
+        const template = path.replace(/\{[^}]*\}/g, ID)
+        const target = this.target(path, parameters)
         const prefix = base.startsWith('/') && !base.includes('{') ? base : ''
         return plans.length === 0 ? [] : { method: method.toUpperCase(), path: prefix + target, template, plans }
       })

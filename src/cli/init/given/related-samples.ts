@@ -192,7 +192,8 @@ function acrossTopics(groups: readonly Events[]): readonly Events[] {
 /** A dump lists one partition after another, so timestamps give the order. The records of a key keep theirs. */
 function inOrder(events: Events): Events {
   const inFile = events.toSorted((a, b) => a.position - b.position)
-  const [times, latest] = [new Map<SampleEvent, number>(), new Map<string, number>()]
+  const times = new Map<SampleEvent, number>()
+  const latest = new Map<string, number>()
   for (const event of inFile) {
     const time = event.source.times.get(event.sample.number)
     if (time === undefined) return inFile

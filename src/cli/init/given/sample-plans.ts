@@ -97,7 +97,8 @@ export function samplePlans(
     .flatMap(step =>
       step.file === file && samples.some(({ number }) => number === step.sample) ? step.references : [],
     )
-  const [usual, ofEntities] = [idFields(samples), idFields(samples, [...entityFields(entities), ...references])]
+  const usual = idFields(samples)
+  const ofEntities = idFields(samples, [...entityFields(entities), ...references])
   if (String([...usual].sort()) === String([...ofEntities].sort())) return plansFor(usual)
   // A key that is a plain word may name the type of an event instead of an entity.
   const isWord = references.length === 0 && entities.every(([first]) => !/[\d@]/.test(exactJson(first!.key)))

@@ -150,10 +150,8 @@ interface RowSearch {
 function missedBy(feed: DraftFeed, at: number, observed: Observed, { tables, hints, unchanged, created }: RowSearch) {
   const records = recordsOfKind(feed, at, observed)
   if (records.length === 0) return undefined
-  const [{ id, entity, follows }, kind] = [
-    records.find(one => one.entity === undefined) ?? records[0]!,
-    feed.records!.kinds[at]!,
-  ]
+  const { id, entity, follows } = records.find(one => one.entity === undefined) ?? records[0]!
+  const kind = feed.records!.kinds[at]!
   if (follows === undefined && observed.process === undefined) return undefined
   // The missing row may be one that an earlier step has failed to create.
   const firsts = observed.records.filter(one => one.entity === entity && one.follows === undefined)

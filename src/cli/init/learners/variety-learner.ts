@@ -87,7 +87,8 @@ const placesIn = ({ records }: Observed): ReadonlySet<string> =>
 /** Tells whether the service does as much with the varied records as it did before. */
 function isAsGood(now: Observed, before: Observed): boolean {
   const places = placesIn(now)
-  const [repeated, earlier] = [repetitionsIn(now), repetitionsIn(before)]
+  const repeated = repetitionsIn(now)
+  const earlier = repetitionsIn(before)
   const timesOf = ({ times }: typeof repeated): string => JSON.stringify([...times].map(([, counts]) => [...counts]))
   return (
     !now.isStuck &&

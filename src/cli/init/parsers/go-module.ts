@@ -13,7 +13,8 @@ export interface GoModule {
 const TOKEN = /\/\/.*|"(?:[^"\\]|\\.)*"|`[^`]*`|[()]|(?:(?!\/\/)[^\s()])+/g
 
 export function goModuleIn(text: string): GoModule {
-  let [path, block] = ['', undefined as string | undefined]
+  let path = ''
+  let block = undefined as string | undefined
   const requires: GoModule['requires'][number][] = []
   for (const line of text.split('\n')) {
     const tokens: string[] = line.match(TOKEN) ?? []

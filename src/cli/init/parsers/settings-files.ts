@@ -33,9 +33,11 @@ export function tomlIn(file: string, text: string): Readonly<Record<string, unkn
 /** Parses INI as Python's configparser does: a line that is indented deeper than its key continues the value. */
 function iniPairs(text: string): readonly SettingEntry[] {
   const pairs: [string, string][] = []
-  let [section, depth] = ['', Infinity]
+  let section = ''
+  let depth = Infinity
   for (const whole of text.split('\n')) {
-    const [line, indentation] = [whole.trim(), whole.length - whole.trimStart().length]
+    const line = whole.trim()
+    const indentation = whole.length - whole.trimStart().length
     const at = line.search(/[=:]/)
     if (['', '#', ';'].includes(line.charAt(0))) continue
     if (indentation > depth) pairs.at(-1)![1] = `${pairs.at(-1)![1]}\n${line}`.trim()

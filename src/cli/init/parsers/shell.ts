@@ -58,7 +58,8 @@ export function shellCommandsIn(script: string): readonly ShellCommand[] {
   const documents: (readonly [delimiter: string, into: ShellCommand])[] = []
   let redirection: string | undefined
   for (let at = 0; at < script.length;) {
-    const [sign, command] = [script[at]!, commands.at(-1)!]
+    const sign = script[at]!
+    const command = commands.at(-1)!
     const operator = REDIRECTIONS.find(one => script.startsWith(one, at))
     if (operator !== undefined) [redirection, at] = [operator, at + operator.length]
     else if (SEPARATORS.includes(sign)) {

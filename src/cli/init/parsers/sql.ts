@@ -41,7 +41,8 @@ export function statementsOf(sql: string, dialect = dialectOf(sql)): readonly (r
       else if (literal === undefined) all.push(token)
       else {
         // The lexer makes separate tokens of a number's sign and fraction, so they are joined again here.
-        const [before, sign] = [all.at(-2), all.at(-1)?.text]
+        const before = all.at(-2)
+        const sign = all.at(-1)?.text
         const isFraction = sign === '.' && before?.value !== undefined
         const isNegative = sign === '-' && before?.value === undefined && before?.inner === undefined && !isName(before)
         const start = all.splice(all.length - (isFraction ? 2 : isNegative ? 1 : 0)).map(one => one.value ?? one.text)
@@ -87,7 +88,8 @@ const withoutRows = (sql: string): string =>
 /** Tries both dialects, because in the wrong dialect a comment or an escape can hide all that follows. */
 function createdTables(sql: string): readonly (readonly ValuedToken[])[] {
   if (!sql.toUpperCase().includes('CREATE')) return []
-  const [ofPostgres, ofMysql] = [tablesIn(withoutRows(sql), 'postgres'), tablesIn(sql, 'mysql')]
+  const ofPostgres = tablesIn(withoutRows(sql), 'postgres')
+  const ofMysql = tablesIn(sql, 'mysql')
   return ofMysql.length > ofPostgres.length || dialectOf(sql) === 'mysql' ? ofMysql : ofPostgres
 }
 

@@ -8,7 +8,8 @@ import type { ProbedProcess } from '../../../service/probe.ts'
 import { SERVICE_WATCH } from '../../../service/watch.ts'
 
 /** A worker that fails in each of these periods is assumed to retry for ever. */
-const [PERIODS, PERIOD_US] = [3, msToUs(6_000)]
+const PERIODS = 3
+const PERIOD_US = msToUs(6_000)
 /** After a service has given up on this many records, the probe no longer waits to see whether it retries. */
 const MAX_GIVEN_UP = 3
 
@@ -39,7 +40,8 @@ export class BackgroundRetries {
     const ofRecord = new Set(log.slice(from).map(withoutNumbers))
     const isRepeated = (line: string): boolean => ofRecord.has(line) && !this.idleLines.has(line)
     for (let period = 0; period < PERIODS; period++) {
-      const [statements, lines] = [failedStatements.length, log.length]
+      const statements = failedStatements.length
+      const lines = log.length
       yield* env.sleep(PERIOD_US).wait()
       if (failedStatements.length > statements || log.slice(lines).map(withoutNumbers).some(isRepeated)) continue
       this.givenUp++

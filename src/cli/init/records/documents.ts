@@ -105,7 +105,8 @@ export function completedDocuments(shape: Shape, errors: readonly unknown[], hin
       .filter(({ names }) => !names.includes('0'))
   return fieldsOf(shape, 'rows').flatMap(([row, path]) =>
     complaintsOf(row.split('\n')[0]!).flatMap(({ names, value, options }): readonly Change[] => {
-      const [at, name] = [pathOf(path, ...names), names.at(-1)!]
+      const at = pathOf(path, ...names)
+      const name = names.at(-1)!
       if (options !== undefined) return shape.has(at) ? [[at, constant(String(options[0]))]] : []
       if (shape.has(at) || (value !== undefined && !Number.isNaN(value))) return []
       const isSupply = hints(name).quantity?.([]) === 'supply'

@@ -73,7 +73,8 @@ export class FeedCode {
           .map(([name]) => name)
           .sort(),
       )
-    const [shape, field] = [shapes[0]!, fieldIn(shapes[0]!)]
+    const shape = shapes[0]!
+    const field = fieldIn(shapes[0]!)
     if (shapes.some(other => !isSame(fieldIn(other), field) || namesIn(other) !== namesIn(shape)))
       return inTurn(
         shapes.map(one => this.written(path, width - 4, [one])),

@@ -51,7 +51,8 @@ export function hintsOf(project: Project, code: readonly string[] = []): Hints {
   const files = project.files.filter(one => FILES.test(one) && !SKIPPED.test(one))
   const home = nearestFolder(new Set(project.files), code[0] ?? '', 'package.json') ?? ''
   const near = files.filter(file => isBelow(home, file) || code.includes(file))
-  const [foundNear, foundAnywhere] = [finder(project, near), finder(project, files)]
+  const foundNear = finder(project, near)
+  const foundAnywhere = finder(project, files)
   const typeIn = (found: readonly Found[]) => byFrequency(found.flatMap(([type]) => type ?? []))[0]
   return name => ({
     get type() {

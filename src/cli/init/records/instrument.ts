@@ -165,7 +165,8 @@ class Instrumenter {
     if (type !== undefined) return this.wrap(given[0], 'used', `"${type}"`)
     if (isMethod && LOOKUPS.test(name)) return this.among(given[0], this.pure(callee.object))
     if (ERRORS.test(whole)) return this.wrap(given[0], 'objected')
-    const [format, tested] = [FORMAT.exec(whole)?.[1], this.pure(given[0])]
+    const format = FORMAT.exec(whole)?.[1]
+    const tested = this.pure(given[0])
     if (format !== undefined && tested !== undefined && node.type === 'CallExpression' && !isOptional(node))
       this.wrap(node, 'tested', `()=>${tested}`, `"${format}"`)
     if (/^Object\.hasOwn$|hasOwnProperty\.call$/.test(whole)) return this.among(given[1], this.pure(given[0]))

@@ -154,7 +154,8 @@ export class Libraries {
 
 function giveToKafkajs({ eachMessage, eachBatch }: Foreign, record: ProbedRecord, watcher: Watcher): unknown {
   const { topic, key, value } = record
-  const [offset, timestamp] = [String(record.offset), String(record.timestamp)]
+  const offset = String(record.offset)
+  const timestamp = String(record.timestamp)
   const headers = watcher.watched({ ...record.headers }, 'headers')
   const message = { magicByte: 2, attributes: 0, timestamp, offset, key, value, headers, isControlRecord: false }
   const common = { heartbeat: nothing, pause: () => () => {} }

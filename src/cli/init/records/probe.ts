@@ -95,7 +95,8 @@ export class Probe implements ServiceProbe {
   queried(statement: EndedStatement): void {
     this.activity++
     this.running?.statements.push(statement)
-    const [place, text] = [placeOf(statement), statement.sql]
+    const place = placeOf(statement)
+    const text = statement.sql
     if (place !== undefined) this.noteLate(text)
     if (place && statement.rows > 0 && (!this.tables || statement.place)) this.sent.push({ sink: place, text })
   }

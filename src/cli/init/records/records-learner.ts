@@ -150,7 +150,8 @@ export class RecordsLearner implements Learner {
    * @param buffered the topics whose records have worked in a longer try, whatever the probe has found
    */
   tell(draft: Draft, observed: Observed, buffered: readonly string[] = []) {
-    const [{ feeds }, { records }] = [draft, observed]
+    const { feeds } = draft
+    const { records } = observed
     const topics = [...new Set([...feeds.map(({ topic }) => topic), ...this.probed.keys()])].filter(
       topic => !worksAsLaterStep(topic, observed),
     )
@@ -184,7 +185,8 @@ export class RecordsLearner implements Learner {
     const ideas = takesRequests ? [REQUEST] : []
     const probe = new Probe(
       [...topics].map(([topic, encoding]) => {
-        const [fixed, isGiven] = [samples.get(topic) ?? encoding?.fixed, samples.has(topic)]
+        const fixed = samples.get(topic) ?? encoding?.fixed
+        const isGiven = samples.has(topic)
         return { topic, hints, ideas, fixed, isGiven, wantsKinds: !isGiven }
       }),
       hints,
@@ -275,7 +277,8 @@ export class RecordsLearner implements Learner {
       outcome.sideEffects.flatMap(({ sink }) => /^topic (.*)/.exec(sink)?.[1] ?? []),
     )
     const common = new FeedCode(new Map(kinds.flatMap(({ shape }) => [...shape])))
-    const [learned, given] = [common.responses(), this.responses?.given]
+    const learned = common.responses()
+    const given = this.responses?.given
     const responses = learned && given ? `{ ...${given}, ...${learned} }` : learned
     const writes = [...new Set([...draft.writes, ...written])]
     const fields = { ...draft.fields, ...(responses && { responses }) }

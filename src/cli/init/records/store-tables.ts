@@ -99,7 +99,8 @@ class MysqlTables extends StoreTables implements ProbedTables {
   }
 
   inTermsOfPostgres(sql: string, error: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-    const [code = '', M = ''] = [error.get('C'), error.get('M')]
+    const code = error.get('C') ?? ''
+    const M = error.get('M') ?? ''
     const given = assignmentsOf(sql)
     const fields = (C: string, more: object) => new Map(Object.entries({ C, M, t: given[0]?.table ?? '?', ...more }))
     const named = /'(.*?)'/.exec(M)?.[1] ?? ''

@@ -111,7 +111,8 @@ export const hasRoute = (code: ProgramCode): boolean =>
 /** A parameter, written as `:name` or `{id}`, matches any segment. */
 export function isSameRoute(one: Route, other: Route): boolean {
   const segmentsOf = ({ path }: Route): readonly string[] => path.split('?')[0]!.split('/').filter(Boolean)
-  const [own, others] = [segmentsOf(one), segmentsOf(other)]
+  const own = segmentsOf(one)
+  const others = segmentsOf(other)
   const matches = (segment: string, at: number): boolean => segment === others[at] || /[:{]/.test(segment + others[at])
   return one.method === other.method && own.length === others.length && own.every(matches)
 }

@@ -75,7 +75,8 @@ export function variablesOf(member: Member, around: SystemContext): Pick<Surroun
 
 /** @param known the value chosen from the program's source, which shows whether it takes a list of brokers */
 function addressOf(reference: Reference, known: string | undefined): string | undefined {
-  const [server, { scheme, port }] = [serverOf(reference), addressIn(reference.value)!]
+  const server = serverOf(reference)
+  const { scheme, port } = addressIn(reference.value)!
   if (server === undefined) return undefined
   if (server === 'registry') return '{registry}'
   if (scheme === undefined && port === undefined) return `{${server}.host}`

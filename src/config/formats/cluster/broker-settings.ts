@@ -80,7 +80,8 @@ function agreedValue(name: string, { nodes, release }: ClusterBasis, found: Foun
   const servers = controllers.length > 0 ? controllers : serversOf(nodes.filter(isBroker))
   const values = servers.flatMap(({ settings }) => settings.get(name) ?? [])
   if (values.length === 0 || values.some(value => isProvided(name, value, found))) return undefined
-  const [text, { place }] = [checkedText(name, values[0]!), values[0]!]
+  const text = checkedText(name, values[0]!)
+  const { place } = values[0]!
   const other = servers.find(server => effectiveText(server, name, release) !== text)
   if (other === undefined) return { text, place }
   const own = other.settings.get(name)

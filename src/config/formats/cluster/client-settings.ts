@@ -78,7 +78,8 @@ function settingsOf(active: readonly Property[], found: FoundParts): Map<string,
   const named = active.map(property => ({ property, ...partsOf(withDots(property.key)) }))
   for (const { property, owner, name } of named.toSorted((a, b) => b.rank - a.rank)) {
     const { key, value, ...place } = property
-    const [label, used] = [withDots(key), producerSettingOf(name)]
+    const label = withDots(key)
+    const used = producerSettingOf(name)
     // Only a setting of the same owner is known to be overridden. Another owner may have its own producer.
     if (winners.get(used ?? name) === owner + name) continue
     const isOfSpring = used !== undefined && key.startsWith('spring.')

@@ -56,9 +56,12 @@ export const someNames = (names: readonly string[]): string =>
 
 export function readDescribeOutput(file: string, text: string, found: FoundParts): SnapshotTopic[] {
   const topics: Listed[] = []
-  const [moving, observed] = [new Set<string>(), new Set<string>()]
+  const moving = new Set<string>()
+  const observed = new Set<string>()
   for (const [index, whole] of text.split('\n').entries()) {
-    const [line, place, topic] = [whole.trim(), { file, line: index + 1 }, topics.at(-1)]
+    const line = whole.trim()
+    const place = { file, line: index + 1 }
+    const topic = topics.at(-1)
     if (!line.startsWith('Topic:')) {
       if (!HARMLESS.test(line)) checkOtherLine(line, place, topic)
       skipText(place, line, found)

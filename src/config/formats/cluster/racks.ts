@@ -69,7 +69,8 @@ export function assignRacks(nodes: readonly ClusterNode[], facts: ClusterFacts, 
   )
   const unknown = (some: readonly ClusterNode[]): string =>
     `The rack of ${listed(some.map(nameOf))} is not known. Use --rack SERVER=RACK or --zones.`
-  const [withoutRack, others] = [brokers.filter(lacksRack), nodes.filter(node => !isBroker(node) && lacksRack(node))]
+  const withoutRack = brokers.filter(lacksRack)
+  const others = nodes.filter(node => !isBroker(node) && lacksRack(node))
   if (withoutRack.length > 0) found.doubt('broker-racks', unknown(withoutRack), { failures })
   if (others.length > 0) found.doubt('voter-racks', unknown(others), { failures, about: 'writes', canOnlyHarm: true })
   const racks = racksOf(brokers).length

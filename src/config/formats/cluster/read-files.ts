@@ -36,7 +36,8 @@ export function readFiles(files: readonly string[], found: FoundParts): void {
     else if (isToolsOutput(text)) tools.read(file, text, found)
     else if (YAML_SIGNS.test(text)) {
       const documents = parseYamlNodes(file, /^spring[.:]/m.test(text) ? withoutMavenVariables(text) : text)
-      const [ofCompose, ofKubernetes] = [documents.filter(servicesIn), documents.filter(isResource)]
+      const ofCompose = documents.filter(servicesIn)
+      const ofKubernetes = documents.filter(isResource)
       if (ofCompose.length + ofKubernetes.length === 0) readApplication(file, text, found)
       else for (const other of documents) if (!servicesIn(other) && !isResource(other)) skipYaml(other, found)
       compose.push(...ofCompose)

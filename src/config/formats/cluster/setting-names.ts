@@ -95,7 +95,8 @@ export function meantName(name: string, used: readonly string[]): string | undef
   const near = closest(name.replace(/[_-]/g, '.'), used)
   if (near === undefined) return undefined
   // `closest` allows a third of the letters to differ, as they do between many of Kafka's own names.
-  const [written, meant] = [lettersOf(name), lettersOf(near)]
+  const written = lettersOf(name)
+  const meant = lettersOf(near)
   const differing = [...meant].filter((_, index) => !written.includes(meant.slice(index, index + 3))).length
   return Math.abs(written.length - meant.length) <= 3 && differing <= Math.min(5, meant.length / 4) ? near : undefined
 }

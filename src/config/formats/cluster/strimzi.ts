@@ -75,7 +75,8 @@ export function readStrimzi(documents: readonly YamlNode[], found: FoundParts): 
   const cluster = kafka === undefined ? resources.filter(kindOf).map(clusterOf).find(Boolean) : nameOf(kafka)
   const pools: YamlNode[] = []
   for (const resource of resources) {
-    const [kind, owner = cluster] = [kindOf(resource), clusterOf(resource)]
+    const kind = kindOf(resource)
+    const owner = clusterOf(resource) ?? cluster
     if (kind === undefined) found.ignored.add(`${textAt(resource, 'kind') ?? 'resource'} ${nameOf(resource)}`.trim())
     else if (kind !== 'Kafka' && owner !== cluster)
       throw errorAt(resource.place, `this ${kind} belongs to the cluster '${owner}', not to '${cluster}'`, ONE_CLUSTER)
@@ -116,7 +117,8 @@ function readTopic(resource: YamlNode, found: FoundParts): void {
 }
 
 function readKafka(kafka: YamlNode, pools: readonly YamlNode[], found: FoundParts): void {
-  const [spec, kraft] = [nodeAt(kafka, 'spec', 'kafka'), annotationOf(kafka, 'kraft')]
+  const spec = nodeAt(kafka, 'spec', 'kafka')
+  const kraft = annotationOf(kafka, 'kraft')
   const zookeeper = kraft === 'enabled' ? undefined : nodeAt(kafka, 'spec', 'zookeeper')
   if (spec === undefined) throw errorAt(kafka.place, 'this Kafka has no spec.kafka', 'check the indentation')
   if (isUnapplied(kafka))

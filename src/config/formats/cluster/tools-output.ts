@@ -81,7 +81,8 @@ export class ToolsOutput {
     let section: Section | undefined
     let isOfTopics = false
     const others = text.split('\n').map((whole, index) => {
-      const [line, place] = [whole.trim(), { file, line: index + 1 }]
+      const line = whole.trim()
+      const place = { file, line: index + 1 }
       // The reader of kafka-topics must also see what follows its lines, because that may be the rest of one.
       isOfTopics = line.startsWith('Topic:') || (isOfTopics && !isOfTools(line))
       if (HEADING.test(line)) section = this.begin(line, place)

@@ -1,4 +1,5 @@
 /** Acknowledgements of acquired records by a member (KIP-932, KIP-1222). */
+import { DeliveryState } from '../../coordinator/share/state-batches.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 
 /** GAP: the offset has no record for the member. RENEW: the member keeps the record, and its lock starts again. */
@@ -52,4 +53,9 @@ export function decisionsOf(batches: readonly AcknowledgementBatch[], startOffse
       decisions.push({ offset, type: acknowledgeTypes[acknowledgeTypes.length === 1 ? 0 : offset - firstOffset]! })
   }
   return decisions
+}
+
+export function stateOf(type: number): DeliveryState {
+  if (type === AcknowledgeType.ACCEPT) return DeliveryState.ACKNOWLEDGED
+  return type === AcknowledgeType.RELEASE ? DeliveryState.AVAILABLE : DeliveryState.ARCHIVED
 }

@@ -32,6 +32,7 @@ import {
   type OffsetAcknowledgement,
   decisionsOf,
   errorBeyondWindow,
+  stateOf,
 } from './acknowledgements.ts'
 import { type Acquired, cutRange, offsetsOfBatches, sliceToRanges } from './acquired-records.ts'
 import { fetchPersisterError } from './persister-error.ts'
@@ -160,7 +161,8 @@ export class SharePartition {
 
   /** The size of the records from the next fetch offset on, at most `most`. @throws ApiError like `acquire` */
   readableBytes(most: number): number {
-    const [from, end] = [this.window.nextFetchOffset, this.readEnd()]
+    const from = this.window.nextFetchOffset
+    const end = this.readEnd()
     if (from >= end) return 0
     // Any record has a byte, so the log need not be read.
     if (most <= 1) return most
@@ -392,8 +394,3 @@ const CHANGES: readonly (readonly [number, ShareChange])[] = [
   [DeliveryState.ARCHIVED, 'archived'],
   [DeliveryState.AVAILABLE, 'released'],
 ]
-
-function stateOf(type: number): DeliveryState {
-  if (type === AcknowledgeType.ACCEPT) return DeliveryState.ACKNOWLEDGED
-  return type === AcknowledgeType.RELEASE ? DeliveryState.AVAILABLE : DeliveryState.ARCHIVED
-}

@@ -81,7 +81,8 @@ export class ClassicJoin {
     }
     const assignor = member.assignors.find(({ name }) => name === leaderResponse.protocolName)
     if (assignor === undefined) return this.end(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
-    const [counts, members] = [member.topics.countsForAssignment(), membersOf(leaderResponse)]
+    const counts = member.topics.countsForAssignment()
+    const members = membersOf(leaderResponse)
     const shares = assignor.assign(counts, members)
     member.context.env.observe({
       kind: 'assignment-computed',

@@ -38,7 +38,8 @@ export const downtime: Condition = {
   apply(given, ms, { restarts }) {
     if (!restarts) return given
     const skippedMs = Math.max(0, ms - SIMULATED_MS)
-    const [at, durationUs] = [timeOfShare(given, 0.7), msToUs(ms - skippedMs)]
+    const at = timeOfShare(given, 0.7)
+    const durationUs = msToUs(ms - skippedMs)
     const paused = withGap(withoutCleanup(given), at + 1, Math.max(0, durationUs - BEFORE_RETURN_US))
     const timing = { ...paused.timing, chaosUs: paused.timing.chaosUs + WORK_WAIT_US + BEFORE_RETURN_US }
     const plan = withServerSettings({ ...paused, timing }, { offsetsRetentionCheckIntervalMs: 2 * SECOND })

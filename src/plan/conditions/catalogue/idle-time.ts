@@ -27,10 +27,8 @@ export const idleTime: Condition = {
   },
   describe: amount => `no input comes for ${amount}`,
   apply(plan, ms, { restarts }) {
-    const [fromUs, pauseUs] = [
-      timeOfShare(plan, 0.4) + 1,
-      msToUs(Math.min(ms, plan.longestPauseMs ?? LONGEST_PAUSE_MS)),
-    ]
+    const fromUs = timeOfShare(plan, 0.4) + 1
+    const pauseUs = msToUs(Math.min(ms, plan.longestPauseMs ?? LONGEST_PAUSE_MS))
     const paused = withGap(plan, fromUs, pauseUs)
     // A crash that is triggered by activity cannot occur while the service is idle, so a restart ends the pause.
     const hasRestart = restarts && plan.faults.some(({ when, action }) => action.kind === 'crash' && 'on' in when)

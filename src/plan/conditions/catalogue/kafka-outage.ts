@@ -22,7 +22,8 @@ export const kafkaOutage: Condition = {
   scale: { unit: 'ms', least: SECOND, most: 3 * MINUTE, limit: HOUR, defaultBound: 5 * SECOND, inRealTime },
   describe: amount => `all brokers are down for ${amount}`,
   apply(given, ms) {
-    const [plan, action] = [withoutCleanup(given), outageOf(ms)]
+    const plan = withoutCleanup(given)
+    const action = outageOf(ms)
     const sends = plan.operations.filter(({ f }) => f === 'send')
     const at = timeOfShare(sends.length === 0 ? plan : { ...plan, operations: sends }, 0.6)
     if (sends.length === 0) return withFault(withOutageGap(plan, at + 1, msToUs(ms)), { when: { at }, action })

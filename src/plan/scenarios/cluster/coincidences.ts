@@ -38,7 +38,8 @@ export function drawBadRequests(bounds: ScenarioBounds, random: Random): Scenari
 function needsMet(bounds: ScenarioBounds): CoincidenceBounds['has'] {
   const { cluster, coordinators, clients, operations, others, earlier } = bounds
   const settings = [...earlier.values()].flatMap(({ server = {} }) => Object.keys(server))
-  const [transactions, groups] = [coordinators.transactions.length > 0, coordinators.groups.length > 0]
+  const transactions = coordinators.transactions.length > 0
+  const groups = coordinators.groups.length > 0
   const shares = clients.some(({ kind }) => kind === 'share')
   const has: Record<CoincidenceBounds['has'][number], boolean> = {
     always: true,

@@ -51,10 +51,8 @@ export function drawOverdue(
     !families.includes('partition')
   )
     return {}
-  const [from, to] = [
-    { role: 'subject', pick: 0 },
-    { role: 'other-end', pick: 0 },
-  ] as const
+  const from = { role: 'subject', pick: 0 } as const
+  const to = { role: 'other-end', pick: 0 } as const
   return {
     faults: [
       {

@@ -16,7 +16,8 @@ import type { RoleChange } from './role-change.ts'
 export function lostAcknowledgements(chain: FaultChain, focus: Focus, writer: string): RoleChange {
   const at = chain.duration(100, 160)
   const forUs = chain.duration(40, 120)
-  const [leader, producer] = [replica('leader', focus), { host: writer }]
+  const leader = replica('leader', focus)
+  const producer = { host: writer }
   const held = chain.clog({ at }, leader, producer)
   const late = chain.next({ kind: 'fault' }, { after: Math.floor(forUs * chain.oneOf([0.4, 0.7, 1])) })
   const sequel = chain.oneOf(['retry', 'retry', 'successor', 'restart'])
@@ -36,7 +37,8 @@ export function lostAcknowledgements(chain: FaultChain, focus: Focus, writer: st
 export function unconfirmedIsrChange(chain: FaultChain, focus: Focus): RoleChange {
   const { maxOutageUs: durationUs, server } = chain.bounds
   const lagMs = server.replicaLagTimeMaxMs
-  const [leader, follower] = [replica('leader', focus), replica('isr-follower', focus, chain.oneOf([0, 1]))]
+  const leader = replica('leader', focus)
+  const follower = replica('isr-follower', focus, chain.oneOf([0, 1]))
   const proposed = (change: string): TriggerEvent => ({ kind: 'isr-proposed', change, ...focus })
   const rejoins = chain.isDrawn(25)
   const elected = rejoins ? replica('newcomer', focus) : follower

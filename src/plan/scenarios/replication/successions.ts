@@ -22,7 +22,8 @@ export function leaderSuccession(chain: FaultChain, focus: Focus, writers: reado
   const { replicaLagTimeMaxMs, replicaFetchBackoffMs } = chain.bounds.server
   const at = chain.duration(100, 160)
   const pick = chain.oneOf([0, 1])
-  const [first, second] = [replica('leader', focus), replica('isr-follower', focus, pick)]
+  const first = replica('leader', focus)
+  const second = replica('isr-follower', focus, pick)
   const third = replica('isr-follower', focus, 1 - pick)
   const leads: TriggerEvent = { kind: 'became-leader', ...focus }
   const elected: TriggerEvent = { kind: 'leader-elected', ...focus }

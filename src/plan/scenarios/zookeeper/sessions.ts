@@ -60,7 +60,8 @@ export function unseenBounce(chain: ZooKeeperChain): void {
 
 /** A broker registers in a new session, and the controller learns the new broker epoch before the broker does. */
 export function slowRegistration(chain: ZooKeeperChain): void {
-  const [target, point] = [chain.anyBroker(), 'broker-registration' as const]
+  const target = chain.anyBroker()
+  const point = 'broker-registration' as const
   chain.end(chain.cutFromZooKeeper(chain.start, target, chain.sessions(3)), SESSION_EXPIRED)
   const stalled = chain.add(chain.atOnce(), { kind: 'stall', target, point, durationUs: chain.sessions(3) })
   chain.end(stalled, { kind: 'thread-stalled', point }, { after: chain.duration(20, 300) })

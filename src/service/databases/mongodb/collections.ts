@@ -65,7 +65,8 @@ export class Collections {
 
   /** As on a real server, each timestamp is greater than the one before, also within a second. */
   private newTimestamp(ms: number): unknown {
-    const [{ t, i }, second] = [this.timestamp, Math.floor(ms / 1_000)]
+    const { t, i } = this.timestamp
+    const second = Math.floor(ms / 1_000)
     this.timestamp = second > t ? { t: second, i: 1 } : { t, i: i + 1 }
     return new (bson().Timestamp)(this.timestamp)
   }

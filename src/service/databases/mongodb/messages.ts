@@ -31,7 +31,8 @@ const documentAt = (bytes: Buffer, at: number): Document =>
 
 /** @returns undefined if the bytes are not a MongoDB message */
 export function decode(bytes: Buffer): Message | undefined {
-  const [id, code] = [bytes.readInt32LE(4), bytes.readInt32LE(12)]
+  const id = bytes.readInt32LE(4)
+  const code = bytes.readInt32LE(12)
   try {
     if (code === OP_MSG)
       return { id, body: sectionsOf(bytes), isLegacy: false, wantsResponse: (bytes[HEADER]! & MORE_TO_COME) === 0 }

@@ -122,7 +122,8 @@ export class Transactions {
     if (kind === 'write') return this.hasWritten(namespaceOf(command)) && this.conflicts(command)
     if (isWritingPipeline(command) || command['renameCollection'] !== undefined) return true
     if (kind !== 'schema') return false
-    const [own, all] = [namespaceOf(command), namespaceOf(command, ANY)]
+    const own = namespaceOf(command)
+    const all = namespaceOf(command, ANY)
     const isLocked = [...this.open.values()].some(({ locked }) =>
       [...locked].some(one => one === own || one === all || (own === all && one.startsWith(all))),
     )

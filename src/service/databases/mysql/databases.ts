@@ -182,7 +182,8 @@ export class Databases {
 
   /** Renames the main database by moving its objects. MySQL cannot rename a database, or move a table with triggers. */
   private moveMain(to: string): void {
-    const [from, target] = [quoted(this.main), quoted(to)]
+    const from = quoted(this.main)
+    const target = quoted(to)
     const { tables, triggers, others } = this.objectsOf(this.main)
     const moves = tables.map(quoted).map(table => `${from}.${table} to ${target}.${table}`)
     this.mysqld.control.call([
@@ -253,6 +254,7 @@ export class Databases {
 }
 
 function insertOf(table: string, row: Readonly<Record<string, unknown>>): string {
-  const [name, columns] = [table.includes('`') ? table : table.split('.').map(quoted).join('.'), columnsOf(row)]
+  const name = table.includes('`') ? table : table.split('.').map(quoted).join('.')
+  const columns = columnsOf(row)
   return `insert into ${name} (${columns.map(quoted)}) values (${columns.map(column => literalOf(row[column]))})`
 }

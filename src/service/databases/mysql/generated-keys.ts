@@ -24,7 +24,8 @@ export function advanceCounters(mysqld: Mysqld, schemas: string, count: number):
   const names = 'table_schema as home, table_name as name'
   for (const column of rowsOf(`select ${names}, column_name as field, data_type as type
     from information_schema.columns where ${schemas} and extra like '%auto_increment%'`)) {
-    const [table, type] = [qualified(column), String(column['type'])]
+    const table = qualified(column)
+    const type = String(column['type'])
     // Read the counter from SHOW CREATE TABLE, because `information_schema` has only a cached value.
     const definition = String(rowsOf(`show create table ${table}`)[0]?.['Create Table'])
     const next = BigInt(/^\).* AUTO_INCREMENT=(\d+)/m.exec(definition)?.[1] ?? 1)

@@ -158,7 +158,8 @@ export class MysqlSession implements StoreSession {
   }
 
   private usePrepared(payload: Buffer): void {
-    const [code, number] = [payload[0], new Reader(payload, 1).integer(4)]
+    const code = payload[0]
+    const number = new Reader(payload, 1).integer(4)
     const { connection } = this.statements!
     const prepared = this.prepared.get(number)
     const isSilent = code === COMMAND.longData || code === COMMAND.closeStatement

@@ -28,7 +28,8 @@ const BLOCKS = /\b(?:end\s+(?:if|loop|while|repeat|for)|end(?:\s+case)?|begin|ca
 export function statementsOf(sql: string): string[] {
   const code = codeOf(sql)
   const statements: string[] = []
-  let [from, depth] = [0, 0]
+  let from = 0
+  let depth = 0
   const end = (to: number): void => {
     if (code.slice(from, to).trim() !== '') statements.push(sql.slice(from, to))
     from = to + 1
@@ -103,7 +104,8 @@ export interface Rewriting {
 
 /** Where the last argument of a call begins, and where the call ends. */
 function callAt(code: string, open: number): readonly [last: number, end: number] {
-  let [at, last] = [open, open]
+  let at = open
+  let last = open
   for (let depth = 1; at < code.length && depth > 0; at++) {
     depth += code[at] === '(' ? 1 : code[at] === ')' ? -1 : 0
     if (code[at] === ',' && depth === 1) last = at + 1
@@ -120,7 +122,8 @@ export function repeatableSql(sql: string, { connectionId, isMariadb, refuse }: 
     if (what !== undefined) refuse(what.trim().toUpperCase(), hint)
   }
   const pairs: (readonly [made: string, written: string])[] = []
-  let [text, from] = ['', 0]
+  let text = ''
+  let from = 0
   for (const { 0: match, 1: name, index } of code.matchAll(REPLACED)) {
     if (index < from || (name === undefined && !isMariadb)) continue
     const [last, end] = name === undefined ? [0, index + match.length] : callAt(code, index + match.length)

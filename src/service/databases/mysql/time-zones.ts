@@ -38,7 +38,9 @@ function namesBelow(folder: string): string[] {
 /** Reads the block with 32-bit times, which is the range of TIMESTAMP. */
 function zoneIn(file: Buffer): Zone | undefined {
   if (file.length < HEADER_BYTES || file.toString('latin1', 0, 4) !== 'TZif') return undefined
-  const [timeCount, typeCount, letterCount] = [file.readUInt32BE(32), file.readUInt32BE(36), file.readUInt32BE(40)]
+  const timeCount = file.readUInt32BE(32)
+  const typeCount = file.readUInt32BE(36)
+  const letterCount = file.readUInt32BE(40)
   const indexesAt = HEADER_BYTES + 4 * timeCount
   const typesAt = indexesAt + timeCount
   const lettersAt = typesAt + 6 * typeCount
@@ -67,7 +69,8 @@ export function timeZoneInserts(): string[] {
     const file = readFileSync(join(ZONE_FILES, name))
     const content = file.toString('latin1')
     if (!ids.has(content)) {
-      const [id, zone] = [ids.size + 1, zoneIn(file)]
+      const id = ids.size + 1
+      const zone = zoneIn(file)
       if (zone === undefined) continue
       ids.set(content, id)
       add('time_zone', `${id},'N'`)

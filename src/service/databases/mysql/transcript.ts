@@ -11,7 +11,9 @@ const WITHOUT_RESPONSE: ReadonlySet<number> = new Set([COMMAND.quit, COMMAND.lon
 export function followMysql(begin: BeginStatement): Transcript {
   const prepared = new Map<number, Prepared>()
   const awaited: { readonly response: Response; readonly end: ((response: Response) => void) | undefined }[] = []
-  let [isGreeted, hasLoggedIn, isOpen] = [false, false, false]
+  let isGreeted = false
+  let hasLoggedIn = false
+  let isOpen = false
   const statement = (text: string) => {
     // Statements about users are left out, because they may hold a password.
     const end = isAboutUsers(codeOf(text)) ? undefined : begin(text)

@@ -15,11 +15,19 @@ export interface Column {
 }
 
 const INTEGER_SIZES: Readonly<Record<number, number>> = { 1: 1, 2: 2, 3: 4, 8: 8, 9: 4, 13: 2 }
-const [FLOAT, DOUBLE, NULL, TIME, BIT, JSON_TYPE, BLOB] = [4, 5, 6, 11, 16, 245, 252]
+const FLOAT = 4
+const DOUBLE = 5
+const NULL = 6
+const TIME = 11
+const BIT = 16
+const JSON_TYPE = 245
+const BLOB = 252
 const DATES: ReadonlySet<number> = new Set([7, 10, 12])
 const BINARY_COLLATION = 63
 export const NULL_VALUE = 251
-const [KEY_FLAG, UNSIGNED_FLAG, BINARY_FLAG] = [2, 32, 128]
+const KEY_FLAG = 2
+const UNSIGNED_FLAG = 32
+const BINARY_FLAG = 128
 /** These offsets count back from the end of a column definition. */
 const AT = { collation: 12, length: 10, type: 6, flags: 5 }
 
@@ -27,7 +35,8 @@ export function readColumn(payload: Buffer): Column {
   const reader = new Reader(payload)
   const name = Array.from({ length: 5 }, () => reader.counted())[4]!.toString()
   const { length } = payload
-  const [type, flags] = [payload[length - AT.type]!, payload.readUInt16LE(length - AT.flags)]
+  const type = payload[length - AT.type]!
+  const flags = payload.readUInt16LE(length - AT.flags)
   const hasBytes = type === BIT || (type >= 249 && payload.readUInt16LE(length - AT.collation) === BINARY_COLLATION)
   return { name, type, isUnsigned: (flags & UNSIGNED_FLAG) > 0, isBinary: hasBytes, isKey: (flags & KEY_FLAG) > 0 }
 }

@@ -53,14 +53,17 @@ function asNumber(bytes: Buffer): string | undefined {
   if (bytes.length === 1 && bytes[0]! <= 1) return bytes[0] === 1 ? 'true' : 'false'
   if (bytes.length === 2 || bytes.length === 4) return String(bytes.readIntBE(0, bytes.length))
   if (bytes.length !== 8) return undefined
-  const [whole, float] = [bytes.readBigInt64BE(), bytes.readDoubleBE()]
+  const whole = bytes.readBigInt64BE()
+  const float = bytes.readDoubleBE()
   return String(Math.abs(float) > 1e-9 && Math.abs(float) < 1e15 ? float : whole)
 }
 
 /** A `numeric` has four header fields (digit count, weight, sign, scale), followed by digits of base 10000. */
 function asNumeric(bytes: Buffer): string | undefined {
   if (bytes.length < 10 || bytes.length !== 8 + 2 * bytes.readUInt16BE(0)) return undefined
-  const [weight, sign, scale] = [bytes.readInt16BE(2), bytes.readUInt16BE(4), bytes.readUInt16BE(6)]
+  const weight = bytes.readInt16BE(2)
+  const sign = bytes.readUInt16BE(4)
+  const scale = bytes.readUInt16BE(6)
   if ((sign !== 0 && sign !== NEGATIVE) || Math.abs(weight) > 20 || scale > 80) return undefined
   const digit = (index: number): string =>
     String(index < 0 || 8 + 2 * index >= bytes.length ? 0 : bytes.readUInt16BE(8 + 2 * index)).padStart(4, '0')

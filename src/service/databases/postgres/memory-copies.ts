@@ -69,7 +69,8 @@ export class MemoryCopy implements Copy {
 
 export function carry(from: Memory, to: Memory, ranges: readonly Range[]): void {
   if (from === to) return
-  const [source, target] = [from.buffer, new Uint8Array(to.buffer)]
+  const source = from.buffer
+  const target = new Uint8Array(to.buffer)
   for (const [at, length] of ranges) target.set(new Uint8Array(source, at, length), at)
 }
 

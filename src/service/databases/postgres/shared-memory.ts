@@ -106,7 +106,8 @@ export class SharedMemory {
 
   private pagesOf(process: PostgresProcess, cache: string): CachePage[] {
     const [header] = this.rangeOf(process, cache)
-    const [pages, statuses] = [process.readShared(header + CACHE_PAGES), process.readShared(header + CACHE_STATUSES)]
+    const pages = process.readShared(header + CACHE_PAGES)
+    const statuses = process.readShared(header + CACHE_STATUSES)
     return Array.from({ length: process.readShared(header) }, (_, slot) => ({
       range: [process.readShared(pages + 4 * slot), CACHE_PAGE_SIZE],
       statusAt: statuses + 4 * slot,
@@ -154,7 +155,8 @@ export class SharedMemory {
 
 /** Returns the free pages of a segment if they lie side by side. The statistics fill only a small part of theirs. */
 function freePagesOf(process: PostgresProcess, segment: number, pages: number): readonly Range[] {
-  const [first, count] = [process.readShared(segment + FIRST_FREE_PAGE), process.readShared(segment + FREE_PAGES)]
+  const first = process.readShared(segment + FIRST_FREE_PAGE)
+  const count = process.readShared(segment + FREE_PAGES)
   if (process.readShared(segment + TREE_DEPTH) !== 0 || count < 2 || first + count > pages) return []
   const span = segment + first * PAGE_SIZE
   const isFree = process.readShared(span) === FREE_SPAN && process.readShared(span + 4) === count

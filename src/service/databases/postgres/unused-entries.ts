@@ -49,7 +49,8 @@ export class UnusedEntries {
     const words = new Uint32Array(memory.buffer)
     for (const array of this.arrays) {
       const { start, entrySize, entries } = array
-      const [from, end] = [endOfUnused(array, words), start + entries * entrySize]
+      const from = endOfUnused(array, words)
+      const end = start + entries * entrySize
       words.fill(0, from, end)
       for (let at = from; at < end; at += entrySize) words[at] = 4 * (at - entrySize)
     }

@@ -31,7 +31,10 @@ const DROP = [0x1a]
 /** The code after it begins a block and loads the number of events. */
 const AFTER = [0x02, 0x40, 0x20, 0, 0x28, 2, 4]
 
-const [CONSTANT, GET_LOCAL, CALL, BRANCH_IF] = [0x41, 0x20, 0x10, 0x0d]
+const CONSTANT = 0x41
+const GET_LOCAL = 0x20
+const CALL = 0x10
+const BRANCH_IF = 0x0d
 
 /** @returns the program as WebAssembly, in which waiting calls the import with the timeout as third argument */
 export function withWaitHook(program: Uint8Array): Uint8Array {
@@ -112,7 +115,10 @@ function firstInstruction(code: Uint8Array, index: number): number {
 
 function exportedIndex(reader: Reader, wanted: string): number {
   for (let count = reader.number(); count > 0; count--) {
-    const [name, , index] = [reader.text(), reader.byte(), reader.number()]
+    const name = reader.text()
+    // The kind of the export.
+    reader.byte()
+    const index = reader.number()
     if (name === wanted) return index
   }
   throw new InvariantError(`the program does not export ${wanted}`)

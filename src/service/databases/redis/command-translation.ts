@@ -86,7 +86,8 @@ function wrappedStep(name: string, sha: Reply, args: Command, context: Translati
 /** Converts a reply of the Lua handlers, which work with RESP2 types, to the types of RESP3. */
 function inResp3(command: Command, reply: Reply): Reply {
   if (!Array.isArray(reply.value)) return reply
-  const [name, items] = [command[0]!.toLowerCase(), itemsOf(reply)]
+  const name = command[0]!.toLowerCase()
+  const items = itemsOf(reply)
   const map = (one: Reply): Reply => list(itemsOf(one), '%')
   if (/^(?:smembers|sinter|sunion|sdiff|spop)$/.test(name)) return list(items, '~')
   if (name === 'xreadgroup') return list(items.flatMap(itemsOf), '%')

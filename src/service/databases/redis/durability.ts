@@ -7,7 +7,8 @@ import type { FileSystem } from '../../../simulator/api/disk.ts'
 import type { StoreMachine } from '../stores/store-machine.ts'
 import type { Keyspace, RedisSnapshot } from './keyspace.ts'
 
-const [FOLDER, LOG] = ['redis', 'redis/appendonly.aof']
+const FOLDER = 'redis'
+const LOG = 'redis/appendonly.aof'
 
 export class EverySecond {
   private readonly keyspace: Keyspace

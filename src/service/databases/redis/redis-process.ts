@@ -73,7 +73,8 @@ export class RedisProcess {
   /** Pipelines the commands. `pushed` receives any RESP3 push messages. */
   send(wire: Wire, commands: readonly Command[], pushed?: (message: Reply) => void): Reply[] {
     wire.write(toBytes(commands.map(encodeCommand).join('')))
-    const [replies, messages]: [Reply[], Reply[]] = [[], []]
+    const replies: Reply[] = []
+    const messages: Reply[] = []
     while (replies.length < commands.length) {
       const reply = parseReply(wire.read())
       ;(reply.type === '>' ? messages : replies).push(reply)

@@ -24,10 +24,8 @@ const INJECTED = {
   'read-only': "READONLY You can't write against a read only replica.",
   'too-many-clients': 'ERR max number of clients reached',
 }
-const [READ, WRITE]: readonly (readonly DependencyOperation[])[] = [
-  ['store-statement'],
-  ['store-write', 'store-statement', 'store-commit'],
-]
+const READ: readonly DependencyOperation[] = ['store-statement']
+const WRITE: readonly DependencyOperation[] = ['store-write', 'store-statement', 'store-commit']
 const CHANGES: Command = ['info', 'persistence']
 /** A write that sets an expiry this short is reported as a lease, which a paused process can outlast. */
 const MAX_LEASE_MS = 30_000
@@ -267,7 +265,8 @@ export class RedisSession implements StoreSession {
   /** Tells the trial that the commands have run. @returns those that Redis has refused */
   private noteReplies(commands: readonly Command[], replies: readonly Reply[]): readonly Command[] {
     const { machine, keyspace, process } = this.redis
-    const [{ rowWrites }, time] = [machine, machine.env.now()]
+    const { rowWrites } = machine
+    const time = machine.env.now()
     if (commands.every(isChatter)) return []
     rowWrites.lastStatementAt = time
     return commands.filter((command, at) => {

@@ -33,7 +33,8 @@ export function commandText([name = '', ...args]: Command): string {
   if (!upper.startsWith('EVAL') || args.length < 2) return [upper, ...args.map(wordText)].join(' ')
   // Show only two keys. Libraries pass a dozen, which would push the record's id out of the shortened text.
   const [script = '', count, ...rest] = args
-  const [keys, values] = [rest.slice(0, Number(count)), rest.slice(Number(count))]
+  const keys = rest.slice(0, Number(count))
+  const values = rest.slice(Number(count))
   const sha = (upper.startsWith('EVALSHA') ? script : shaOf(script)).slice(0, SHOWN_SHA)
   const shown = [...keys.slice(0, 2), ...(keys.length > 2 ? ['...'] : []), ...values].map(wordText)
   const cut = (word: string): string => (/\d{7}/.test(word) ? word : shortened(word, MAX_SCRIPT_WORD))
@@ -76,7 +77,8 @@ const isClaim = ([name = '', ...args]: Command): boolean =>
 export function followRedis(begin: BeginStatement): Transcript {
   const running: (((reply: Reply) => void) | undefined)[] = []
   /** In RESP2 a subscriber's messages look like replies, and it sends nothing else that matters. */
-  let [isResp3, isSubscriber] = [false, false]
+  let isResp3 = false
+  let isSubscriber = false
   return {
     sizeOfRequest: resp.sizeOfCommand,
     sizeOfResponse: resp.endOfReply,

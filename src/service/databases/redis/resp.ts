@@ -10,7 +10,8 @@ export interface Reply {
 /** A command's name, followed by its arguments. */
 export type Command = readonly string[]
 
-const [BULKS, LISTS] = ['$=!', '*%~>']
+const BULKS = '$=!'
+const LISTS = '*%~>'
 
 /** @returns the end of the reply that begins at `at`, or 0 if it is incomplete */
 export function endOfReply(bytes: Buffer, at = 0): number {
@@ -34,7 +35,8 @@ export function parseReply(bytes: Buffer): Reply {
   let at = 0
   const next = (): Reply => {
     const eol = text.indexOf('\r\n', at)
-    const [type, line] = [text[at]!, text.slice(at + 1, eol)]
+    const type = text[at]!
+    const line = text.slice(at + 1, eol)
     at = eol + 2
     if (!BULKS.includes(type) && !LISTS.includes(type)) return { type, value: type === '_' ? null : line }
     const size = Number(line)

@@ -117,7 +117,8 @@ export class Connection {
         this.observer?.refused?.(this, sql, thrown)
         throw thrown
       }
-      const [handle, end] = [wasm.int(results), wasm.int(results + 4)]
+      const handle = wasm.int(results)
+      const end = wasm.int(results + 4)
       const statement = handle === 0 ? undefined : new Statement(this, handle, wasm.heap.toString('utf8', text, end))
       if (statement !== undefined) this.statements.add(statement)
       return { statement, rest: wasm.text(end)! }

@@ -4,7 +4,10 @@ import type { Wasm } from './wasm.ts'
 /** A bigint is an INTEGER, a number is a REAL. */
 export type Value = bigint | number | string | Uint8Array | null
 
-const [INTEGER, FLOAT, TEXT, BLOB] = [1, 2, 3, 4]
+const INTEGER = 1
+const FLOAT = 2
+const TEXT = 3
+const BLOB = 4
 /** SQLITE_TRANSIENT tells SQLite to copy the bytes. */
 const TRANSIENT = -1
 

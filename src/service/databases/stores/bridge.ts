@@ -63,7 +63,8 @@ export class Bridge {
       for (let got; (got = receiveMessageOnPort(this.port)) !== undefined;) this.take(got.message as Report)
       if (condition()) return true
       if (left <= 0) return false
-      const [began, slice] = [performance.now(), Math.min(left, SLICE_MS)]
+      const began = performance.now()
+      const slice = Math.min(left, SLICE_MS)
       const hasTimedOut = Atomics.wait(this.signal, 0, count, slice) === 'timed-out'
       // Only slow responses count as waiting for a server, so a check that queries in an endless loop is still stopped.
       if (hasTimedOut) SERVER_WAITS.publish(undefined)

@@ -30,7 +30,9 @@ export function observeStore(
 ): ByteTap {
   const own = number()
   const transcript = follow((text, place, isClaim = false, connection = own) => {
-    const [id, at, sql] = [number(), line(), shortened(text.replace(/\s+/g, ' ').trim(), MAX_TEXT)]
+    const id = number()
+    const at = line()
+    const sql = shortened(text.replace(/\s+/g, ' ').trim(), MAX_TEXT)
     const placed = place === undefined ? {} : { place }
     // MySQL is the only store with SQL.
     const classified = place === undefined ? { access: accessOf(text, 'mysql') } : placed

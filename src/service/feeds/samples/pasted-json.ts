@@ -70,7 +70,8 @@ export class PastedJson {
     const { text } = this
     const hasObjects = LINE_WITH_OBJECT.test(text)
     for (this.skip(INDENTATION); this.at < text.length; this.skip(INDENTATION)) {
-      const [{ line }, rest] = [this, this.restOfLine()]
+      const { line } = this
+      const rest = this.restOfLine()
       if (this.match(SCALAR) === rest.trimEnd()) {
         const json = this.take(this.at + rest.length)
         // Beside objects in the output of commands, a lone number is a status or a count.

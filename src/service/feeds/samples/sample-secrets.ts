@@ -35,7 +35,8 @@ function credentialsOf(samples: readonly SampleParts[]): readonly Credential[] {
     const fields = new Map([...fieldsOfSample(sample)].map(([path, field]) => [path.toLowerCase(), String(field)]))
     mapFields(sample, (value, names) => {
       const field = String(value)
-      const [path, secrets] = [names.join('.'), secretsInField(field, names, fields)]
+      const path = names.join('.')
+      const secrets = secretsInField(field, names, fields)
       for (const [name, text] of secrets) found.push({ path, name, field, text, isWeak: false })
       const name = tellingNames(names).at(-1) ?? ''
       if (secrets.length === 0 && isWeakCredential(name, field))
@@ -93,7 +94,8 @@ function piecesAroundId({ field, text }: Credential): readonly string[] {
   // Two ids, because the credential may have the first or last digits of one.
   const sent = [FIRST_ID, 2 * FIRST_ID + 1].map(id => String(withId(field, id, [])))
   if (sent.every(one => one.includes(text))) return [text]
-  let [head, tail] = [0, 0]
+  let head = 0
+  let tail = 0
   while (head < field.length && sent.every(one => one[head] === field[head])) head++
   while (tail < field.length && sent.every(one => one.at(-1 - tail) === field.at(-1 - tail))) tail++
   const start = Math.max(0, field.indexOf(text))

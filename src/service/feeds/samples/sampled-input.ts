@@ -162,7 +162,9 @@ function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refu
       )
     return new Set(names)
   }
-  const [ids, amounts, shared] = [namesIn('ids'), namesIn('amounts'), namesIn('shared')]
+  const ids = namesIn('ids')
+  const amounts = namesIn('amounts')
+  const shared = namesIn('shared')
   for (const sample of samples) {
     const fields = [...fieldsOfSample(sample)]
     const [name] = fields.find(([one, field]) => looksLikeId(field) && !ids.has(one) && !shared.has(one)) ?? []
@@ -214,7 +216,8 @@ function neededSamples({ file, only, ids }: SamplesDefinition, folder: string): 
 }
 
 function chosenSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refuse) {
-  const [{ file, only }, { folder, place, topic, entities = [] }] = [given, where]
+  const { file, only } = given
+  const { folder, place, topic, entities = [] } = where
   let all: readonly Sample[]
   try {
     all = neededSamples(given, folder)

@@ -100,7 +100,8 @@ export function lineNaming(name: string): CodeLine | undefined {
 }
 
 RUNNING_CODE.subscribe(message => {
-  const [process, listener] = [runningProcess(), message as RunningCodeListener]
+  const process = runningProcess()
+  const listener = message as RunningCodeListener
   if (process !== undefined)
     listener({ progress: `${process.env.peekNow()} ${loadedFileCount()}`, line: lineOnStack() })
 })

@@ -93,13 +93,15 @@ export class Launch {
       const target = targetAt(port, options)
       if (target !== undefined) this.targets.set(port, target)
     }
-    const [usual, ofFiles] = [usualVariables(definition), variablesOfFolder(this.cwd)]
+    const usual = usualVariables(definition)
+    const ofFiles = variablesOfFolder(this.cwd)
     // In a namespace, `localhost` is the instance itself. Elsewhere the proxy keeps calls away from the user's servers.
     const direct = [
       LOOPBACK,
       ...(isIsolated ? ['localhost'] : bareHosts?.usesSecondLoopback === true ? [SECOND_LOOPBACK] : []),
     ]
-    const [own, resources] = [program.env ?? {}, datasourceOfResources(this.cwd)]
+    const own = program.env ?? {}
+    const resources = datasourceOfResources(this.cwd)
     const ofEnvFile = variablesOfProgram(program, folder)
     const replaced = redirected(ofFiles, options)
     const env = {

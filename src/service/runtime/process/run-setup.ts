@@ -154,7 +154,8 @@ class SetupCommands implements Client {
   }
 
   async run(command: string, start: (onLine: (line: string) => void) => ProcessGroup): Promise<readonly string[]> {
-    const [lines, connections] = [[] as string[], this.ids]
+    const lines = [] as string[]
+    const connections = this.ids
     const onLine = (line: string): void => void (NOISE.test(line) || (lines.push(line) > KEPT_LINES && lines.shift()))
     const began = performance.now()
     let overdue: string | undefined

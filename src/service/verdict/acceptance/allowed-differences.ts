@@ -55,7 +55,8 @@ export function driftOf(difference: RowDifference, behaviour: SinkBehaviour): Dr
  * is 7 instead of 8. That is a surplus, because one more order has been subtracted.
  */
 function driftOfValue(value: ChangedValue, { changes, isSummed }: SinkBehaviour): Drift | undefined {
-  const [expected, actual] = [Number(value.expected ?? NaN), Number(value.actual ?? NaN)]
+  const expected = Number(value.expected ?? NaN)
+  const actual = Number(value.actual ?? NaN)
   if (Number.isNaN(actual - expected)) return undefined
   const directions =
     isSummed || isSumColumn(value.column) ? [Math.sign(expected)] : [...(changes?.updates.get(value.column) ?? [])]

@@ -44,7 +44,8 @@ export function differingTimes(
   { ignore }: Sink,
   { clocks = [] }: Pick<RunObservation, 'clocks'>,
 ): readonly string[] {
-  const [clock, input] = [new ClockTimes(...clocks), [steps].flat().flatMap(inputFields)]
+  const clock = new ClockTimes(...clocks)
+  const input = [steps].flat().flatMap(inputFields)
   // A random number may look like a time, so a number must lie within the run.
   const isTime = (cell: string): boolean =>
     Number.isNaN(Number(cell))

@@ -56,7 +56,8 @@ function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): string |
 
 /** Returns why the trial has not tested a route of `requests`, or undefined if it has tested all of them. */
 function whyNoneAccepted({ name, requests = [] }: ResolvedService, outside: ReadonlyOutside) {
-  const [sent, names] = [sentRequests(outside), routeNames(requests)]
+  const sent = sentRequests(outside)
+  const names = routeNames(requests)
   const checkedRequests = requests.flatMap((request, index) =>
     request.checked === false ? [] : { ...request, route: names[index]! },
   )

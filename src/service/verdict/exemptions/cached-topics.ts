@@ -124,7 +124,8 @@ export function withCachedTopics(
   { usedBy }: ServiceBaseline,
 ): IdExemptions {
   if (topics.length === 0) return exemptions
-  const [notExpected, copies] = [{ ...exemptions.notExpected }, { ...exemptions.copies }]
+  const notExpected = { ...exemptions.notExpected }
+  const copies = { ...exemptions.copies }
   const withoutId = new Set(exemptions.withoutId)
   for (const { id, source, deliveries, results } of steps) {
     const ofFeed = topics.filter(topic => deliveries.length > 0 && usedBy[source]?.includes(topic))

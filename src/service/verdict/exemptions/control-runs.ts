@@ -80,7 +80,8 @@ export class ControlRuns {
   /** Measures the effect of `steps`. If `absent` is given, both runs also lack those steps. */
   async effectOf(steps: Steps, absent: Steps = []): Promise<StepsEffect> {
     const leftOut = [...absent, ...steps]
-    const [run, control] = [await this.without(absent), await this.without(leftOut)]
+    const run = await this.without(absent)
+    const control = await this.without(leftOut)
     if (isFailedRun(run) || isFailedRun(control)) return { state: 'unknown', extraWrites: 0 }
     const found = await this.compare(run, control, leftOut)
     const { endedAt } = this.fullRun

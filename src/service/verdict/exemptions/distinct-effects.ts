@@ -51,7 +51,8 @@ export async function allowedCopiesOf(steps: readonly CheckedStep[], references:
     for (const step of steps.filter(({ id }) => counts.has(id))) {
       const equal = step.isVaried ? [] : (equalSteps.get(contentWithoutKey(step)) ?? [])
       const ofEach = Math.min(most, ...equal.flatMap(({ id }) => distinct.get(id) ?? []))
-      const [count, allowed] = [counts.get(step.id)!, Math.max(ofValues, ofEach)]
+      const count = counts.get(step.id)!
+      const allowed = Math.max(ofValues, ofEach)
       ;(copies[step.id] ??= {})[sink] = Math.min(count, allowed)
       if (count > allowed && count <= (distinct.get(step.id) ?? 0)) uneven.add(sink)
     }

@@ -168,11 +168,13 @@ async function withBatchedTopics(
   if (suspects.length === 0) return exemptions
   const missedTopicsIn = (run: RunObservation) => Object.values(missedSinksIn(run, baseline, sinks)).flat()
   const quick = await references.quick()
-  const [serial, atOnce] = [missedTopicsIn(quick), missedTopicsIn((await references.atOnce()) ?? quick)]
+  const serial = missedTopicsIn(quick)
+  const atOnce = missedTopicsIn((await references.atOnce()) ?? quick)
   const isBatched = (topic: string): boolean =>
     atOnce.filter(sink => sink === topic).length > serial.filter(sink => sink === topic).length
   const notExpected = { ...exemptions.notExpected }
-  const [expectedKeys, writtenKeys] = [keysIn(quick, sinks), keysIn(trial, sinks)]
+  const expectedKeys = keysIn(quick, sinks)
+  const writtenKeys = keysIn(trial, sinks)
   const uncertain: Record<number, readonly string[]> = {}
   for (const step of suspects) {
     const { id, missed } = step
@@ -180,7 +182,8 @@ async function withBatchedTopics(
     notExpected[id] = [...(notExpected[id] ?? []), ...batched]
     uncertain[id] = batched.filter(topic => {
       const others = writesAfter(step, topic, trial).flatMap(({ ids }) => [...ids])
-      const [keys, laterKeys] = [expectedKeys(id, topic), others.flatMap(other => writtenKeys(other, topic))]
+      const keys = expectedKeys(id, topic)
+      const laterKeys = others.flatMap(other => writtenKeys(other, topic))
       return keys.length === 0 || keys.some(key => key === null || !laterKeys.includes(key))
     })
   }
@@ -237,10 +240,8 @@ async function exemptionsFromRun(
   // A key may expire later than the baseline has ended.
   if (lacking.some(({ id, missed }) => missed.some(sink => hasWritten(id, sink) && !isTransient(sink))))
     transient.push(...transientSinks(await references.asTrial(), sinks))
-  const [missedWithoutFaults, writingWithoutId] = [
-    missedSinksIn(quick, baseline, sinks),
-    await stepsWithoutId(quick, references, baseline, sinks),
-  ]
+  const missedWithoutFaults = missedSinksIn(quick, baseline, sinks)
+  const writingWithoutId = await stepsWithoutId(quick, references, baseline, sinks)
   // If other steps miss the sink in the reference run, the order may decide which ones do.
   for (const sink of new Set(which === 'own' ? Object.values(missedWithoutFaults).flat() : []))
     for (const order of ordersFor(sink, references.selection.effective, references.trial.writes))

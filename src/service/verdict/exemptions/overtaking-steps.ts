@@ -47,7 +47,8 @@ export async function findOvertaking(
 
   // Run 1: an entity is a suspect if its results differ from those of a run in the order in which it was sent.
   const order = entityOrder(selection.effective, trial.writes)
-  const [baseline, inOrder] = [await runs.baseline(), await references.quick(order)]
+  const baseline = await runs.baseline()
+  const inOrder = await references.quick(order)
   const comparer = new SinkComparer(sinks, trial, baseline)
   comparer.learn(baseline, await runs.repeatedBaseline())
   const differencesIn = (run: RunObservation) => entityDifferences(comparer, inOrder, run)
@@ -58,7 +59,8 @@ export async function findOvertaking(
   // early step until the other one arrives, or retry it later.
   const reordered = await references.serial('patient', withReordered(order, suspects))
   if (isFailedRun(reordered)) return {}
-  const [sinksInOrder, sinksReordered] = [changedSinksIn(inOrder, sinks), changedSinksIn(reordered, sinks)]
+  const sinksInOrder = changedSinksIn(inOrder, sinks)
+  const sinksReordered = changedSinksIn(reordered, sinks)
   const sinksInTrial = changedSinksIn({ ...trial, intervals: [] }, sinks)
   const reorderedDifferences = differencesIn(reordered)
   const ignored: Record<number, 'overtaking' | 'racing-steps'> = {}

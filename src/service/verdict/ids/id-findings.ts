@@ -112,7 +112,8 @@ export function repeatFindings(
   }
   return repeats.map(({ step, repeat, times }) => {
     const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
-    const [sink, entry] = [sinks.of(repeat.sink), entries.get(repeat.sink)]
+    const sink = sinks.of(repeat.sink)
+    const entry = entries.get(repeat.sink)
     const difference =
       entry?.ignore?.length && times.length > 0
         ? `The records differ only in ${shortList(times)}.`

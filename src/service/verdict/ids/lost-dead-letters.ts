@@ -27,7 +27,8 @@ export async function lostDeadLetters(
   { facts, outside }: RunToCheck,
   references: ReferenceRuns,
 ): Promise<Losses> {
-  const [brokenIds, targetedPoints = []] = [BROKEN_IDS.in(outside), facts.awaitedPoints]
+  const brokenIds = BROKEN_IDS.in(outside)
+  const targetedPoints = facts.awaitedPoints ?? []
   if (!definition.defaultCheck || brokenIds.size === 0 || run.isStuck || references.withoutFaults === undefined)
     return []
   const sinks = new Sinks(definition)

@@ -25,7 +25,8 @@ export async function findShortfalls(
     .filter(({ id, isRequired, outcome }) => isRequired && outcome === 'handled' && !selection.optional.has(id))
     .flatMap(({ id }) => topics.map(topic => ({ id, topic })))
   const keepIfFewer = (actual: RunObservation, expected: RunObservation): void => {
-    const [actualCount, expectedCount] = [recordCounterOf(actual, sinks), recordCounterOf(expected, sinks)]
+    const actualCount = recordCounterOf(actual, sinks)
+    const expectedCount = recordCounterOf(expected, sinks)
     suspects = suspects.filter(({ id, topic }) => actualCount(id, topic) < expectedCount(id, topic))
   }
   // Each further run rules out one harmless cause, and is only made if suspects remain: the order of the input,

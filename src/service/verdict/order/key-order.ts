@@ -108,7 +108,8 @@ export function checkKeyOrder(
   { history, facts, outside }: RunToCheck,
   isResult = (_sink: string): boolean => true,
 ): KeyOrder {
-  const [feeds, routes] = [orderedFeedsOf(definition).map(({ name }) => name), orderedRoutesOf(definition)]
+  const feeds = orderedFeedsOf(definition).map(({ name }) => name)
+  const routes = orderedRoutesOf(definition)
   const hasOrderedCondition = feeds.length === 0 && facts.conditions.ordered !== undefined
   const isDeclaredOrdered = ({ route, position }: OrderedStep): boolean =>
     route === undefined ? feeds.includes(position!.topic) : routes.includes(route)
@@ -275,7 +276,9 @@ export function addOverwrittenEffects(definition: WithFeeds, outside: Outside): 
 /** Describes the reordering in a sentence without a full stop. */
 function textOf({ earlier, later, writes: { place: sink, isOverwrite } }: Reordering): string {
   const noun = earlier.route === undefined ? 'record' : 'request'
-  const [first, second, shownSink] = [`${noun} ${earlier.id}`, `${noun} ${later.id}`, withoutCredentials(sink)]
+  const first = `${noun} ${earlier.id}`
+  const second = `${noun} ${later.id}`
+  const shownSink = withoutCredentials(sink)
   if (isOverwrite) return `${first} overwrote ${second} in ${shownSink}, although that one is newer`
   const order = earlier.route === undefined ? 'follows it and has the same key' : 'was sent after its response'
   return `${first} reached ${shownSink} after ${second}, which ${order}`

@@ -54,7 +54,8 @@ export function recordSequences(definition: WithFeeds, outside: ReadonlyOutside)
   const byKey = new Map<string, OrderedStep[]>()
   for (const [name, records] of Object.entries(topics.size === 0 ? {} : DRAINED_LOG.in(outside).records)) {
     const dash = name.lastIndexOf('-')
-    const [topic, partition] = [name.slice(0, dash), Number(name.slice(dash + 1))]
+    const topic = name.slice(0, dash)
+    const partition = Number(name.slice(dash + 1))
     for (const { id, key, offset } of topics.has(topic) ? records : []) {
       if (typeof id !== 'number' || typeof key !== 'string' || seen.has(FIRST_ID + id)) continue
       seen.add(FIRST_ID + id)
@@ -74,8 +75,10 @@ export function requestSequences(definition: WithFeeds, outside: ReadonlyOutside
     )
   const requests = sentRequests(outside)
   if (requests.length === 0) return []
-  const [sent, acknowledged] = [historyIndexes('invoke'), historyIndexes('ok')]
-  const [orderedRoutes, isEntity] = [orderedRoutesOf(definition), entityNumberTest(definition)]
+  const sent = historyIndexes('invoke')
+  const acknowledged = historyIndexes('ok')
+  const orderedRoutes = orderedRoutesOf(definition)
+  const isEntity = entityNumberTest(definition)
   const steps = requests.flatMap(request => {
     const { id, route } = request
     const { entity, key } = entityOf(request, isEntity)

@@ -40,7 +40,8 @@ export function checkSplitKeys(
   const all = [...groupBy(records, ({ sink }) => sink)].flatMap(([sink, outputs]) =>
     splitKeysIn(sink, outputs, sequences.filter(hasStatedKey)),
   )
-  const [orderedFeeds, isStated] = [orderedFeedsOf(definition).map(({ name }) => name), definition.conditions?.ordered]
+  const orderedFeeds = orderedFeedsOf(definition).map(({ name }) => name)
+  const isStated = definition.conditions?.ordered
   const fails = ({ earlier }: SplitKey): boolean =>
     orderedFeeds.length > 0 ? orderedFeeds.includes(earlier.position!.topic) : isStated === true
   const risky = isStated === false ? [] : all.filter(one => !fails(one))
@@ -71,7 +72,8 @@ function splitKeysIn(sink: string, outputs: readonly SideEffect[], sequences: re
     const written = sequence.filter(({ id }) => compared.get(id))
     for (const [index, later] of written.slice(1).entries()) {
       const earlier = written[index]!
-      const [first, second] = [compared.get(earlier.id)!, compared.get(later.id)!]
+      const first = compared.get(earlier.id)!
+      const second = compared.get(later.id)!
       if (first[0]!.key !== null && second[0]!.key !== null) continue
       // A service that sends each record to every partition keeps their order.
       if (!first.some(one => second.some(other => other.partition === one.partition)))

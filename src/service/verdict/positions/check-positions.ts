@@ -99,7 +99,9 @@ function damageOf(limit: Damage['limit'], all: readonly UnexplainedRecords[]): r
     const why = account.text[0]!.toLowerCase() + account.text.slice(1)
     const where = account.source === null ? cause : `${cause}, ${account.source}`
     const text = `${count(amount, 'record')} ${amount === 1 ? 'was' : 'were'} ${CONSEQUENCES[cause]}: ${why} (${where})`
-    const [topic, { offset, value = null }, id] = [topicOf(partition), records[0]!, idOf(records[0]!)]
+    const topic = topicOf(partition)
+    const { offset, value = null } = records[0]!
+    const id = idOf(records[0]!)
     const record = { topic, partition: Number(partition.slice(topic.length + 1)), offset, value }
     return { limit, cause, amount, text, account, step: id === undefined ? undefined : { id, record } }
   })
@@ -128,7 +130,8 @@ export function findingExplainer(run: ConsumerRun): (finding: UserFinding) => Us
     return account
   }
   return finding => {
-    const [record, evidence] = [finding.records?.[0], serviceEvidence(finding)]
+    const record = finding.records?.[0]
+    const evidence = serviceEvidence(finding)
     if (record === undefined) return finding
     const partition = partitionName(record.topic, record.partition)
     if (finding.anomaly === 'handled-twice' || finding.anomaly === 'never-commits') {

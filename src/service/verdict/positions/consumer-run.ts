@@ -75,7 +75,8 @@ const WRITES_BY_TOPIC = new WeakMap<ConsumerRun, Map<string, Map<number, Consume
  * input, and only quotes what the process remembers of this record.
  */
 export function writesForRecord(run: ConsumerRun, partition: string, record: LoggedRecord): ConsumerRun['writes'] {
-  const [topic, byTopic] = [topicOf(partition), WRITES_BY_TOPIC.get(run) ?? new Map()]
+  const topic = topicOf(partition)
+  const byTopic = WRITES_BY_TOPIC.get(run) ?? new Map()
   if (!byTopic.has(topic)) WRITES_BY_TOPIC.set(run, byTopic.set(topic, writesByRecordId(run, topic)))
   return byTopic.get(topic)!.get(idOf(record)) ?? []
 }

@@ -42,7 +42,8 @@ export function omittedRecords(run: ConsumerRun, reading: Reading): UnexplainedR
   // No commit can pass the first of them before that one is finished.
   const [first] = records
   if (first === undefined) return undefined
-  const [since, until] = [deliveredAt(reading, first.offset)!, ownedUntil(run, reading)]
+  const since = deliveredAt(reading, first.offset)!
+  const until = ownedUntil(run, reading)
   const allWrites = writesForRecord(run, partition, first)
   const ownWrites = allWrites.filter(({ time }) => time >= since && time <= until)
   const doneAt = idOf(first) === undefined ? since : ownWrites.at(-1)?.time

@@ -96,10 +96,8 @@ function isRepeatedBy(run: ConsumerRun, reading: Reading, record: LoggedRecord):
   )
   // The writes may come from another group, which has got the record again after a crash.
   if ([...groupBy(others, ({ reader }) => reader.program).values()].some(({ length }) => length > 1)) return false
-  const [since, times] = [
-    deliveredAt(reading, record.offset)!,
-    deliveringReadings.map(one => deliveredAt(one, record.offset)!),
-  ]
+  const since = deliveredAt(reading, record.offset)!
+  const times = deliveringReadings.map(one => deliveredAt(one, record.offset)!)
   return [...groupBy(writesFor(run, reading.partition, record), ({ sink }) => sink).values()].some(
     writes =>
       writes[0]!.time < since &&

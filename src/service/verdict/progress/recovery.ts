@@ -153,7 +153,8 @@ export function lastingRefusals(
     (one, index) => one.refusal !== undefined && attempts.findLastIndex(later => provesRecovery(later, one)) < index,
   )
   const longestStreak = ({ kind, refusal }: Attempt): number => {
-    let [longest, length] = [0, 0]
+    let longest = 0
+    let length = 0
     for (const earlier of withoutFaults.filter(other => other.kind === kind))
       longest = Math.max(longest, (length = earlier.refusal === refusal ? length + 1 : 0))
     return longest

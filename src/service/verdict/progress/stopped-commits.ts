@@ -67,7 +67,8 @@ export function uncommittedSteps(run: Run, baseline: Run, isNew: (step: Observed
  */
 export function stoppedCommits(steps: readonly ObservedStep[], waitedMs: Millis, step = steps[0]): readonly Damage[] {
   if (steps.length === 0) return []
-  const [cause, partitions] = ['commits-stopped' as const, [...new Set(steps.map(partitionOf))].sort()]
+  const cause = 'commits-stopped' as const
+  const partitions = [...new Set(steps.map(partitionOf))].sort()
   const text =
     `after the faults, the service fetched ${count(steps.length, 'new record')} of ${partitions.join(', ')}, ` +
     `and committed none of them in ${timeSpan(waitedMs)} (${cause})`

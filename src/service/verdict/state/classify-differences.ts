@@ -46,11 +46,9 @@ export function classifyDifferences(
     cacheReason === undefined ? undefined : { code: 'batch-unknown', text: cacheReason }
   for (const { sink, rowDifferences, behaviour, mayBeBatched, hasDoubtfulExplanation } of differingSinks) {
     const runs: ComparedRuns = { ...referenceRuns, differences: (one, other) => comparer.differences(sink, one, other) }
-    const [whyUnknown, exemptionOf, isWithinLimits] = [
-      whyUncertain(runs),
-      entityExemptionFinder(runs),
-      entityLimitCheck(runs),
-    ]
+    const whyUnknown = whyUncertain(runs)
+    const exemptionOf = entityExemptionFinder(runs)
+    const isWithinLimits = entityLimitCheck(runs)
     const unexcused = rowDifferences.filter(difference => {
       const granted = exemptionOf(difference, whyUnknown(difference))
       if (granted === undefined || !isWithinLimits(difference, granted.steps)) return true

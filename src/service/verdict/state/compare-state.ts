@@ -187,7 +187,8 @@ class StateComparison implements ComparedState {
       const explaining = new Set<RunObservation>()
       for (const run of this.withOtherSteps) {
         if (plausibilityOf(run, sink, this) !== 'refuted' || this.differencesFrom(run, sink).length > 0) continue
-        const [sent, missing] = [run.steps.map(({ id }) => id), missingWriters(run, sink, this)]
+        const sent = run.steps.map(({ id }) => id)
+        const missing = missingWriters(run, sink, this)
         const steps = this.references.selection.possible.filter(({ id }) => sent.includes(id) && !missing.includes(id))
         const without = await quickWithTrialOffsets(this.references, steps, this.sinks)
         if (!isFailedRun(without) && this.addsNoDifference(without, run, sink)) explaining.add(run)

@@ -29,7 +29,8 @@ export function entityExemptionFinder(
   const stepsIn = entityStepsIn(selection.possible)
   const differencesByKey = (run: RunObservation) =>
     new Map(differences(run, trial).map(one => [differenceKey(one), one]))
-  const [ofOrders, ofSelections] = [inOtherOrders.map(differencesByKey), withOtherSteps.map(differencesByKey)]
+  const ofOrders = inOtherOrders.map(differencesByKey)
+  const ofSelections = withOtherSteps.map(differencesByKey)
   return (difference, reason) => {
     const steps = rowsOf(difference).flatMap(({ source }) => stepsIn(source))
     if (new Set(steps.map(({ entity }) => entity)).size !== 1) return undefined

@@ -70,7 +70,8 @@ export function lacksStoredValue(expected: StoredAndSent, actual: StoredAndSent)
   const valuesOf = (rows: Rows, column: string) => new Set(rows.flatMap(({ cells }) => cells.get(column) ?? []))
   const storedIn = (run: StoredAndSent, sink: string) => run.stored.find(([name]) => name === sink)?.[1] ?? []
   return columnsOf(expected.sent).some(column => {
-    const [withoutFaults, sent] = [valuesOf(expected.sent, column), valuesOf(actual.sent, column)]
+    const withoutFaults = valuesOf(expected.sent, column)
+    const sent = valuesOf(actual.sent, column)
     const isSource = (values: ReadonlySet<string>) =>
       values.size === withoutFaults.size && [...values].every(one => withoutFaults.has(one))
     if (withoutFaults.size < expected.sent.length) return false
@@ -103,8 +104,10 @@ export function stepsReplacedByRepeats(sink: string, expected: RunObservation, a
     const writers = changes.map(write => idsOf(write).filter(id => sent.has(id)))
     return writers.every(({ length }) => length === 1) ? writers.flat() : []
   }
-  const [withoutFaults, found] = [writersIn(expected), writersIn(actual)]
-  const [required, written] = [new Set(withoutFaults), new Set(found)]
+  const withoutFaults = writersIn(expected)
+  const found = writersIn(actual)
+  const required = new Set(withoutFaults)
+  const written = new Set(found)
   if (
     required.size < withoutFaults.length ||
     found.length < withoutFaults.length ||

@@ -46,7 +46,8 @@ export function signatureOf({ cells }: StateRow): string {
  * and keys as changed rows, and what is left over is missing or unexpected.
  */
 export function rowDifferences(expected: Rows, actual: Rows): readonly RowDifference[] {
-  let [missing, surplus] = [expected, actual]
+  let missing = expected
+  let surplus = actual
   // Removes the rows with equal keys from `missing` and `surplus`, and returns them in pairs.
   const pairBy = (keyOf: (row: StateRow) => string | undefined) => {
     const waiting = groupBy(missing.toReversed(), keyOf)
@@ -98,7 +99,8 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
   }
   const actualBySignature = groupBy(repeated.length === 0 ? [] : actual, signatureOf)
   const repetition = (row: StateRow): RowDifference => {
-    const [expectedRows, all] = [originals.get(signatureOf(row))!, actualBySignature.get(signatureOf(row))!]
+    const expectedRows = originals.get(signatureOf(row))!
+    const all = actualBySignature.get(signatureOf(row))!
     const repeat = { effects: all.map(({ source }) => source), expected: expectedRows.length }
     // The items of one batch share its fields, and no delivery repeats an item within a record.
     const areSeparate = new Set(all.map(({ source }) => source.row ?? source.fields)).size === all.length

@@ -60,7 +60,8 @@ export function findMismatches(
 }
 
 function uncomparedColumns(comparer: SinkComparer, sink: string, run: RunObservation): readonly Column[] {
-  const [model, rows] = [comparer.modelOf(sink), comparer.rowsOf(run, sink)]
+  const model = comparer.modelOf(sink)
+  const rows = comparer.rowsOf(run, sink)
   return columnsOf(rows).flatMap(column => {
     const reason = model.times?.includes(column) ? undefined : whyUncompared(model, column)
     return reason === 'varies' || reason === 'generated' ? { sink, column } : []

@@ -129,7 +129,8 @@ export function shortTopicsEvidence(
   { trial, reference }: ComparedRuns,
 ): Pick<StateEvidence, 'shortTopics'> {
   const short = [...trial.intermediate].flatMap(sink => {
-    const [expected, actual] = [comparer.rowsOf(reference, sink).length, comparer.rowsOf(trial, sink).length]
+    const expected = comparer.rowsOf(reference, sink).length
+    const actual = comparer.rowsOf(trial, sink).length
     return actual < expected ? { place: sink, expected, actual } : []
   })
   return short.length === 0 ? {} : { shortTopics: short }

@@ -100,13 +100,15 @@ export function stateResult(state: ComparedState, suspects: Suspects): StateResu
 function classify(state: ComparedState, suspects: Suspects) {
   const { comparer, sinks, hasFindings, actual: trial, expected: reference } = state
   const { selection, cachedTopics } = state.references
-  const [inOtherOrders, withOtherSteps] = [[...state.inOtherOrders], [...state.withOtherSteps]]
+  const inOtherOrders = [...state.inOtherOrders]
+  const withOtherSteps = [...state.withOtherSteps]
   const runs = { trial, reference, sinks, selection, inOtherOrders, withOtherSteps }
   const differing = [...suspects].map(([sink, rowDifferences]) => {
     const hasDoubtfulExplanation = withOtherSteps.some(
       run => plausibilityOf(run, sink, state) === 'doubtful' && state.differencesFrom(run, sink).length === 0,
     )
-    const [behaviour, mayBeBatched] = [state.behaviourOf(sink), state.mayBeBatched.get(sink)]
+    const behaviour = state.behaviourOf(sink)
+    const mayBeBatched = state.mayBeBatched.get(sink)
     return { sink, rowDifferences, behaviour, mayBeBatched, hasDoubtfulExplanation }
   })
   return classifyDifferences(differing, runs, { comparer, cachedTopics, hasFindings })

@@ -111,7 +111,8 @@ function changesOnlyOffsets(plain: Rows, gapped: Rows, moved: Rows, gaps: number
     // A digest of the position, such as a name-based UUID, changes in every row when the log starts later.
     if (plain.length === gapped.length && valuesBefore!.every(one => DIGEST.test(one) && !valuesMoved!.includes(one)))
       return true
-    const [before, after] = [textAndNumbersIn(plain), textAndNumbersIn(gapped)]
+    const before = textAndNumbersIn(plain)
+    const after = textAndNumbersIn(gapped)
     if (before.length !== after.length) return false
     const rises = before.flatMap((part, index) => (part === after[index] ? [] : Number(after[index]) - Number(part)))
     const hasMoved = textAndNumbersIn(moved).join() !== before.join()

@@ -49,7 +49,8 @@ export function clocksOf(env: Pick<Env, 'now' | 'wallClock'>) {
     if (since !== undefined && !Array.isArray(since)) throw invalidType('time', 'an instance of Array', since)
     if (since !== undefined) validateNumber(since.length, 'time', 2, 2)
     const now = clock.now()
-    const [seconds, nanoseconds] = [Math.floor(now / US_PER_SECOND), (now % US_PER_SECOND) * NS_PER_US]
+    const seconds = Math.floor(now / US_PER_SECOND)
+    const nanoseconds = (now % US_PER_SECOND) * NS_PER_US
     if (since === undefined) return [seconds, nanoseconds]
     const passed = nanoseconds - since[1]
     return passed < 0 ? [seconds - since[0] - 1, passed + NS_PER_SECOND] : [seconds - since[0], passed]

@@ -44,7 +44,8 @@ export function isSupportedLocale(locales: Intl.LocalesArgument): boolean {
 /** For a function whose argument with this index is its locale. */
 function localeHandler(index: number): ProxyHandler<Function> {
   const withLocale = (given: unknown[]): unknown[] => {
-    const [locale, own] = [currentLocale(), given[index] as Intl.LocalesArgument]
+    const locale = currentLocale()
+    const own = given[index] as Intl.LocalesArgument
     if (locale !== undefined && (own === undefined || !isSupportedLocale(own))) given[index] = locale
     return given
   }
@@ -57,7 +58,8 @@ function localeHandler(index: number): ProxyHandler<Function> {
 /** The text of a date ends with the name of the time zone, in the language of the locale. */
 const DATE_TEXT_HANDLER: ProxyHandler<Function> = {
   apply(original, date: Date) {
-    const [text, locale] = [Reflect.apply(original, date, []) as string, currentLocale()]
+    const text = Reflect.apply(original, date, []) as string
+    const locale = currentLocale()
     if (locale === undefined || !text.endsWith(')')) return text
     const parts = new Intl.DateTimeFormat(locale, { timeZoneName: 'long' }).formatToParts(date)
     return `${text.slice(0, text.indexOf('('))}(${parts.find(({ type }) => type === 'timeZoneName')!.value})`

@@ -233,7 +233,8 @@ const abortError = ({ reason }: AbortSignal): Error =>
 
 /** Implements the promise form of `setInterval`. Ticks that occur while the consumer is busy are queued. */
 async function* ticks<T>(begin: (tick: () => void) => Timeout, value: T, { signal, ref = true }: Signalled = {}) {
-  let [missed, wake] = [0, (): void => {}]
+  let missed = 0
+  let wake = (): void => {}
   const timer = begin(() => (missed++, wake()))
   const abort = (): void => (timer.close(), wake())
   if (!ref) timer.unref()

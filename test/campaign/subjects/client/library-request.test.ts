@@ -32,7 +32,8 @@ it.each([
 it('takes conditions and calls only from a token', () => {
   const added = { conditions: { backlog: 7 }, calls: ['seek'] } as const
   const flags = { conditions: 'offsetGaps', calls: 'all' }
-  const [first, second] = [libraryToken(FAILURE), libraryToken({ ...FAILURE, ...added })]
+  const first = libraryToken(FAILURE)
+  const second = libraryToken({ ...FAILURE, ...added })
   expect(requestOf(flags, first)).toMatchObject({ only: [0], swept: [], conditions: undefined, calls: [] })
   expect(requestOf(flags, second)).toMatchObject({ only: [0], swept: [], ...added })
   for (const damaged of [`c1${first.slice(2, -4)}`, libraryToken({ ...FAILURE, conditions: { backlog: -1 } })])

@@ -103,7 +103,8 @@ describe('the sweep of a library', () => {
     expect(await sweep([], { faults: ['kill', 'cut'] }, timeMs)).toMatchObject({ verdict, sweep: { cutShort: 'time' } })
   })
 
-  const [GAPS, BACKLOG] = [{ offsetGaps: 1 }, { backlog: 9 }]
+  const GAPS = { offsetGaps: 1 }
+  const BACKLOG = { backlog: 9 }
 
   it('gives each condition a run of its own, after the basic faults', async () => {
     const result = await sweep([], { faults: ['kill', 'cut'], swept: [GAPS, BACKLOG] })

@@ -38,7 +38,8 @@ function failuresOf(
     const env = { node, incarnation: 0, now: () => 0, observe: () => -1 } as unknown as Env
     return new ProcessHistory(env, recorder.client(node), reported)
   }
-  const [producer, consumer] = [processOf('producer'), processOf('consumer-1')]
+  const producer = processOf('producer')
+  const consumer = processOf('consumer-1')
   producer.take({ kind: 'acknowledged', key, offset: 2, value: '1.1' })
   producer.take({ kind: 'acknowledged', key, offset: lastAcknowledged, value: '1.3' })
   const data = { records: Buffer.concat(LOG.map(batchOf)), abortedTransactions: [{ producerId: 7, firstOffset: 2 }] }

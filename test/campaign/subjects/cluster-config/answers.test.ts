@@ -22,7 +22,10 @@ import {
   withSettings,
 } from './described.ts'
 
-const [SURVIVES, STOPS, LOSES, LOSES_AND_STOPS] = ['kept continue', 'kept stop', 'lost continue', 'lost stop']
+const SURVIVES = 'kept continue'
+const STOPS = 'kept stop'
+const LOSES = 'lost continue'
+const LOSES_AND_STOPS = 'lost stop'
 const ONE_COPY = {
   offsetsTopicReplicationFactor: 1,
   transactionStateLogReplicationFactor: 1,

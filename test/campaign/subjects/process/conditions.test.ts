@@ -194,7 +194,8 @@ describe.skipIf(process.platform === 'win32')('a real process', () => {
   variants.each(MISTAKES)(
     'with the bug $mistake fails only under $conditions, where the correct program passes',
     async one => {
-      const [wrong, correct] = [await runnerOf(one), await runnerOf({ ...one, mistake: '' })]
+      const wrong = await runnerOf(one)
+      const correct = await runnerOf({ ...one, mistake: '' })
       const withoutConditions = await wrong({})
       const runs = [
         withoutConditions,

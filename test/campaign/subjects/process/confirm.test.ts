@@ -31,7 +31,8 @@ describe('the confirmation of a loss', () => {
     { losses: [1, 4, 4, 4, 4, 1, 0, 1, 1], sizes: [1, 4, 1, 1, 1, 1], failed: 4 },
   ])('takes runs of $sizes experiments if the experiments lose $losses records', async ({ losses, sizes, failed }) => {
     const found = runLosing(losses.slice(0, 1))
-    const [left, started] = [[...losses], [] as number[]]
+    const left = [...losses]
+    const started = [] as number[]
     const confirmed = await confirm(found, failuresOf(found)[0]!, {
       isDefaultCheck: true,
       shrinks: false,
@@ -82,7 +83,8 @@ describe('the confirmation of a loss', () => {
     [{ deadline: 0 }, { failed: 0, runs: 0, cutShort: 'time' }],
     [{ confirmsUntil: 0 }, { failed: 0, runs: 0, cutShort: 'time' }],
   ])('starts no run if the limit %j has passed, and returns %j', async (limits, ending) => {
-    const [found, run] = [runLosing([1]), vi.fn(async () => runLosing([1]))]
+    const found = runLosing([1])
+    const run = vi.fn(async () => runLosing([1]))
     const how = { isDefaultCheck: true, shrinks: false, ...limits, run }
     expect(await confirm(found, failuresOf(found)[0]!, how)).toMatchObject(ending)
     expect(run).toHaveBeenCalledTimes(ending.runs)

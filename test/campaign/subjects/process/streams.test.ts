@@ -6,7 +6,9 @@ import { planSweep } from '../../../../src/plan/sweep/plan-sweep.ts'
 import { processBaselineOf } from '../../../../src/campaign/subjects/process/process-baseline.ts'
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
 
-const [WRITE, READ, OUTPUT] = ['Produce a-key-repartition', 'Fetch a-key-repartition', 'Produce totals (no id)']
+const WRITE = 'Produce a-key-repartition'
+const READ = 'Fetch a-key-repartition'
+const OUTPUT = 'Produce totals (no id)'
 const TRANSACTION = ['TxnOffsetCommit', 'EndTxn']
 
 /** The record comes 20 s after the join, and waits for 10 s in the cache before its output. */

@@ -164,7 +164,8 @@ it('a confirmation tries the suspected fault first, and does not blame it if the
 })
 
 it.each([0, 1])("a worker thread's violation is a failure after %i valid repetitions", runs => {
-  const [{ scheduler, failures }, run] = [sweep(runs === 0), runWith(LOSS)]
+  const { scheduler, failures } = sweep(runs === 0)
+  const run = runWith(LOSS)
   const tried = Array(runs).fill({ experiment: KILL, verdict: 'valid' })
   failures.addWorkerFailures([{ tried: [], failure: unconfirmedViolation(run, failuresOf(run)[0]!) }], tried, scheduler)
   expect(failures.confirmed).toMatchObject([{ failed: 0, runs }])

@@ -31,7 +31,9 @@ it.each([
 function sweepOf({ recordMs = 0, timeMs = 0, skipsRisks = false, conditions = {} }) {
   const workload = defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }], conditions })
   const baseline = { points: [], recordMs }
-  const [faults, runs, warn] = [BASIC_FAULTS, [] as RunRequest['conditions'][], vi.fn()]
+  const faults = BASIC_FAULTS
+  const runs = [] as RunRequest['conditions'][]
+  const warn = vi.fn()
   const service = { definition: commandOf(workload)!.definition, facts: workload.facts, baseline, faults, instances: 1 }
   const sweep = new SweepConditions(service as never, { faults, skipsRisks, warn } as never, {
     scheduler: new Scheduler({ name: 'a', capabilities: [], async run() {} }, { timeMs }),

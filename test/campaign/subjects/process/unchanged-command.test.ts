@@ -45,7 +45,8 @@ it.each<[string, string, object]>([
 ])('a sweep whose runs are %s uses these commands: %s (%#)', async (verdicts, expected, options) => {
   const subject = new ProcessSubject(workload, { seed: 'a', faults: ['kill'], jobs: 1, switches: {}, ...options })
   const { runner } = subject
-  const [waiting, commands] = [verdicts.split(' '), [] as string[]]
+  const waiting = verdicts.split(' ')
+  const commands = [] as string[]
   vi.spyOn(runner, 'start').mockImplementation(async ({ speedsUpUntil = runner.speedsUpUntil }) => {
     commands.push(speedsUpUntil > Date.now() ? 'faster' : 'unchanged')
     if (waiting.length === 0) throw new TrialError('config', 'the test has no further run')

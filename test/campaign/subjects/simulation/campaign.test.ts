@@ -51,10 +51,8 @@ describe('a campaign', () => {
     expect(two.totals.trials).toBe(6)
     expect(new Set(two.digests).size).toBe(6)
     expect((await campaign({ jobs: 1 })).digests).toEqual(two.digests)
-    const [first, second] = [
-      await campaign({ shard: { index: 0, of: 2 } }),
-      await campaign({ shard: { index: 1, of: 2 } }),
-    ]
+    const first = await campaign({ shard: { index: 0, of: 2 } })
+    const second = await campaign({ shard: { index: 1, of: 2 } })
     expect([...first.digests, ...second.digests].sort()).toEqual(two.digests)
     expect((await campaign({ baseSeed: 'other' })).digests).not.toEqual(two.digests)
   })

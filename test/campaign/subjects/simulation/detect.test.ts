@@ -9,7 +9,8 @@ const CLIENTS = { checkers: ['black-box'], jobs: 1, timeMs: 0 } as const
 
 it('finds a shallow defect soon, and the same trial again', NIGHTLY, async () => {
   const search = (): ReturnType<typeof detect> => detect('KAFKA-5494', { ...CLIENTS, baseSeed: 'detect-1', trials: 20 })
-  const [first, second] = [await search(), await search()]
+  const first = await search()
+  const second = await search()
   expect(first).toMatchObject({ trials: 2, tried: 2, anomaly: 'duplicate', unrelated: [] })
   expect(second.trials).toBe(first.trials)
 })

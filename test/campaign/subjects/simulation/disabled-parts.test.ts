@@ -11,8 +11,11 @@ const FIELDS = {
   feeds: [{ name: 'orders', vary: true, value: (id: number) => JSON.stringify({ id, amount: 5 }) }],
 }
 const STATED = { conditions: { backlog: 50 } }
-const [MIXED, PATHS] = ['mixed input in experiments', 'error paths']
-const [BOUNDS, RANDOM, PROBES] = ['trials at the bounds', 'random conditions and variants', 'probes for risks']
+const MIXED = 'mixed input in experiments'
+const PATHS = 'error paths'
+const BOUNDS = 'trials at the bounds'
+const RANDOM = 'random conditions and variants'
+const PROBES = 'probes for risks'
 
 it.each([
   [{}, STATED, []],

@@ -80,7 +80,8 @@ describe('a campaign that ends with its schedules', () => {
         const jobs = (await Promise.all(Array.from({ length: threads }, host.nextJob))).flatMap(job => job ?? [])
         if (jobs.length === 0) return
         for (const job of jobs.reverse()) {
-          const [turn, length] = [Math.floor(job.index / lengths.length), lengths[job.index % lengths.length]]
+          const turn = Math.floor(job.index / lengths.length)
+          const length = lengths[job.index % lengths.length]
           const known = turn > 0 && length !== undefined && { scheduleLength: length }
           const end = turn >= (length ?? Infinity) && { isAbandoned: true as const }
           host.onResult({ ...withoutResult(job, 0), verdict: 'valid', ...known, ...end })

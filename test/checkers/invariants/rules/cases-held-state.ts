@@ -8,7 +8,8 @@ const MEMBER = { groupId: 'g', memberId: 'm' }
 const COORDINATED = { ...ORDERS, coordinatorEpoch: 3 }
 const TRANSACTION = { transactionalId: 't' }
 const RECORD = { firstOffset: 4, lastOffset: 4 }
-const [DISK, NEW_DISK] = ['b2xkb2xkb2xkb2xkb2xkbw', 'bmV3bmV3bmV3bmV3bmV3bg']
+const DISK = 'b2xkb2xkb2xkb2xkb2xkbw'
+const NEW_DISK = 'bmV3bmV3bmV3bmV3bmV3bg'
 
 const share = (wire: Wire, change: ObservationOf<'share-records'>['change']): Wire =>
   wire.see('share-records', { ...ORDERS, ...MEMBER, ...RECORD, change })

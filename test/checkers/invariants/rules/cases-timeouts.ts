@@ -9,7 +9,8 @@ import { ORDERS, type RuleCase, type Wire } from './wire-fixture.ts'
 const MEMBER = { groupId: 'g', memberId: 'm' }
 const RECORD = { firstOffset: 4, lastOffset: 4 }
 const OF_GROUP = partitionForId('g', DEFAULT_SERVER_CONFIG.offsetsTopicNumPartitions)
-const [ACCEPT, RENEW] = [1, 4]
+const ACCEPT = 1
+const RENEW = 4
 const LONG_MS = 200_000
 
 const load = (wire: Wire, partition = OF_GROUP): Wire =>

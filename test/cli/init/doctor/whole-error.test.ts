@@ -10,7 +10,8 @@ const calls = (count: number) =>
   Array.from({ length: count }, (_, at) => `\tat org.library.Class.call${'x'.repeat(at)}()`)
 
 it('keeps the causes of an exception of the JVM, without the outer calls', () => {
-  const [error, cause] = ['ERROR Application run failed', 'Caused by: java.lang.IllegalStateException: no host']
+  const error = 'ERROR Application run failed'
+  const cause = 'Caused by: java.lang.IllegalStateException: no host'
   const lines = ended('INFO Starting', error, ...calls(80), cause, ...calls(40), '\t... 12 more')
   expect(lines).toEqual([error, calls(1)[0], cause])
 })

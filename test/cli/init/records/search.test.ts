@@ -17,7 +17,8 @@ function learned(body: string, files: Readonly<Record<string, string>> = {}) {
   const source = instrument('/shop/main.js', `function handle(e, headers, key, write, kept, Ajv) { ${body} }`)
   const handle = new Function(WATCHER, '...given', `${source}; handle(...given)`)
   const kept = new Map<unknown, unknown>()
-  let [id, earlier] = [1_500_000, [] as readonly SideEffect[]]
+  let id = 1_500_000
+  let earlier = [] as readonly SideEffect[]
   const outcomeOf = (shape: Shape): Outcome => {
     const watcher = new Watcher(shape, ++id)
     const written: SideEffect[] = []
@@ -30,7 +31,8 @@ function learned(body: string, files: Readonly<Record<string, string>> = {}) {
       isFatal = true
     }
     const { reads, demands, ideas, objections, coverage, errors } = watcher
-    const [before, sideEffects] = [earlier, (earlier = written.filter(({ text }) => text.includes(String(id))))]
+    const before = earlier
+    const sideEffects = (earlier = written.filter(({ text }) => text.includes(String(id))))
     const error = errors.length > 0 ? (errors[0] as Error).message : undefined
     const seen = { id, reads, demands, ideas, coverage, sideEffects, error, isFatal, writes: written.length }
     const rows = { neededRows: [], missedRows: [], otherRows: [], onlyReads: false }

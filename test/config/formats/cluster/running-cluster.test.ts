@@ -16,7 +16,9 @@ import { described } from './server-files.ts'
 
 const captured = (name: string): string => readFileSync(new URL(`captured/${name}.txt`, import.meta.url), 'utf8')
 const snapshot = captured('snapshot')
-const [brokers, quorum, replication] = [captured('brokers'), captured('quorum'), captured('replication')]
+const brokers = captured('brokers')
+const quorum = captured('quorum')
+const replication = captured('replication')
 const topics = captured('topics') + described('__consumer_offsets', ['1,2,3'])
 const NEEDED = { brokers, topics, quorum, features: captured('features') }
 const ALL = { ...NEEDED, configs: captured('topic-configs'), versions: captured('versions') }

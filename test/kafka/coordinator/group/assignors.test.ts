@@ -89,7 +89,8 @@ describe('uniform', () => {
             Array.from({ length: after }, (_, i) => member(`m${i}`, ['t'], first.get(`m${i}`) ?? NO_PARTITIONS)),
             counts,
           )
-          const [smallest, largest] = [Math.min(...sizes(second)), Math.max(...sizes(second))]
+          const smallest = Math.min(...sizes(second))
+          const largest = Math.max(...sizes(second))
           expect(largest - smallest).toBeLessThanOrEqual(1)
           // A member keeps every partition that its share still allows.
           for (const [memberId, assignment] of second) {

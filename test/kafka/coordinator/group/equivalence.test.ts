@@ -97,7 +97,8 @@ test(
       // At every third operation, followers lag behind.
       coordinator.logs.commitsAtOnce = i % 3 !== 0
       step(coordinator)
-      const [state, committed] = [coordinator.state, coordinator.committed]
+      const state = coordinator.state
+      const committed = coordinator.committed
       if (state.digest !== committed.digest) ahead++
       for (const [live, again] of [
         [state, replayed(coordinator, false)],

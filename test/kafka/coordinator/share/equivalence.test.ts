@@ -155,7 +155,8 @@ test('replays of the log and of its committed prefix give their states after eac
     // At every third operation, followers lag behind.
     bench.logs.commitsAtOnce = i % 3 !== 0
     step(bench)
-    const [state, committed] = [bench.state, bench.committed]
+    const state = bench.state
+    const committed = bench.committed
     if (state.digest !== committed.digest) ahead++
     for (const [live, again] of [
       [state, bench.replayed(false)],

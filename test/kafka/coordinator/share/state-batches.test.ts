@@ -40,7 +40,8 @@ it('says of each offset what ranks highest, in disjoint batches that cannot be j
       expect(byOffset(combined, 0)).toEqual(byOffset(batches, start))
       expect(combineBatches([...batches].reverse(), start)).toEqual(combined)
       for (let at = 1; at < combined.length; at++) {
-        const [before, after] = [combined[at - 1]!, combined[at]!]
+        const before = combined[at - 1]!
+        const after = combined[at]!
         expect(after.firstOffset).toBeGreaterThan(before.lastOffset)
         if (after.firstOffset === before.lastOffset + 1)
           expect([after.deliveryState, after.deliveryCount]).not.toEqual([before.deliveryState, before.deliveryCount])

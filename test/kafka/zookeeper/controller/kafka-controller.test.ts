@@ -90,10 +90,12 @@ describe('the controller', LONG, () => {
 
   it('resigns when its session expires, drops queued requests, and registers its broker again', () => {
     const world = cluster()
-    const [old, epoch] = [world.active, world.epochOf(4)]
+    const old = world.active
+    const epoch = world.epochOf(4)
     const resume = world.stall(4)
     void old.listPartitionReassignments({ timeoutMs: 0, topics: null })
-    const [dropped, refused] = [world.propose([1, 2]), old.listPartitionReassignments({ timeoutMs: 0, topics: null })]
+    const dropped = world.propose([1, 2])
+    const refused = old.listPartitionReassignments({ timeoutMs: 0, topics: null })
     const heal = world.cut(hostOf(4))
     world.run(1_600)
     heal()
@@ -367,7 +369,8 @@ describe.each([false, true])('a known issue (fixed: %s)', LONG, isFixed => {
   })
 
   it('last-replica-standing: the last member leads after a clean restart, and if no other is trusted', () => {
-    const [clean, unclean] = [lastStanding(), lastStanding()]
+    const clean = lastStanding()
+    const unclean = lastStanding()
     clean.startBroker(1)
     for (const id of [1, 2]) unclean.startBroker(id, 'unclean')
     expect([clean.state().leader, unclean.state().leader]).toEqual([1, 1])

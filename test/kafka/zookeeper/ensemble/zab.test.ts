@@ -6,7 +6,9 @@ import { oneIn } from '../../../long.ts'
 import { create, divergedServers, Ensemble, read, setData, type TestClient } from './ensemble.ts'
 
 /** In a fresh ensemble the highest id leads. */
-const [A, B, LEADER] = ['zookeeper-201', 'zookeeper-202', 'zookeeper-203'] as const
+const A = 'zookeeper-201'
+const B = 'zookeeper-202'
+const LEADER = 'zookeeper-203'
 
 function started(options: Partial<SimulationOptions> = {}, settings = {}): [Ensemble, TestClient] {
   const ensemble = new Ensemble(3, options, settings)

@@ -72,7 +72,8 @@ describe('a session', () => {
 
   it('expires behind a partition, and learns it only from a server', () => {
     const ensemble = new Ensemble(3)
-    const [owner, other] = [ensemble.connect(), ensemble.connect()]
+    const owner = ensemble.connect()
+    const other = ensemble.connect()
     owner.call(create('/e', 'ephemeral'))
     other.call(setData('/', 'barrier'))
     other.call(read('exists', '/e', true))
@@ -90,7 +91,8 @@ describe('a session', () => {
 
   it('takes its ephemeral znodes along when it is closed, and closes without a server too', () => {
     const ensemble = new Ensemble(3)
-    const [owner, other] = [ensemble.connect(), ensemble.connect()]
+    const owner = ensemble.connect()
+    const other = ensemble.connect()
     owner.session.submit(create('/e', 'ephemeral'))
     ensemble.resultOf(owner.session.close())
     expect(other.call(create('/e')).code).toBe('OK')
@@ -119,7 +121,8 @@ describe('a session', () => {
 
   it('gets, after a reconnect, each event that it missed, and keeps its other watches', () => {
     const ensemble = new Ensemble(3)
-    const [watcher, writer] = [ensemble.connect(), ensemble.connect()]
+    const watcher = ensemble.connect()
+    const writer = ensemble.connect()
     for (const path of ['/data', '/gone', '/parent', '/same']) watcher.call(create(path))
     for (const path of ['/data', '/gone', '/new', '/same']) watcher.call(read('exists', path, true))
     watcher.call(read('getChildren', '/parent', true))

@@ -30,7 +30,8 @@ it('leaves out only empty pages of the caches, and constants that no statement c
   const database = await createDatabase('create table t (id int primary key); insert into t values (1)')
   const sessions = new Sessions(database)
   const { processes } = database
-  const [first, second] = [processes.all[0]!, processes.all[1]!]
+  const first = processes.all[0]!
+  const second = processes.all[1]!
   const constants = (): Buffer => Buffer.from(new Uint8Array(first.memory.buffer, ...first.constants))
   const before = constants()
   processes.use(first)

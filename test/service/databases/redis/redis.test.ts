@@ -43,7 +43,8 @@ describe('Redis in a trial', LONG, () => {
   it.each(['2', '3'])('responds with the bytes of a plain server in RESP%s', version => {
     const plain = new RealServer('Redis')
     plain.start(redisProgram().path, ['--port', '0', '--unixsocket', 's', '--save', ''])
-    const [wire, world] = [plain.connect('s', resp.endOfReply), new World(server)]
+    const wire = plain.connect('s', resp.endOfReply)
+    const world = new World(server)
     const direct = (line: string) => (wire.write(resp.toBytes(resp.encodeCommand(resp.wordsOf(line)))), wire.read())
     const redis = world.connect()
     direct(`HELLO ${version}`)
@@ -111,7 +112,10 @@ describe('Redis in a trial', LONG, () => {
 
   it('serves waiting commands in their order, and ends them after virtual timeouts', () => {
     const world = new World(server)
-    const [first, second, reader, redis] = [world.connect(), world.connect(), world.connect(), world.connect()]
+    const first = world.connect()
+    const second = world.connect()
+    const reader = world.connect()
+    const redis = world.connect()
     redis('XADD s 1-1 old 1')
     expect([first('BLPOP q 0'), second('BRPOP q 20'), reader('XREAD BLOCK 0 STREAMS s $')]).toEqual(
       Array(3).fill(undefined),
@@ -126,7 +130,8 @@ describe('Redis in a trial', LONG, () => {
 
   it('publishes messages and expiries, and ends a WATCH when its key expires', () => {
     const world = new World(server)
-    const [listener, redis] = [world.connect(), world.connect()]
+    const listener = world.connect()
+    const redis = world.connect()
     listener('PSUBSCRIBE n* *s ne* __keyevent@0__:*')
     expect(redis('PUBLISH news hello')).toBe(3)
     expect(listener.received()).toEqual(['*s', 'n*', 'ne*'].map(pattern => ['pmessage', pattern, 'news', 'hello']))

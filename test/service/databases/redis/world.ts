@@ -62,7 +62,8 @@ export class World {
   }
 
   connect() {
-    const [host, framer] = [`client-${++this.clients}`, new Framer(resp.endOfReply)]
+    const host = `client-${++this.clients}`
+    const framer = new Framer(resp.endOfReply)
     let write = (_: Buffer): void => {}
     this.simulation.addMachine(host)
     this.simulation.machine(host).start(env => {

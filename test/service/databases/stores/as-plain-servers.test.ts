@@ -22,7 +22,9 @@ describe('a replacement with upsert', LONG, () => {
 
   /** Responses and change events, with ids that are numbered by their first appearance. */
   function outcome(commands: readonly Document[], isTrial: boolean): unknown {
-    const [$db, lsid, ids] = [`d${++databases}`, mongod.newSession(), [] as string[]]
+    const $db = `d${++databases}`
+    const lsid = mongod.newSession()
+    const ids = [] as string[]
     let count = 0
     const newId = () => new (bson().ObjectId)(String(++count).padStart(24, 'f'))
     const pins = { now: new Date(0), newId, newTimestamp: expect.unreachable, refuse: expect.unreachable }

@@ -37,7 +37,8 @@ it(
   LONG,
   async () => {
     const { server, ask } = echo()
-    const [large, pid] = ['x'.repeat(2_000_000), ask('pid')]
+    const large = 'x'.repeat(2_000_000)
+    const pid = ask('pid')
     expect(ask(large) === large).toBe(true)
     expect(statSync(server.folder).mode & 0o777).toBe(0o700)
     expect(await isRunning(pid)).toBe(true)

@@ -27,7 +27,8 @@ function agreesWith(LC_ALL: string): string {
 }
 
 it('gives programs, clients and checks their own locale on a Turkish machine', LONG, async () => {
-  const [cwd, english] = [emptyFolder(), agreesWith('en_US.UTF-8')]
+  const cwd = emptyFolder()
+  const english = agreesWith('en_US.UTF-8')
   writeFileSync(join(cwd, 'english.cjs'), `console.log('english', ${english}); process.exit()`)
   writeFileSync(join(cwd, 'german.cjs'), `console.log('german', ${agreesWith('de_DE.UTF-8')}); process.exit()`)
   writeFileSync(

@@ -79,7 +79,8 @@ work()
 setTimeout(() => { try { process.exit() } finally { fs.writeFileSync('/tmp/late', ''); print('late') } }, 100)`,
   })
   await run()
-  const [written, called] = [lines['alone']!.length, calls.length]
+  const written = lines['alone']!.length
+  const called = calls.length
   expect(written).toBeGreaterThan(2)
   await run()
   expect([lines['alone']!.length, calls.length]).toEqual([written, called])

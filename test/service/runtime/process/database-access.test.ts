@@ -52,7 +52,8 @@ describe.skipIf(process.platform !== 'linux')('on Linux', () => {
   })
 
   it.skipIf(process.getuid?.() !== 0)('another user is admitted only if the service runs as that user', async () => {
-    const [groups, refused] = [new Set<number>(), [] as unknown[]]
+    const groups = new Set<number>()
+    const refused = [] as unknown[]
     const socket = await accepted(port => {
       const script = `process.setuid(54321); net.connect(${port}, '127.0.0.1').resume()`
       groups.add(spawn(process.execPath, ['-e', script], { detached: true, stdio: 'ignore' }).pid!)

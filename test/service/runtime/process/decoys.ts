@@ -30,8 +30,11 @@ export interface Machine {
 }
 
 export async function trialOn({ decoys, without, prefix = [] }: Machine, cwd: string, ...args: readonly string[]) {
-  const [machine, processes, tools] = [await machines.take(), await Processes.open(), emptyFolder()]
-  const [reached, lines] = [[] as string[], [] as string[]]
+  const machine = await machines.take()
+  const processes = await Processes.open()
+  const tools = emptyFolder()
+  const reached = [] as string[]
+  const lines = [] as string[]
   if (without !== undefined) writeFileSync(join(tools, without), '#!/bin/sh\nexit 1\n', { mode: 0o755 })
   machine.listener = {
     lost: error => void reached.push(error.message),

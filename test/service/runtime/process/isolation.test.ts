@@ -62,7 +62,8 @@ describe.skipIf(process.platform !== 'linux')('an isolated process', LONG, () =>
 
   it('reaches no port and no Unix socket of this machine, and its refused connections are reported', async () => {
     const path = join(emptyFolder(), 'a server')
-    const [tcp, unix] = [await realServer(), await realServer({ path })]
+    const tcp = await realServer()
+    const unix = await realServer({ path })
     const { lines, refused } = await run(`await get('http://127.0.0.1:${tcp.port}')
       await send(${JSON.stringify(path)}, 'GET / HTTP/1.0\\r\\n\\r\\n')
       await send({ host: 'queue.test', port: 5673 }, 'AMQP\\0\\0\\x09\\x01')`)

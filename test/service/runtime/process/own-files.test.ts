@@ -46,7 +46,10 @@ interface Layout {
 
 /** The service notes what it finds at its start, and then overwrites all that it can reach. */
 function user({ home = 'home', tmp, isolate }: Layout = {}) {
-  const [all, elsewhere, notes, temporary] = [emptyFolder(), emptyFolder(), join(emptyFolder(), 'seen'), emptyFolder()]
+  const all = emptyFolder()
+  const elsewhere = emptyFolder()
+  const notes = join(emptyFolder(), 'seen')
+  const temporary = emptyFolder()
   const cwd = join(all, 'shop/billing')
   const service = {
     name: 'a',

@@ -55,10 +55,14 @@ export async function withSession(
   const topics = [{ name: 'orders', partitions: 1 }]
   const cold = servedPlan({ brokers: 3, topics, server: COMMAND_SERVER, seed: 's', beyondBudget: false }, Date.now())
   const plan = { ...cold, timing: { ...cold.timing, warmsUp: true } }
-  const [lines, calls, observed, errors] = [[] as string[], [] as OutsideCall[], [] as Observation[], [] as unknown[]]
+  const lines = [] as string[]
+  const calls = [] as OutsideCall[]
+  const observed = [] as Observation[]
+  const errors = [] as unknown[]
   const outside: Outside = new Map()
   const runtime = commandRuntime(definition, folder)
-  let [clock, running]: [LiveClock?, RunningTrial?] = []
+  let clock: LiveClock | undefined
+  let running: RunningTrial | undefined
   const network = await chooseNetwork({ definition, programs, folder }, {}, () => {})
   const real = realProcesses(
     { definition, programs, folder, network, isChecked, speedsUpStarts, brokers: brokersOf(plan.cluster) },

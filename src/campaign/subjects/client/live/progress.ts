@@ -56,7 +56,8 @@ export async function awaitRecovery(
   recoveryMs: Millis,
   since = 'the last fault',
 ): Promise<LibraryStall | undefined> {
-  const [idle, sinceFaults] = [watchProgress(cluster), watchPartitions(cluster)]
+  const idle = watchProgress(cluster)
+  const sinceFaults = watchPartitions(cluster)
   const hasRecovered = (): boolean => idle() === undefined
   if (await cluster.until(hasRecovered, recoveryMs * (1 - LAST_SHARE))) return undefined
   const lately = watchPartitions(cluster)

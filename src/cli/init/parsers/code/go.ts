@@ -74,9 +74,11 @@ class GoReader {
   private composite(node: TreeNode): Expression {
     const { source } = this
     const type = node.type === 'TypedLiteral' ? this.typeOf(node.children[0]) : undefined
-    const [items, named] = [[] as Expression[], new Map<string, Expression>()]
+    const items = [] as Expression[]
+    const named = new Map<string, Expression>()
     for (const element of (node.first('LiteralValue') ?? node).all('Element')) {
-      const [key, value] = [element.first('Key')?.children[0], this.visit(element.children.at(-1))]
+      const key = element.first('Key')?.children[0]
+      const value = this.visit(element.children.at(-1))
       if (key === undefined) items.push(value)
       else named.set(key.type === 'String' ? stringValue(key.text) : key.text, value)
     }
@@ -167,7 +169,8 @@ class GoReader {
   }
 
   private declareStruct(node: TreeNode, name: string): void {
-    const [fields, bases] = [[] as Variable[], [] as string[]]
+    const fields = [] as Variable[]
+    const bases = [] as string[]
     this.source.types.push({ name, fields, bases })
     for (const field of node.first('StructBody')?.all('FieldDecl') ?? []) {
       const type = this.typeOf(field.children.find(isType))

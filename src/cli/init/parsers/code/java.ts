@@ -156,7 +156,8 @@ class JavaReader {
 
   /** Declares the variables of a parameter or of a declaration, which may have several. */
   private variablesOf(node: TreeNode): readonly Variable[] {
-    const [annotations, [type]] = [this.annotationsOf(node), this.typesIn(node)]
+    const annotations = this.annotationsOf(node)
+    const [type] = this.typesIn(node)
     const isStatic = node.first('Modifiers')?.first('static', 'transient') !== undefined
     return (node.first('Definition') ? [node] : node.all('VariableDeclarator')).map(one => {
       const value = one.after('AssignOp') ?? one.first('ArgumentList')?.children[0]

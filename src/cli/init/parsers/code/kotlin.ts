@@ -68,7 +68,8 @@ class KotlinReader {
   }
 
   private modifiers(): { readonly annotations: readonly Expression[]; readonly words: readonly string[] } {
-    const [annotations, words] = [[] as Expression[], [] as string[]]
+    const annotations = [] as Expression[]
+    const words = [] as string[]
     for (;;) {
       const { at, text } = this.next
       const after = this.tokens[this.position + 1]
@@ -104,7 +105,8 @@ class KotlinReader {
   }
 
   private variable(annotations: readonly Expression[], isStatic = false): Variable {
-    const [at, name] = [this.next.at, this.take()]
+    const at = this.next.at
+    const name = this.take()
     const type = this.takes(':') ? this.type() : undefined
     const value = this.takes('=', 'by') ? this.expression() : undefined
     // A property with a getter stores no value, so it does not count as a field.
@@ -135,7 +137,7 @@ class KotlinReader {
   /** Reads type arguments. Returns none if the `<` turns out to be a comparison. */
   private typeArguments(): readonly TypeUse[] {
     if (this.next.text !== '<') return []
-    for (let [at, depth] = [this.position, 0]; at < this.tokens.length; at++) {
+    for (let at = this.position, depth = 0; at < this.tokens.length; at++) {
       const { is, text } = this.tokens[at]!
       if (is !== 'word' && !'<>,.?*:'.includes(text)) break
       depth += text === '<' ? 1 : text === '>' ? -1 : 0
@@ -146,7 +148,8 @@ class KotlinReader {
 
   private declareType(annotations: readonly Expression[], isEnum: boolean): void {
     const name = this.next.is === 'word' ? this.take() : 'Companion'
-    const [own, bases] = [[] as Variable[], [] as string[]]
+    const own = [] as Variable[]
+    const bases = [] as string[]
     this.source.types.push({
       name,
       outer: [...this.outer],
@@ -166,7 +169,9 @@ class KotlinReader {
     if (!this.takes('{')) return
     this.outer.push(name)
     for (let hasMore = isEnum; hasMore && !['}', ';'].includes(this.next.text); hasMore = this.takes(',')) {
-      const [declared, at, constant] = [this.modifiers(), this.next.at, this.take()]
+      const declared = this.modifiers()
+      const at = this.next.at
+      const constant = this.take()
       const value = this.takes('(') ? this.arguments().items[0] : undefined
       own.push(this.source.declare({ name: constant, at, value, annotations: declared.annotations }))
       if (this.takes('{')) this.block()

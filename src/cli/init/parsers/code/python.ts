@@ -57,7 +57,8 @@ class PythonReader {
         return source.add('other', at, { text: node.text })
       case 'MemberExpression':
       case 'AttributePattern': {
-        const [of, index] = [this.visit(children[0]), node.first('Subscript')]
+        const of = this.visit(children[0])
+        const index = node.first('Subscript')
         if (index !== undefined) return source.add('index', at, { of, items: each(index.children) })
         return node.all('PropertyName').reduce((owner, { text }) => source.add('member', at, { of: owner, text }), of)
       }
@@ -112,7 +113,8 @@ class PythonReader {
   }
 
   private argumentsOf(list: TreeNode | undefined): Pick<Expression, 'items' | 'named'> {
-    const [items, named] = [[] as Expression[], new Map<string, Expression>()]
+    const items = [] as Expression[]
+    const named = new Map<string, Expression>()
     for (const part of partsOf(list))
       if (part[1]?.type === 'AssignOp' || part[0]!.text === '**') named.set(part[0]!.text, this.visit(part.at(-1)))
       else items.push(this.withLoops(part)[part[0]!.text === '*' ? 1 : 0] ?? this.visit(undefined))
@@ -175,7 +177,8 @@ class PythonReader {
   }
 
   private assignment(node: TreeNode): Variable | undefined {
-    const [target, given] = [node.children[0]!, node.after('AssignOp')]
+    const target = node.children[0]!
+    const given = node.after('AssignOp')
     const visited = node.children.filter(({ from }) => from >= (given?.from ?? Infinity)).map(one => this.visit(one))
     const value = node.all('AssignOp').length > 1 ? visited.at(-1) : visited[0]
     if (target.type !== 'VariableName')

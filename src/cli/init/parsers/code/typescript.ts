@@ -154,7 +154,8 @@ class TypeScriptReader {
   private property(node: Node): readonly [string, Expression] {
     if (node.type !== 'Property') return ['...', this.visit(node)]
     if (node.computed) this.visit(node.key)
-    const [name, value] = [keyOf(node.key), this.valueOf(node.value, keyOf(node.key))]
+    const name = keyOf(node.key)
+    const value = this.valueOf(node.value, keyOf(node.key))
     // The property is declared as a variable, because `TOPICS.orders` is looked up by its last name.
     if (value.is !== 'name') this.source.declare({ name, at: node.start, value, isStatic: true })
     return [name, value]
@@ -273,7 +274,8 @@ class TypeScriptReader {
       else if (member.type === 'PropertyDefinition' || member.type === 'TSPropertySignature') {
         const own = keyOf(member.key)
         const value = 'value' in member && member.value ? this.valueOf(member.value, own) : undefined
-        const [type, annotations] = [this.declaredType(member), this.annotationsOf(member)]
+        const type = this.declaredType(member)
+        const annotations = this.annotationsOf(member)
         fields.push(
           this.source.declare({ name: own, at: member.start, type, value, annotations, isStatic: member.static }),
         )

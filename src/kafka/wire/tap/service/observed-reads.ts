@@ -134,7 +134,8 @@ export class ObservedReads implements Subscriber<string> {
 /** A response begins with the batch that holds the fetched offset, which may begin before it. */
 function spanFrom(records: Uint8Array, from: number): Pick<FetchedSpan, 'firstOffset' | 'lastOffset'> | undefined {
   const batches = batchPositions(records).filter(at => !isControlOf(records, at) && lastOffsetOf(records, at) >= from)
-  const [first, last] = [batches[0], batches.at(-1)]
+  const first = batches[0]
+  const last = batches.at(-1)
   if (first === undefined || last === undefined) return undefined
   return { firstOffset: Math.max(from, baseOffsetOf(records, first)), lastOffset: lastOffsetOf(records, last) }
 }

@@ -74,7 +74,8 @@ export function runScript(server: RealServer, name: string, text: string): void 
     new Script(server, name).run(text)
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error
-    const [sentence, hint] = [`PostgreSQL refused ${name}: ${error.message}`, 'see `migrations` of `postgres`']
+    const sentence = `PostgreSQL refused ${name}: ${error.message}`
+    const hint = 'see `migrations` of `postgres`'
     // PostgreSQL's error has no field for the missing name, so the name is parsed from the message.
     const [, kind, missing] = MISSING.exec(error.message) ?? []
     if (missing === undefined) throw new TrialError('config', sentence, hint)

@@ -108,7 +108,8 @@ function curveKey(
   const d = scalarOf(randomSource, size)
   ecdh.setPrivateKey(d)
   const point = ecdh.getPublicKey()
-  const [x, y] = [point.subarray(1, 1 + size), point.subarray(1 + size)]
+  const x = point.subarray(1, 1 + size)
+  const y = point.subarray(1 + size)
   const key = { kty: 'EC', crv, d: text(d), x: text(x), y: text(y) }
   return realCrypto.createPrivateKey({ key, format: 'jwk' })
 }
@@ -123,7 +124,8 @@ export function scalarOf({ bytes }: RandomSource, size: number): Buffer {
 function rsaKey(randomSource: RandomSource, size: number, e: bigint): realCrypto.KeyObject {
   const half = Math.ceil(size / 2)
   for (;;) {
-    const [p, q] = [primeOf(randomSource, half), primeOf(randomSource, size - half)]
+    const p = primeOf(randomSource, half)
+    const q = primeOf(randomSource, size - half)
     const order = (p - 1n) * (q - 1n)
     if (p === q || order % e === 0n) continue
     const d = inverse(e, order)
@@ -142,7 +144,10 @@ function primeOf({ bytes }: RandomSource, size: number): bigint {
 }
 
 export function inverse(value: bigint, modulus: bigint): bigint {
-  let [a, b, x, y] = [modulus, value, 0n, 1n]
+  let a = modulus
+  let b = value
+  let x = 0n
+  let y = 1n
   while (b !== 0n) {
     const quotient = a / b
     ;[a, b, x, y] = [b, a - quotient * b, y, x - quotient * y]

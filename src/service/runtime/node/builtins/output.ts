@@ -81,7 +81,8 @@ function consoleOf(stdout: OutputStream, stderr: OutputStream, now: () => number
       const text = format(...given)
       stream.write(`${indentation}${indentation === '' ? text : text.replaceAll('\n', `\n${indentation}`)}\n`)
     }
-  const [log, error] = [writer(stdout), writer(stderr)]
+  const log = writer(stdout)
+  const error = writer(stderr)
   const group = (...given: Given): void => {
     if (given.length > 0) log(...given)
     indentation += '  '

@@ -43,7 +43,8 @@ function compress(stream: Internals, piece: Uint8Array): boolean {
     const left = piece.byteLength - from
     stream._handle.writeSync(flush, piece, from, left, target, 0, size)
     if (stream.destroyed) return false
-    const [free, unread] = [state[0]!, state[1]!]
+    const free = state[0]!
+    const unread = state[1]!
     stream.bytesWritten += left - unread
     from += left - unread
     if (free < size) stream.push(target.subarray(0, size - free))

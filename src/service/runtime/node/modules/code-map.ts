@@ -85,7 +85,8 @@ export class CodeMap {
 }
 
 function placeIn(starts: readonly number[], offset: number): SourcePlace {
-  let [low, high] = [0, starts.length - 1]
+  let low = 0
+  let high = starts.length - 1
   while (low < high) {
     const middle = Math.ceil((low + high) / 2)
     if (starts[middle]! <= offset) low = middle

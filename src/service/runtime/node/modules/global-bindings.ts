@@ -31,7 +31,8 @@ export class GlobalNames {
   }
 
   private onlyReadIn(code: string): readonly string[] {
-    const [used, assigned] = [new Set<string>(), new Set<string>()]
+    const used = new Set<string>()
+    const assigned = new Set<string>()
     for (const { 0: name, index } of code.matchAll(this.pattern)) {
       used.add(name)
       ASSIGNMENT.lastIndex = index + name.length

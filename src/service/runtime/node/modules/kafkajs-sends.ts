@@ -107,7 +107,8 @@ export class KafkajsSends {
     const successes = attempts.filter(one => this.successes.has(one))
     if (successes.length === attempts.length) return
     for (const { topic, messages } of send) {
-      const [sent, stored] = [messagesIn(attempts, topic), messagesIn(successes, topic)]
+      const sent = messagesIn(attempts, topic)
+      const stored = messagesIn(successes, topic)
       // If the service adds to its array or empties it during the call, the loss is its own mistake.
       const dropped = messages.filter(message => sent.has(message) && !stored.has(message))
       if (dropped.length === 0) continue

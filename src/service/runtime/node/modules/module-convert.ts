@@ -201,7 +201,8 @@ class Conversion {
       return this.edits.replace(node.start, declaration.start, '')
     }
     for (const specifier of specifiers) {
-      const [local, name] = [nameOf(specifier.local), nameOf(specifier.exported)]
+      const local = nameOf(specifier.local)
+      const name = nameOf(specifier.exported)
       const from = source === null ? this.imported.get(local) : { index: this.request(source), name: local }
       this.exported.set(name, from === undefined ? local : this.of(from))
       if (from?.name !== undefined) this.passed[name] = [from.index, from.name]

@@ -82,7 +82,8 @@ export class Edits {
 
   applied(): { readonly text: string; readonly shifts: Shifts } {
     const shifts: number[] = []
-    let [text, at] = ['', 0]
+    let text = ''
+    let at = 0
     // Insertions at one place stay in the order in which they were made.
     for (const edit of this.edits.toSorted((a, b) => a.start - b.start || a.end - b.end)) {
       text += this.source.slice(at, edit.start) + edit.text

@@ -48,7 +48,8 @@ export function withSourceLines(
     return isField || isDecorator ? undefined : line
   }
   const targets = longestAscending(fragments.map(sourceLineOf))
-  const [lines, mappings] = [[''], [[]] as SourceMapSegment[][]]
+  const lines = ['']
+  const mappings = [[]] as SourceMapSegment[][]
   for (const [index, fragment] of fragments.entries()) {
     const target = literalBreaks.has(fragment.start - 1) ? lines.length : (targets.get(index) ?? 0)
     if (target < lines.length) lines[lines.length - 1] += ' '
@@ -71,7 +72,8 @@ function fragmentsOf(
 ): Fragment[] {
   const starts = lineStarts(text)
   return text.split('\n').flatMap((line, index) => {
-    const [start, segments = []] = [starts[index]!, mappings[index]]
+    const start = starts[index]!
+    const segments = mappings[index] ?? []
     const inner = segments.map(([column]) => column).filter(column => statements.has(start + column))
     const cuts = [0, ...inner.filter(column => column > line.search(/\S/)), Infinity]
     return cuts.slice(1).map((to, at) => {
@@ -88,7 +90,8 @@ function analyse(file: string, code: string, sourceType: 'module' | 'commonjs') 
   let text = ''
   for (const { start, end } of comments)
     text += code.slice(text.length, start) + code.slice(start, end).replace(/[^\n]/g, ' ')
-  const [literalBreaks, statements] = [new Set<number>(), new Set<number>()]
+  const literalBreaks = new Set<number>()
+  const statements = new Set<number>()
   const decorations: Node[] = []
   const visit = (node: Node, key = ''): void => {
     // The body of an arrow function may be an expression.
@@ -126,8 +129,10 @@ export function sourceMapComment(
   { text, shifts }: Edited,
   prefix: number,
 ): string {
-  const [starts, editedStarts] = [lineStarts(code), lineStarts(text)]
-  let [next, shift] = [0, 0]
+  const starts = lineStarts(code)
+  const editedStarts = lineStarts(text)
+  let next = 0
+  let shift = 0
   const mappings = decode(map.mappings).map((segments, line) =>
     segments.map(segment => {
       const offset = starts[line]! + segment[0]

@@ -130,7 +130,8 @@ export class BetterStatement {
   }
 
   iterate(...given: unknown[]): IterableIterator<unknown> {
-    const [state, statement] = [this.#state, this.#statement]
+    const state = this.#state
+    const statement = this.#statement
     this.#requireData()
     this.#execute(given, () => {})
     this.#isIterated = true

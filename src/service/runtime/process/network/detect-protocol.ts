@@ -26,7 +26,9 @@ export function protocolOf(head: Buffer): DetectedProtocol | undefined {
   if (!head.subarray(0, 4).includes(0)) return /^[A-Z]+ ?$/.test(text) ? undefined : 'unknown'
   if (head.length < KAFKA.headerBytes) return undefined
   if (head.readUInt32LE(8) === 0 && MONGODB_OPERATIONS.includes(head.readUInt16LE(12))) return 'mongodb'
-  const [size, apiKey, version] = [head.readUInt32BE(0), head.readUInt16BE(4), head.readUInt16BE(6)]
+  const size = head.readUInt32BE(0)
+  const apiKey = head.readUInt16BE(4)
+  const version = head.readUInt16BE(6)
   // PostgreSQL's startup message begins like Kafka's Metadata request, but has a name in place of the correlation id.
   if (apiKey === POSTGRES_VERSION && /^[a-z_]{4}/i.test(text.slice(8))) return 'postgres'
   const clientIdBytes = head.readInt16BE(12)

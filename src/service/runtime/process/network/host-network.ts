@@ -119,7 +119,8 @@ export class HostNetwork implements Network {
    * server there, and that program's data must not end up in a trial.
    */
   private acceptHeld(socket: Socket, port: number): void {
-    const [address, protocol] = [{ host: 'localhost', port }, DEFAULT_PORTS.get(port)!]
+    const address = { host: 'localhost', port }
+    const protocol = DEFAULT_PORTS.get(port)!
     const process = knowsCallers() ? FixedPorts.ownerOf(socket, this.running) : undefined
     const isMissing = protocol !== 'kafka' && this.context.definition[protocol] === undefined
     if (!knowsCallers() || (isMissing && process !== undefined)) this.refused.set(port, { ...address, protocol })

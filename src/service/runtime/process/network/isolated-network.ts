@@ -93,7 +93,8 @@ export class IsolatedNetwork implements Network {
       lost: fail,
       connection: (socket, address) => {
         this.sockets.add(socket.on('close', () => this.sockets.delete(socket)))
-        const [process, destination] = [context.processOn(host), destinations[ports.indexOf(address.port)]]
+        const process = context.processOn(host)
+        const destination = destinations[ports.indexOf(address.port)]
         const route = (): void => this.route(socket, address, { program, process, namespace })
         if (destination !== undefined) deliver(process, socket, destination)
         else if (!this.isSetup || address.host !== 'localhost' || fixed.includes(address.port)) route()

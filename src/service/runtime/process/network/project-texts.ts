@@ -44,7 +44,7 @@ export function projectTexts(program: ProgramDefinition, folder: string): readon
 /** Lists the env files in the parent folders, because python-dotenv and other libraries search those too. */
 function envFilesAbove(cwd: string): readonly string[] {
   const files: string[] = []
-  for (let [folder, top] = [cwd, repositoryOf(cwd)]; folder !== top;) {
+  for (let folder = cwd, top = repositoryOf(cwd); folder !== top;) {
     folder = dirname(folder)
     for (const { name } of entriesOf(folder)) if (isEnvFile(name)) files.push(resolve(folder, name))
   }

@@ -89,7 +89,8 @@ function withoutRedisLogin(message: Buffer): Buffer {
  * Replaces the login by `root` without a password. The salt is fixed, so even a hash would help to guess a password.
  */
 function withoutMysqlLogin(packet: Buffer, isFirst: boolean): Buffer {
-  const [payload, sequence] = [payloadOf(packet), packet[3]!]
+  const payload = payloadOf(packet)
+  const sequence = packet[3]!
   const asRoot = (head: number, database: string): Buffer =>
     packets([Buffer.concat([payload.subarray(0, head), Buffer.from(`root\0\0${database}\0`)])], sequence)
   if (isFirst) return asRoot(MYSQL_LOGIN_HEAD, readLogin(payload)?.database ?? '')

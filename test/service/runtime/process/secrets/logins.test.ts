@@ -35,7 +35,8 @@ it('MySQL gets only the options and the database of a login', () => {
   const { send } = connect('mysql')
   const user = 'DUMMY\0\x05DUMMYshop\0mysql_clear_password\0'
   const login = Buffer.concat([Buffer.of(8, 2), Buffer.alloc(30), Buffer.from(user)])
-  const [first, changed] = [send(packets([login], 1)), send(packets([command(COMMAND.changeUser, user)], 0))]
+  const first = send(packets([login], 1))
+  const changed = send(packets([command(COMMAND.changeUser, user)], 0))
   expect(readLogin(payloadOf(first))).toEqual(readLogin(login))
   expect(`${first}${changed}`.match(/DUMMY|shop/g)).toEqual(['shop', 'shop'])
   const query = packets([command(COMMAND.query, 'select 1')], 0)

@@ -80,7 +80,8 @@ describe.each([
 })
 
 it('the scheme of a secret URL is no secret', () => {
-  const [url, text] = ['postgresql://app@localhost:5432/app', 'before postgres INSERT bills']
+  const url = 'postgresql://app@localhost:5432/app'
+  const text = 'before postgres INSERT bills'
   addSecret('DATABASE_URL', url)
   expect([masked(text), new Masks([['DATABASE_URL', url]]).hideInName(text)]).toEqual([text, text])
   expect(masked(url)).toBe('[DATABASE_URL]')

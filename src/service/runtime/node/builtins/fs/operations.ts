@@ -107,7 +107,8 @@ function ofContent(overlay: Overlay, files: OpenFiles) {
       files.close(number)
     },
     copyFile(from: PathLike, to: PathLike, mode = 0): void {
-      const [source, target] = [overlay.pathOf(from), overlay.pathOf(to)]
+      const source = overlay.pathOf(from)
+      const target = overlay.pathOf(to)
       if (overlay.need(source, 'copyfile') === 'directory') throw fileError('EISDIR', 'copyfile', source, target)
       const flag = (mode & constants.COPYFILE_EXCL) === 0 ? 'w' : 'wx'
       writeFile(target, Buffer.from(overlay.read(source)), { flag })
@@ -166,7 +167,8 @@ function ofNames(overlay: Overlay, files: OpenFiles, randomSource: RandomSource)
   }
   return {
     rename(from: PathLike, to: PathLike): void {
-      const [source, target] = [overlay.pathOf(from), overlay.pathOf(to)]
+      const source = overlay.pathOf(from)
+      const target = overlay.pathOf(to)
       const kind = overlay.need(source, 'rename')
       overlay.needFolder(target, 'rename')
       const replaced = overlay.kindOf(target)

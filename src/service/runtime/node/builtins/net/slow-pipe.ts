@@ -20,7 +20,8 @@ class Direction {
   }
 
   pass(deliver: () => void, delayUs = (): Micros => 0): void {
-    const [since, last] = [this.env.now(), this.held.at(-1)]
+    const since = this.env.now()
+    const last = this.held.at(-1)
     // The pieces of one message arrive together.
     const until = last?.since === since ? last.until : Math.max(since + delayUs(), last?.until ?? 0)
     if (until === since && last === undefined) return deliver()
@@ -44,7 +45,8 @@ export function slowPipe(
   open: (end: OwnedEnd) => Pipe,
 ): Pipe {
   const { env } = incarnation
-  const [requests, responses] = [new Direction(env), new Direction(env)]
+  const requests = new Direction(env)
+  const responses = new Direction(env)
   let isClosed = false
   /** A service that closes a connection in the middle of a response has not timed out. */
   let hasResponse = false

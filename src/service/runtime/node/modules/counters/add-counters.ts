@@ -11,7 +11,8 @@ import { marked } from './function-text.ts'
 import { isCall, readCall } from './read-call.ts'
 import { guardsOf, operandName } from './read-guards.ts'
 
-const [COVERAGE, COUNTS] = ['$trialCoverage', '$trialCounts']
+const COVERAGE = '$trialCoverage'
+const COUNTS = '$trialCounts'
 /** `assert` builds its message from the source at the column of its call, so those lines must stay unchanged. */
 const ASSERTS = /^.*(?:\bassert|\.ok|\$trialModule\w+\.default(?=\)))\)?\(.*$/gm
 
@@ -154,7 +155,8 @@ class Counting {
 
   /** A `switch` evaluates no `case` after the first match, so a constant `case` is also recorded up front. */
   private caseOf(test: Node, decision: Node): GuardInCode['right'] {
-    const [id, value] = [this.watch(test), this.constants.resolve(test)]
+    const id = this.watch(test)
+    const value = this.constants.resolve(test)
     if (value.type === 'Literal' && decision.type === 'SwitchStatement' && !/[\n*]/.test(value.raw!))
       this.surround(decision.discriminant, `(${COVERAGE}.saw(${id},${value.raw}),`, ')')
     return { id, name: operandName(test) }

@@ -26,7 +26,8 @@ function chainOf(whole: Node): Chain {
     return { ...before, names: before.names.concat(lastName(node) ?? []) }
   }
   const callee = bare(node.type === 'CallExpression' ? node.callee : node.tag)
-  const [name = '', object] = [lastName(callee), callee.type === 'MemberExpression' ? callee.object : undefined]
+  const name = lastName(callee) ?? ''
+  const object = callee.type === 'MemberExpression' ? callee.object : undefined
   if (object !== undefined && Object.hasOwn(Promise.prototype, name)) return chainOf(object)
   const { names, called, given, receiver = object } = chainOf(callee)
   const own = node.type === 'CallExpression' ? node.arguments : [node.quasi]
@@ -64,7 +65,8 @@ function sqlOf({ given: [first] }: Chain, constants: Constants): string | null |
 function otherWrite({ names, called, given, receiver }: Chain, constants: Constants): string | null | undefined {
   const values = given.map(one => constants.resolve(one))
   const field = (name: string): Node | undefined => values.map(one => fieldOf(one, name)).find(Boolean)
-  const [name, method] = [called.at(-1), field('method')]
+  const name = called.at(-1)
+  const method = field('method')
   // `Promise.all` and functions that take a callback do not count as writes. The calls inside them do.
   if (!name || names[0] === 'Promise' || values.some(isFunction)) return null
   const verb = (method && constants.textOf(method)) ?? ''

@@ -67,7 +67,8 @@ export class Declarations {
       return there === undefined ? undefined : this.lookUp(there, 'exported', name ? [name, ...rest] : rest, visited)
     }
     if (table === 'local') {
-      const [nodes, foreign] = [declared.get(first), imported.get(first)]
+      const nodes = declared.get(first)
+      const foreign = imported.get(first)
       if (nodes === undefined) return foreign && follow(foreign)
       return rest.length === 0 || nodes.every(({ type }) => type === 'TSEnumDeclaration') ? { file, nodes } : undefined
     }

@@ -7,7 +7,10 @@ import type { Node, NodeOf } from '../module-syntax.ts'
 import { constantOf, type Declarations, type Declared, enumValues, pathOf } from './declarations.ts'
 
 /** Types whose metadata is `Object`, `Array`, `Function` and `undefined`. */
-const [OBJECT, ARRAY, FUNCTION, NOTHING] = ['any', '[]', '()=>0', 'void']
+const OBJECT = 'any'
+const ARRAY = '[]'
+const FUNCTION = '()=>0'
+const NOTHING = 'void'
 const PRIMITIVES = ['string', 'number', 'boolean', 'bigint', 'symbol']
 /** Limits how many aliases are followed, because they may be recursive. */
 const MAX_ALIASES = 16

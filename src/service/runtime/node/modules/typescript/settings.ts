@@ -59,7 +59,8 @@ export function settingsOf(file: string): Settings {
 
 function configAbove(folder: string): string | undefined {
   if (!nearest.has(folder)) {
-    const [path, parent] = [join(folder, 'tsconfig.json'), dirname(folder)]
+    const path = join(folder, 'tsconfig.json')
+    const parent = dirname(folder)
     nearest.set(folder, existsSync(path) ? path : parent === folder ? undefined : configAbove(parent))
   }
   return nearest.get(folder)
