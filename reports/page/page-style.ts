@@ -93,7 +93,7 @@ const TABLES = `
 .static .hot td { color: var(--bad); }
 .static th, .plain th { font-weight: 400; color: var(--dim); }
 .at { text-decoration: none; }
-.cols { display: grid; grid-template-columns: 3fr 2fr; gap: 28px; margin-bottom: 16px; }
+.cols { display: grid; grid-template-columns: minmax(0, 3fr) minmax(0, 2fr); gap: 28px; margin-bottom: 16px; }
 .pill { border-radius: 10px; padding: 0 8px; font-size: 12px; white-space: nowrap; }
 .pill.ok { background: var(--ok-bg); color: var(--ok); }
 .pill.bad { background: var(--bad-bg); color: var(--bad); }
