@@ -37,7 +37,7 @@ oneIn(2).each(['export const now = Date.now()', "export { setTimeout } from 'nod
     )
     const planted = [...new Set(sources.map(path => `${dirname(path)}/planted.ts`))].filter(isSimulated)
     const cwd = emptyFolder()
-    cpSync(join(PACKAGE, '.oxlintrc.json'), join(cwd, '.oxlintrc.json'))
+    for (const file of ['.oxlintrc.json', 'scripts/lint-rules.mjs']) cpSync(join(PACKAGE, file), join(cwd, file))
     for (const path of planted) {
       mkdirSync(join(cwd, dirname(path)), { recursive: true })
       writeFileSync(join(cwd, path), `${code}\n`)
