@@ -8,8 +8,8 @@ const GAP = '…'
 
 /** What may differ between two runs, or with the plans that a seed generates. Everything else must be equal. */
 const MASKS: readonly (readonly [RegExp, string])[] = [
-  [/\b(?:t5|[cr]\d-)[\w-]{6,}/g, 'TOKEN'],
-  [/\b[\da-z]+_s\d\w+/g, 'ID'],
+  [/\b(?:t5|[cr]\d-)(?:[\w-]{6,}|…)/g, 'TOKEN'],
+  [/\b[\da-z]+_s\d(?:\w+|…)/g, 'ID'],
   [/\b(build|seed) (?=[a-z]*\d)\w+/g, '$1 ID'],
   [/(?:\b\d+(?:\.\d+)? ?(?:ms|s|min|h)\b ?)+/g, 'TIME '],
   // Counts, offsets and the numbers in names; not settings such as `acks=1`, lines of source, or ids of Kafka's issues.
