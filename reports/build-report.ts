@@ -270,7 +270,8 @@ function environmentOf({ cluster, topics, clients, latency, ...plan }: Plan): Re
     ...(cluster.metadata === 'zookeeper' ? [['metadata', 'ZooKeeper 3.8.4, as in Kafka 3.9'] as const] : []),
     ['topics', topics.map(describeTopic).join('; ')],
     ['other hosts', clients.map(({ host }) => host).join(', ')],
-    ['features of the generated trial', plan.swarm.join(', ') || 'none'],
+    // Stored plans have the abbreviation of KIP-890.
+    ['features of the generated trial', plan.swarm.join(', ').replace('TV1', 'transaction.version=1') || 'none'],
     ['past bugs of Kafka switched on', plan.defects.join(', ') || 'none'],
     ['known issues of Kafka fixed', plan.fixes.join(', ') || 'none'],
     ['scheduling of threads', plan.interleaving.kind],

@@ -23,5 +23,5 @@ export function messageFate({ timeline: { messages } }: Run, message: number): s
   const sent = `sent ${shownTime(sentAt)}`
   if ((fate & LOST) !== 0) return `${sent}, lost`
   if (arrivedAt < 0) return `${sent}, never arrived`
-  return `${sent}, ${(fate & HELD) === 0 ? '' : 'held back by a fault, '}arrived ${shownTime(arrivedAt)}`
+  return `${sent}, ${(fate & HELD) === 0 ? '' : 'delayed by a fault, '}arrived ${shownTime(arrivedAt)}`
 }

@@ -83,7 +83,7 @@ function messagesOnTheWay({ hosts, messages }: Timeline, name: string, time: num
     rows.push([
       `${isSent ? 'to' : 'from'} ${other}`,
       `${messages.apis[api >> 1]}${(api & 1) === 1 ? ' response' : ''}`,
-      `sent ${formatTime(messages.sentAt[i]!)}${(messages.fate[i]! & 1) === 1 ? ', held back by a fault' : ''}`,
+      `sent ${formatTime(messages.sentAt[i]!)}${(messages.fate[i]! & 1) === 1 ? ', delayed by a fault' : ''}`,
     ])
   }
   if (rows.length === 0) return []
