@@ -73,7 +73,7 @@ export function stepCauses(story: readonly StoryStep[], run: Run): StepCauses[] 
   })
 }
 
-/** The event of the step, unless it tells how a database runs a statement. Then it is that of the statement. */
+/** The event of the step. For a step in which a database runs a statement, it is the event of the statement. */
 export function requestEventOf({ event, told = [] }: StoryStep, events: Timeline['events']): TimelineEvent | undefined {
   const own = events[event ?? -1]
   if (own?.code !== 'database-statement') return own

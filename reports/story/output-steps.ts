@@ -33,7 +33,7 @@ export function withOutputs(
 
 /**
  * Tells when an input without an output was appended, and which commit went past it. A pipeline records its inputs at
- * the end of the trial, so the time of the checker's step about the input is not that of the write.
+ * the end of the trial, so the checker's step about the input is later than the write.
  */
 export function withSkippedInput(steps: StoryStep[], finding: Finding, { timeline, history }: FindingRun): StoryStep[] {
   const { input } = evidenceOf(finding)

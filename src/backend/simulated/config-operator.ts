@@ -19,7 +19,7 @@ export type PlannedConfigChange =
   | { readonly clientId: string | null; readonly name: string; readonly value: number | null }
   | ReplicaMove
 
-/** Removes each change from `changes` when it is done, so that it outlasts a crash. The caller may add more meanwhile. */
+/** A change stays in `changes` until it is done, so that it outlasts a crash. The caller may add more meanwhile. */
 export function* alterConfigs(
   env: Env,
   bootstrapServers: readonly string[],

@@ -16,7 +16,7 @@ export function commitCheck(
   const epoch = log.epochAt(offset)
   const isMarker = appended === 'marker'
   return () => {
-    // While the request is parked, the partition may leave this broker or be replaced by another object.
+    // While the request waits in the purgatory, the partition may leave this broker or be replaced by another object.
     const current = replicas.find(topicId, partition)
     if (current === undefined) return isMarker ? ErrorCode.NOT_LEADER_OR_FOLLOWER : replicas.absence(topicId, partition)
     const errorCode = current.checkEnoughReplicasReachOffset(offset + 1)

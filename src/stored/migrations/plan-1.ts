@@ -33,7 +33,7 @@ const isFirst = (stored: Plan | FirstPlan): stored is FirstPlan => stored.format
 
 /**
  * @param stored may be damaged, since plans are checked afterwards
- * @param build that of the plan file
+ * @param build the build that wrote the plan file
  */
 export function migratedPlan(stored: Plan | FirstPlan, build?: string): Plan {
   if (!isFirst(stored)) return stored

@@ -79,7 +79,7 @@ async function findMissed(
     !sinks.of(sink).optional &&
     !sinks.of(sink).allowed.includes('never-handled') &&
     !cachedTopics.some(({ topic }) => topic === sink)
-  // A result with the id or the key of a request may be that of a later step of its entity.
+  // A result with the id or the key of a request may belong to a later step of its entity.
   const mayLack = ({ step: { id }, sink }: MissedSink): boolean => {
     const step = byId.get(id)
     return step !== undefined && (!step.results.has(sink) || (step.isReferenced ?? step.isFoundByKey) === true)

@@ -192,7 +192,7 @@ export type ClientObservation =
     }
   /**
    * Known issue validation-ignores-epoch: the consumer knows the leader of `leaderEpoch`, and reaches `position` with
-   * records that it fetched before. `epoch`: that of the last of them.
+   * records that it fetched before. `epoch`: the leader epoch of the last record.
    */
   | {
       readonly kind: 'client-validation-skipped'
