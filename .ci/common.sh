@@ -59,7 +59,7 @@ run() {
 
 # check NAME [FLAG...]: runs a check of the project e2e.
 check() {
-  run check "$@"
+  run test:e2e "$@"
 }
 
 # tests SCRIPT: runs a script of vitest, and counts each of its tests.

@@ -1,9 +1,9 @@
 /**
- * `npm run detect` measures two things. Searches: how many trials it takes to find each historical defect, as the
- * median over base seeds, with the black-box checkers alone and with the invariants alone. Rates: detections per
- * processor second, beside the released build. `npm run detect` searches for the shallow defects and a rotating subset
- * of the deep defects, `npm run detect:nightly` for all, with 30 minutes each. `--metadata zookeeper` searches for the
- * defects of ZooKeeper mode instead.
+ * `npm run bench:detection` measures two things. Searches: how many trials it takes to find each historical defect, as
+ * the median over base seeds, with the black-box checkers alone and with the invariants alone. Rates: detections per
+ * processor second, beside the released build. `npm run bench:detection` searches for the shallow defects and a
+ * rotating subset of the deep defects, `npm run bench:detection:all` for all, with 30 minutes each.
+ * `--metadata zookeeper` searches for the defects of ZooKeeper mode instead.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -181,7 +181,7 @@ async function main(flags: Flags, pool: WorkerPool, builds: readonly MeasuredBui
   await pool.close()
   if (flags.json !== true) printSearchSummary(searches, metadataMode(flags.metadata))
   if (builds.length === 1 && wanted.some(name => name !== 'searches'))
-    console.error('hint: after `npm run released`, rates are compared with those of the released build')
+    console.error('hint: after `npm run build:releases`, rates are compared with those of the released build')
   for (const options of rateOptions) {
     const isWanted = wanted.includes(options.start)
     const rates = await measureRates(builds, options, isWanted ? detections : 0, saved)

@@ -1,4 +1,7 @@
-/** `npm run detect:services`: how soon a default campaign finds each faulty service, or how its report explains it. */
+/**
+ * `npm run bench:detection:services`: how soon a default campaign finds each faulty service, or how its report explains
+ * it.
+ */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
@@ -113,7 +116,7 @@ async function main(flags: Flags): Promise<void> {
   await (flags.causes === true ? measureCauses : measureSearch)({ services, build, id, saved }, flags)
 }
 
-const flags = new Command('detect:services')
+const flags = new Command('bench:detection:services')
   .description('the trial and the processor time at which each faulty service is found')
   .addOption(new Option('--only <NAME...>', 'only these services').choices(FAULTY_SERVICES.map(({ name }) => name)))
   .addOption(new Option('--causes', 'replay the stored plans, and check their causes').conflicts(['seed', 'trials']))

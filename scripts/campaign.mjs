@@ -1,10 +1,10 @@
 /**
- * `npm run check -- campaign`: runs the faithful build over 3 200 default trials: 2 000 of plain producing and consuming, and 1
- * 200 of all other workloads. Every trial must be valid, every coverage count must reach its coverage threshold, and a
- * second process that runs every fourth trial again must give the same digests.
- * With `--metadata zookeeper`: 2 000 trials of all workloads that this mode can have. `--share N` runs only the first
- * Nth of each campaign, and asks for half of an Nth of each threshold, since a smaller sample varies more.
- * Further flags are passed to all runs. With `--seeds`, coverage thresholds are not checked.
+ * `npm run test:e2e -- campaign`: runs the faithful build over 3 200 default trials: 2 000 of plain producing and
+ * consuming, and 1 200 of all other workloads. Every trial must be valid, every coverage count must reach its coverage
+ * threshold, and a second process that runs every fourth trial again must give the same digests. With
+ * `--metadata zookeeper`: 2 000 trials of all workloads that this mode can have. `--share N` runs only the first Nth of
+ * each campaign, and asks for half of an Nth of each threshold, since a smaller sample varies more. Further flags are
+ * passed to all runs. With `--seeds`, coverage thresholds are not checked.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

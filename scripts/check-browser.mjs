@@ -1,8 +1,8 @@
 /**
- * `npm run check -- browser`: uses reports as a reader would, in Chromium and Firefox. Makes the reports first, most from
- * plans in `test/corpus`.
+ * `npm run test:e2e -- browser`: uses reports as a reader would, in Chromium and Firefox. Makes the reports first, most
+ * from plans in `test/corpus`.
  *
- *   npm run check -- browser [--only WORDS] [--self-test] [--long] [--pages FOLDER] [--screenshots FOLDER]
+ *   npm run test:e2e -- browser [--only WORDS] [--self-test] [--long] [--pages FOLDER] [--screenshots FOLDER]
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'

@@ -1,9 +1,9 @@
 /**
- * `npm run check -- clients`: unmodified Kafka clients in five languages work with the cluster of `trial serve` while each
- * broker crashes once. No acknowledged record may be missing, the session must be checked valid, and its replay must
- * give the same digests. `scripts/clients` has the program of each client.
+ * `npm run test:e2e -- clients`: unmodified Kafka clients in five languages work with the cluster of `trial serve`
+ * while each broker crashes once. No acknowledged record may be missing, the session must be checked valid, and its
+ * replay must give the same digests. `scripts/clients` has the program of each client.
  *
- *   npm run check -- clients [--only NAMES] [--one-each] [--port PORT]
+ *   npm run test:e2e -- clients [--only NAMES] [--one-each] [--port PORT]
  */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

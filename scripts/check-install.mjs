@@ -1,10 +1,10 @@
 /**
- * `npm run check -- install`: checks that the package works after installation. Takes clean clones of a commit and
+ * `npm run test:e2e -- install`: checks that the package works after installation. Takes clean clones of a commit and
  * installs them into empty projects by git URL, as a package file and by link. The projects then use the commands, a
  * config with its own workload, a test suite and the types. A git URL must give the same files as the package file, so
  * only its commands and the example are run.
  *
- *   npm run check -- install [--commit REV]     default: HEAD
+ *   npm run test:e2e -- install [--commit REV]     default: HEAD
  */
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'

@@ -1,7 +1,7 @@
 /**
- * `npm run check -- nodes`: checks that the same plans give the same digests on other versions of Node, that a service
- * passes on each, and that a Node that is too old gets a sentence. Installs these versions from the npm registry
- * (package `node`) into a temporary folder.
+ * `npm run test:e2e -- nodes`: checks that the same plans give the same digests on other versions of Node, that a
+ * service passes on each, and that a Node that is too old gets a sentence. Installs these versions from the npm
+ * registry (package `node`) into a temporary folder.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

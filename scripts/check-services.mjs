@@ -1,7 +1,7 @@
 /**
- * `npm run check -- services`: services of users run unmodified in trials with all faults. Each must pass, and have been
- * hit between its steps; its twin with one fault more must fail; other versions of Node must give the same digests;
- * and a person's first steps must lead to the fault. `scripts/services/services.mjs` lists the services.
+ * `npm run test:e2e -- services`: services of users run unmodified in trials with all faults. Each must pass, and have
+ * been hit between its steps; its twin with one fault more must fail; other versions of Node must give the same
+ * digests; and a person's first steps must lead to the fault. `scripts/services/services.mjs` lists the services.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,5 @@
 /**
- * `npm run check -- wire`: runs the same trials in two parallel processes, one with messages as objects and one with
+ * `npm run test:e2e -- wire`: runs the same trials in two parallel processes, one with messages as objects and one with
  * messages as bytes. Digests and verdicts must be equal. Further flags are passed to both (`-- --seeds 200`).
  */
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,8 +1,8 @@
 /**
- * `npm run check -- fuzz [--count N --seed N --workers N --time SECONDS]`: runs every decoder of src/kafka/protocol on mutated and
- * on random bytes. A decoder must return a value or throw a DecodeError. Failures are any other error, an input that
- * takes longer than `SLOW_MS` three times, a worker that stops, a value too large for its input, and memory beyond
- * `MEMORY_LIMIT_MB`. Each failure is printed with its input bytes.
+ * `npm run test:e2e -- fuzz [--count N --seed N --workers N --time SECONDS]`: runs every decoder of src/kafka/protocol
+ * on mutated and on random bytes. A decoder must return a value or throw a DecodeError. Failures are any other error,
+ * an input that takes longer than `SLOW_MS` three times, a worker that stops, a value too large for its input, and
+ * memory beyond `MEMORY_LIMIT_MB`. Each failure is printed with its input bytes.
  *
  *   messages   each message and record of each version, alone and as a request or response frame
  *   metadata   records of the metadata log in their frame

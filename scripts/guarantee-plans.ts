@@ -1,6 +1,6 @@
 /**
- * `npm run plans -- [--metadata MODE] [--seed SEED] [ROW...]`: searches for the plans of `trial guarantees` again, and
- * stores them. A row for which the search fails keeps its plan.
+ * `npm run generate:guarantee-plans -- [--metadata MODE] [--seed SEED] [ROW...]`: searches for the plans of
+ * `trial guarantees` again, and stores them. A row for which the search fails keeps its plan.
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -18,7 +18,7 @@ const FILE = fileURLToPath(new URL('../src/campaign/generated/guarantee-plans.ts
 const MODES = Object.keys(ROWS_BY_MODE) as MetadataMode[]
 const NO_RESULT = { eventBits: 0, historyBits: 0, buildBits: 0, witnessBits: 0 }
 
-const command = new Command('npm run plans --')
+const command = new Command('npm run generate:guarantee-plans --')
   .addArgument(new Argument('[rows...]', 'default: all').choices(ROWS_BY_MODE.zookeeper.map(({ id }) => id)))
   .addOption(new Option('--metadata <MODE>', 'default: both').choices(MODES))
   .option('--seed <SEED>', 'base seed of the search', '1')

@@ -1,6 +1,6 @@
 /**
  * Extracts Kafka's JSON schemas from its jars, which Maven fetches once, and prints their folder. It is the input of
- * `npm run generate`. It needs a JDK and Maven.
+ * `npm run generate:protocol`. It needs a JDK and Maven.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, renameSync, rmSync } from 'node:fs'

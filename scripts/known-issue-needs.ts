@@ -1,6 +1,6 @@
 /**
- * `npm run needs -- [--budget N] [ID...]`: finds out what each known issue of Kafka needs. It shrinks a stored plan that
- * shows the issue, with its settings, and writes what is left into the catalogue.
+ * `npm run generate:issue-needs -- [--budget N] [ID...]`: finds out what each known issue of Kafka needs. It shrinks a
+ * stored plan that shows the issue, with its settings, and writes what is left into the catalogue.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

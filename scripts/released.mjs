@@ -1,9 +1,9 @@
 /**
- * `npm run released`: builds the released commits below `.released`, to compare results with them, and prints the path
- * of the command line of the first. With a commit, it builds and prints only that release:
+ * `npm run build:releases`: builds the released commits below `.released`, to compare results with them, and prints the
+ * path of the command line of the first. With a commit, it builds and prints only that release:
  *
- *   node "$(npm run --silent released)" replay TOKEN
- *   node "$(npm run --silent released -- 06176e3)" replay TOKEN
+ *   node "$(npm run --silent build:releases)" replay TOKEN
+ *   node "$(npm run --silent build:releases -- 06176e3)" replay TOKEN
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
-/** Oldest first. The first is built in `.released` itself, where `npm run detect` looks for it. */
+/** Oldest first. The first is built in `.released` itself, where `npm run bench:detection` looks for it. */
 const RELEASES = [
   { name: '8fd9719', commit: '8fd9719145168061083a981910b7a8d8027da6d7', folder: join(ROOT, '.released') },
   {

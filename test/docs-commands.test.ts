@@ -1,4 +1,4 @@
-/** Tests how `npm run check -- docs` follows a page and compares its output. */
+/** Tests how `npm run test:e2e -- docs` follows a page and compares its output. */
 // @module-tag long
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

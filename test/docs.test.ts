@@ -1,6 +1,6 @@
 /**
  * Tests the README and the manual: links lead somewhere, generated parts are up to date, and examples compile.
- * `npm run check -- docs` runs their commands.
+ * `npm run test:e2e -- docs` runs their commands.
  */
 import { spawnSync } from 'node:child_process'
 import {

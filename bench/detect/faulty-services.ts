@@ -1,4 +1,4 @@
-/** The services of `npm run detect:services`. Each has one mistake, and a failing plan in `plans`. */
+/** The services of `npm run bench:detection:services`. Each has one mistake, and a failing plan in `plans`. */
 import { join } from 'node:path'
 import type { CauseCode } from '../../checkers/catalogue/mistakes.ts'
 import { PACKAGE } from '../../src/base/package-folder.ts'

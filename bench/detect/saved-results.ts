@@ -1,6 +1,7 @@
 /**
- * The file in which `npm run detect` keeps its results, one line of JSON each, so that a long measurement can be made
- * in parts. Lines are only appended: several processes may share the file, and an interrupt loses one result at most.
+ * The file in which `npm run bench:detection` keeps its results, one line of JSON each, so that a long measurement can
+ * be made in parts. Lines are only appended: several processes may share the file, and an interrupt loses one result at
+ * most.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'

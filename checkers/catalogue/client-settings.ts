@@ -1,7 +1,8 @@
 /**
- * What we recommend for each Kafka client. Reports and the manual print these sentences, and `npm run check -- advice`
- * puts their code into programs that use the real libraries. Every piece of code in a sentence must be part of a case
- * in test/e2e/advice. Without a case, leave the sentence out: the report then links the client's documentation.
+ * What we recommend for each Kafka client. Reports and the manual print these sentences, and
+ * `npm run test:e2e -- advice` puts their code into programs that use the real libraries. Every piece of code in a
+ * sentence must be part of a case in test/e2e/advice. Without a case, leave the sentence out: the report then links the
+ * client's documentation.
  */
 import type { CauseCode } from './mistakes.ts'
 

@@ -1,6 +1,6 @@
 /**
  * Uses the page of `trial guarantees` as a reader would, in Chromium: follows its links, and checks its layout and
- * accessibility, light and dark, wide and on a phone. Part of `npm run check -- browser`; alone, after a build:
+ * accessibility, light and dark, wide and on a phone. Part of `npm run test:e2e -- browser`; alone, after a build:
  *
  *   node --import ./scripts/run-typescript.mjs scripts/browser/check-matrix.ts [--from FILE] [--screenshots FOLDER]
  *

@@ -1,4 +1,4 @@
-/** The clients that `npm run check -- clients` tries, and how each is installed in a folder of its own. */
+/** The clients that `npm run test:e2e -- clients` tries, and how each is installed in a folder of its own. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'

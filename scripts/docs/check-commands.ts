@@ -1,5 +1,5 @@
 /**
- * `npm run check -- docs`: follows pages as they are written (steps.ts), and compares the output that they show
+ * `npm run test:e2e -- docs`: follows pages as they are written (steps.ts), and compares the output that they show
  * (shown-output.ts). Nothing is left from one page for the next.
  *
  * - The README and the quick starts begin in a clone of the working tree.

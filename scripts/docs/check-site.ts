@@ -1,5 +1,5 @@
 /**
- * `npm run check -- site`: builds the site into docs/site/dist, and checks its search, its sample reports and the
+ * `npm run test:e2e -- site`: builds the site into docs/site/dist, and checks its search, its sample reports and the
  * anchors of its links. The build itself fails for a link to a missing page.
  */
 import assert from 'node:assert/strict'

@@ -1,4 +1,4 @@
-/** Which pages `npm run check -- docs` follows, and how much of each. */
+/** Which pages `npm run test:e2e -- docs` follows, and how much of each. */
 import { codeBlocks, markdownFiles } from './markdown.ts'
 import { stepsOf } from './steps.ts'
 

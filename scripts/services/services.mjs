@@ -1,6 +1,6 @@
 /**
- * The services that `npm run check -- services` tries: users' programs as they are, each with a twin that has one fault
- * more. The programs are in this folder and in `examples`.
+ * The services that `npm run test:e2e -- services` tries: users' programs as they are, each with a twin that has one
+ * fault more. The programs are in this folder and in `examples`.
  */
 
 /** As JSON, like most services: `id` is unique in a trial. */

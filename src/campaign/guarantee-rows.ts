@@ -1,7 +1,7 @@
 /**
  * The rows of `trial guarantees`: each has a configuration, a claim about it, and the expected result. A row `holds`
  * (no violation may appear) or is `witnessed` (the anomaly must be found, and is shown with a token).
- * After adding or changing a row, run `npm run plans -- ID`.
+ * After adding or changing a row, run `npm run generate:guarantee-plans -- ID`.
  */
 import type { GuaranteeRow } from './guarantee-row.ts'
 import { REGISTER_ROWS } from './register-rows.ts'

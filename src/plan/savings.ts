@@ -1,6 +1,6 @@
 /**
  * Options that make the plans of a built-in workload cheaper to run. They are chosen for each workload by the defects
- * found per CPU second, which `npm run detect` measures. They do not apply to users' workloads and services.
+ * found per CPU second, which `npm run bench:detection` measures. They do not apply to users' workloads and services.
  */
 import type { ServerConfig } from '../config/cluster.ts'
 import { eventsOf, type Fault } from '../nemesis/fault.ts'

@@ -1,4 +1,4 @@
-/** The bookkeeping of `npm run detect`: saved results, the turns of builds, and the figures of the summary. */
+/** The bookkeeping of `npm run bench:detection`: saved results, the turns of builds, and the figures of the summary. */
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** The parts of `npm run detect:services -- --causes` that need no replay. */
+/** The parts of `npm run bench:detection:services -- --causes` that need no replay. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runInNewContext } from 'node:vm'

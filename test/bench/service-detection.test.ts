@@ -1,4 +1,4 @@
-/** `npm run detect:services` finds a mistake, keeps its token, and resumes. */
+/** `npm run bench:detection:services` finds a mistake, keeps its token, and resumes. */
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

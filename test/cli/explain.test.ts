@@ -33,7 +33,7 @@ describe('an explanation', () => {
 
 describe('the explanation of a known issue', () => {
   it('has the command, the steps and the control of a scene only if there is one', () => {
-    const withCommand = KNOWN_ISSUES.filter(({ id }) => explainName(id).join().includes(`npm run scenes -- ${id}`))
+    const withCommand = KNOWN_ISSUES.filter(({ id }) => explainName(id).join().includes(`npm run reproduce -- ${id}`))
     expect(new Set(withCommand.map(({ id }) => id)), 'run `npm run docs`').toEqual(new Set(SCENES.map(({ id }) => id)))
     for (const { id, does, control } of SCENES)
       for (const text of [does, control]) expect(explainName(id).join()).toContain(text)

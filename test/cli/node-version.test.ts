@@ -1,4 +1,6 @@
-/** Tests which versions of Node are refused, by a Node that pretends. `npm run check -- nodes` tries a real old one. */
+/**
+ * Tests which versions of Node are refused, by a Node that pretends. `npm run test:e2e -- nodes` tries a real old one.
+ */
 import { spawnSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 import { ENTRY } from './run-cli.ts'

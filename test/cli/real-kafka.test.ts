@@ -1,5 +1,6 @@
 /**
- * Tests what `trial confirm` and `--backend kafka` do before any JVM starts. `npm run check -- kafka` tests the rest.
+ * Tests what `trial confirm` and `--backend kafka` do before any JVM starts. `npm run test:e2e -- kafka` tests the
+ * rest.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

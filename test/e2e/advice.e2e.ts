@@ -1,6 +1,6 @@
 /**
- * `npm run check -- advice [PATTERN...]`: a program with a mistake fails, its report has the advice for its client, and
- * the same fault does no harm after exactly that change. The patterns choose tests by name, such as `sarama.*acks`.
+ * `npm run test:e2e -- advice [PATTERN...]`: a program with a mistake fails, its report has the advice for its client,
+ * and the same fault does no harm after exactly that change. The patterns choose tests by name, such as `sarama.*acks`.
  */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'

@@ -1,4 +1,4 @@
-/** The project `e2e`. `npm run check -- NAME [OPTION...]` runs one check, and `npm run check` all of them. */
+/** The project `e2e`. `npm run test:e2e -- NAME [OPTION...]` runs one check, and `npm run test:e2e` all of them. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'

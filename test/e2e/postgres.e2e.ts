@@ -1,4 +1,6 @@
-/** `npm run check -- postgres [SCHEDULES]`: the simulated PostgreSQL agrees with a real one. `TEST_SEED` is the seed. */
+/**
+ * `npm run test:e2e -- postgres [SCHEDULES]`: the simulated PostgreSQL agrees with a real one. `TEST_SEED` is the seed.
+ */
 import { expect, inject, it } from 'vitest'
 import { compareSchedules } from '../service/databases/postgres/comparison/compare.ts'
 

@@ -1,4 +1,4 @@
-/** `npm run scenes`: shows known issues on real Kafka. Each scene must show its harm, and its control must not. */
+/** `npm run reproduce`: shows known issues on real Kafka. Each scene must show its harm, and its control must not. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
@@ -11,7 +11,7 @@ import { runScenes, sharesOf } from './run-scenes.ts'
 import type { Result, Scene } from './scene.ts'
 import { Cluster } from './stage/cluster.ts'
 
-const program = new Command('scenes')
+const program = new Command('reproduce')
   .description('shows known issues on real Kafka, each with a control')
   .argument('[ID...]', 'only these known issues')
   .option('--share <N>', 'only the N-th share of about two minutes, counted round and round')

@@ -1,4 +1,4 @@
-/** Tests the parts of `npm run check -- combinations`, and takes one of its services through `trial init`. */
+/** Tests the parts of `npm run test:e2e -- combinations`, and takes one of its services through `trial init`. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

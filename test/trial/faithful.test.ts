@@ -1,4 +1,4 @@
-/** Runs a few default trials of the faithful build; `npm run check -- campaign` runs thousands. */
+/** Runs a few default trials of the faithful build; `npm run test:e2e -- campaign` runs thousands. */
 import { describe, expect } from 'vitest'
 import { runTrials } from '../../src/api/vitest/index.ts'
 import { WORKLOADS } from '../../workloads/index.ts'

@@ -1,4 +1,4 @@
-/** The service of `npm run check -- nodes`. It uses `fetch`, whose insides differ between versions of Node. */
+/** The service of `npm run test:e2e -- nodes`. It uses `fetch`, whose insides differ between versions of Node. */
 import { defineConfig, defineService } from 'kafka-trial'
 
 export default defineConfig({

@@ -26,6 +26,6 @@ export function describeEvidence(id: string, scenes: readonly SceneText[]): stri
   return [
     `${results.map((result, at) => `${result} on ${TRIED_RELEASES[at]}`).join(', ')}.`,
     ...(results.includes('not seen') ? ['A release can have the issue although the reproducer does not show it.'] : []),
-    `Reproducer (\`npm run scenes -- ${id}\`): ${scene.does} Control: ${scene.control}`,
+    `Reproducer (\`npm run reproduce -- ${id}\`): ${scene.does} Control: ${scene.control}`,
   ].join(' ')
 }

@@ -1,5 +1,5 @@
 /**
- * The results of `npm run scenes -- --release VERSION` on releases other than the simulated one, by the issue's id.
+ * The results of `npm run reproduce -- --release VERSION` on releases other than the simulated one, by the issue's id.
  * An issue that is missing from a release was not tried there.
  */
 export const RESULTS_BY_RELEASE: Readonly<Record<string, Readonly<Record<string, 'seen' | 'not seen'>>>> = {

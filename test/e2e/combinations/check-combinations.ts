@@ -1,5 +1,5 @@
 /**
- * `npm run check -- combinations`: takes generated services through `trial init` and `trial run`. A correct one must
+ * `npm run test:e2e -- combinations`: takes generated services through `trial init` and `trial run`. A correct one must
  * pass, and a mistake must be found. A service with a wrong result is reduced to the fewest traits that still have it.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'

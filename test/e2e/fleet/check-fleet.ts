@@ -1,6 +1,6 @@
 /**
- * `npm run check -- fleet`: campaigns on a real Redis, which this script starts on loopback. Needs `redis-server`, or
- * the server that REDIS_SERVER names; `tls` needs `openssl`.
+ * `npm run test:e2e -- fleet`: campaigns on a real Redis, which this script starts on loopback. Needs `redis-server`,
+ * or the server that REDIS_SERVER names; `tls` needs `openssl`.
  *
  *   --only NAME,...  some of the checks below
  *   --trials N       trials of `crashes`; default: 600

@@ -1,7 +1,6 @@
 /**
- * `npm run check -- cluster`: real brokers give the answers of `trial guarantees FILE` for a loss, its fix, a stop and
- * a
- * survival, and a large cluster is answered in time.
+ * `npm run test:e2e -- cluster`: real brokers give the answers of `trial guarantees FILE` for a loss, its fix, a stop
+ * and a survival, and a large cluster is answered in time.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

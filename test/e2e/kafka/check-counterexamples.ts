@@ -1,5 +1,5 @@
 /**
- * `npm run check -- counterexamples`: each counterexample of `trial guarantees` names exactly the settings that it
+ * `npm run test:e2e -- counterexamples`: each counterexample of `trial guarantees` names exactly the settings that it
  * needs. With any one of them at its default the anomaly must be gone, also with other latencies. All seeds must give
  * each row the same outcome.
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run check -- kafka`: `trial confirm` and `trial run --backend kafka` on real brokers, as a user runs them.
+ * `npm run test:e2e -- kafka`: `trial confirm` and `trial run --backend kafka` on real brokers, as a user runs them.
  * Witnesses of `trial guarantees` must be seen, a failure that needs a defect must not, drawn trials must raise no
  * alarm, and nothing may outlive a command. It needs a JDK and Maven.
  */

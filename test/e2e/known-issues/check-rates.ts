@@ -1,5 +1,5 @@
 /**
- * `npm run check -- known-issues`: fails if a known issue occurs much more often in default trials than
+ * `npm run test:e2e -- known-issues`: fails if a known issue occurs much more often in default trials than
  * test/known-issue-rates.json records.
  */
 import { spawnSync } from 'node:child_process'

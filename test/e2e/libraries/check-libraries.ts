@@ -1,4 +1,4 @@
-/** `npm run check -- libraries`: `trial client` finds six released bugs, and not in the fixed releases. */
+/** `npm run test:e2e -- libraries`: `trial client` finds six released bugs, and not in the fixed releases. */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,5 @@
 /**
- * `npm run check -- porcupine`: Porcupine must give the verdict of our linearizability checker for the histories of
+ * `npm run test:e2e -- porcupine`: Porcupine must give the verdict of our linearizability checker for the histories of
  * register trials, and for the histories in a folder. It needs Go.
  */
 import { readdirSync } from 'node:fs'

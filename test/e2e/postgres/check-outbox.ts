@@ -1,6 +1,6 @@
 /**
- * `npm run check -- outbox`: Debezium publishes the outbox of the example from a real PostgreSQL. The planted mistake
- * must be found, its run folder must replay without a server, and the right program must pass.
+ * `npm run test:e2e -- outbox`: Debezium publishes the outbox of the example from a real PostgreSQL. The planted
+ * mistake must be found, its run folder must replay without a server, and the right program must pass.
  */
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,6 @@
-/** `npm run check -- state`: the default check must find each mistake in `services`, and pass each correct program. */
+/**
+ * `npm run test:e2e -- state`: the default check must find each mistake in `services`, and pass each correct program.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'

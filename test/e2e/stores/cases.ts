@@ -1,4 +1,4 @@
-/** What `npm run check -- stores` knows of a store. */
+/** What `npm run test:e2e -- stores` knows of a store. */
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 
 /** A service that is right, and one mistake in it. */

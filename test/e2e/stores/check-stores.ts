@@ -1,5 +1,5 @@
 /**
- * `npm run check -- stores`: services run with the real servers of their stores. A planted mistake must be found and
+ * `npm run test:e2e -- stores`: services run with the real servers of their stores. A planted mistake must be found and
  * shrunk, the right program must pass, and its plans must give the same digests in another process. `trial init` and
  * `trial run` alone must convict one more. It needs the servers on the PATH.
  */

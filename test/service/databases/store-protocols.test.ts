@@ -1,4 +1,4 @@
-/** The parts of MongoDB's and MySQL's protocols that need no server. `npm run check -- stores` has the servers. */
+/** The parts of MongoDB's and MySQL's protocols that need no server. `npm run test:e2e -- stores` has the servers. */
 import { describe, expect, it } from 'vitest'
 import { InjectedErrors } from '../../../src/simulator/api/injected-errors.ts'
 import { textOf } from '../../../src/service/databases/mongodb/commands.ts'

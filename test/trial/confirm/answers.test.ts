@@ -1,4 +1,4 @@
-/** Tests which runs on real servers lead to which answer. `npm run check -- kafka` makes such runs. */
+/** Tests which runs on real servers lead to which answer. `npm run test:e2e -- kafka` makes such runs. */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { askKafka, type Question } from '../../../src/trial/confirm/confirm.ts'

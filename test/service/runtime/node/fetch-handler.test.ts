@@ -1,5 +1,5 @@
 /**
- * Tests the handler interface of `fetch` in Node 26 on any Node. `npm run check -- nodes` runs a service on that
+ * Tests the handler interface of `fetch` in Node 26 on any Node. `npm run test:e2e -- nodes` runs a service on that
  * version.
  */
 import { expect, it } from 'vitest'

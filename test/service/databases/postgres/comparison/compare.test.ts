@@ -1,4 +1,4 @@
-/** A sample of `npm run check -- postgres`: the simulated PostgreSQL agrees with a real one. */
+/** A sample of `npm run test:e2e -- postgres`: the simulated PostgreSQL agrees with a real one. */
 // @module-tag long
 import { expect, it } from 'vitest'
 import { compareSchedules } from './compare.ts'

@@ -1,6 +1,6 @@
 /**
  * The least JavaScript around the add-ons of `better-sqlite3` and `sqlite3`, at the places where these packages have
- * theirs. The packages themselves compile C when they are installed; `npm run check -- services` runs the real one.
+ * theirs. The packages themselves compile C when they are installed; `npm run test:e2e -- services` runs the real one.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
