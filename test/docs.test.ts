@@ -212,7 +212,7 @@ describe('the README and the manual', () => {
 
   it('show the files of the examples', () => {
     for (const [page, name] of [
-      ['docs/kafka/your-own-workload.md', 'billing.config.ts'],
+      ['docs/guides/property-suites.md', 'billing.config.ts'],
       ['docs/guides/ci.md', 'kafka-trial.yml'],
       ['docs/start/property-suite.md', 'wallet/client.ts'],
       ['docs/start/property-suite.md', 'wallet/wallet.test.ts'],

@@ -104,7 +104,7 @@ export const REASON_CODES = {
     'Read what it logged after the fault. An instance may have failed to restart or to rejoin its group.',
     'If a generated operation refuses its input on purpose, throw `OperationFailed`.',
     'Lower the timeouts that the reason lists: a trial adds only [limited ' +
-      'time](../kafka/your-own-workload.md#time-for-recovery) for them, 20 minutes for a service.',
+      'time](../guides/property-suites.md#time-for-recovery) for them, 20 minutes for a service.',
     'For a real process, set `recoveryMs` to the longest time that it may take. A longer stall is then [a ' +
       'failure](../start/any-language.md#stalls).',
     "If a request got no response, give the handler's own calls a timeout.",
@@ -181,7 +181,7 @@ export const REASON_CODES = {
   ],
   'cause-unknown': [
     'A finding may come from your code, from the settings of Kafka, or from a client library.',
-    'In your `check`, [name the `records`](../kafka/your-own-workload.md#when-kafka-loses-records) of each ' +
+    'In your `check`, [name the `records`](../guides/property-suites.md#when-kafka-loses-records) of each ' +
       'finding, or use `--configuration safe`.',
     'If a stall matches [a known bug of the client](../reference/passing.md#known-bugs-of-clients), run ' +
       "more trials. If the stall is your service's, others will show it without that fault.",
@@ -230,7 +230,7 @@ export const REASON_CODES = {
     'For a built-in workload, raise `--seeds`, `--ops` or `--sim-time`. `trial trace` shows why operations ' +
       'failed.',
     'In your own workload, subscribe to a topic in `topics`, poll, and check `autoOffsetReset`. [Record ' +
-      'operations](../kafka/your-own-workload.md#recording-operations) with `context.record`, and check ' +
+      'operations](../guides/property-suites.md#recording-operations) with `context.record`, and check ' +
       '`concerns`.',
     'For `trial check`, check the file, `--checkers`, `--model` and the spelling of `value`. Record a timeout ' +
       'as `info`, "not found" as a successful read of `null`, and an empty list or set as `[]`, not `undefined`.',

@@ -13,7 +13,7 @@ export function sidebarOf(index: string, read: (path: string) => string): Sideba
   const [, ...sections] = index.split(/^## /m)
   return sections.map((section, place) => ({
     text: section.slice(0, section.indexOf('\n')),
-    collapsed: place > 1,
+    collapsed: place > 2,
     items: linksOf(section)
       .map(link => posix.join('docs', link))
       .map(path => ({ text: /^# (.+)$/m.exec(read(path))![1]!.replaceAll('`', ''), link: `/${path}` })),

@@ -207,8 +207,8 @@ describe('a right consumer', () => {
   })
 
   it('is shown in the manual', LONG, async () => {
-    const [, code] = /```ts\n([\s\S]*?)```/.exec(
-      readFileSync(new URL('../../../docs/kafka/your-own-workload.md', import.meta.url), 'utf8'),
+    const [, code] = /```ts shows=trial.config.ts\n([\s\S]*?)```/.exec(
+      readFileSync(new URL('../../../docs/guides/property-suites.md', import.meta.url), 'utf8'),
     )!
     const config = join(out, 'trial.config.ts')
     writeFileSync(
