@@ -2,7 +2,7 @@
 import { basename, dirname, relative } from 'node:path'
 import { homeOf, seedCommand } from '../replay/reproduce-lines.ts'
 import { SeedLog } from '../replay/run-store/seed-log.ts'
-import { originOf } from '../replay/seed-origin.ts'
+import { originOf } from '../replay/plan-of-origin.ts'
 import type { TrialListener } from './campaign-record.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 import type { TrialRecord } from './trial-record.ts'

@@ -46,6 +46,7 @@ import { counterexampleOf, sentInputs } from './counterexample.ts'
 import { explain } from './explain-finding.ts'
 import type { TracedContinuation, TracedReference } from '../trial/running-trial.ts'
 import { portableSeedOf } from './portable-seed.ts'
+import { PLAN_FILE } from './run-store/run-folder.ts'
 
 /** What is known about a trial before its run for the report. */
 export interface ReportRequest {
@@ -127,7 +128,6 @@ export interface TracedRun extends PassedOn {
   readonly realKafka?: Pick<KafkaRun, 'version' | 'logs'> & { readonly name: string; readonly address?: string }
 }
 
-export const PLAN_FILE = 'repro.trial.json'
 /** The tests of the compiled program check each story that is published here. */
 const STORIES = channel('kafka-trial:story')
 

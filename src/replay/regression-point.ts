@@ -22,7 +22,7 @@ import { runTrial } from '../trial/run-plan.ts'
 import { sameReason } from '../trial/same-failure.ts'
 import { surveyPoints } from '../trial/users/scenario-trial.ts'
 import type { TracedRun } from './failure-report.ts'
-import { planOfOrigin } from './seed-origin.ts'
+import { planOfOrigin } from './plan-of-origin.ts'
 
 /** The first run usually shows the failure. */
 const MAX_RUNS = 4

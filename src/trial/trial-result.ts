@@ -8,14 +8,7 @@ import type { MarkCounts } from './coverage/coverage.ts'
 import type { Reached } from './coverage/situations.ts'
 import { firstReason, reasonIn, type UnknownReason } from '../../checkers/verdict.ts'
 import type { OperationStats } from '../history/operation-stats.ts'
-
-export interface Digests {
-  /** Over every kernel event. */
-  readonly events: string
-  /** Over the history of the clients. */
-  readonly history: string
-  readonly eventCount: number
-}
+import type { Digests } from '../plan/digests.ts'
 
 /** The verdict, the findings and the history of one trial, which `replayToken` returns. */
 export interface TrialResult {

@@ -2,7 +2,7 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { runAllCases } from '../../src/campaign/subjects/core/parallel-cases.ts'
-import { INTERRUPTED } from '../../src/campaign/subjects/core/subject.ts'
+import { INTERRUPTED } from '../../src/base/interrupted.ts'
 
 /** Each case lasts for as many turns of the event loop as its number says. */
 function onTwoWorkers(cases: readonly number[], onEnd?: (turns: number) => void, signal?: AbortSignal) {

@@ -3,12 +3,7 @@ import type { CheckSettings } from '../../../checkers/recorded/check-settings.ts
 import type { CheckedHistory, CheckProgress } from '../../../checkers/recorded/recorded-check.ts'
 import type { TrialErrorCode } from '../../base/trial-error.ts'
 import type { ReadFormat } from '../../history/history-format.ts'
-
-export interface DumpFile {
-  readonly path: string
-  /** The field that identifies a record, such as `value.id`. */
-  readonly id: string
-}
+import type { DumpFile } from './dumps/record-id.ts'
 
 export type DumpFiles = Readonly<Record<'input' | 'output', DumpFile>>
 

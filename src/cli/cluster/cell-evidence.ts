@@ -12,7 +12,7 @@ import type { Plan } from '../../plan/plan.ts'
 import { ColumnarTrace } from '../../simulator/trace/columnar-trace.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { tokenOf } from '../../trial/input/resolve-token.ts'
-import type { Digests } from '../../trial/trial-result.ts'
+import type { Digests } from '../../plan/digests.ts'
 import type { CliOutput } from '../output.ts'
 
 /** The plan of a probe has neither a recording nor input of the user, so it always has a token. */

@@ -16,7 +16,7 @@ import type { CliOutput } from '../output.ts'
 import { refuse } from './conclude.ts'
 import { processTries, tellCommand } from './init-command.ts'
 import { learningFor, type PlacedRequest } from './service-request.ts'
-import { factLine, replacedFacts } from './tell-service.ts'
+import { factLine, replacedFacts } from './fact-lines.ts'
 
 const namesOf = (programs: readonly SystemProgram[]): string => programs.map(({ name }) => name).join(', ')
 

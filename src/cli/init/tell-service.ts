@@ -8,8 +8,8 @@ import { placeText } from './project.ts'
 import { sinkAssumptions } from './propose-sinks.ts'
 import type { CliOutput } from '../output.ts'
 import type { Draft } from './draft.ts'
+import { factLine, LABEL_WIDTH } from './fact-lines.ts'
 
-const WIDTH = 10
 /** The labels of facts that neither identify the service nor limit a verdict. */
 const DETAILS = ['client', 'group', 'ports', 'varies', 'starts']
 const LINE_TO_WRITE = /^ {2}(?:\w+|\{ name): .*,$/
@@ -27,26 +27,14 @@ export function tellLacks(output: CliOutput, lines: readonly string[]): void {
   }
 }
 
-/** Prints one line for each label. A fact begins with its label, padded to `WIDTH`. */
+/** Prints one line for each label. A fact begins with its label, padded to `LABEL_WIDTH`. */
 export function tellFacts(output: CliOutput, facts: readonly string[], hasDetails: boolean): void {
-  for (const [label, same] of groupBy(facts, fact => fact.slice(0, WIDTH))) {
-    const texts = same.map(fact => fact.slice(WIDTH))
+  for (const [label, same] of groupBy(facts, fact => fact.slice(0, LABEL_WIDTH))) {
+    const texts = same.map(fact => fact.slice(LABEL_WIDTH))
     if (hasDetails) for (const text of texts) output.line(`  ${label} ${text}`)
     else if (!DETAILS.includes(label.trim())) output.line(`  ${label} ${texts.join('; ')}`)
   }
 }
-
-export const factLine = (what: string, texts: readonly string[]): readonly string[] =>
-  texts.some(Boolean) ? [what.padEnd(WIDTH) + texts.join(', ')] : []
-
-/** @param names variables whose values in the project's files may be secret */
-export const replacedFacts = (names: readonly string[], program?: string): readonly string[] =>
-  factLine('replaced', [
-    names.length === 0
-      ? ''
-      : `${names.join(', ')}${program === undefined ? '' : ` of ${program}`}: \`env\` has a made-up value, because yours may be ` +
-        'secret. If the service needs yours, load it with `envFile`, and delete the variable from `env`',
-  ])
 
 export const setupFacts = ({ setup = [], written }: Draft): readonly string[] =>
   factLine('setup', masked(setup.map(one => `\`${written.text([one].flat().join(' '))}\``)))

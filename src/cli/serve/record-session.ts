@@ -1,6 +1,6 @@
 /** Starts the record of a session, in a folder that no other session has. */
 import { join } from 'node:path'
-import { PLAN_FILE } from '../../replay/failure-report.ts'
+import { PLAN_FILE } from '../../replay/run-store/run-folder.ts'
 import { seedInName, toJson } from '../../replay/run-store/write-artifacts.ts'
 import { isSystemError, reasonOf } from '../../replay/run-store/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'

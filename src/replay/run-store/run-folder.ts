@@ -9,6 +9,7 @@ import { lstatSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync,
 import { basename, dirname, join } from 'node:path'
 import { type Content, partsOf, writeNew } from './descriptors.ts'
 
+export const PLAN_FILE = 'repro.trial.json'
 export const MARK_FILE = 'kafka-trial.sha256'
 const FIRST_LINE = '# A run of Kafka Trial, which removes it when it is old. Changed, added to or renamed it stays.'
 const FACTS = /^# folder: (.+)\n# run: ([0-9a-f]{64})\n# elements of the plan tested: (\d+)$/m
@@ -133,5 +134,14 @@ function* hashed(content: Content, hash: ReturnType<typeof createHash>): Generat
   for (const part of typeof content === 'string' || content instanceof Uint8Array ? [content] : content) {
     hash.update(part)
     yield part
+  }
+}
+
+/** A kill may have cut a file short, and another campaign may remove one at any time. */
+export function orNone<T>(read: () => T[]): T[] {
+  try {
+    return read()
+  } catch {
+    return []
   }
 }

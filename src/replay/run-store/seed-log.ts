@@ -11,6 +11,7 @@ import { prepareOut } from './write-artifacts.ts'
 import { reasonOf } from './write-file.ts'
 import { seedOriginSchema } from '../seed-origin.ts'
 import { withMigratedOrigin } from '../../stored/migrations/seed-origin.ts'
+import { orNone } from './run-folder.ts'
 
 const FOLDER = '.seeds'
 const FORMAT = 1
@@ -92,12 +93,3 @@ const filesIn = (out: string): string[] =>
     .sort()
     .reverse()
     .map(name => join(out, FOLDER, name))
-
-/** A kill may have cut a file short, and another campaign may remove one at any time. */
-export function orNone<T>(read: () => T[]): T[] {
-  try {
-    return read()
-  } catch {
-    return []
-  }
-}

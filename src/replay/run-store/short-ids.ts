@@ -6,9 +6,8 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isShortId } from '../../base/token-form.ts'
-import { PLAN_FILE } from '../failure-report.ts'
+import { PLAN_FILE, orNone } from './run-folder.ts'
 import type { PlanFile } from '../../trial/input/plan-file.ts'
-import { orNone } from './seed-log.ts'
 
 /** The id is a hash, because the tokens of one service all begin alike. */
 export const shortIdOf = (token: string): string =>

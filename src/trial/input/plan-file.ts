@@ -12,7 +12,7 @@ import { RECORDING_FORMAT } from '../../plan/served-session.ts'
 import { planProblem } from './plan-problems.ts'
 import { migratedPlan } from '../../stored/migrations/plan-1.ts'
 import { StoredRecording } from '../../backend/served/stored-session.ts'
-import type { Digests } from '../trial-result.ts'
+import type { Digests } from '../../plan/digests.ts'
 
 export type NamedFinding = Pick<Finding, 'anomaly' | 'guarantee' | 'key' | 'status' | 'isUsers'>
 

@@ -11,7 +11,7 @@ import { planProblem } from './plan-problems.ts'
 import { runPlan } from '../run-plan.ts'
 import { isReleasedToken, resolveReleasedToken, withFittingTiming } from '../../stored/migrations/token-t3.ts'
 import { buildBitsOf, type Release, releaseOfBuildBits } from '../../stored/migrations/releases.ts'
-import type { Digests } from '../trial-result.ts'
+import type { Digests } from '../../plan/digests.ts'
 
 const eventBitsOf = ({ events }: Digests): number => Number.parseInt(events.slice(-5), 16)
 const historyBitsOf = ({ history }: Digests): number => Number.parseInt(history.slice(-3), 16)

@@ -3,7 +3,7 @@ import type { TopicAnswer } from '../../../../reports/cluster/cluster-report.ts'
 import { probe } from '../../../../workloads/probe/probe.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { runPlan } from '../../../trial/run-plan.ts'
-import type { Digests } from '../../../trial/trial-result.ts'
+import type { Digests } from '../../../plan/digests.ts'
 import { answersOf } from './topic-answers.ts'
 
 export interface ProbeResult {

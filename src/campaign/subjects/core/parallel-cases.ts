@@ -2,7 +2,8 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { runSubjects } from './run-subjects.ts'
 import type { CampaignLimits, Scheduler } from './scheduler.ts'
-import { INTERRUPTED, type Subject } from './subject.ts'
+import type { Subject } from './subject.ts'
+import { INTERRUPTED } from '../../../base/interrupted.ts'
 
 interface ParallelCases<Case, Result> extends Pick<Subject<Case>, 'name' | 'describe'> {
   /** A function makes an endless series, which needs a limit. */

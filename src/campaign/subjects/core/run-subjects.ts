@@ -1,6 +1,7 @@
 /** The campaign: runs its subjects one after the other, and divides its time and its failures among them. */
 import { type CampaignLimits, Scheduler } from './scheduler.ts'
-import { INTERRUPTED, type Subject, type SubjectResult } from './subject.ts'
+import type { Subject, SubjectResult } from './subject.ts'
+import { INTERRUPTED } from '../../../base/interrupted.ts'
 import { coded, deriveVerdict } from '../../../../checkers/verdict.ts'
 
 /** A baseline or a race at the start may spoil some runs, but a subject that never takes a case must end. */

@@ -50,6 +50,3 @@ export interface SubjectResult {
   readonly reason: string | undefined
   readonly reasonCode?: ReasonCode | undefined
 }
-
-/** Thrown by a run that the campaign's signal has ended. */
-export const INTERRUPTED = new Error('interrupted')

@@ -9,9 +9,10 @@ import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
 import { hasStoredInput, type WorkloadInput } from '../../../config/input.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { allInputOf, RECORD_ADDING_CONDITIONS } from './input-batches.ts'
-import { type Candidate, candidatesOf, halvesOf, hasFaults, suspectedFault } from './shrink-candidates.ts'
+import { candidatesOf, halvesOf, hasFaults, suspectedFault } from './shrink-candidates.ts'
+import type { Candidate } from '../../../plan/sweep/candidate.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
-import { INTERRUPTED } from '../core/subject.ts'
+import { INTERRUPTED } from '../../../base/interrupted.ts'
 import {
   experimentIndexOfRecord,
   failureKindOf,

@@ -23,6 +23,7 @@ import { loadedSamplesOf, sampleStepsOf } from '../../../service/feeds/samples/s
 import type { EntityDefinition } from '../../../service/input/definition.ts'
 import { sampleStepOf } from '../../../service/input/sample-steps.ts'
 import { BROKEN_KINDS, kindsForValue } from '../../../config/feeding.ts'
+import type { Batch } from '../../../plan/sweep/candidate.ts'
 
 /** The first batch warms the service up, and the second shows its usual behaviour. */
 export const BASELINE_BATCHES = 2
@@ -46,21 +47,6 @@ const ENTITIES = { baseline: 5, experiment: 3, trailers: 2 }
 const CALLS = { count: 30, baselineUs: msToUs(500), experimentUs: msToUs(3_000) }
 /** The service gets this time to handle a record of an entity before the next record arrives on another topic. */
 const BETWEEN_TOPICS_US = msToUs(50)
-
-/** The input of one experiment, or of one part of the baseline. Replay tokens store it with these keys. */
-export interface Batch {
-  readonly records: readonly InputOperation[]
-  /** The records at whose injection points a fault may be injected, by the ids that the service sees. */
-  readonly targets: readonly number[]
-  /** These records are fed after the faults, to see whether the service has recovered. */
-  readonly trailers: readonly InputOperation[]
-  /** Recovery probes. They are sent at intervals if the service has refused or dead-lettered its latest input. */
-  readonly probes?: readonly InputOperation[]
-  /** These records are fed before the service starts. */
-  readonly backlog?: readonly InputOperation[]
-  /** If this is set, the topics of the records are created only when the batch is due. */
-  readonly arrival?: 'late-topics'
-}
 
 /**
  * Lists all input in the order of feeding. The feeder, a simulated producer, waits at each record until the run asks

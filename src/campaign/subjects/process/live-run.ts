@@ -2,7 +2,7 @@
  * Runs a plan with new real processes, a new cluster and empty databases, from their start to their orderly stop. Both
  * the runs of a sweep and its reference runs (the same input without faults) use this class.
  */
-import { INTERRUPTED } from '../core/subject.ts'
+import { INTERRUPTED } from '../../../base/interrupted.ts'
 import { masked } from '../../../base/secrets/secrets.ts'
 import { brokersOf, type MetadataMode } from '../../../config/cluster.ts'
 import type { Observer } from '../../../simulator/api/observation.ts'
@@ -14,7 +14,7 @@ import type { NetworkChoice } from '../../../service/runtime/process/network/cho
 import { realProcesses } from '../../../service/runtime/process/real-processes.ts'
 import { projectSecrets } from '../../../service/secrets/project-secrets.ts'
 import type { CommandService } from '../../../service/workload/command-workload.ts'
-import type { Batch } from './input-batches.ts'
+import type { Batch } from '../../../plan/sweep/candidate.ts'
 import { hasLateFeeds } from './conditions/applied-conditions.ts'
 import { TOPIC_DISCOVERY_MS } from './wait-limits.ts'
 import { ExperimentRunner } from './experiment-runner.ts'

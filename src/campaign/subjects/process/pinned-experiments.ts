@@ -5,7 +5,7 @@
  * at every point of a record instead.
  */
 import type { ExperimentResult } from './sweep-results.ts'
-import type { Candidate } from './shrink-candidates.ts'
+import type { Candidate } from '../../../plan/sweep/candidate.ts'
 import { type InjectionPoint, isOfStart } from '../../../config/injection-point.ts'
 import { recordPointsFor } from '../../../plan/sweep/plan-sweep.ts'
 import { type AimedFault, type Experiment, experimentText, isSameExperiment } from '../../../plan/sweep/experiment.ts'

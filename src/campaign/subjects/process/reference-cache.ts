@@ -4,7 +4,8 @@
  */
 import type { ReferenceStep } from '../../../service/baseline/reference-runs.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
-import { allInputOf, type Batch } from './input-batches.ts'
+import { allInputOf } from './input-batches.ts'
+import type { Batch } from '../../../plan/sweep/candidate.ts'
 import type { ReferenceInput, ReferenceRun } from './run-reference.ts'
 
 /** The cache is limited, because shrinking tries many inputs, and each run keeps all its rows. */

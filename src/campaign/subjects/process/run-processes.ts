@@ -22,16 +22,18 @@ import { type LiveOptions, LiveRun } from './live-run.ts'
 import { lastTopics } from './survey-last-topics.ts'
 import { isAtInternalTopic } from './streams-points.ts'
 import type { MissingRelay } from './relay-wait.ts'
-import type { RunPhase } from './time-reserve.ts'
 import type { ProcessReferences, ReferenceRunner } from './process-references.ts'
 import { harnessLimitsHit } from './recording-warnings.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { type ProcessPlan, processPlan } from './process-plan.ts'
 import type { Outside } from '../../../../workloads/outside.ts'
-import { allInputOf, BASELINE_BATCHES, type Batch } from './input-batches.ts'
+import { allInputOf, BASELINE_BATCHES } from './input-batches.ts'
+import type { Batch } from '../../../plan/sweep/candidate.ts'
 import { hasStoredInput } from '../../../config/input.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import { newWatch, SERVICE_WATCH } from '../../../service/watch.ts'
+
+export type RunPhase = 'starting' | 'baseline' | 'checking'
 
 export interface ProcessRunOptions extends LiveOptions {
   readonly seed: string

@@ -20,7 +20,8 @@ import { runProcesses } from './run-processes.ts'
 import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import type { Switches } from '../../../config/switches.ts'
-import { type Candidate, wholeRunCandidate } from './shrink-candidates.ts'
+import { wholeRunCandidate } from './shrink-candidates.ts'
+import type { Candidate } from '../../../plan/sweep/candidate.ts'
 import { coded, reworded, type UnknownReason } from '../../../../checkers/verdict.ts'
 
 /** A share is plain data, so that it can be sent to a thread. */

@@ -5,7 +5,7 @@
 import { timeSpan } from '../../../base/words.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
 import { RESPONSE_TIMEOUT_MS } from '../../../service/requests/exchange.ts'
-import type { Batch } from './input-batches.ts'
+import type { Batch } from '../../../plan/sweep/candidate.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
 import { FaultInjector } from './fault-injector.ts'
 import type { InjectionPoint } from '../../../config/injection-point.ts'

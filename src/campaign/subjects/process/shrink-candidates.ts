@@ -8,30 +8,15 @@
  */
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { RowWriter } from '../../../../checkers/sinks.ts'
-import type { MetadataMode } from '../../../config/cluster.ts'
-import { BASELINE_BATCHES, type Batch } from './input-batches.ts'
-import type { Experiment } from '../../../plan/sweep/experiment.ts'
+import { BASELINE_BATCHES } from './input-batches.ts'
+import type { Candidate } from '../../../plan/sweep/candidate.ts'
 import { experimentIndexOf, isSharedRow, writersOf } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
-import type { Conditions } from '../../../config/conditions.ts'
 
 /** At most this many experiments are tried alone. */
 const MAX_SUSPECTS = 3
 /** More experiments are tried alone if the input is generated, because each of them then has different records. */
 const MAX_SUSPECTS_WITH_INPUT = 8
-
-/** Everything that is needed to run some experiments again. */
-export interface Candidate {
-  readonly experiments: readonly Experiment[]
-  readonly instances: number
-  readonly conditions?: Conditions | undefined
-  /** The generated records of the baseline and of these experiments. */
-  readonly input?: readonly Batch[] | undefined
-  /** The input variant (a changed form of the input). Only a replay token needs it here. */
-  readonly variant?: string | undefined
-  /** The default is KRaft. */
-  readonly metadata?: MetadataMode | undefined
-}
 
 /**
  * Orders the indices of experiments by suspicion: first those with a missing write, then those in which a record that

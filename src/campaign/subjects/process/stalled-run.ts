@@ -4,7 +4,8 @@
  */
 import { findingOf } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { stallFinding } from '../../../service/verdict/progress/no-progress.ts'
-import { type Candidate, candidatesOf } from './shrink-candidates.ts'
+import { candidatesOf } from './shrink-candidates.ts'
+import type { Candidate } from '../../../plan/sweep/candidate.ts'
 import type { ProcessRun } from './run-processes.ts'
 
 export const hasStalled = ({ finished }: ProcessRun): boolean => finished.at(-1)?.stall !== undefined

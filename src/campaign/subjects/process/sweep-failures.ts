@@ -19,7 +19,7 @@ import type { ShareResult } from './run-share.ts'
 import { hasStalled } from './stalled-run.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
-import type { Candidate } from './shrink-candidates.ts'
+import type { Candidate } from '../../../plan/sweep/candidate.ts'
 import { mayBeRelayed, needsAnotherRun, whyInconclusive } from './inconclusive-violations.ts'
 
 /** A finding that is not confirmed yet. */

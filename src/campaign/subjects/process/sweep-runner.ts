@@ -15,7 +15,7 @@ import type { NetworkChoice } from '../../../service/runtime/process/network/cho
 import { projectSecrets } from '../../../service/secrets/project-secrets.ts'
 import { commandOf, type CommandService } from '../../../service/workload/command-workload.ts'
 import { withMaskedErrors } from '../../../trial/users/masked-run.ts'
-import { INTERRUPTED } from '../core/subject.ts'
+import { INTERRUPTED } from '../../../base/interrupted.ts'
 import { untilDeadline } from '../core/until-deadline.ts'
 import type { RelayWait } from './relay-wait.ts'
 import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'

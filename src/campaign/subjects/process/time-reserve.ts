@@ -8,8 +8,7 @@ import { timeSpan } from '../../../base/words.ts'
 import type { RunCosts } from './run-costs.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
 import type { SweepOptions } from './sweep-options.ts'
-
-export type RunPhase = 'starting' | 'baseline' | 'checking'
+import type { RunPhase } from './run-processes.ts'
 
 /** Before any check was measured, a reference run is assumed to need this time for the records of an experiment. */
 const FIRST_CHECK_MS = 1_000

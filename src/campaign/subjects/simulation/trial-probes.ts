@@ -6,7 +6,7 @@ import { byBrokenKinds, type FoundRisk } from '../../../plan/conditions/broken-k
 import { type Execute, RiskSearch } from '../../../plan/conditions/risk-search.ts'
 import { countsAs, type ListedRun, type RunEntry } from '../../../plan/conditions/run-list.ts'
 import { sweptFaults } from '../../../plan/sweep/sweep-turns.ts'
-import { originOf } from '../../../replay/seed-origin.ts'
+import { originOf } from '../../../replay/plan-of-origin.ts'
 import { hasConditionSchedule } from './condition-schedule.ts'
 import { ErrorPaths } from './error-paths.ts'
 import { sweptPoints } from './experiment-inputs.ts'

@@ -2,11 +2,10 @@
 import { createHash } from 'node:crypto'
 import { TrialError } from '../../../base/trial-error.ts'
 import { count, listed } from '../../../base/words.ts'
-import type { DumpFile } from '../check-request.ts'
 import { dumpEntries, type OtherLines } from './dump-entries.ts'
 import { dumpLines } from './dump-lines.ts'
 import { type DumpRecord, recordsOf, USE_KCAT_JSON } from './dump-record.ts'
-import { IdField } from './record-id.ts'
+import { IdField, type DumpFile } from './record-id.ts'
 
 interface DumpPartition {
   readonly topic: string | undefined

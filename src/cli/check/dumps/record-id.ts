@@ -4,10 +4,15 @@ import { exactJson, WrittenNumber } from '../../../base/exact-json.ts'
 import { shortened } from '../../../base/shortened.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { headersOf } from '../../../service/feeds/samples/read-samples.ts'
-import type { DumpFile } from '../check-request.ts'
 import { type DumpRecord, type DumpReading, recordsOf, unreadSeparatorOf, USE_KCAT_JSON } from './dump-record.ts'
 import { decoded, fieldOf } from '../../../../checkers/pairing/id-field.ts'
 import { exactStructureOf, mayHaveSchemaPrefix, structureOf } from '../../../../checkers/pairing/structure-of.ts'
+
+export interface DumpFile {
+  readonly path: string
+  /** The field that identifies a record, such as `value.id`. */
+  readonly id: string
+}
 
 /** A longer id is kept as its beginning and its hash. */
 const LONGEST_ID = 80

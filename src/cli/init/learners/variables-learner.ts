@@ -9,7 +9,7 @@ import { storesIn } from '../find-stores.ts'
 import { isBelow } from '../project.ts'
 import { isReading, wordsOf, works } from '../progress.ts'
 import { codeOf, type FoundService, ownFiles } from '../survey.ts'
-import { replacedFacts } from '../tell-service.ts'
+import { replacedFacts } from '../fact-lines.ts'
 import { VARIABLE_NAME, VariableUses } from '../variable-uses.ts'
 import type { Variables } from '../variables.ts'
 import {

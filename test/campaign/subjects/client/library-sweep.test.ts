@@ -5,7 +5,7 @@ import { isAimed, LEADER_MOVES } from '../../../../src/campaign/subjects/client/
 import { LibrarySubject, type LibraryOptions } from '../../../../src/campaign/subjects/client/live/library-subject.ts'
 import type { LibraryRun, LibraryRunOptions } from '../../../../src/campaign/subjects/client/live/run-library.ts'
 import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects.ts'
-import { INTERRUPTED } from '../../../../src/campaign/subjects/core/subject.ts'
+import { INTERRUPTED } from '../../../../src/base/interrupted.ts'
 
 const POINTS: readonly LibraryPoint[] = [{ name: 'before Produce', kind: 'write', protocol: 'kafka', role: 'producer' }]
 

@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects.ts'
 import type { CampaignLimits, Scheduler } from '../../../../src/campaign/subjects/core/scheduler.ts'
-import { INTERRUPTED, type Subject } from '../../../../src/campaign/subjects/core/subject.ts'
+import type { Subject } from '../../../../src/campaign/subjects/core/subject.ts'
+import { INTERRUPTED } from '../../../../src/base/interrupted.ts'
 import { coded } from '../../../../checkers/verdict.ts'
 
 /**

@@ -5,7 +5,7 @@ import { type Experiment, experimentText } from '../../../../src/plan/sweep/expe
 import { scenarioOf } from '../../../../src/plan/sweep/scenario.ts'
 import { portableSeedOf, readPortableSeed } from '../../../../src/replay/portable-seed.ts'
 import { seedArguments } from '../../../../src/replay/seed-arguments.ts'
-import { originOf, planOfOrigin } from '../../../../src/replay/seed-origin.ts'
+import { originOf, planOfOrigin } from '../../../../src/replay/plan-of-origin.ts'
 import { plannedOrder } from '../../../../src/service/baseline/commit-order.ts'
 import type { ObservedStep } from '../../../../src/service/observation/observation.ts'
 import { defineService } from '../../../../src/service/workload/define-service.ts'

@@ -7,7 +7,8 @@ import { experimentText } from '../../../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../../../plan/sweep/fault-catalogue.ts'
 import { planSweep } from '../../../../plan/sweep/plan-sweep.ts'
 import type { Scheduler } from '../../core/scheduler.ts'
-import { type CaseProgress, INTERRUPTED, type Subject, type SubjectEnding } from '../../core/subject.ts'
+import type { CaseProgress, Subject, SubjectEnding } from '../../core/subject.ts'
+import { INTERRUPTED } from '../../../../base/interrupted.ts'
 import {
   asReported,
   clusterBugOf,

@@ -17,7 +17,8 @@ import { isCall } from '../../../../service/api/service-api.ts'
 import type { ResolvedService } from '../../../../service/definition/resolved-service.ts'
 import { isTarget, sourceOf } from '../../../../service/injection/input-steps.ts'
 import { FIRST_ID } from '../../../../service/side-effects.ts'
-import { allInputOf, BASELINE_BATCHES, type Batch } from '../input-batches.ts'
+import { allInputOf, BASELINE_BATCHES } from '../input-batches.ts'
+import type { Batch } from '../../../../plan/sweep/candidate.ts'
 
 type Steps = readonly InputOperation[]
 

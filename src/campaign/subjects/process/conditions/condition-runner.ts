@@ -9,7 +9,7 @@ import type { ConditionCase } from '../../../../plan/conditions/plan-conditions.
 import type { RunResult } from '../../../../plan/conditions/run-list.ts'
 import { REJECTED_LARGE } from '../../../../service/verdict/exemptions/large-records.ts'
 import type { ProcessRun } from '../run-processes.ts'
-import type { Candidate } from '../shrink-candidates.ts'
+import type { Candidate } from '../../../../plan/sweep/candidate.ts'
 import { requestFor, type RunRequest } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import {

@@ -5,7 +5,7 @@
  */
 import type { Millis } from '../../../../base/time.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
-import { INTERRUPTED } from '../../core/subject.ts'
+import { INTERRUPTED } from '../../../../base/interrupted.ts'
 import { conditionEntries } from '../../../../config/conditions.ts'
 import type { ConditionCase } from '../../../../plan/conditions/plan-conditions.ts'
 import { BASIC_FAULTS } from '../../../../plan/sweep/fault-catalogue.ts'

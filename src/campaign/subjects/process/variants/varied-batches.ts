@@ -13,7 +13,8 @@ import { entityStepOf, LASTING_ENTITIES } from '../../../../service/variants/mix
 import { RECORDS_PER_ENTITY } from '../../../../service/variants/shared-entities.ts'
 import type { VariedService } from '../../../../service/variants/varied-service.ts'
 import type { CommandService } from '../../../../service/workload/command-workload.ts'
-import { allInputOf, BASELINE_BATCHES, type Batch, generateBatches } from '../input-batches.ts'
+import { allInputOf, BASELINE_BATCHES, generateBatches } from '../input-batches.ts'
+import type { Batch } from '../../../../plan/sweep/candidate.ts'
 
 /** The number of records that a batch gets for every two feeds (input topics) or routes. They form two entities. */
 const RECORDS_PER_BATCH = 2 * RECORDS_PER_ENTITY

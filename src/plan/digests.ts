@@ -1,0 +1,8 @@
+/** The hashes by which a token or a plan file tells whether a run of its plan is still the same. */
+export interface Digests {
+  /** Over every kernel event. */
+  readonly events: string
+  /** Over the history of the clients. */
+  readonly history: string
+  readonly eventCount: number
+}
