@@ -17,6 +17,7 @@ import {
   DEFAULT_SHARE_CONSUMER_CONFIG,
 } from '../../config/client.ts'
 import { brokersOf } from '../../config/cluster.ts'
+import { RANGES_WITHOUT_COORDINATORS } from '../../config/setting-ranges.ts'
 import { shareSettings } from '../../config/share.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -30,6 +31,10 @@ const SETUP_LIMIT_US = 300_000 * US_PER_MS
 
 type Common = Pick<CommonClientConfig, 'clientId' | 'bootstrapServers' | 'retryBackoffMs' | 'retryBackoffMaxMs'>
 
+/** Only a plan without groups and transactions gets a limit that is too small for the records of their coordinators. */
+const canUseCoordinators = ({ cluster }: Plan): boolean =>
+  cluster.server.messageMaxBytes > Math.max(...RANGES_WITHOUT_COORDINATORS.messageMaxBytes)
+
 export function setupOf({ plan, view }: DrivenTrial): Setup {
   function* until(env: Env, holds: (host: string) => boolean): Task<void> {
     while (!view.brokers.every(holds)) yield* env.sleep(POLL_MS * US_PER_MS).wait()
@@ -38,7 +43,7 @@ export function setupOf({ plan, view }: DrivenTrial): Setup {
     limitUs: SETUP_LIMIT_US,
     awaitBrokers: env => until(env, host => view.isUnfenced(host)),
     *warmUp(env) {
-      yield* warmUp(env, plan)
+      if (canUseCoordinators(plan)) yield* warmUp(env, plan)
       yield* until(env, host => view.isFullyInSync(host))
       // A follower adds a partition only after its current fetch.
       yield* env.sleep(plan.cluster.server.replicaFetchWaitMaxMs * US_PER_MS).wait()
