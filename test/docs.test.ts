@@ -129,6 +129,10 @@ describe('the README and the manual', () => {
     expect(markdownFiles('docs').filter(page => !linked.includes(page))).toEqual([])
   })
 
+  it('say what a pass means in at most 3500 words', () => {
+    expect(PAGES.get('docs/reference/passing.md')!.trim().split(/\s+/).length).toBeLessThanOrEqual(3500)
+  })
+
   it('have examples that compile with the published types', LONG, () => {
     const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-examples-'))
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))

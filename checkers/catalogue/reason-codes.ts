@@ -126,7 +126,7 @@ export const REASON_CODES = {
     'Remove an item from its list of retries once it has succeeded.',
   ],
   'unaccounted-record': [
-    'A record is missing or differs, and neither a finding nor an [exception](../reference/passing.md#exceptions) ' +
+    'A record is missing or differs, and neither a finding nor an [exception](../reference/checkers.md#exceptions) ' +
       'explains that.',
     "Look for its id in the report and in the service's output. Put the id of the input into each result.",
   ],
