@@ -96,7 +96,7 @@ export const STEP_EXEMPTIONS = {
     beyond: '`never-handled`, or unknown if the service rejects the input of the variant',
   },
   'incomplete-entity': {
-    label: 'of an entity with a failed step',
+    label: 'related to an input that failed',
     evidence: 'Another step of its entity was dead-lettered, refused or skipped, and the writes have no ids.',
     limit:
       'The row of the entity is as in a reference run with or without the failed steps. Otherwise each number is ' +
@@ -253,7 +253,7 @@ export const GENERAL_EXEMPTIONS = {
     beyond: '`limits.shiftedTimes`; beyond the tolerance, `wrong-state`',
   },
   'unfed-topic': {
-    label: 'subscribed, but without a feed',
+    label: 'subscribed, but without input',
     evidence: 'The service fetches from a topic that is not in `feeds`.',
     limit: 'One of your programs writes that topic.',
     beyond: 'the topic is listed as not checked',

@@ -2,7 +2,7 @@
 import { unlessSymptom } from '../../checkers/catalogue/mistakes.ts'
 import { clocksText } from '../../reports/clock-sentence.ts'
 import { count } from '../base/words.ts'
-import { statedUpdatesLine } from '../config/variants.ts'
+import { describeVariant, statedUpdatesLine } from '../config/variants.ts'
 import { describeConditions } from '../plan/conditions/describe-conditions.ts'
 import { conditionLines } from '../plan/conditions/unstated.ts'
 import type { Risk } from '../plan/conditions/condition-results.ts'
@@ -113,7 +113,8 @@ function textOf(risk: Risk): string {
 function circumstancesOf({ conditions, variant, faults, wrongClocks, brokenKinds, clientBug }: Risk): string {
   const when = describeConditions(conditions, brokenKinds)
   const clocks = wrongClocks && `(${clocksText(wrongClocks.clocks)}, the smallest skew found)`
-  const input = [when && `when ${when}`, clocks, variant && `in the input variant ${variant}`].filter(Boolean).join(' ')
+  const kind = variant && `with input in which ${describeVariant(variant)}`
+  const input = [when && `when ${when}`, clocks, kind].filter(Boolean).join(' ')
   const bug = clientBug === undefined ? '' : ` (a known bug of ${clientBug} fired in that run)`
   return [input, faults && `with ${faults}`].filter(Boolean).join(', ') + bug
 }

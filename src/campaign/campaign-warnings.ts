@@ -17,16 +17,19 @@ export const warningLines = (outcome: CampaignOutcome): readonly string[] => [
  * Two kinds of campaign look whole, although they may lack probes or bounds: one whose sweep is complete, and one with
  * 100 trials, within which earlier releases ran all probes.
  */
-function scheduleWarnings({ passes = [], workloads, totals, campaign, ended }: CampaignOutcome): readonly string[] {
+function scheduleWarnings(outcome: CampaignOutcome): readonly string[] {
+  const { passes = [], workloads, totals, campaign, ended } = outcome
   if (campaign.shard !== null || (ended !== 'complete' && ended !== 'time')) return []
-  const remedy = ended === 'time' || campaign.trials === null ? 'raise --time' : 'run without --seeds'
   return passes.flatMap(({ workload, trialsLeft, isComplete }) =>
     trialsLeft !== undefined && workloads[workload]!.invalid === 0 && (isComplete || totals.trials >= DEFAULT_TRIALS)
-      ? `warning: ${count(trialsLeft, 'trial')} of the schedule of ${workload} did not run, ` +
-        `so probes or faults may be missing: ${remedy}`
+      ? `warning: ${count(trialsLeft, 'planned trial')} of ${workload} did not run, ` +
+        `so conditions or faults may be missing: ${scheduleRemedy(outcome)}`
       : [],
   )
 }
+
+export const scheduleRemedy = ({ ended, campaign }: CampaignOutcome): string =>
+  ended === 'time' || campaign.trials === null ? 'raise --time' : 'run without --seeds'
 
 export function campaignWarnings({ marks }: CampaignTotals): readonly string[] {
   if ((marks[DELIVERY_TIMEOUT_RAISED] ?? 0) === 0) return []

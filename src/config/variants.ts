@@ -100,7 +100,7 @@ export function describeVariant(name: string): string {
   const shown = listed(field.split(',').map(one => one.replace(/^value\./, '')))
   switch (kind) {
     case 'distinct':
-      return 'no two records share an entity'
+      return 'no two records are about the same thing'
     case 'shared':
       return `records share ${shown}`
     case 'updates':
@@ -110,9 +110,9 @@ export function describeVariant(name: string): string {
     case 'collisions':
       return `any two kinds of record meet in the row of one ${shown}`
     case 'entities':
-      return 'the samples are steps of one entity'
+      return 'the samples are about the same thing'
     case 'sequences':
-      return 'an entity goes on with its samples in any order'
+      return 'the samples about one thing follow in any order'
     case 'small-seeds':
       return 'seeded quantities are small'
     case 'large-amounts':
@@ -120,7 +120,7 @@ export function describeVariant(name: string): string {
     case 'value':
       return `${shown} is ${typeof value === 'number' ? 'near ' : ''}${JSON.stringify(value)}`
     case undefined:
-      return `the input is the variant ${name}`
+      return `the records are varied as ${name}`
   }
 }
 

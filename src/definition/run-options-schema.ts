@@ -86,6 +86,7 @@ export const RUN_OPTIONS = {
     value => value === true || value === 'on-failure',
   ),
   trace: TEXT,
+  verbose: noSetting(SWITCH),
   jobs: NUMBER,
   shard: TEXT,
   search: TEXT,

@@ -1,6 +1,6 @@
 /** The summary of a campaign says who has allowed a finding. */
 import { expect, it } from 'vitest'
-import { allowedLines, lossLines } from '../../src/cli/run/campaign-summary.ts'
+import { allowedLines, lossLines } from '../../src/cli/run/allowed-lines.ts'
 import { knownLines } from '../../src/cli/run/known-lines.ts'
 import { KNOWN_ISSUES } from '../../src/config/known-issues/known-issues.ts'
 import { emptyTotals } from '../../src/campaign/subjects/totals.ts'

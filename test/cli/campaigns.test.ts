@@ -132,7 +132,7 @@ describe('shards', LONG, () => {
     expect(await trial(cwd, 'merge', '1.jsonl', '2.jsonl')).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(
-        /^result .*\nPASS +fine +2 +\d+ .*\nfaults .*\nPASS fine\n.* beat: 2 ok, .*\n2 trials: 2 valid\n$/,
+        /^PASS fine .*\n +checked .*beat: 2 ok, [^]*\n2 trials: 2 valid; details: --verbose\n$/,
       ),
     })
     // What PowerShell's `>` makes of a file.

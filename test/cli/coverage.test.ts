@@ -32,7 +32,8 @@ it('names a write that never ran, and sums the lines of shards', LONG, async () 
   symlinkSync(join(PACKAGE, 'node_modules'), join(cwd, 'node_modules'))
   writeFileSync(join(cwd, 'main.cjs'), SERVICE)
   writeFileSync(join(cwd, 'trial.config.mjs'), CONFIG)
-  const run = 'run --config trial.config.mjs --seed 1 --seeds 3 --jobs 1 --faults none --conditions none --no-report'
+  const run =
+    'run --config trial.config.mjs --seed 1 --seeds 3 --jobs 1 --faults none --conditions none --no-report --verbose'
   for (const shard of ['1', '2']) {
     const { stdout, stderr } = await trial(
       cwd,

@@ -10,6 +10,7 @@ import { wrappedLine } from '../../src/cli/wrap.ts'
 import { keepCampaignPage } from '../../src/replay/run-store/campaign-page.ts'
 import type { Sweep } from '../../src/plan/sweep/sweep.ts'
 import { LONG, NIGHTLY } from '../long.ts'
+import { OUR_TERMS } from './our-terms.ts'
 import { RELEASED } from './options/programs.ts'
 import { emptyFolder, ENTRY, type Outcome, removeFolders, trial } from './run-cli.ts'
 
@@ -48,18 +49,15 @@ const VARYING: SinkCoverage = { ...ROWS, uncompared: [{ column: 'billed_at', rea
 const COUNTS: SinkCounts = { records: 9, places: [BILLS], state: [ROWS] }
 
 it.each<[RegExp, Partial<Sweep>, Partial<TrialRecord>?]>([
-  [/^2 experiments: 2 valid$/, {}],
-  [/^2 experiments: 1 valid, 1 missed$/, { tried: [KILL, { ...CUT, isInjected: false }] }],
-  [
-    /^1 experiment: 1 valid.*incomplete: 6 .*--time/,
-    { planned: 7, tried: [KILL], isComplete: false, cutShort: 'time' },
-  ],
-  [/^no experiment(?!.*valid).*--shard/, { planned: 0, tried: [], untried: [KILL.round], cutShort: 'shard' }],
+  [/^2 runs: 2 valid$/, {}],
+  [/^2 runs: 1 valid, 1 missed$/, { tried: [KILL, { ...CUT, isInjected: false }] }],
+  [/^1 run: 1 valid.*incomplete: 6 .*--time/, { planned: 7, tried: [KILL], isComplete: false, cutShort: 'time' }],
+  [/^no run(?!.*valid).*--shard/, { planned: 0, tried: [], untried: [KILL.round], cutShort: 'shard' }],
   [/2 valid.*unknown/, {}, { verdict: 'unknown' }],
   [/1 unknown \(.*failure\)/, { tried: [KILL, { ...CUT, verdict: 'unknown', isBesideFailure: true }] }],
   [/1 unknown$/, { tried: [KILL, { ...CUT, verdict: 'unknown' }] }],
-])('the last line of a sweep of real processes matches %s', async (expected, sweep, more) => {
-  expect(screenOf(await merged([{ pass: { ...SWEEP, ...sweep }, ...more }])).at(-1)).toMatch(expected)
+])('with --verbose, the last line of a sweep of real processes matches %s', async (expected, sweep, more) => {
+  expect(screenOf(await merged([{ pass: { ...SWEEP, ...sweep }, ...more }], '--verbose')).at(-1)).toMatch(expected)
 })
 
 it.each<[string, Partial<SinkCounts>]>([
@@ -75,7 +73,7 @@ it.each<[string, Partial<SinkCounts>]>([
   ['4 of 9', { uncomparedRecords: 4 }],
 ])('a pass says what was not checked: %s', async (what, counts) => {
   const { stdout } = await merged([{ sideEffects: { ...COUNTS, ...counts } }])
-  expect(stdout).toMatch(new RegExp(`^PASS shop\n +checked .*table bills.*\n +not checked .*${what}`, 'm'))
+  expect(stdout).toMatch(new RegExp(`^PASS shop .*\n +checked .*table bills.*\n +not tested .*${what}`, 'm'))
 })
 
 it.each<[string, Partial<Sweep>]>([
@@ -83,13 +81,7 @@ it.each<[string, Partial<Sweep>]>([
   ['choose', {}],
 ])('the remedy for a fault that was not tried is: %s', async (remedy, sweep) => {
   const pass = { ...SWEEP, untried: ['delay before A'], ...sweep }
-  expect((await merged([{ pass, sideEffects: COUNTS }])).stdout).toContain(`delay: ${remedy}`)
-})
-
-it('a pass counts its risks in its first and its last line', async () => {
-  const damage = [{ limit: 'copies', amount: 20, text: 'copies', token: null, command: 'replay' }] as const
-  const lines = screenOf(await merged([{ sideEffects: COUNTS, damage }]))
-  for (const line of [lines.find(one => one.startsWith('PASS')), lines.at(-1)]) expect(line).toContain('1 risk')
+  expect((await merged([{ pass, sideEffects: COUNTS }])).stdout).toContain(`delay (${remedy}`)
 })
 
 it('a pass names the programs that no shard has hit', async () => {
@@ -103,14 +95,6 @@ it('a pass names the programs that no shard has hit', async () => {
   ])
 })
 
-it('a pass with 30 sinks leaves two of its 12 lines for the header and the report', async () => {
-  const places = Array.from({ length: 30 }, (_, at) => ({ ...BILLS, place: `table invoices_${at}` }))
-  const state = places.map(({ place }) => ({ ...VARYING, sink: place }))
-  const screen = screenOf(await merged([{ sideEffects: { records: 9, places, state }, pass: SWEEP }]))
-  expect(screen).toContain('PASS shop')
-  expect(screen.length).toBeLessThanOrEqual(10)
-})
-
 it('a service does not pass beside an unknown trial, and each such trial is printed', async () => {
   const unknown = ['no luck 1', 'no luck 2', 'no time'].map(reason => ({ verdict: 'unknown', reason }) as const)
   const trials = [{ sideEffects: COUNTS }, ...unknown]
@@ -122,12 +106,12 @@ it('advises against no flag, and leaves a declared role alone', async () => {
   const sideEffects = { ...COUNTS, state: [{ ...ROWS, sink: 'table inbox', role: 'bookkeeping' }] } as const
   const { stdout } = await merged([{ sideEffects, marks: { 'at-work kill': 0 } }])
   expect(stdout).toContain('table inbox (declared as bookkeeping)')
-  expect(stdout).toContain('faults kill: run a whole campaign with the default faults')
+  expect(stdout).toContain('faults kill (run all trials, with the default faults)')
 })
 
 it('calls a fault untried only if no trial has failed, since a failing trial may have had it', async () => {
   const valid = { marks: { 'at-work kill': 0 } }
-  expect((await merged([valid])).stdout).toMatch(/not tried .*kill/)
+  expect((await merged([valid])).stdout).toMatch(/not tested .*kill/)
   const { stdout } = await merged([valid, { verdict: 'invalid' }], '--verbose')
   expect(stdout.match(/kill|1 invalid/g)).toEqual(['1 invalid'])
 })
@@ -154,13 +138,15 @@ describe('a simulated service', () => {
     return trial(cwd, ...'run --seed a --seeds 1 --faults kill --jobs 1 --no-shrink --progress none'.split(' '))
   }
 
-  it('passes in 12 lines, and its page has the table and the settings', LONG, async () => {
+  it('passes in 8 lines, and its page has the table and the settings', LONG, async () => {
     const cwd = emptyFolder()
     const outcome = await run(cwd, "allowed: ['handled-twice']")
     const screen = screenOf(outcome)
-    expect([outcome.code, screen.at(-1)]).toEqual([0, expect.stringMatching(/1 valid.*incomplete.*--seeds/)])
-    expect(screen.length, outcome.stdout).toBeLessThanOrEqual(12)
-    const page = readFileSync(join(cwd, /report +(.*)/.exec(outcome.stdout)![1]!), 'utf8')
+    expect([outcome.code, screen.at(-1)]).toEqual([0, expect.stringMatching(/^1 trial: 1 valid/)])
+    expect(outcome.stdout).toMatch(/not tested .*planned faults \(raise --seeds/)
+    expect(outcome.stdout).not.toMatch(OUR_TERMS)
+    expect(screen.length, outcome.stdout).toBeLessThanOrEqual(8)
+    const page = readFileSync(join(cwd, /--verbose or (.*)/.exec(outcome.stdout)![1]!), 'utf8')
     expect(page).toMatch(/before Produce bills[^]*messages not encoded/)
   })
 
@@ -176,7 +162,7 @@ it('a merged failure has at most 5 further lines', async () => {
 /** The lines around the failure and its announcement repeat neither its report nor its command. */
 function expectBriefFailure(outcome: Outcome): void {
   const stderr = outcome.stderr.replace(/^found .*\n(?: .*\n)+/m, '')
-  const around = screenOf({ ...outcome, stderr, stdout: outcome.stdout.replace(/^FAIL .*\n(?: .*\n)+/m, '') })
+  const around = screenOf({ ...outcome, stderr, stdout: outcome.stdout.replace(/^FAIL .*\n(?:[ >].*\n)+/m, '') })
   expect(outcome.code).toBe(1)
   expect(around.length, outcome.stdout).toBeLessThanOrEqual(5)
   expect(around.join()).not.toMatch(/\.html|replay/)
@@ -191,11 +177,11 @@ it('a pass shows its unreached bounds, its excused steps and its risks', async (
     },
   ])
   expect(code).toBe(0)
-  const lines = [/^PASS shop.*recordAge/m, /sent +55 .*46 refused/, /not checked .*refunds.*if others write/]
-  for (const line of [...lines, /risk +7 records.*trial replay s0/, /deadLetters: 0/]) expect(stdout).toMatch(line)
+  const gaps = [/not tested +the stated recordAge/, /46 of 55 inputs .*46 refused/, /refunds.*if others write/]
+  for (const text of [...gaps, /risk +7 records.*trial replay s0/, /1 risk/]) expect(stdout).toMatch(text)
 })
 
-it('a pass names weak experiments and dropped variants, and only --verbose lists its error paths', async () => {
+it('a pass names weak experiments and dropped variants, and --verbose adds the remedies and the error paths', async () => {
   const droppedVariants = { 'shared:value.sku': 'refused' }
   const errorPaths = { 'kill before Produce dlq': '' }
   const record: Partial<TrialRecord> = {
@@ -204,12 +190,13 @@ it('a pass names weak experiments and dropped variants, and only --verbose lists
     damage: [{ limit: 'copies', amount: 20, text: '21 times', token: null, command: 'trial replay s0' }],
   }
   const { stdout } = await merged([record])
-  for (const part of [CUT.round, "'shared:value.sku': false", 'copies: 10']) expect(stdout).toContain(part)
+  for (const part of [CUT.round, 'records share sku']) expect(stdout).toContain(part)
   expect(stdout).not.toContain('dlq')
-  expect((await merged([record], '--verbose')).stdout).toContain('dlq')
+  const verbose = await merged([record], '--verbose')
+  for (const part of ["'shared:value.sku': false", 'copies: 10', 'dlq']) expect(verbose.stdout).toContain(part)
 })
 
-it('a pass has the flag or setting for each gap, and counts the error paths without a verdict', async () => {
+it('--verbose has the flag or setting for each gap, and counts the error paths without a verdict', async () => {
   const record: Partial<TrialRecord> = {
     marks: { 'at-work kill': 1 },
     sideEffects: {
@@ -227,7 +214,7 @@ it('a pass has the flag or setting for each gap, and counts the error paths with
       errorPaths: { 'kill before Produce dlq': 'no luck' },
     },
   }
-  const { stdout } = await merged([record])
+  const { stdout } = await merged([record], '--verbose')
   for (const part of [
     'instances: 1',
     '--conditions backlog=100, then fullBatches',
@@ -236,6 +223,6 @@ it('a pass has the flag or setting for each gap, and counts the error paths with
     '--variant large-amounts',
   ])
     expect(stdout).toContain(part)
-  expect(stdout).toMatch(/faults .*1 without a verdict/)
-  expect((await merged([record], '--verbose')).stdout).toMatch(/dlq.*no luck/)
+  expect(stdout).toMatch(/dlq.*no luck/)
+  expect((await merged([record])).stdout).toContain('1 fault in error handling, without a verdict')
 })

@@ -130,10 +130,10 @@ it('the seed of an experiment that ends with an error has its fault', LONG, asyn
 
 it('a warning about a valid trial has a portable seed', LONG, async () => {
   const workload = writing(context => (generateKeySync('hmac', { length: 64 }), writer(context)))
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-  onTestFinished(() => warn.mockRestore())
-  await runTrials({ workload, ...SMALL, faults: [], seeds: 1, out: emptyFolder() })
-  expect(seedsIn(warn.mock.calls.join()).map(originIn)).toMatchObject([{ workload: 'writing' }])
+  const log = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => log.mockRestore())
+  await runTrials({ workload, ...SMALL, faults: [], seeds: 1, verbose: true, out: emptyFolder() })
+  expect(seedsIn(log.mock.calls.join()).map(originIn)).toMatchObject([{ workload: 'writing' }])
 })
 
 it('a seed warns if a changed definition gives it another plan', LONG, async () => {

@@ -1,4 +1,4 @@
-/** The message of the error that `runTrials` throws, and what a passing campaign prints. */
+/** The message of the error that `runTrials` throws. */
 import { reasonLine } from '../../../checkers/verdict.ts'
 import { field } from '../../../reports/text/cause-lines.ts'
 import { count } from '../../base/words.ts'
@@ -37,7 +37,7 @@ export function errorText(outcome: CampaignOutcome, output: TestOutput): string 
 }
 
 /** A verdict covers only the operations that have worked, so the reader must see how many did. */
-export const operationTexts = ({ workloads }: CampaignOutcome): string[] =>
+const operationTexts = ({ workloads }: CampaignOutcome): string[] =>
   Object.entries(workloads).flatMap(([name, { stats, trials }]) =>
     stats === undefined
       ? []

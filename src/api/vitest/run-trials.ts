@@ -2,12 +2,14 @@
 import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { type CampaignTotals, emptyTotals } from '../../campaign/subjects/totals.ts'
-import { type CampaignOutcome, failureText } from '../../campaign/campaign-outcome.ts'
+import { failureText } from '../../campaign/campaign-outcome.ts'
 import { CampaignRecord } from '../../campaign/campaign-record.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
-import { riskLines, unreachedBoundLines } from '../../campaign/campaign-risks.ts'
+import { riskLines } from '../../campaign/campaign-risks.ts'
 import { campaignWarnings, warningLines } from '../../campaign/campaign-warnings.ts'
 import { checkRequest, runRequest } from '../../campaign/run-request.ts'
+import { switchedOffBy } from '../../campaign/switched-off.ts'
+import { summarise } from '../../cli/run/campaign-summary.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { missedThresholds } from '../../trial/coverage/coverage.ts'
 import { withRealTimers } from './real-timers.ts'
@@ -22,7 +24,7 @@ import { pastedNames } from '../../replay/pasted-names.ts'
 import type { TestCase } from '../../../reports/report-model.ts'
 import { replayIfAsked } from './asked-replay.ts'
 import { callingTest } from './calling-test.ts'
-import { errorText, operationTexts, unknownLines, worstFirst } from './error-text.ts'
+import { errorText, unknownLines, worstFirst } from './error-text.ts'
 import { type TestScope, withinTest } from './vitest-tests.ts'
 
 /** However short its time is: a test without any trial would pass without having checked anything. */
@@ -77,17 +79,20 @@ async function runUntilFailure(
     ...(scenarios && { scenarios }),
     ...threadsOf(options, request),
   })
-  for (const text of [...campaignWarnings(outcome.totals), ...outcome.clusterBugs.map(failureText)]) output.warn(text)
-  for (const line of [...warningLines(outcome), ...riskLines(outcome)]) output.warn(line)
-  const isAimed = (request.generate.scenario ?? options.conditions ?? options.variant) !== undefined
-  for (const line of isAimed ? [] : unreachedBoundLines(outcome)) output.warn(line)
+  for (const bug of outcome.clusterBugs) output.warn(failureText(bug))
   if (outcome.failures.length === 0) signal?.throwIfAborted()
   record.printMistake()
   if (record.exitCode() !== ExitCode.Valid) {
+    for (const line of [...campaignWarnings(outcome.totals), ...warningLines(outcome), ...riskLines(outcome)])
+      output.warn(line)
     await scope.attach((worstFirst(outcome)[0] ?? outcome.unknownTrials[0])?.report)
     throw new Error(maskedOutput(errorText(outcome, output)))
   }
-  for (const text of [...operationTexts(outcome), ...incompleteSweeps(outcome)]) output.print(text)
+  summarise(
+    outcome,
+    { showsMarks: false, switchedOff: switchedOffBy(request) },
+    output.forSummary(options.verbose === true),
+  )
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)
   return outcome.totals
 }
@@ -124,11 +129,3 @@ function withoutTrials({ thresholds }: CampaignRequest, hasRegressions: boolean,
   if (!hasRegressions) output.warn('warning: `seeds` is 0 and there are no `regressions`, so nothing was checked')
   return emptyTotals()
 }
-
-/** A shard runs only its part of each sweep on purpose. */
-const incompleteSweeps = ({ passes = [], campaign }: CampaignOutcome): string[] =>
-  passes.flatMap(({ workload, cutShort, seedsNeeded }) =>
-    cutShort === 'seeds' && seedsNeeded !== undefined && campaign.shard === null
-      ? `the sweep of ${workload} is incomplete, so some faults were not tried: it needs \`seeds: ${seedsNeeded}\``
-      : [],
-  )

@@ -3,10 +3,15 @@ import { plainText } from '../../base/plain-text.ts'
 import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOutput } from '../../campaign/subjects/core/output.ts'
+import type { SummaryOutput } from '../../cli/run/campaign-summary.ts'
+import { inOptionNames } from './option-settings.ts'
 import { progressPrinter } from './test-progress.ts'
 
 /** Enough for the last output of a process that did not start. */
 const MAX_LINES = 40
+
+/** A flag in a remedy, unlike one in a command. */
+const ADVISED_FLAG = /(?<=\b(?:raise|with|without|set|use|details:) )--[a-z-]+/g
 
 const shown = (text: string): string => plainText(maskedOutput(text))
 
@@ -36,6 +41,12 @@ export class TestOutput implements CampaignOutput {
   /** For what a test shows also when it passes. A program that calls `runTrials` may use stdout for its own result. */
   print(text: string): void {
     process.stderr.write(`${shown(text)}\n`)
+  }
+
+  /** Prints the summary of `trial run`, with the names of options in place of flags. */
+  forSummary(verbose: boolean): SummaryOutput {
+    const print = (text = ''): void => this.print(text.replace(ADVISED_FLAG, inOptionNames))
+    return { verbose, columns: undefined, style: (_, text) => text, line: print, row: print, note: print, warn: print }
   }
 
   warn(sentence: string): void {

@@ -166,6 +166,11 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly report?: boolean | 'on-failure' | 'never'
   /**
+   * Whether a pass prints all its details, and not at most eight lines.
+   * @default false
+   */
+  readonly verbose?: boolean
+  /**
    * Whether the trace is kept beside a report.
    * @default 'full'
    */

@@ -68,16 +68,20 @@ export class EarlierFailures implements TrialListener {
     )
   }
 
+  /** If so, a line has told the results. */
+  get hasReplayed(): boolean {
+    return this.options.replays && this.failures.length > 0
+  }
+
   onResult({ seed, failure, cause }: TrialRecord): void {
     if (failure?.isRepeated === false) this.causesBySeed.set(seed, cause)
   }
 
   async runCampaign(record: CampaignRecord, execution: Execution): Promise<CampaignOutcome> {
     const { replays, thread = new ReplayThread() } = this.options
-    const failed =
-      replays && this.failures.length > 0
-        ? await this.replayAll(thread, execution.signal).finally(() => this.options.thread ?? thread.close())
-        : []
+    const failed = this.hasReplayed
+      ? await this.replayAll(thread, execution.signal).finally(() => this.options.thread ?? thread.close())
+      : []
     for (const summary of failed) record.addReplayed(summary)
     const unreplayed = this.failures.flatMap(one => (replays && one.status === 'not replayed' ? one.workload.name : []))
     const outcome = await this.runTrials(failed, record, { ...execution, unreplayed, replayMs: this.replayMs })

@@ -17,7 +17,8 @@ import type { CliOutput } from '../output.ts'
 import { printFailure } from '../print-failure.ts'
 import type { Reporters } from '../reporters/reporter-option.ts'
 import { failureCase } from '../run/campaign-cases.ts'
-import { printDetails, printFaults, printField } from '../run/service-summary.ts'
+import { printDetails, printFaults, printField, printGaps } from '../run/service-summary.ts'
+import { untriedFaults } from '../run/service-gaps.ts'
 import { sweepLines } from '../run/sweep-lines.ts'
 import { incompleteSweep } from '../run/totals-line.ts'
 import { reasonLine } from '../../../checkers/verdict.ts'
@@ -40,7 +41,10 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
     const page = request.writesReports
       ? keepCampaignPage(request.out, sweepPage(table, linkFrom(request.out)), sentence => output.warn(sentence))
       : undefined
-    if (verdict !== 'invalid') printFaults(table, undefined, output)
+    if (verdict !== 'invalid') {
+      printFaults(table, undefined, output)
+      printGaps(untriedFaults(table), output)
+    }
     const met = sweep.tried.flatMap(({ round, isInjected }) => (isInjected ? (conditions.get(round) ?? []) : []))
     if (verdict !== 'invalid') printField('conditions', met.map(conditionsText), output)
     if (page !== undefined && (verdict !== 'invalid' || output.verbose)) printField('report', [page], output)

@@ -15,6 +15,7 @@ import { onInterrupt } from '../interrupt.ts'
 import { CliOutput } from '../output.ts'
 import { CAMPAIGN_REPORTERS, REPORTER_NAMES } from '../reporters/index.ts'
 import { openReporters, reporterOption } from '../reporters/reporter-option.ts'
+import { switchedOffBy } from '../../campaign/switched-off.ts'
 import { CampaignRecord } from '../../campaign/campaign-record.ts'
 import { type RunRequest, runRequestOf, type RunFlags } from '../run/run-request.ts'
 import { pruneCampaigns } from '../../campaign/campaign-state.ts'
@@ -259,7 +260,8 @@ async function runAndReport(request: RunRequest, reporters: CampaignReporters, o
     request.campaignPage !== undefined
       ? keepCampaignPage(flags.out, campaignPage(described, flags.out), sentence => output.warn(sentence))
       : undefined
-  printOutcome(described, { showsMarks: flags.marks === true, page }, reporters, output)
+  const summary = { page, linesAbove: earlier.hasReplayed ? 2 : 1, switchedOff: switchedOffBy(request) }
+  printOutcome(described, { ...summary, showsMarks: flags.marks === true }, reporters, output)
   await fleet?.end(outcome.ended !== 'interrupted')
   record.printMistake()
   return code

@@ -9,7 +9,8 @@ import {
 } from '../../campaign/campaign-outcome.ts'
 import { riskLines } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
-import { lossLines, noteLines, sideEffectLines } from '../run/campaign-summary.ts'
+import { lossLines } from '../run/allowed-lines.ts'
+import { noteLines, sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
 export const AGENT = textReporter('agent', agentOf, { isData: false })

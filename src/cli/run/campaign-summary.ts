@@ -7,31 +7,36 @@ import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
 import { noteTexts } from '../../trial/users/notes.ts'
 import { sinkLines } from '../../trial/users/sink-counts.ts'
-import type { CliOutput } from '../output.ts'
 import { type CampaignOutcome, clusterBugLines, problemLines } from '../../campaign/campaign-outcome.ts'
 import { unreachedBoundLines } from '../../campaign/campaign-risks.ts'
 import { notesIn, shownFaults } from '../../campaign/subjects/totals.ts'
+import { allowedLines, lossLines } from './allowed-lines.ts'
 import { conditionTablesOf } from './condition-tables.ts'
 import { knownLines } from './known-lines.ts'
+import { type PassOptions, printPass } from './pass-summary.ts'
 import { sweepLines, sweepTablesOf } from './sweep-lines.ts'
-import { printDetails, printField, printServices } from './service-summary.ts'
+import { printDetails, printField, printServices, type SummaryOutput } from './service-summary.ts'
 import { processSweeps, totalsOf } from './totals-line.ts'
 import { table } from '../table.ts'
 import { timeSpan } from '../../base/words.ts'
 import { campaignWarnings, warningLines } from '../../campaign/campaign-warnings.ts'
 import { type CodeCounts, describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
-import { defectLines, printWorkloads } from './workload-table.ts'
+import { defectLines, printWorkloads, resultOf } from './workload-table.ts'
 import { statsLines } from '../../history/operation-stats.ts'
 
-export interface SummaryOptions {
+export type { SummaryOutput }
+
+export interface SummaryOptions extends PassOptions {
   readonly showsMarks: boolean
-  /** The path of the HTML page that has the details. */
-  readonly page?: string | undefined
 }
 
-export function summarise(outcome: CampaignOutcome, { showsMarks, page }: SummaryOptions, output: CliOutput): void {
+export function summarise(outcome: CampaignOutcome, options: SummaryOptions, output: SummaryOutput): void {
   const { totals } = outcome
+  const { showsMarks, page, switchedOff = [] } = options
   if (showsMarks) for (const line of marksOf(totals.marks)) output.row(line)
+  const names = Object.keys(outcome.workloads)
+  const hasPassed = names.length > 0 && names.every(name => resultOf(name, outcome) === 'PASS')
+  if (hasPassed && !output.verbose) return printPass(outcome, options, output)
   if (output.verbose) {
     printDetails([...sideEffectLines(outcome), ...noteLines(outcome)], output)
     for (const { title, columns, rows, notes } of conditionTablesOf(outcome))
@@ -41,6 +46,8 @@ export function summarise(outcome: CampaignOutcome, { showsMarks, page }: Summar
   printWorkloads(outcome, output)
   const hasServices = printServices(outcome, output)
   if (page !== undefined && (hasServices || output.verbose)) printField('report', [page], output)
+  if (switchedOff.length > 0 && (hasServices || output.verbose))
+    output.note(`switched off by your options: ${switchedOff.join(', ')}`)
   for (const sentence of campaignWarnings(totals)) output.warn(sentence)
   for (const line of allowedLines(totals, output.verbose)) output.note(line)
   for (const line of [...knownLines(outcome, output.verbose), ...lossLines(totals), ...clusterBugLines(outcome)])
@@ -48,42 +55,6 @@ export function summarise(outcome: CampaignOutcome, { showsMarks, page }: Summar
   for (const line of [...warningLines(outcome), ...defectLines(outcome)]) output.line(output.style('yellow', line))
   for (const problem of problemLines(outcome)) output.line(problem)
   output.line(totalsOf(outcome))
-}
-
-/**
- * Tells apart what the user has accepted, what Kafka did to the user's records, and what it did to others. The last
- * kind needs no action, so it is listed only with `isVerbose`.
- */
-export function allowedLines(totals: CampaignOutcome['totals'], isVerbose: boolean): readonly string[] {
-  const { anomalies, allowedOfUsers = {} } = totals
-  const names = Object.keys(anomalies).flatMap(name => /^(.*):allowed$/s.exec(name)?.[1] ?? [])
-  const accepted = (name: string): number => allowedOfUsers[`${name}:accepted`] ?? 0
-  const byKafka = (name: string): number => allowedOfUsers[`${name}:by-kafka`] ?? 0
-  // Lost writes have a line of their own.
-  const permitted = (name: string): number =>
-    LOST_WRITES.includes(name) ? 0 : anomalies[`${name}:allowed`]! - accepted(name) - byKafka(name)
-  const line = (heading: string, countOf: (name: string) => number): readonly string[] => {
-    const counted = names.filter(name => countOf(name) > 0).map(name => `${countOf(name)} ${name}`)
-    return counted.length === 0 ? [] : [`${heading}: ${counted.join(', ')}`]
-  }
-  return [
-    ...(isVerbose ? line('permitted by this configuration', permitted) : []),
-    ...line('accepted by your `allowed`', accepted),
-    ...line('caused by Kafka, in trials whose settings let it lose or repeat these records', byKafka),
-  ]
-}
-
-/** The anomalies in which an acknowledged record is missing from the log. */
-const LOST_WRITES = ['lost-write', 'unseen', 'lost-latest']
-
-/** A trial is valid if Kafka has kept its guarantees, which a reader must not take for "no data was lost". */
-export function lossLines({ anomalies }: CampaignOutcome['totals']): readonly string[] {
-  const lost = LOST_WRITES.flatMap(id => {
-    const times = anomalies[`${id}:allowed`] ?? 0
-    return times > 0 ? [`${times} ${id}`] : []
-  })
-  if (lost.length === 0) return []
-  return [`permitted losses: trials whose settings allow data loss lost acknowledged writes (${lost.join(', ')})`]
 }
 
 /** For each service, what its verdict rests on. */

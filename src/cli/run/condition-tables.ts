@@ -1,15 +1,12 @@
 /** For each service, the table of its conditions: the largest value that passed, and the smallest that failed. */
 import type { ConditionTable } from '../../../reports/html/conditions-html.ts'
-import { count, listed } from '../../base/words.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import type { Condition } from '../../plan/conditions/condition.ts'
 import { describeConditions } from '../../plan/conditions/describe-conditions.ts'
-import { conditionsText } from '../../plan/conditions/named-conditions.ts'
 import { boundsOf } from '../../plan/conditions/stated-conditions.ts'
 import { amountText } from '../../plan/conditions/units.ts'
 import { type ConditionTotals, unreachedBounds } from '../../plan/conditions/condition-totals.ts'
-import { shortList } from '../../base/short-list.ts'
 
 export const conditionTablesOf = ({ workloads }: CampaignOutcome): readonly ConditionTable[] =>
   Object.entries(workloads).flatMap(([name, { conditions }]) => (conditions ? tableOf(name, conditions) : []))
@@ -53,31 +50,13 @@ function rowOf(condition: Condition, totals: ConditionTotals): readonly string[]
   return [name, ...values.map(text), (also === '' && totals.undecided?.[name]) || note]
 }
 
-/** More seeds do not reach a bound that other options have left out, and no flag reaches one that does not apply. */
-function boundRemedies(totals: ConditionTotals): readonly string[] {
-  const { stated = {}, inapplicable = {} } = totals
-  const words = unreachedBounds(totals)
-    .filter(name => !(name in inapplicable))
-    .map(name => (stated[name] === true ? name : conditionsText({ [name]: stated[name] })))
-  return [
-    // Some conditions restart the service, which could hide the failure under another.
-    ...(words.length === 0 ? [] : [`run with --conditions ${words.join(', then ')}`]),
-    ...Object.entries(inapplicable).map(([name, why]) => `remove ${name} from \`conditions\` (${why})`),
-  ]
-}
+export const triedConditions = (totals: ConditionTotals | undefined): readonly string[] =>
+  CATALOGUE.flatMap(one => (totals !== undefined && hasRun(one, totals) ? one.name : []))
 
-/** The table in one line. A stated bound that no trial has reached limits the verdict, so it is named first. */
-export function conditionParts(totals: ConditionTotals, isReal: boolean): readonly string[] {
-  const { variants, undecided = {} } = totals
-  const open = CATALOGUE.filter(one => !hasRun(one, totals) && whyLeftOut(one, totals) === undefined)
+/** Leaves out the conditions that are stated, have no verdict, or do not apply. */
+export function untriedConditions(totals: ConditionTotals): readonly string[] {
+  const { undecided = {} } = totals
   const unreached = unreachedBounds(totals)
-  const untried = open.flatMap(({ name }) => (name in undecided || unreached.includes(name) ? [] : name))
-  const tried = [count(CATALOGUE.filter(one => hasRun(one, totals)).length, 'condition')]
-  if (variants.length > 0) tried.push(count(variants.length, 'input variant'))
-  const remedy = isReal ? 'use --conditions' : 'raise --seeds without --no-risks'
-  return [
-    `${listed(tried)} tried`,
-    ...boundRemedies(totals),
-    ...(untried.length === 0 ? [] : [`${remedy} to try ${shortList(untried, 3)}`]),
-  ]
+  const open = CATALOGUE.filter(one => !hasRun(one, totals) && whyLeftOut(one, totals) === undefined)
+  return open.flatMap(({ name }) => (name in undecided || unreached.includes(name) ? [] : name))
 }

@@ -2,7 +2,6 @@
 import { pathHere, withCommandName } from '../../replay/shell-command.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { plannedJobs, planOfJob } from '../../campaign/subjects/simulation/jobs.ts'
-import { disabledParts } from '../../campaign/subjects/simulation/disabled-parts.ts'
 import { hasSweep } from '../../campaign/subjects/simulation/sweep-trials.ts'
 import { conditionsText } from '../../plan/conditions/named-conditions.ts'
 import { ALL_FAMILIES, hasClusterFamilies } from '../../plan/generate-options.ts'
@@ -172,17 +171,6 @@ export function settingTexts(request: RunRequest, withDefaults: boolean): readon
   return [...new Set(settings.flatMap(one => (one !== false && (withDefaults || !one[1]) ? one[0] : [])))]
 }
 
-function printDisabledParts(
-  { workloads, generate, search, kafka, skipsRisks = false }: RunRequest,
-  output: CliOutput,
-): void {
-  const options = { generate, search, skipsRisks, ...(kafka === undefined && { sweepsEvery: workloads.length }) }
-  for (const workload of workloads.filter(hasTrials)) {
-    const parts = disabledParts(options, workload)
-    if (parts.length > 0) output.note(`switched off for ${workload.name} by these options: ${parts.join(', ')}`)
-  }
-}
-
 /** The lines above a campaign: what is needed to run the same one again. */
 export function printHeader(request: RunRequest, output: CliOutput): void {
   const { baseSeed, trials, timeMs, maxFailures, workloads, flags, stored } = request
@@ -190,7 +178,7 @@ export function printHeader(request: RunRequest, output: CliOutput): void {
   const real = workloads.filter(one => !hasTrials(one))
   const names = simulated.length > MAX_NAMED && !output.verbose ? `${simulated.length} workloads` : namesOf(simulated)
   const until = maxFailures > 0 ? `until ${count(maxFailures, 'failure')}` : 'until stopped'
-  const all = `${endsWithSchedule(request) ? 'the whole schedule' : count(trials, 'trial')} of ${names}`
+  const all = `${endsWithSchedule(request) ? 'all planned trials' : count(trials, 'trial')} of ${names}`
   const planned = Number.isFinite(trials) ? all : `trials of ${names} ${timeMs > 0 ? `for ${timeSpan(timeMs)}` : until}`
   const subjects = [
     ...(real.length === 0 ? [] : [`real processes of ${namesOf(real)}`]),
@@ -198,10 +186,9 @@ export function printHeader(request: RunRequest, output: CliOutput): void {
   ]
   const title = `kafka-trial ${packageVersion()}: ${subjects.join(' and ')}, seed ${baseSeed}`
   const mayStopEarly = simulated.length > 0 && Number.isFinite(trials) && maxFailures > 0 && maxFailures < trials
-  const limit = mayStopEarly ? [`the campaign stops after ${count(maxFailures, 'failure')}`] : []
+  const limit = mayStopEarly ? [`the run stops after ${count(maxFailures, 'failure')}`] : []
   output.note([title, ...settingTexts(request, output.verbose), ...limit].join('; '))
   if (simulated.length === 0) return
-  printDisabledParts(request, output)
   if (request.search === 'learning' && isShardWithoutBlock(request))
     output.warn('this shard has no block to run; take fewer shards, more trials, or --search random')
   if (stored !== undefined) output.note(`going on after ${count(earlierTrials(request), 'finished trial')}`)

@@ -28,6 +28,12 @@ export function sweepTablesOf({ passes = [], failures }: CampaignOutcome): Reado
   )
 }
 
+export const hasFired = (cell?: SweepCell): boolean =>
+  cell !== undefined && !['missed', 'not tried'].includes(cell.outcome)
+
+export const firedFaults = (sweep: SweepTable | undefined): readonly string[] =>
+  sweep?.faults.filter((_, at) => sweep.rows.some(({ cells }) => hasFired(cells[at]))) ?? []
+
 /** The text of each cell, and the lines below the table. */
 export function sweepTexts({ rows, notes }: SweepTable) {
   const cells = rows.flatMap(row => row.cells).filter(cell => cell !== undefined)

@@ -1,4 +1,4 @@
-/** The last line of a campaign: how many trials and experiments had each verdict, and which sweeps are incomplete. */
+/** The last line of a campaign: how many trials and runs of real processes had each verdict, and which sweeps are incomplete. */
 import { count, timeSpan } from '../../base/words.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import type { Sweep, TriedExperiment } from '../../plan/sweep/sweep.ts'
@@ -24,14 +24,14 @@ function counted(noun: string, counts: readonly (readonly [result: string, times
 }
 
 function experimentTotals(tried: readonly TriedExperiment[]): string {
-  if (tried.length === 0) return 'no experiment ran'
+  if (tried.length === 0) return 'no run with a fault'
   const results = tried.map(one =>
     one.verdict === 'valid' && one.faults > 0 && !one.isInjected ? 'missed' : one.verdict,
   )
   const times = (result: string): number => results.filter(one => one === result).length
   const beside = tried.filter(one => one.verdict === 'unknown' && one.isBesideFailure).length
   const why = beside === 0 ? '' : ` (${beside < times('unknown') ? `${beside} ` : ''}in the same run as a failure)`
-  return counted('experiment', [
+  return counted('run', [
     ['valid', times('valid')],
     ['invalid', times('invalid')],
     ['unknown', times('unknown'), why],
@@ -39,16 +39,24 @@ function experimentTotals(tried: readonly TriedExperiment[]): string {
   ])
 }
 
-/** Empty for a complete sweep. */
-export function incompleteSweep(
+/** How many experiments did not run, and why. Undefined for a complete sweep. */
+export function untriedExperiments(
   { isComplete, cutShort, planned, tried, untried = [], seedsNeeded }: Sweep,
-  name = 'the sweep',
-): string[] {
-  if (isComplete && cutShort === undefined) return []
+  isShard = false,
+) {
+  if (isComplete && cutShort === undefined) return undefined
+  const limit = cutShort === 'seeds' && isShard ? 'shard' : cutShort
+  const enough = limit === 'seeds' && seedsNeeded !== undefined ? ` to ${seedsNeeded}` : ''
   const left = Math.max(untried.length, planned - tried.length)
-  const rest = left === 0 ? '' : `: ${count(left, 'experiment')} did not run`
-  const enough = cutShort === 'seeds' && seedsNeeded !== undefined ? ` to ${seedsNeeded}` : ''
-  return [`${name} is incomplete${rest}${cutShort === undefined ? '' : ` (${LIMITS[cutShort]}${enough})`}`]
+  return { left, why: limit === undefined ? '' : ` (${LIMITS[limit]}${enough})` }
+}
+
+/** Empty for a complete sweep. */
+export function incompleteSweep(sweep: Sweep, name = 'the sweep', isShard = false): string[] {
+  const untried = untriedExperiments(sweep, isShard)
+  if (untried === undefined) return []
+  const rest = untried.left === 0 ? '' : `: ${count(untried.left, 'experiment')} did not run`
+  return [`${name} is incomplete${rest}${untried.why}`]
 }
 
 function sweepRemarks(outcome: CampaignOutcome): string[] {
@@ -66,15 +74,18 @@ function sweepRemarks(outcome: CampaignOutcome): string[] {
         return sweep.network === undefined
           ? []
           : `${nameOf(workload)} stopped after a failure (-x N looks for N different ones)`
-      const isShared = sweep.cutShort === 'seeds' && campaign.shard !== null
-      return incompleteSweep(isShared ? { ...sweep, cutShort: 'shard' } : sweep, nameOf(workload))
+      return incompleteSweep(sweep, nameOf(workload), campaign.shard !== null)
     }),
     ...withoutExperiment.map(workload => `${nameOf(workload)} is incomplete: no experiment ran`),
   ]
 }
 
-export function totalsOf(outcome: CampaignOutcome): string {
-  const { totals, workloads, wallSeconds, replayed = [] } = outcome
+const timeOf = ({ wallSeconds }: CampaignOutcome): string =>
+  wallSeconds === null ? '' : ` in ${timeSpan(wallSeconds * 1000)}`
+
+/** The new trials by their verdict, and their duration. */
+export function countsOf(outcome: CampaignOutcome): string {
+  const { totals, workloads, replayed = [] } = outcome
   const swept = processSweeps(outcome)
   // As in released JSON, `totals` counts each sweep of real processes as one trial.
   const ofSweeps = [...new Set(swept.map(({ workload }) => workloads[workload]!))]
@@ -87,11 +98,15 @@ export function totalsOf(outcome: CampaignOutcome): string {
     ...(swept.length === 0 || trials.some(([, times]) => times > 0) ? [counted('trial', trials)] : []),
     ...(swept.length === 0 ? [] : [experimentTotals(swept.flatMap(({ tried }) => tried))]),
   ]
-  const took = wallSeconds === null ? '' : ` in ${timeSpan(wallSeconds * 1000)}`
+  return ran.join('; ') + timeOf(outcome)
+}
+
+export function totalsOf(outcome: CampaignOutcome): string {
+  const { totals, replayed = [] } = outcome
   const earlier = replayed.length === 0 ? [] : [`${count(replayed.length, 'earlier failure')} recurred`]
   if (outcome.ended === 'failures' && replayed.length > 0 && totals.trials === replayed.length)
-    return `${earlier[0]}${took}; no new trial ran (-x N stops only after N failures)`
+    return `${earlier[0]}${timeOf(outcome)}; no new trial ran (-x N stops only after N failures)`
   const { length } = distinctRisks(outcome)
   const risks = length === 0 ? [] : [count(length, 'risk')]
-  return [[...earlier, ...ran].join('; ') + took, ...risks, ...sweepRemarks(outcome)].join('; ')
+  return [...earlier, countsOf(outcome), ...risks, ...sweepRemarks(outcome)].join('; ')
 }

@@ -22,39 +22,52 @@ export function workloadRows(outcome: CampaignOutcome): readonly WorkloadRow[] {
     })
 }
 
-function resultOf(name: string, outcome: CampaignOutcome): string {
+export function resultOf(name: string, outcome: CampaignOutcome): string {
   const { trials, invalid, unknown } = outcome.workloads[name]!
   if (invalid > 0) return 'FAIL'
   if (unknown === trials || outcome.unknownTrials.some(one => one.workload === name && one.isFailing)) return 'UNKNOWN'
   return allProblems(outcome).length === 0 ? 'PASS' : 'INCOMPLETE'
 }
 
+/** How many faults of each family the trials of these workloads had. */
+export function faultCounts(names: readonly string[], { workloads }: CampaignOutcome) {
+  const fired = (kinds: readonly FaultKind[]): number =>
+    names
+      .flatMap(name => kinds.map(kind => workloads[name]!.marks[firedMark(kind)] ?? 0))
+      .reduce((sum, times) => sum + times, 0)
+  const { partition, clock } = FAULT_FAMILIES
+  const family = (times: number, noun: string, plural = `${noun}s`) => ({
+    times,
+    plural,
+    text: count(times, noun, plural),
+  })
+  return [
+    family(fired(partition), 'network partition'),
+    family(fired(CRASHES), 'crash', 'crashes'),
+    family(fired(clock), 'clock fault'),
+    family(fired(FAULT_KINDS) - fired([...partition, ...CRASHES, ...clock]), 'other fault'),
+  ]
+}
+
 /** Counts only the trials of the table, because the summary of a service lists its own faults. */
 export function faultLines(outcome: CampaignOutcome): readonly string[] {
-  const all = workloadRows(outcome).map(({ name }) => outcome.workloads[name]!.marks)
-  if (all.length === 0) return []
-  const fired = (kinds: readonly FaultKind[]): number =>
-    all.flatMap(marks => kinds.map(kind => marks[firedMark(kind)] ?? 0)).reduce((sum, times) => sum + times, 0)
-  const partitions = fired(FAULT_FAMILIES.partition)
-  const crashes = fired(CRASHES)
-  const clocks = fired(FAULT_FAMILIES.clock)
-  const counts = [
-    count(partitions, 'network partition'),
-    count(crashes, 'crash', 'crashes'),
-    count(clocks, 'clock fault'),
-    count(fired(FAULT_KINDS) - partitions - crashes - clocks, 'other fault'),
-  ]
-  return [`faults injected: ${fired(FAULT_KINDS) === 0 ? 'none' : counts.join(', ')}`]
+  const names = workloadRows(outcome).map(({ name }) => name)
+  if (names.length === 0) return []
+  const counts = faultCounts(names, outcome)
+  return [`faults injected: ${counts.some(({ times }) => times > 0) ? counts.map(one => one.text).join(', ') : 'none'}`]
 }
 
 /** A campaign that misses its defect passes, which a reader must not take for proof that the defect is harmless. */
 export function defectLines({ campaign: { defects = [] }, totals, clusterBugs }: CampaignOutcome): readonly string[] {
   if (defects.length === 0 || totals.trials === 0 || totals.invalid > 0 || clusterBugs.length > 0) return []
   const subject = defects.length === 1 ? `defect ${defects[0]} was` : `defects ${listed(defects)} were`
-  return [`${subject} not found in ${count(totals.trials, 'trial')}; a longer campaign may be needed (--seeds, --time)`]
+  return [`${subject} not found in ${count(totals.trials, 'trial')}; a longer run may be needed (--seeds, --time)`]
 }
 
-export function printWorkloads(outcome: CampaignOutcome, output: CliOutput): void {
+export function printWorkloads(
+  outcome: CampaignOutcome,
+  output: Pick<CliOutput, 'columns' | 'style' | 'line' | 'row'>,
+): void {
   const rows = workloadRows(outcome)
   if (rows.length === 0) return
   const cells = rows.map(({ name, property, trials, operations, result }) => {

@@ -85,7 +85,7 @@ export const warningTexts = (notes: readonly Note[] = []): string[] =>
 export const warningsOn = (service: string, notes: readonly Note[] | undefined): string[] =>
   warningTexts(notes).map(text => `warning: ${service}: ${text}`)
 
-function noteText(note: Note & Partial<CampaignNote>): string {
+export function noteText(note: Note & Partial<CampaignNote>): string {
   const { kind, text, amount, isOfBaseline, trials, portableSeed: seed = note.seed } = note
   // These texts may end with a line to copy, so nothing follows them.
   const inTrials = seed === undefined ? '' : `in ${count(trials!, 'trial')} (seed ${seed})`

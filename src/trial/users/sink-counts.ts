@@ -141,7 +141,7 @@ export function sentParts({ steps = {}, copies, filtered = {} }: SinkCounts): st
   const ofCopies = copies === undefined ? [] : [`${count(copies, 'copy', 'copies')} accepted`]
   const ignored = Object.entries(filtered).map(([name, amount]) => `${name} (${amount})`)
   const ofIgnored = ignored.length === 0 ? [] : [`ignored: ${ignored.join(', ')}`]
-  return [`${count(sent, 'step')}: ${parts.join(', ')}`, ...ofIgnored, ...ofCopies]
+  return [`${count(sent, 'input')}: ${parts.join(', ')}`, ...ofIgnored, ...ofCopies]
 }
 
 /** A retry topic gets records only in some trials. */
@@ -190,7 +190,7 @@ export function checkedParts(counts: SinkCounts): { checked: string[]; notChecke
     notChecked: [
       ...part('', empty, ' (reached by no record: add input that is written there)'),
       ...part('', allowed, ' (remove it from `allowed`)'),
-      ...part('feed ', unchecked, ' (remove `checked: false`)'),
+      ...part('the records of ', unchecked, ' (remove `checked: false`)'),
       ...part('', unfedTopics(counts), ` (${UNFED}: if others write to it, add it to \`feeds\`)`),
       ...part('ignored input of ', Object.keys(counts.filtered ?? {}), ' (it changes no compared value)'),
       ...uncomparedParts(state),

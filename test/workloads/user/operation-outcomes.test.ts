@@ -134,12 +134,11 @@ const SMALL = { seeds: 1, faults: 'none', brokers: 1, simTime: '500ms' } as cons
 
 it('runTrials prints the outcomes and the errors of a pass', LONG, async () => {
   const log = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
-  const warn = vi.spyOn(console, 'warn').mockReturnValue()
   onTestFinished(() => void vi.restoreAllMocks())
   const { stats } = await runTrials({ ...SMALL, workload: register(odd), out: emptyFolder() })
   const { ok, info } = stats!['write']!
   expect(log.mock.calls.join()).toContain(`write: ${ok} ok, 0 fail, ${info} info`)
-  expect(warn.mock.calls.join()).toContain('no column for')
+  expect(log.mock.calls.join()).toContain('no column for')
 })
 
 it('runTrials says how many trials complete the sweep of a pass', LONG, async () => {
@@ -157,7 +156,7 @@ it('runTrials says how many trials complete the sweep of a pass', LONG, async ()
     checkers: [{ name: 'unique-ids' }],
   })
   await runTrials({ seeds: 2, seed: 'a', configuration: 'safe', workload, out: emptyFolder() })
-  expect(Number(/seeds: (\d+)/.exec(log.mock.calls.join())?.[1])).toBeGreaterThan(2)
+  expect(Number(/raise `seeds` to (\d+)/.exec(log.mock.calls.join())?.[1])).toBeGreaterThan(2)
 })
 
 it('a campaign without a valid trial fails although it accepts unknown trials', async () => {

@@ -43,7 +43,7 @@ export async function searchForRisks(
   const ms = hasPassed && scheduler.limit === undefined ? remainingMs(parts, planned, scheduler, 0) : 0
   if (ms > 0)
     onRequiredRunsPassed?.(
-      `no failure in ${count(tried.length, 'experiment')}. Looking for risks takes about ${timeSpan(Math.round(ms))} ` +
+      `no failure in ${count(tried.length, 'run')}. Looking for risks takes about ${timeSpan(Math.round(ms))} ` +
         'more; --no-risks leaves that out',
     )
   if (hasPassed) await parts.variants.searchForRisks(planned.plan, scheduler)

@@ -24,11 +24,11 @@ function enabledParts(options: ScheduleOptions, workload: Workload): Readonly<Re
   const isScheduled = hasConditionSchedule(options, workload)
   const isUsual = hasUsualFaults(generate)
   return {
-    sweep: isSwept,
-    'mixed input in experiments': mixesInput(options, workload) && (isSwept || generate.scenario !== undefined),
-    'error paths': isScheduled && errorPathFaults(sweptFaults(generate), workload.facts!).length > 0,
-    'trials at the bounds': isScheduled && hasConditions(isUsual ? bounds : onlyStated(bounds, workload)),
-    'random conditions and variants': isScheduled && isUsual,
-    'probes for risks': isScheduled && isUsual && isSwept && !options.skipsRisks,
+    'faults at each request': isSwept,
+    'faults with varied input': mixesInput(options, workload) && (isSwept || generate.scenario !== undefined),
+    'faults in error handling': isScheduled && errorPathFaults(sweptFaults(generate), workload.facts!).length > 0,
+    'required conditions': isScheduled && hasConditions(isUsual ? bounds : onlyStated(bounds, workload)),
+    'random conditions and input': isScheduled && isUsual,
+    'the search for risks': isScheduled && isUsual && isSwept && !options.skipsRisks,
   }
 }

@@ -90,7 +90,7 @@ export class TrialProbes {
       await new ProbeSchedule(context)
         .run(search, share)
         .then(() => (this.hasRunShare = true))
-        .catch((error: unknown) => list.add({ ...NOT_RUN, name: 'further probes', ...reasonOfError(error) }))
+        .catch((error: unknown) => list.add({ ...NOT_RUN, name: 'further conditions', ...reasonOfError(error) }))
     for (const found of search.risks)
       for (const risk of await byBrokenKinds(found, facts.input, run => execute({ ...run, kind: 'conditions' })))
         await onRisk(risk)
@@ -100,7 +100,7 @@ export class TrialProbes {
   /** A thread that hangs cannot report, so the campaign is told beforehand what the trial then ends with. */
   private prepareForHang(own: CheckedRun, ...next: RunEntry[]): void {
     const { list, host } = this.context
-    const lost = [...next, { ...NOT_RUN, name: 'further probes and error paths' }]
+    const lost = [...next, { ...NOT_RUN, name: 'further conditions and faults in error handling' }]
     const entries = [...list!.entries, ...lost.map(one => list!.entryOf({ ...one, ...DID_NOT_END }))]
     host.onProbe?.(summaryOfOutcome(outcomeOf(this.withVerdict(own, entries)), this.context, entries))
   }

@@ -10,7 +10,7 @@ export const overtakingSteps: Condition = {
   name: 'overtakingSteps',
   kind: 'policy',
   runtimes: ['entry', 'command'],
-  describe: () => 'a step overtakes one of another topic or partition',
+  describe: () => 'an input overtakes one of another topic or partition',
   whyNot: ({ input }) => (input.mayOvertake() ? undefined : 'no entity has samples in several topics or partitions'),
   apply(plan) {
     const entities = inputGroups(plan.operations.filter(isEntityStep))

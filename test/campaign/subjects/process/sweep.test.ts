@@ -11,6 +11,7 @@ import { sweepTable } from '../../../../src/plan/sweep/sweep-table.ts'
 import { isExperimentToken } from '../../../../src/base/token-form.ts'
 import { experimentToken, readExperimentToken } from '../../../../src/campaign/subjects/process/experiment-token.ts'
 import { RecordTracker } from '../../../../src/campaign/subjects/process/record-tracker.ts'
+import { OUR_TERMS } from '../../../cli/our-terms.ts'
 import { wrappedLine } from '../../../../src/cli/wrap.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
@@ -145,12 +146,14 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     expect(outcome.stderr).toContain('--time is too short')
   })
 
-  it('that pass get a summary of at most 12 lines, which counts the experiments', NIGHTLY, async () => {
+  it('that pass get a summary of at most 8 lines, which counts the experiments', NIGHTLY, async () => {
     const flags = 'run --seed a --jobs 1 --rounds 1 --conditions none --progress none'.split(' ')
     const { code, stdout, stderr } = await trial(projectWith(['none']), ...flags)
     const lines = `${stderr}${stdout}`.trimEnd().split('\n')
-    expect([code, lines.at(-1)]).toEqual([0, expect.stringMatching(/^\d experiments?: 1 valid.*incomplete.*--rounds/)])
-    expect(lines.flatMap(line => wrappedLine(line)).length, stdout).toBeLessThanOrEqual(12)
+    expect([code, lines.at(-1)]).toEqual([0, expect.stringMatching(/^\d runs?: 1 valid/)])
+    expect(stdout).toMatch(/not tested .*planned faults \(raise --rounds/)
+    expect(stdout).not.toMatch(OUR_TERMS)
+    expect(lines.flatMap(line => wrappedLine(line)).length, stdout).toBeLessThanOrEqual(8)
   })
 
   it('that are tested in shards get a valid merge only from all shards together', async () => {

@@ -11,21 +11,22 @@ const FIELDS = {
   feeds: [{ name: 'orders', vary: true, value: (id: number) => JSON.stringify({ id, amount: 5 }) }],
 }
 const STATED = { conditions: { backlog: 50 } }
-const MIXED = 'mixed input in experiments'
-const PATHS = 'error paths'
-const BOUNDS = 'trials at the bounds'
-const RANDOM = 'random conditions and variants'
-const PROBES = 'probes for risks'
+const SWEEP = 'faults at each request'
+const MIXED = 'faults with varied input'
+const PATHS = 'faults in error handling'
+const BOUNDS = 'required conditions'
+const RANDOM = 'random conditions and input'
+const PROBES = 'the search for risks'
 
 it.each([
   [{}, STATED, []],
   [{ faults: 'kill' }, STATED, [RANDOM, PROBES]],
   [{ faults: 'kill' }, {}, [BOUNDS, RANDOM, PROBES]],
   [{ faults: 'cut' }, {}, [PATHS, BOUNDS, RANDOM, PROBES]],
-  [{ faultRate: 'high' }, STATED, ['sweep', MIXED, PATHS, PROBES]],
+  [{ faultRate: 'high' }, STATED, [SWEEP, MIXED, PATHS, PROBES]],
   [{ conditions: 'none' }, STATED, [MIXED, PATHS, BOUNDS, RANDOM, PROBES]],
-  [{ scenario: 'kill before OffsetCommit' }, STATED, ['sweep', PATHS, BOUNDS, RANDOM, PROBES]],
-  [{ beyondBudget: true }, STATED, ['sweep', MIXED, PATHS, BOUNDS, RANDOM, PROBES]],
+  [{ scenario: 'kill before OffsetCommit' }, STATED, [SWEEP, PATHS, BOUNDS, RANDOM, PROBES]],
+  [{ beyondBudget: true }, STATED, [SWEEP, MIXED, PATHS, BOUNDS, RANDOM, PROBES]],
 ])('the flags %j for a service with %j switch off %j', (flags, fields, parts) => {
   const options = { generate: generateOptionsOf(flags, 'counter', true), sweepsEvery: 1 }
   expect(disabledParts(options, defineService({ ...FIELDS, ...fields }))).toEqual(parts)

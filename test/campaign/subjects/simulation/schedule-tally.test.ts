@@ -49,7 +49,7 @@ it.each([
 })
 
 it('claims neither probes that were lost nor an experiment without a verdict', () => {
-  const covered = (changes = {}) => coveredParts(sweepOf(upTo(LENGTH), changes), false).join()
+  const covered = (changes = {}) => coveredParts(sweepOf(upTo(LENGTH), changes)).join()
   expect(covered()).not.toMatch(/some of|without/)
   expect(covered({ 5: {} })).toContain('some of the probes')
   expect(covered({ 1: { verdict: 'unknown' } })).toContain('1 without a verdict')

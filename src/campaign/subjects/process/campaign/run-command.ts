@@ -85,7 +85,7 @@ export function processSubject(
       run.onFailure((await reportConfirmed(failure, workload, run, output, 'early')).reported)
       reportedFindings.add(failure.finding)
     },
-    onRequiredRunsPassed: sentence => output.note(`${name}: ${sentence}`),
+    onRequiredRunsPassed: sentence => printStep(`${name}: ${sentence}`, output),
     warn: warningPrinter(name, output),
     note: sentence => printStep(`${name}: ${masked(sentence)}`, output),
     onExperiment: text => output.progress(`${name}: ${text}`, true),
