@@ -101,6 +101,7 @@ export const RULES: readonly Rule[] = [
   {
     name: 'the exports for Vitest depend on no command and on no other entry point',
     folders: ['api/vitest'],
-    mustNotImport: ['api/commonjs', 'cli', 'index.ts', 'register.ts'],
+    // The summary is only text, which a test prints as the terminal does.
+    mustNotImport: ['api/commonjs', 'cli', '!cli/run/campaign-summary.ts', 'index.ts', 'register.ts'],
   },
 ]
