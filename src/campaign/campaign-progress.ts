@@ -81,7 +81,7 @@ export class CampaignProgress {
     const unknown = counts.unknown
     const { planned } = this
     const { maxFailures } = this.limits
-    const probes = this.awaitsProbes ? ' plus the probes' : ''
+    const probes = this.awaitsProbes ? ' plus the search for risks' : ''
     // After enough failures a campaign only goes on for a while to look for worse ones.
     const left = maxFailures > 0 && counts.invalid >= maxFailures ? undefined : this.remainingMs(trials)
     const runs = [...this.shrinking.values()].reduce((sum, executions) => sum + executions, 0)

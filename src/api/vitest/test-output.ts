@@ -11,7 +11,7 @@ import { progressPrinter } from './test-progress.ts'
 const MAX_LINES = 40
 
 /** A flag in a remedy, unlike one in a command. */
-const ADVISED_FLAG = /(?<=\b(?:raise|with|without|set|use|details:) )--[a-z-]+/g
+const ADVISED_FLAG = /(?<=\b(?:raise|with|without|set|use) )--[a-z-]+/g
 
 const shown = (text: string): string => plainText(maskedOutput(text))
 
@@ -45,7 +45,8 @@ export class TestOutput implements CampaignOutput {
 
   /** Prints the summary of `trial run`, with the names of options in place of flags. */
   forSummary(verbose: boolean): SummaryOutput {
-    const print = (text = ''): void => this.print(text.replace(ADVISED_FLAG, inOptionNames))
+    const print = (text = ''): void =>
+      this.print(text.replace('details: --verbose', 'details: `verbose: true`').replace(ADVISED_FLAG, inOptionNames))
     return { verbose, columns: undefined, style: (_, text) => text, line: print, row: print, note: print, warn: print }
   }
 

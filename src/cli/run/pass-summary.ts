@@ -181,16 +181,17 @@ function riskField(risks: readonly CampaignRisk[], hasSeveral: boolean): Field {
   }
 }
 
-/** A race that cannot occur is a gap. */
+/** Warnings come before notes. A race that cannot occur is a gap. */
 function noteFacts(name: string, outcome: CampaignOutcome): Fact[] {
   const isNote = ({ kind }: Note): number => Number(NOTE_LEVELS[kind] === 'note')
-  return notesIn(outcome.workloads[name]!)
-    .toSorted((a, b) => isNote(a) - isNote(b))
-    .flatMap(note => {
-      if (note.kind === 'race') return []
-      const where = note.sink === undefined || note.kind === 'exit' || note.kind === 'error' ? '' : ` (${note.sink})`
-      return { full: noteText(note), brief: BRIEF_NOTES[note.kind] + where }
-    })
+  const notes = notesIn(outcome.workloads[name]!).toSorted((a, b) => isNote(a) - isNote(b))
+  return [...groupBy(notes, ({ kind }) => kind)].flatMap(([kind, same]) => {
+    if (kind === 'race') return []
+    // Crashes and errors have their message in place of a sink.
+    const sinks = kind === 'exit' || kind === 'error' ? [] : same.flatMap(({ sink }) => sink ?? [])
+    const where = sinks.length === 0 ? '' : ` (${shortList(sinks, MAX_NAMED)})`
+    return { full: same.map(noteText).join('; '), brief: BRIEF_NOTES[kind] + where }
+  })
 }
 
 function campaignFacts(outcome: CampaignOutcome): Fact[] {

@@ -200,7 +200,7 @@ export class PlannedSweep {
     // Other threads report only when they end, so their time is not known.
     const estimate = this.costs.measured < MIN_FOR_ESTIMATE ? '' : `, about ${timeSpan(Math.round(leftMs))} left`
     const rest = delegated > 0 ? `, and ${delegated} in other runs` : estimate
-    return `experiment ${number - delegated} of ${total}${rest}: ${experimentText(experiment)}`
+    return `run ${number - delegated} of ${total}${rest}: ${experimentText(experiment)}`
   }
 
   coverage(): Sweep {

@@ -139,7 +139,7 @@ describe.skipIf(process.platform === 'win32')('a sweep in two threads', NIGHTLY,
     expect(code, stderr).toBe(0)
     expect(new Set(passes[0].tried.map(({ round }) => round)).size).toBe(20)
     // The progress line names only the experiments of the first thread.
-    expect(stderr.match(/experiment \d+ of/g)!.length).toBeLessThan(20)
+    expect(stderr.match(/run \d+ of/g)!.length).toBeLessThan(20)
   })
 })
 
