@@ -164,3 +164,19 @@ need_mongodb() {
     give_up 'the program mongod is missing; install MongoDB, or micromamba to fetch it'
   mkdir -p "$tools/bin" && ln -sf "$tools/mongodb/bin/mongod" "$tools/bin/"
 }
+
+# with_librdkafka COMMAND...: while the command runs, npm compiles Confluent's add-on for Node instead of downloading it
+# from GitHub, so that the check needs only package registries. Debian's librdkafka is too old for the add-on.
+with_librdkafka() {
+  need g++ g++
+  need make make
+  need_python
+  prefix="$tools/librdkafka"
+  [ -e "$prefix/lib/librdkafka.so" ] || micromamba create -qy -p "$prefix" -c conda-forge librdkafka=2.14.1 > /dev/null ||
+    give_up 'librdkafka could not be installed; micromamba fetches it'
+  npm_config_nodedir=$(node -p 'path.resolve(process.execPath, "../..")')
+  export npm_config_nodedir npm_config_build_from_source=true BUILD_LIBRDKAFKA=0
+  export CXXFLAGS="-I$prefix/include/librdkafka" LDFLAGS="-L$prefix/lib -Wl,-rpath,$prefix/lib"
+  "$@"
+  unset npm_config_nodedir npm_config_build_from_source BUILD_LIBRDKAFKA CXXFLAGS LDFLAGS
+}

@@ -1,5 +1,5 @@
 /**
- * The examples in Python, Go and Java: each as it should be, and with two planted mistakes. Build one as its README
+ * The examples that run as real processes: each as it should be, and with two planted mistakes. Build one as its README
  * says, then: `npx trial run --config examples/languages.config.ts python-commit-before-write`.
  */
 import { defineConfig, defineService, type ServiceOptions } from 'kafka-trial'
@@ -68,6 +68,15 @@ const streams: ServiceOptions = {
   },
 }
 
+const confluent: ServiceOptions = {
+  name: 'confluent',
+  cwd: './node-receipts',
+  command: ['node', 'main.js'],
+  feeds: [{ name: 'orders', value: order }],
+  // It promises at least once.
+  sinks: { 'topic receipts': { allowed: ['handled-twice'] } },
+}
+
 export default defineConfig({
   run: { maxFailures: 1 },
   workloads: [
@@ -75,5 +84,6 @@ export default defineConfig({
     ...withMistakes(go, ['error-only-logged', 'commit-on-shutdown']),
     ...withMistakes(spring, ['send-not-awaited', 'acks-1'], 'SPRING_PROFILES_ACTIVE'),
     ...withMistakes(streams, ['at-least-once', 'no-changelog']),
+    ...withMistakes(confluent, ['commit-before-send', 'send-not-awaited']),
   ],
 })

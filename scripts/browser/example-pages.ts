@@ -216,6 +216,7 @@ const LANGUAGES = [
   ['go-webhooks', 'go-error-only-logged', 'go build'],
   ['spring-shipping', 'spring-send-not-awaited', MAVEN],
   ['streams-numbering', 'streams-no-changelog', MAVEN],
+  ['node-receipts', 'confluent-commit-before-send', 'npm install'],
 ] as const
 
 /** Real processes: they need their toolchains and network namespaces, and run in real time. */

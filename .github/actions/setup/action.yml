@@ -7,7 +7,7 @@ runs:
       with:
         node-version: 20
         cache: npm
-    # MongoDB comes from conda-forge.
+    # MongoDB and librdkafka come from conda-forge.
     - uses: mamba-org/setup-micromamba@v2
     - name: Allow network namespaces
       run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0

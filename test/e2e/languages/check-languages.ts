@@ -1,6 +1,7 @@
 /**
- * `npm run test:e2e -- languages`: the examples in Python, Go and Java run as real processes. Each planted mistake must
- * be found in time, with one fault, and fail again; the right programs must pass; and `trial init` must learn each.
+ * `npm run test:e2e -- languages`: the examples in Python, Go and Java, and the one with Confluent's client for Node,
+ * run as real processes. Each planted mistake must be found in time, with one fault, and fail again; the right programs
+ * must pass; and `trial init` must learn each.
  */
 import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

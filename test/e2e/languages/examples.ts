@@ -85,11 +85,23 @@ export const EXAMPLES: readonly Example[] = [
     passSeconds: 900,
     planted: ['MISTAKE', 'at-least-once'],
   },
+  {
+    name: 'confluent',
+    folder: 'node-receipts',
+    tools: { npm: ['npm', '--version'] },
+    build: [['npm', 'install', '--no-audit', '--no-fund']],
+    mistakes: [
+      { name: 'commit-before-send', anomaly: 'never-handled', faults: ['kill'] },
+      { name: 'send-not-awaited', anomaly: 'never-handled', faults: ['kill'] },
+    ],
+    passSeconds: 360,
+    planted: ['MISTAKE', 'commit-before-send'],
+  },
 ]
 
 const SOURCES = fileURLToPath(new URL('../../../examples', import.meta.url))
 /** What a user may have added by trying an example in its own folder. */
-const NOT_COPIED = ['.venv', '__pycache__', 'target', 'webhooks', 'reports', 'trial.config.ts']
+const NOT_COPIED = ['.venv', '__pycache__', 'target', 'node_modules', 'webhooks', 'reports', 'trial.config.ts']
 
 const filter = (path: string): boolean => !NOT_COPIED.includes(basename(path))
 
