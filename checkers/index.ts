@@ -1,5 +1,9 @@
 /**
  * The registry: every checker by name, for `--checkers`, `trial list checkers` and the trial runner.
+ *
+ * List a new checker in `HISTORY_CHECKERS` for trials, or in `RECORDED_CHECKERS` for `trial check`. It only checks
+ * workloads that name it in their `checkers`. Its anomalies go into a file in catalogue/, which anomalies.ts must list,
+ * and the types of their evidence into evidence/. Name its reads and writes in recorded/operation-roles.ts.
  */
 import { TrialError } from '../src/base/trial-error.ts'
 import { bankChecker } from './collections/bank-checker.ts'

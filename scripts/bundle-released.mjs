@@ -1,6 +1,10 @@
 /**
  * `node scripts/bundle-released.mjs`: writes the engine of the released commit into one file, without its packages.
  * Tokens of format t3 name a seed and a choice among what that engine draws and does, so no other engine can read them.
+ *
+ * That engine uses the pinned versions of fast-check, pure-rand and seedrandom, because other versions may generate
+ * other plans. To upgrade one of them, keep the old version under an npm alias for the engine, and replay all tokens
+ * with `npx vitest run test/released`.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,10 @@
-/** The workloads that ship with Kafka Trial. Add new workloads at the end: the order decides what a seed draws. */
+/**
+ * The workloads that ship with Kafka Trial. Add new workloads at the end: the order decides what a seed draws.
+ *
+ * A line in `WORKLOADS` changes what the seeds of a plain `trial run` generate, and one in `OPTIONAL_WORKLOADS` does
+ * not. draft-parts.ts has the usual parts of a workload. If its operations are not in src/config/workload.ts, it
+ * generates `run` operations, and carries them out in its own `client`.
+ */
 import { bank } from './bank.ts'
 import { compactedTable } from './compacted-table.ts'
 import type { Workload } from './contract.ts'

@@ -9,6 +9,10 @@
  *   ```yaml run=steps     a workflow of GitHub, whose steps with `run` are commands
  *   ```sh needs=java,mvn  programs beside Node that the page needs
  *   ```sh check=no        an illustration, which the reader does not run or save
+ *
+ * Each command runs in a shell of its own, and only `cd` carries over. All but the last of a block must end with 0.
+ * Numbers, times and tokens may differ from the shown output, and shown-output.ts says how to shorten it. The part
+ * `docs` of .ci/nightly must install the programs that a page needs.
  */
 import { parse } from 'yaml'
 import { type CodeBlock, codeBlocks } from './markdown.ts'

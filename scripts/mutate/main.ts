@@ -1,6 +1,13 @@
 /**
  * `npm run mutate:cluster`: measures how much of the simulated servers and reference clients a default campaign runs,
- * and what share of mechanically broken guards it notices. docs/internals/scripts.md has the rules.
+ * and what share of mechanically broken guards it notices.
+ *
+ * Measure each time with a new seed, so that nothing is tuned to a fixed list. Defects, fixes and ZooKeeper mode are
+ * left out, and mutants can mask each other. A survivor counts as missed if it can break a behaviour that users
+ * observe, and in doubt. It is harmless if it is equivalent, another guard covers it, or Kafka leaves the choice open.
+ *
+ * The command also lists the branches that trials rarely run. Give such a branch a buggify site, a bad request, an
+ * unusual setting or a pause point. If no plan can reach it, say why in a comment that begins with `Unreached:`.
  */
 import { createHash } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'

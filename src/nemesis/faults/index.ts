@@ -1,6 +1,13 @@
 /**
  * Every kind of fault. Seeds depend on the order within a family, so a new kind goes to the end of its family. See
  * `schedule` in define-fault.ts for what else a new kind changes.
+ *
+ * A new kind is a file with `defineFault`, and a line here. Its `needs` names the capabilities that a backend must
+ * have: the fault gets only these ports, and plans for other backends omit it. The schedule 'general' changes what
+ * every seed generates, and 'apart' needs a scenario in src/plan/scenarios. If the fault harms no file, list it in
+ * checkers/invariants/rules/faults.ts, or monitors assume the worst. In test/nemesis, add it to describe-fault.test.ts,
+ * and to define-fault.test.ts unless it is `HARMLESS`; small-world.ts helps to test its effect. `--reporter json`
+ * counts it in `marks`, as `fault KIND`.
  */
 import { alterClientQuota } from './alter-client-quota.ts'
 import { alterConfig } from './alter-config.ts'

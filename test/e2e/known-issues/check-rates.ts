@@ -1,6 +1,9 @@
 /**
  * `npm run test:e2e -- known-issues`: fails if a known issue occurs much more often in default trials than
  * test/known-issue-rates.json records.
+ *
+ * A rate must have doubled beyond chance, so a small rise goes unnoticed, and an issue that was never recorded must
+ * occur ten times. If plans only reach an issue more often, record the new rates with `--update`.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

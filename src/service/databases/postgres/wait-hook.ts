@@ -2,6 +2,10 @@
  * Patches PGlite's WebAssembly binary so that the harness learns when PostgreSQL waits. All patches insert a call to
  * the import `__syscall_poll`. PostgreSQL waits for a lock, a process or a timer in `poll`, which PGlite's compiler has
  * removed, so a waiting process would spin forever. A commit waits for the disk, which PGlite does not have.
+ *
+ * The patches fit one build of PGlite. To upgrade it, change package.json and pglite-package.ts, and run the tests in
+ * test/service/databases/postgres. If a patch no longer finds its bytes, disassemble `WaitEventSetWait`, and update the
+ * byte patterns to the place where the compiler has removed `poll`.
  */
 import { invariant, InvariantError } from '../../../base/assert.ts'
 
