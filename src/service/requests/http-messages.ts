@@ -6,6 +6,7 @@ import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { uuidOf } from '../feeds/uuid-of.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import type { RequestDefinition } from './definition.ts'
+import { MessageParser } from './message-parser.ts'
 import { type RecordData, samplePart } from '../../../workloads/user/input/record-parts.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 
@@ -27,8 +28,6 @@ export interface ResponseMessage {
 }
 
 const WITHOUT_BODY = /^(?:GET|HEAD|DELETE)$/
-/** Matches the informational (1xx) responses that precede the real one. */
-const INTERIM = /^(?:HTTP\/1\.[01] 1\d\d[^]*?\r\n\r\n)+/
 
 export const isAccepted = (status: number | undefined): boolean => status !== undefined && status >= 200 && status < 300
 
@@ -81,26 +80,11 @@ export function encodeRequest({ method, path, headers, body }: RequestMessage, h
 
 /** @returns undefined until the headers are complete */
 export function decodeResponse(pieces: readonly Uint8Array[]): ResponseMessage | undefined {
-  const text = Buffer.concat(pieces).toString('latin1').replace(INTERIM, '')
-  const end = text.indexOf('\r\n\r\n')
-  const status = /^HTTP\/1\.[01] (\d{3})/.exec(text)?.[1]
-  if (status === undefined || end < 0) return undefined
-  const fields = [...text.slice(0, end).matchAll(/\r\n([^:]+):\s*(.*)/g)]
-  const headers = Object.fromEntries(fields.map(([, name, value]) => [name!.toLowerCase(), value!]))
-  const rest = text.slice(end + 4)
-  const [body, isComplete] = /chunked/i.test(headers['transfer-encoding'] ?? '')
-    ? withoutChunks(rest)
-    : [rest, rest.length >= Number(headers['content-length'] ?? (status === '204' ? 0 : Infinity))]
-  return { status: Number(status), headers, body: Buffer.from(body, 'latin1').toString(), isComplete }
-}
-
-function withoutChunks(text: string): readonly [body: string, isComplete: boolean] {
-  let body = ''
-  for (let at = 0, end; (end = text.indexOf('\r\n', at)) >= 0;) {
-    const size = Number.parseInt(text.slice(at, end), 16)
-    if (!(size > 0)) return [body, true]
-    body += text.slice(end + 2, end + 2 + size)
-    at = end + size + 4
-  }
-  return [body, false]
+  const parser = new MessageParser('RESPONSE')
+  parser.read(Buffer.concat(pieces))
+  // Informational (1xx) responses precede the real one.
+  const response = parser.messages.find(({ status }) => status >= 200)
+  if (response === undefined) return undefined
+  const { status, headers, body, isComplete } = response
+  return { status, headers, body: Buffer.concat(body).toString(), isComplete }
 }

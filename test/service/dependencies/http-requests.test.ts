@@ -21,6 +21,15 @@ it.each([1, 7, REQUESTS.length])('reads requests that come %i bytes at a time', 
   expect(requests[0]!.headers).toEqual({ host: 'crm:80' })
 })
 
+it('reads a large body, any method and a header in Latin-1, and goes on', () => {
+  const reader = new RequestReader()
+  const large = `QUERY /a HTTP/1.1\r\nName: Zoë\r\nContent-Length: 200000\r\n\r\n${'x'.repeat(200_000)}`
+  const [request] = reader.read(Buffer.from(large, 'latin1'))
+  expect(request).toMatchObject({ method: 'QUERY', headers: { name: 'Zoë' } })
+  expect(request!.bytes).toHaveLength(200_000)
+  expect(reader.read(Buffer.from(REQUESTS))).toHaveLength(4)
+})
+
 it.each(['\0\0\0\x08', 'GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n'])('finds no request after %j', start => {
   const reader = new RequestReader()
   expect([start, REQUESTS].flatMap(text => reader.read(Buffer.from(text)))).toEqual([])
