@@ -42,8 +42,8 @@ describe('trial check', () => {
   it('writes what is known when it is interrupted', LONG, async () => {
     const cwd = emptyFolder()
     writeFileSync(join(cwd, 'hard.jsonl'), jsonl(...did(0, 'write', 0, 0), ...open, ...reads))
-    const interruptsChecker = `process.on('worker', worker => worker.on('message', ({ progress }) => {
-      if (progress?.doing.startsWith('linearizable')) process.kill(process.pid, 'SIGINT')
+    const interruptsChecker = `process.on('worker', worker => worker.on('message', ({ doing }) => {
+      if (doing?.startsWith('linearizable')) process.kill(process.pid, 'SIGINT')
     }))`
     const flags = ['--model', 'cas-register', '--budget', '9000000000', '--reporter', 'json']
     const { code, stdout } = await trialAfter(interruptsChecker, cwd, 'check', 'hard.jsonl', ...flags)

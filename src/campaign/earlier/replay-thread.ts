@@ -1,9 +1,9 @@
 /**
  * Replays stored failures in a thread, which can be stopped if an edit has put an endless loop into the user's code.
  */
-import { once } from 'node:events'
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { programFile } from '../../base/package-folder.ts'
+import { workerResult } from '../../base/worker-result.ts'
 import type { ReplayedPin } from '../../replay/replay-pin.ts'
 import { loopText, watchForLoop } from '../subjects/core/endless-loops.ts'
 import type { TrialSummary } from '../subjects/trial-summary.ts'
@@ -36,20 +36,17 @@ export class ReplayThread {
       why = `your code ${loopText(place)}`
       void this.close()
     })
-    const done = new AbortController()
     worker.postMessage(job)
     try {
-      const ended = once(worker, 'exit', { signal: done.signal }).then(() => {
-        throw new Error(why)
-      })
-      return (await Promise.race([once(worker, 'message', { signal }), ended]))[0]
+      const summary = await workerResult<ReplaySummary | string>(worker, signal)
+      if (summary === undefined) throw new Error(why)
+      return summary
     } catch (error) {
       await this.close()
       return String(error)
     } finally {
       clearTimeout(timer)
       stopWatching()
-      done.abort()
     }
   }
 

@@ -1,7 +1,6 @@
 /** The request and the result of a check as plain data, so that both can be sent between threads. */
 import type { CheckSettings } from '../../../checkers/recorded/check-settings.ts'
-import type { CheckedHistory, CheckProgress } from '../../../checkers/recorded/recorded-check.ts'
-import type { TrialErrorCode } from '../../base/trial-error.ts'
+import type { CheckedHistory } from '../../../checkers/recorded/recorded-check.ts'
 import type { ReadFormat } from '../../history/history-format.ts'
 import type { DumpFile } from './dumps/record-id.ts'
 
@@ -24,9 +23,3 @@ export interface CheckOutcome extends CheckedHistory {
   readonly page?: string
   readonly dumps?: { readonly input: DumpCounts; readonly output: DumpCounts; readonly inFlight: number }
 }
-
-export type FromCheckWorker =
-  | { readonly progress: CheckProgress }
-  | { readonly outcome: CheckOutcome }
-  | { readonly refusal: { readonly code: TrialErrorCode; readonly message: string; readonly hint: string | undefined } }
-  | { readonly crash: { readonly message: string; readonly stack: string } }

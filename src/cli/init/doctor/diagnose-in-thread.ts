@@ -5,6 +5,7 @@
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { programFile } from '../../../base/package-folder.ts'
 import { TrialError } from '../../../base/trial-error.ts'
+import { workerResult } from '../../../base/worker-result.ts'
 import { loopText, watchForLoop } from '../../../campaign/subjects/core/endless-loops.ts'
 import type { Diagnosed } from './diagnose.ts'
 import type { DoctorRequest } from './doctor-worker.ts'
@@ -25,20 +26,18 @@ export async function diagnoseInThread(request: DoctorRequest): Promise<Diagnose
   const worker = new Worker(programFile('src/cli/init/doctor/doctor-worker.js'), {
     env: SHARE_ENV,
     workerData: request,
-  })
-  let stopWatching: (() => void) | undefined
+  }).on('error', () => {})
+  const looping = new AbortController()
+  const stopWatching = watchForLoop(worker.threadId, place => looping.abort(place))
   try {
-    return await new Promise((resolve, reject) => {
-      stopWatching = watchForLoop(worker.threadId, place => resolve(ofEndlessLoop(request.name, place)))
-      worker.on('message', resolve)
-      // An error loses its class on the way from another thread.
-      worker.on('error', (error: TrialError) =>
-        reject(error.name === 'TrialError' ? new TrialError(error.code, error.message, error.hint) : error),
-      )
-      worker.on('exit', code => reject(new TrialError('internal', `the service's thread ended with exit code ${code}`)))
-    })
+    const diagnosed = await workerResult<Diagnosed>(worker, looping.signal)
+    if (diagnosed === undefined) throw new TrialError('internal', "the service's thread ended without a result")
+    return diagnosed
+  } catch (error) {
+    if (looping.signal.aborted) return ofEndlessLoop(request.name, looping.signal.reason)
+    throw error
   } finally {
-    stopWatching?.()
+    stopWatching()
     await worker.terminate()
   }
 }
