@@ -24,7 +24,6 @@ import { takesRuns } from '../takes-runs.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { configForFolders, foldersOfRuns } from '../named-run.ts'
-import { openPage } from '../open-page.ts'
 import type { CliOutput } from '../output.ts'
 import { isPortableSeed, isToken } from '../../base/token-form.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
@@ -89,13 +88,14 @@ async function printToken(name: string, flags: ReportFlags, output: CliOutput): 
   return ExitCode.Valid
 }
 
-/** Without a browser it prints the path of the page. @throws TrialError('input') */
+/** Also prints the path of the page, because the machine may have no browser. @throws TrialError('input') */
 async function showPage(path: string, output: CliOutput): Promise<ExitCode> {
   if (!existsSync(path))
     throw new TrialError('input', `there is no HTML report '${path}'`, '`trial report --reporter html=FILE` makes one')
   const page = resolve(path)
-  if (await openPage(page)) output.note(`opened ${page}`)
-  else output.line(page)
+  output.row(page)
+  const { default: open } = await import('open')
+  await open(page)
   return ExitCode.Valid
 }
 
