@@ -1,4 +1,6 @@
 /** Formats tables for the terminal and in Markdown. */
+import { markdownTable as tableOf } from 'markdown-table'
+
 export type Row = readonly (string | number)[]
 
 /** Pads each column to its widest cell, except the last column. */
@@ -13,7 +15,10 @@ export function table(columns: readonly string[], rows: readonly Row[]): string[
   )
 }
 
+/** Takes cells that are Markdown with escaped bars. */
+export const escapedTable = (rows: readonly (readonly string[])[]): string => tableOf(rows, { alignDelimiters: false })
+
 export function markdownTable(columns: readonly string[], rows: readonly Row[]): string[] {
-  const line = (cells: Row): string => `| ${cells.map(cell => String(cell).replaceAll('|', '\\|')).join(' | ')} |`
-  return [line(columns), `|${columns.map(() => '---').join('|')}|`, ...rows.map(line)]
+  const cells = [columns, ...rows].map(row => row.map(cell => String(cell).replaceAll('|', '\\|')))
+  return escapedTable(cells).split('\n')
 }

@@ -92,7 +92,7 @@ it('Markdown has the exit code in its heading, and a sweep as a table', () => {
     '\n',
   )
   expect.soft(lines[0]).toContain('130')
-  expect(lines).toEqual(expect.arrayContaining(['|---|---|', '| before a\\|b | ok |']))
+  expect(lines).toEqual(expect.arrayContaining(['| - | - |', '| before a\\|b | ok |']))
 })
 
 describe('every reporter', () => {

@@ -7,6 +7,7 @@ import { plainText } from '../../base/plain-text.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { type Annotation, annotationLines } from './annotations.ts'
 import { fileReporter, type ReporterDefinition, textReporter } from './reporter.ts'
+import { escapedTable } from '../table.ts'
 
 /** A command prints its own text for the terminal, so this reporter only has to write files. */
 const PRETTY: ReporterDefinition = {
@@ -115,13 +116,12 @@ export function markdownOf(outcome: Outcome): string {
   const rows = [...cases.filter(isFailing), ...cases.filter(one => !isFailing(one))].map(one => {
     const message = markdownText(joined(': ', one.anomaly, one.message))
     const details = joined('<br>', message, one.command && markdownCode(one.command, true))
-    return `| ${isFailing(one) ? `**${one.status}**` : one.status} | ${markdownText(one.name)} | ${details} |\n`
+    return [isFailing(one) ? `**${one.status}**` : one.status, markdownText(one.name), details]
   })
   const code = exitCodeOfOutcome(outcome)
   return [
     `## Kafka Trial${code === ExitCode.Valid ? '' : ` (exit code ${code})`}: ${markdownText(summary)}\n`,
     ...warnings.map(bold),
-    '\n| result | case | details |\n|---|---|---|\n',
-    ...rows,
+    `\n${escapedTable([['result', 'case', 'details'], ...rows])}\n`,
   ].join('')
 }

@@ -19,29 +19,30 @@ import { ExitCode } from '../../base/exit-code.ts'
 import type { SweepTable } from '../../plan/sweep/sweep-table.ts'
 import { sweepTablesOf, sweepTexts } from './sweep-lines.ts'
 import { seedOf } from '../../replay/portable-seed.ts'
+import { escapedTable } from '../table.ts'
 
 function markdownTable(failures: readonly DistinctFailure[]): string[] {
   const rows = failures.map(failure => {
     const broke = [failure.title, failure.clusterNote, othersOf(failure)].flatMap(part => part ?? []).map(markdownText)
     if (failure.accept) broke.push(`${ONLY_IF_INTENDED} ${markdownCode(failure.accept, true)}`)
-    return `| ${markdownText(anomalyOf(failure))} | ${broke.join('<br>')} | ${markdownCode(failure.command, true)} |`
+    return [markdownText(anomalyOf(failure)), broke.join('<br>'), markdownCode(failure.command, true)]
   })
-  return rows.length === 0 ? [] : ['| anomaly | what broke | reproduce |', '|---|---|---|', ...rows, '']
+  return rows.length === 0 ? [] : [escapedTable([['anomaly', 'what broke', 'reproduce'], ...rows]), '']
 }
 
 function markdownRisks(outcome: CampaignOutcome): string[] {
-  const rows = distinctRisks(outcome).map(({ workload, text, require, command }) => {
-    const cells = [markdownText(`${workload}: ${text}`), markdownCode(require, true), markdownCode(command, true)]
-    return `| ${cells.join(' | ')} |`
-  })
-  return rows.length === 0 ? [] : ['| risk | a failure with | reproduce |', '|---|---|---|', ...rows, '']
+  const rows = distinctRisks(outcome).map(({ workload, text, require, command }) => [
+    markdownText(`${workload}: ${text}`),
+    markdownCode(require, true),
+    markdownCode(command, true),
+  ])
+  return rows.length === 0 ? [] : [escapedTable([['risk', 'a failure with', 'reproduce'], ...rows]), '']
 }
 
 function markdownSweep(sweep: SweepTable): string[] {
   const { rows, below } = sweepTexts(sweep)
   const header = ['injection point', ...sweep.faults]
-  const lines = [header, ...rows].map(cells => `| ${cells.map(markdownText).join(' | ')} |`)
-  const table = lines.toSpliced(1, 0, `|${'---|'.repeat(header.length)}`).join('\n')
+  const table = escapedTable([header, ...rows].map(cells => cells.map(markdownText)))
   return [markdownText(sweep.title), table, ...below.map(markdownText)].flatMap(block => [block, ''])
 }
 
