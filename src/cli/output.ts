@@ -70,7 +70,7 @@ export class CliOutput {
   readonly isCi = !['', '0', 'false'].includes(process.env['CI'] ?? '')
   /** The width of the terminal at which a person reads the output; undefined for pipes, files and CI. */
   readonly columns: number | undefined
-  private readonly colour: boolean
+  private readonly color: string | undefined
   private readonly quiet: boolean
   private readonly showsProgress: boolean
   /** Each progress line replaces the previous line. With `--progress counter`, all lines remain, as in a log file. */
@@ -83,7 +83,7 @@ export class CliOutput {
   private hasData = false
 
   constructor(options: OutputFlags = {}) {
-    const wanted = options.color ?? 'auto'
+    this.color = options.color
     this.columns = process.stdout.isTTY === true && !this.isCi ? process.stdout.columns || 80 : undefined
     this.quiet = options.quiet === true
     this.verbose = options.verbose === true
@@ -92,17 +92,12 @@ export class CliOutput {
     this.logsEachStep = this.verbose || options.progress === 'counter'
     // The log of a command that ends within seconds needs no progress.
     if (!this.replacesProgress && !this.logsEachStep) this.lastLine = Date.now()
-    this.colour =
-      wanted === 'always' ||
-      (wanted !== 'never' &&
-        process.env['NO_COLOR'] === undefined &&
-        (process.env['FORCE_COLOR'] !== undefined || process.stdout.isTTY === true))
   }
 
   style(style: Style, text: string): string {
-    return this.colour
-      ? styleText(style, maskedOutput(text), { validateStream: false }).replaceAll('\u001b', ESCAPE)
-      : text
+    if (this.color === 'never') return text
+    const styled = styleText(style, maskedOutput(text), { validateStream: this.color !== 'always' })
+    return styled.replaceAll('\u001b', ESCAPE)
   }
 
   /**
@@ -162,6 +157,7 @@ export class CliOutput {
         return
       }
       this.lastLine = now
+      // The package `log-update` would do this too, but it takes as long to load as all of `trial --help`.
       process.stderr.write(`\r\u001b[2K${text().slice(0, (process.stderr.columns || 80) - 1)}`)
       this.progressShown = true
     } else if ((force && this.logsEachStep) || now - this.lastLine >= 10_000) {

@@ -1,4 +1,7 @@
-/** Breaks text into lines for a terminal. */
+/**
+ * Breaks text into lines for a terminal. The package `wrap-ansi` is not used, because it also breaks commands, which
+ * then cannot be copied.
+ */
 import { stripVTControlCharacters } from 'node:util'
 
 /** Longer lines are hard to read, even if the terminal has room for them. */
