@@ -1,21 +1,15 @@
 /** Finds installed programs. */
-import { accessSync, constants, statSync } from 'node:fs'
 import { delimiter, resolve } from 'node:path'
+import which from 'which'
 
 /** Debian has servers and network tools there, but only root has them on the PATH. */
 const SYSTEM_FOLDERS = ['/usr/local/sbin', '/usr/sbin', '/sbin']
 
-export function isProgram(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK)
-    return statSync(path).isFile()
-  } catch {
-    return false
-  }
-}
+export const isProgram = (path: string): boolean => which.sync(resolve(path), { nothrow: true }) !== null
 
-/** The first of these programs on the PATH. */
+/** The first of these programs that is on the PATH. */
 export function onPath(names: readonly string[]): string | undefined {
-  const folders = [...(process.env['PATH'] ?? '').split(delimiter).filter(Boolean), ...SYSTEM_FOLDERS]
-  return folders.flatMap(folder => names.map(name => resolve(folder, name))).find(isProgram)
+  const path = [...(process.env['PATH'] ?? '').split(delimiter).filter(Boolean), ...SYSTEM_FOLDERS].join(delimiter)
+  const [found] = names.flatMap(name => which.sync(name, { path, nothrow: true }) ?? [])
+  return found && resolve(found)
 }

@@ -203,7 +203,10 @@ const exitOf = (child: ChildProcess): Promise<string> =>
     child.on('error', reject).on('exit', (code, signal) => resolve(signal ?? `exit code ${code}`))
   })
 
-/** Throws what `spawn` would. A wrapper would only end with an exit code, as if the command had failed. */
+/**
+ * Throws what `spawn` would. A wrapper would only end with an exit code, as if the command had failed. A search with
+ * `which` would not tell a missing file from one that is not executable.
+ */
 function checkProgram({ command: [program = ''], root = '', cwd, env }: CommandOptions): void {
   const folders = program.includes('/') ? [''] : (env['PATH'] ?? '/usr/bin:/bin').split(delimiter)
   const paths = folders.map(folder => root + resolve(cwd, folder, program))

@@ -1,6 +1,7 @@
 /** Tests that `trial init` takes the start of a program from its build's output, and from the names in its code. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { zipSync } from 'fflate'
 import { afterAll, expect, it } from 'vitest'
 import { findCommands } from '../../../src/cli/init/command/find-commands.ts'
 import { openProject } from '../../../src/cli/init/project.ts'
@@ -10,21 +11,10 @@ afterAll(removeFolders)
 
 type Files = Readonly<Record<string, string | Buffer>>
 
-/** A zip archive of only the manifest, with the names of these classes in its comment, where a search finds them. */
+/** A jar with a manifest and empty files for these classes. */
 function jarOf(mainClass: string, ...classes: string[]): Buffer {
-  const name = Buffer.from('META-INF/MANIFEST.MF')
-  const text = Buffer.from(`Main-Class: ${mainClass}\n`)
-  const local = Buffer.alloc(30)
-  const central = Buffer.alloc(46)
-  const end = Buffer.alloc(22)
-  local.writeUInt16LE(name.length, 26)
-  central.write('PK\x01\x02')
-  central.writeUInt32LE(text.length, 20)
-  central.writeUInt16LE(name.length, 28)
-  end.write('PK\x05\x06')
-  end.writeUInt32LE(local.length + name.length + text.length, 16)
-  const names = classes.map(one => Buffer.from(`${one.replaceAll('.', '/')}.class`))
-  return Buffer.concat([local, name, text, central, name, end, ...names])
+  const files = Object.fromEntries(classes.map(name => [`${name.replaceAll('.', '/')}.class`, new Uint8Array()]))
+  return Buffer.from(zipSync({ 'META-INF/MANIFEST.MF': Buffer.from(`Main-Class: ${mainClass}\n`), ...files }))
 }
 
 const CLIENT = 'org.apache.kafka.clients.consumer.KafkaConsumer'
