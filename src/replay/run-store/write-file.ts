@@ -2,6 +2,9 @@
  * Writes to a path that the user named. With `writeWhole` a regular file appears complete or not at all, unless only
  * its content can be replaced (`replaceBy`). It keeps its owner, mode, symbolic links and hard links. Devices, pipes
  * and descriptors are written to, never replaced.
+ *
+ * The package `atomically` is not used: when a full disk takes only a part of the bytes, it replaces the file by that
+ * part and reports no error. It also repeats each signal, so that one Ctrl-C counts as two.
  */
 import { randomBytes } from 'node:crypto'
 import {
