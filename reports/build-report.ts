@@ -34,6 +34,7 @@ import { acceptingSetting, isUserAnomaly } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
 import { callEvidenceOf } from '../checkers/evidence/evidence.ts'
 import { callersOfHelper } from './callers.ts'
+import { shortened } from '../src/base/shortened.ts'
 
 export interface ReportSize {
   readonly operations: number
@@ -305,7 +306,7 @@ function operationsOf(history: readonly Operation[]): {
       process: String(operation.process),
       type: operation.type,
       f: operation.f,
-      value: `${value.length > 300 ? `${value.slice(0, 300)}…` : value}${operation.error === undefined ? '' : ` ${operation.error}`}`,
+      value: `${shortened(value, 300)}${operation.error === undefined ? '' : ` ${operation.error}`}`,
     })
   }
   const shown = rows.slice(-MAX_OPERATIONS)

@@ -12,6 +12,7 @@ import { type StatementEffect, effectOf, isWriteStatement, queriesIn } from '../
 import type { SentInput } from '../story/input-steps.ts'
 import { observedEvents, idsIn } from '../story/observed-events.ts'
 import type { OutputLine, PageOperation, PageOutput, UserPart } from './page-data.ts'
+import { shortened } from '../../src/base/shortened.ts'
 
 /** If a list is longer than this, the lines closest in time to the failure are kept. */
 const MAX_LINES = 500
@@ -62,11 +63,10 @@ export function inputLines(
   return nearest(ofUser.length > 0 ? ofUser : sends, focus)
 }
 
-const shortened = (text: string): string =>
-  showInvisible(text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH)}…` : text)
+const shownText = (text: string): string => showInvisible(shortened(text, MAX_LENGTH))
 
 function lineOf({ time, host }: Pick<OutputLine, 'time' | 'host'>, text: string, { id }: Focus): OutputLine {
-  return { time, host, contents: shortened(text), isOfRecord: hasName(text, id), failure: '', endedAt: time }
+  return { time, host, contents: shownText(text), isOfRecord: hasName(text, id), failure: '', endedAt: time }
 }
 
 /**
@@ -104,10 +104,10 @@ function httpLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): Outp
   const withDetails = (line: OutputLine, { headers = [], body }: HttpDetails, response = ''): OutputLine => ({
     ...line,
     fields: [
-      shortened(body),
+      shownText(body),
       // With the headers in one line, two calls can be compared without scrolling.
-      headers.map(shortened).join('   '),
-      response && `response: ${shortened(response)}`,
+      headers.map(shownText).join('   '),
+      response && `response: ${shownText(response)}`,
     ].filter(text => text !== ''),
     isOfRecord: line.isOfRecord || hasName(body, focus.id),
   })

@@ -5,6 +5,7 @@
 import type { Observation } from '../../src/simulator/api/observation.ts'
 import { apiName } from '../../src/kafka/protocol/api-keys.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
+import { shortened } from '../../src/base/shortened.ts'
 
 /**
  * Longest message body in characters, after FoundationDB's limit for trace events. A body with very many fields is
@@ -42,14 +43,14 @@ interface BodyOptions {
 export function bodyText(body: unknown, { longest = LONGEST_BODY, bytesAs = plain }: BodyOptions = {}): string {
   let text = ''
   for (const { elements, characters } of LIMITS) {
-    const shortened = JSON.stringify(body, (field, given: unknown) => {
+    const json = JSON.stringify(body, (field, given: unknown) => {
       const value = given instanceof Uint8Array ? bytesAs(given, field) : given
       if (Array.isArray(value) && value.length > elements)
         return [...value.slice(0, elements), `… ${value.length - elements} more`]
       const shown = plain(value)
-      return typeof shown === 'string' && shown.length > characters ? `${shown.slice(0, characters)}…` : shown
+      return typeof shown === 'string' ? shortened(shown, characters) : shown
     }) as string | undefined
-    text = shortened ?? ''
+    text = json ?? ''
     if (text.length <= longest) break
   }
   return text

@@ -2,14 +2,10 @@
  * Recognises built-in objects of any realm. Jest runs a test in a context with its own `Error`, `Date` and `Object`, so
  * `instanceof` is false for the values of a user's definition.
  */
+import { types } from 'node:util'
 
-const hasTag = (value: unknown, tag: string): boolean =>
-  typeof value === 'object' && Object.prototype.toString.call(value) === `[object ${tag}]`
-
-export const isError = (value: unknown): value is Error => value instanceof Error || hasTag(value, 'Error')
-export const isDate = (value: unknown): value is Date => hasTag(value, 'Date')
-export const isRegExp = (value: unknown): value is RegExp => hasTag(value, 'RegExp')
-export const isPromise = (value: unknown): value is Promise<unknown> => hasTag(value, 'Promise')
+export const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value)
+export const { isDate, isPromise, isRegExp } = types
 
 export type Fields = Readonly<Record<string, unknown>>
 

@@ -1,4 +1,5 @@
 /** Checks the values of settings, and suggests a correction for each invalid value. */
+import ms, { type StringValue } from 'ms'
 import { closest } from './closest.ts'
 import { TrialError } from './trial-error.ts'
 
@@ -28,7 +29,9 @@ export function wholeNumber(what: string, text: string, min: number, max: number
 
 /** Parses `500ms`, `10s`, `5m`, `1h` or plain seconds into milliseconds. @throws TrialError('usage') */
 export function duration(what: string, text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text.trim())
-  if (match === null) throw new TrialError('usage', `${what} takes a duration such as 30s or 10m, not '${text}'`)
-  return Math.round(Number(match[1]) * { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }[match[2] ?? 's']!)
+  const withUnit = text.trim().replace(/\d$/, '$&s')
+  // For a text that is no duration, `ms` returns undefined.
+  const millis = /^\d/.test(withUnit) ? ms(withUnit as StringValue) : undefined
+  if (millis === undefined) throw new TrialError('usage', `${what} takes a duration such as 30s or 10m, not '${text}'`)
+  return Math.round(millis)
 }

@@ -1,10 +1,12 @@
-/** Shows any value in a message as it would stand in code, cut after 80 characters. */
+/**
+ * Shows any value in a message as it would stand in code, cut after 80 characters. Trials use these messages, so they
+ * cannot come from `util.inspect`, whose texts differ between versions of Node and contain the paths of stacks.
+ */
+import { shortened } from './shortened.ts'
+
 const MAX_CHARACTERS = 80
 
-export function shownValue(value: unknown): string {
-  const text = asWritten(value)
-  return text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text
-}
+export const shownValue = (value: unknown): string => shortened(asWritten(value), MAX_CHARACTERS)
 
 function asWritten(value: unknown): string {
   if (typeof value === 'string') return `'${value}'`

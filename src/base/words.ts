@@ -16,7 +16,10 @@ export function count(n: number, noun: string, plural = `${noun}s`): string {
   return `${n} ${n === 1 ? noun : plural}`
 }
 
-/** How long work took, rounded: `340 ms`, `2.4 s`, `42 s`, `3 min 20 s`, `12 min`, `2 h 5 min`. */
+/**
+ * How long work took, rounded: `340 ms`, `2.4 s`, `42 s`, `3 min 20 s`, `12 min`, `2 h 5 min`. The package `pretty-ms`
+ * cuts off instead of rounding, and writes `3m 20s`, unlike all other times in findings.
+ */
 export function timeSpan(ms: Millis): string {
   if (ms > 0 && ms < 999.5) return `${Math.max(1, Math.round(ms))} ms`
   if (ms < 10_000) return `${Math.round(ms / 100) / 10} s`
@@ -38,7 +41,7 @@ export function duration(us: Micros): string {
   return `${Math.round(value * 100) / 100} ${unit}`
 }
 
-/** `broker-1, broker-2 and broker-3`. */
+/** `broker-1, broker-2 and broker-3`. `Intl.ListFormat` takes 12 ms to start, and depends on the machine's ICU. */
 export function listed(names: readonly string[], word: 'and' | 'or' = 'and'): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`
 }

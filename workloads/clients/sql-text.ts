@@ -1,4 +1,5 @@
 /** What the text of an SQL statement says without being run. */
+import { shortened } from '../../src/base/shortened.ts'
 
 /** Texts, quoted names and comments: what stands in them is no code. */
 const NO_CODE = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--.*|\/\*[^]*?(?:\*\/|$)/g
@@ -32,5 +33,5 @@ export function withValues(sql: string, values: readonly unknown[]): string {
     return typeof value === 'string' ? `'${value.replaceAll("'", "''")}'` : String(value ?? 'NULL')
   })
   const line = text.replace(/\s+/g, ' ').trim()
-  return line.length > LONGEST ? `${line.slice(0, LONGEST)}…` : line
+  return shortened(line, LONGEST)
 }

@@ -1,5 +1,6 @@
 /** Workflow commands of GitHub Actions, within the limits of its runner. */
 import { showInvisible } from '../../base/plain-text.ts'
+import { shortened } from '../../base/shortened.ts'
 
 /** For each level, in one step. */
 const MAX_ANNOTATIONS = 10
@@ -29,7 +30,7 @@ export function annotationLines(level: 'error' | 'warning', all: readonly Annota
 function fitted(text: string): string {
   if (text.length <= MAX_CHARACTERS) return text
   const [first = '', ...lines] = text.split('\n')
-  const headline = first.length > LONGEST_HEADLINE ? `${first.slice(0, LONGEST_HEADLINE)}…` : first
+  const headline = shortened(first, LONGEST_HEADLINE)
   let room = MAX_CHARACTERS - headline.length - LEFT_OUT.length - 1
   const take = (line: string): boolean => line.length < room && (room -= line.length + 1) >= 0
   const closing = lines.filter(line => CLOSING.test(line)).filter(take)

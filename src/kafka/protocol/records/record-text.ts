@@ -38,7 +38,7 @@ export function recordText(
   const held = value === null ? 'null' : (decoded?.(value, 'value') ?? decodeUtf8(value))
   // Keys and values may be binary.
   const text = showInvisible(key === null ? held : `${decoded?.(key, 'key') ?? decodeUtf8(key)}: ${held}`)
-  const shown = text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text
+  const shown = shortened(text, LONGEST)
   const seen = new Set<string>(shown.match(RECORD_IDS))
   const hiddenIn = (part: string): string[] =>
     (part.match(RECORD_IDS) ?? []).filter(id => !seen.has(id) && seen.add(id))
