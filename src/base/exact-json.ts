@@ -1,5 +1,13 @@
 /** Reads and writes JSON so that numbers keep their digits. To Python or to a BigDecimal, `10.0` is not `10`. */
-import { withinDepth } from './input-limits.ts'
+import { createRequire } from 'node:module'
+import type * as LosslessJson from 'lossless-json'
+import { LimitError, withinDepth } from './input-limits.ts'
+
+let library: typeof LosslessJson | undefined
+
+/** Every command imports this file, but few need the library. */
+const losslessJson = (): typeof LosslessJson =>
+  (library ??= createRequire(import.meta.url)('lossless-json') as typeof LosslessJson)
 
 /** A number that JavaScript would print differently, such as `10.0`, `1e3` or a long decimal. */
 export class WrittenNumber {
@@ -14,17 +22,32 @@ export class WrittenNumber {
   }
 }
 
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
-/** Before Node 21, `JSON` gives no access to the digits of a number, so they pass through a string with this prefix. */
-const MARK = '\u0000number '
-const MARKED = /"\\u0000number (-?\d[\d.eE+-]*)"/g
 /** Registered, because a config may load another copy of this module than the harness. */
 const WRITTEN_JSON = Symbol.for('kafka-trial.writtenJson')
 
+export const isLargeInteger = (text: string): boolean => /^-?\d+$/.test(text) && !Number.isSafeInteger(Number(text))
+
 /** An integer that a number cannot hold is a `bigint`. */
 export function exactNumber(text: string): number | bigint | WrittenNumber {
-  if (/^-?\d+$/.test(text) && !Number.isSafeInteger(Number(text))) return BigInt(text)
+  if (isLargeInteger(text)) return BigInt(text)
   return String(Number(text)) === text ? Number(text) : new WrittenNumber(text)
+}
+
+/**
+ * Like `JSON.parse`, but `parseNumber` gets the digits of each number.
+ * @throws SyntaxError
+ */
+export const parseWithNumbers = (json: string, parseNumber: (digits: string) => unknown): unknown =>
+  losslessJson().parse(json, null, { parseNumber, onDuplicateKey: ({ newValue }) => newValue })
+
+/** The parser's message, which has the position of the error. It is empty for valid JSON. */
+export function syntaxErrorIn(json: string): string {
+  try {
+    parseWithNumbers(json, Number)
+    return ''
+  } catch (error) {
+    return (error as Error).message
+  }
 }
 
 /**
@@ -32,26 +55,18 @@ export function exactNumber(text: string): number | bigint | WrittenNumber {
  * @throws LimitError
  */
 export function parseExactly(json: string, file: string): unknown {
-  let data: unknown
   try {
-    data = JSON.parse(json)
-  } catch {
+    return withinDepth(parseWithNumbers(json, exactNumber), file)
+  } catch (error) {
+    // The parser is recursive, so the stack may overflow before the depth is checked.
+    if (error instanceof LimitError || error instanceof RangeError) throw new LimitError('depth', file)
     return undefined
   }
-  withinDepth(data, file)
-  const marked = json.replace(TOKEN, token =>
-    token[0] === '"' || typeof exactNumber(token) === 'number' ? token : JSON.stringify(MARK + token),
-  )
-  if (marked.length === json.length) return data
-  return JSON.parse(marked, (_, value) =>
-    typeof value === 'string' && value.startsWith(MARK) ? exactNumber(value.slice(MARK.length)) : value,
-  )
 }
 
-export const exactJson = (data: unknown): string =>
-  JSON.stringify(data, (_, value) =>
-    typeof value === 'bigint' || value instanceof WrittenNumber ? `${MARK}${value}` : value,
-  ).replace(MARKED, '$1')
+const WRITTEN_NUMBERS = [{ test: (value: unknown) => value instanceof WrittenNumber, stringify: String }]
+
+export const exactJson = (data: unknown): string => losslessJson().stringify(data, null, undefined, WRITTEN_NUMBERS)!
 
 /** Users' checks and binary schemas get `data`, with ordinary numbers. Whatever sends it as JSON sends `json`. */
 export const withWrittenJson = <T extends object>(data: T, json: string): T =>

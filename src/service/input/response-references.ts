@@ -3,6 +3,7 @@
  * placeholder in the step's data, so a plan can store the step before any response exists, and a stored plan does not
  * depend on the definition's functions.
  */
+import { isLargeInteger, parseWithNumbers } from '../../base/exact-json.ts'
 import { types } from 'node:util'
 import { TrialError } from '../../base/trial-error.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
@@ -79,17 +80,15 @@ function resolveText(text: string, responses: ReadonlyMap<string, StepResponse>)
   })
 }
 
-/** Parses JSON, and keeps large integers as strings, because a number would change the last digits of a 64-bit id. */
-function parseExactly(json: string) {
-  const isRounded = (token: string): boolean => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token))
-  return JSON.parse(json.replace(/"(?:[^"\\]|\\.)*"|[-\d][-+.\deE]*/g, one => (isRounded(one) ? `"${one}"` : one)))
-}
+/** A large integer stays a string, because a number would change the last digits of a 64-bit id. */
+const numberOrDigits = (digits: string): number | string => (isLargeInteger(digits) ? digits : Number(digits))
 
 function fieldOf({ headers, body }: StepResponse, field: string): unknown {
   const [part, ...path] = field.split('.')
   if (part === 'headers') return headers[path.join('.').toLowerCase()]
   try {
-    return path.reduce((inner, name) => (Object.hasOwn(inner, name) ? inner[name] : undefined), parseExactly(body))
+    const data = parseWithNumbers(body, numberOrDigits)
+    return path.reduce((inner, name) => (Object.hasOwn(inner!, name) ? Object(inner)[name] : undefined), data)
   } catch {
     return path.length === 0 ? body : undefined
   }
