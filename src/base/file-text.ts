@@ -1,17 +1,16 @@
-/**
- * Decodes JSON and other text files. People and Windows also save them with a byte-order mark or as UTF-16. The first
- * two bytes show UTF-16: they are its byte-order mark, or one is 0, because JSON begins with an ASCII character.
- */
+/** Turns the bytes of a file into text, and its text into JSON. */
+import { syntaxErrorIn } from './exact-json.ts'
 import { withinDepth } from './input-limits.ts'
 import { TrialError } from './trial-error.ts'
 
-function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if ((first === 0xff && second === 0xfe) || second === 0) return 'utf-16le'
-  return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : 'utf-8'
+/** A file is UTF-8 unless it begins with the byte order mark of UTF-16, as PowerShell's do. Decoders drop the mark. */
+export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+  if (first === 0xff && second === 0xfe) return 'utf-16le'
+  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 }
 
 /** The text of a file that is read in parts. `name` is for the message. @throws TrialError('input') */
-export function* decodeParts(parts: Iterable<Uint8Array>, name: string): Generator<string> {
+export function* decodeParts(parts: Iterable<Uint8Array>, name?: string): Generator<string> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   try {
     for (const part of parts) {
@@ -21,8 +20,9 @@ export function* decodeParts(parts: Iterable<Uint8Array>, name: string): Generat
     if (decoder !== undefined) yield decoder.decode()
   } catch (error) {
     if (!(error instanceof TypeError)) throw error
-    const what = `'${name}' is not ${decoder?.encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'} text`
-    throw new TrialError('input', what, 'save it as UTF-8')
+    const file = name === undefined ? 'this' : `'${name}'`
+    const encoding = decoder?.encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'
+    throw new TrialError('input', `${file} is not ${encoding} text`, 'save it as UTF-8')
   }
 }
 
@@ -41,7 +41,9 @@ export function parseJsonFile(text: string, name: string, cutOffHint = 'the file
   } catch (error) {
     if (error instanceof TrialError) throw error
     const { message } = error as SyntaxError
-    const position = errorPosition(text, message)
+    // For NaN or a comma at the end of a list, neither V8 nor parse-json names a position.
+    const placed = message.startsWith('Unexpected token') ? syntaxErrorIn(text) : message
+    const position = Number(/at position (\d+)/.exec(placed)?.[1] ?? text.length)
     // Node 20 names no line.
     const line = /\(line \d+/.test(message) ? '' : ` (line ${text.slice(0, position).split('\n').length})`
     throw new TrialError(
@@ -51,27 +53,5 @@ export function parseJsonFile(text: string, name: string, cutOffHint = 'the file
         ? cutOffHint
         : 'JSON allows no comments, no comma after the last element, and no NaN',
     )
-  }
-}
-
-/** For an unexpected token V8 names no position: it is the end of the shortest beginning with that error. */
-function errorPosition(text: string, message: string): number {
-  if (!message.startsWith('Unexpected token')) return Number(/at position (\d+)/.exec(message)?.[1] ?? text.length)
-  let fine = 0
-  let wrong = text.length
-  while (wrong - fine > 1) {
-    const middle = (fine + wrong) >>> 1
-    if (hasUnexpectedToken(text.slice(0, middle))) wrong = middle
-    else fine = middle
-  }
-  return fine
-}
-
-function hasUnexpectedToken(text: string): boolean {
-  try {
-    JSON.parse(text)
-    return false
-  } catch (error) {
-    return (error as SyntaxError).message.startsWith('Unexpected token')
   }
 }

@@ -47,16 +47,17 @@ export function piecesSource(next: () => Uint8Array | undefined): ByteSource {
   }
 }
 
-/** Everything that the source still holds. */
-export function bytesOf(source: ByteSource): Buffer {
-  const pieces: Buffer[] = []
+export function* piecesOf(source: ByteSource): Generator<Buffer> {
   for (;;) {
     const piece = Buffer.allocUnsafe(1 << 20)
     const got = source.read(piece, 0, piece.length)
-    if (got === 0) return Buffer.concat(pieces)
-    pieces.push(piece.subarray(0, got))
+    if (got === 0) return
+    yield piece.subarray(0, got)
   }
 }
+
+/** Everything that the source still holds. */
+export const bytesOf = (source: ByteSource): Buffer => Buffer.concat([...piecesOf(source)])
 
 const LONGEST_HEAD = 1 << 16
 

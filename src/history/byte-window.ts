@@ -47,9 +47,6 @@ export class ByteWindow {
     this.chunk = chunk
     this.bytes = Buffer.allocUnsafe(chunk + 1)
     this.more(0)
-    // Skip a byte order mark.
-    while (this.end < 3 && !this.drained) this.more(0)
-    if (this.end >= 3 && this.bytes[0] === 0xef && this.bytes[1] === 0xbb && this.bytes[2] === 0xbf) this.at = 3
   }
 
   /** Drops the bytes before `from`, moves `at` there, and reads another chunk if there is one. */

@@ -1,4 +1,5 @@
 /** Recognises the format of a history by its first characters. */
+import { TrialError } from '../base/trial-error.ts'
 import { type ByteSource, recognise } from './byte-source.ts'
 import { isLogHead } from './log-lines.ts'
 
@@ -10,6 +11,9 @@ export const HISTORY_FORMATS: readonly HistoryFormat[] = ['jsonl', 'edn']
 export type ReadFormat = HistoryFormat | 'json' | 'log'
 export const READ_FORMATS: readonly ReadFormat[] = ['jsonl', 'json', 'edn', 'log']
 
+/** Archives and other binary files have a zero among this many first bytes. */
+const BINARY_HEAD = 16
+
 /**
  * Returns the format, and a source that repeats the bytes that were read to recognise it. A JSON list is recognised as
  * `jsonl`, because one parser reads both.
@@ -20,7 +24,9 @@ export function recogniseFormat(source: ByteSource): readonly [ReadFormat, ByteS
 }
 
 function formatOf(head: string, ended: boolean): ReadFormat | undefined {
-  const text = head.replace(/^(?:\u00ef\u00bb\u00bf)?[\s,]*/, '')
+  const text = head.replace(/^[\s,]*/, '')
+  if (text.slice(0, BINARY_HEAD).includes('\0'))
+    throw new TrialError('input', 'this is not a text file.', 'Unpack it, or save it as UTF-8.')
   if (text === '') return ended ? 'jsonl' : undefined
   if (/^[;#(]/.test(text)) return 'edn'
   // In a map or a vector, the first character after the brackets decides: JSON has no `:`, `;`, `#` or `(` there.

@@ -61,9 +61,7 @@ describe('one history', () => {
     ['types as Java prints an enum', TEXT.replaceAll('invoke', 'INVOKE').replaceAll('"ok"', '"OK"')],
     ['lines that end with commas', LINES.join(',\n')],
     ['UTF-16 with its mark, as PowerShell writes', Buffer.from(`\uFEFF${TEXT}`.replaceAll('\n', '\r\n'), 'utf16le')],
-    ['UTF-16 without a mark', Buffer.from(TEXT, 'utf16le')],
     ['UTF-16, big-endian', utf16be(`\uFEFF${TEXT}`)],
-    ['UTF-16, big-endian, without a mark', utf16be(TEXT)],
     ['gzip', gzipSync(TEXT)],
     ['gzip in two members', Buffer.concat([gzipSync(LINES[0]! + '\n'), gzipSync(LINES.slice(1).join('\n'))])],
     ['a list in UTF-16 in gzip', gzipSync(Buffer.from(`\uFEFF[${LINES.join(',')}]`, 'utf16le'))],
@@ -72,7 +70,9 @@ describe('one history', () => {
   })
 
   it.each([
-    ['a zip archive', 'PK\u0003\u0004rest', /^this is a zip archive, not a history\. unzip -p/],
+    ['a zip archive', 'PK\u0003\u0004\u0014\u0000rest', /^this is not a text file\. Unpack it/],
+    ['UTF-16 without a mark', Buffer.from(TEXT, 'utf16le'), /^this is not a text file\. .*save it as UTF-8/],
+    ['UTF-16 that is damaged', Buffer.from(`\uFEFF${TEXT}\uD800x`, 'utf16le'), /^this is not UTF-16 text/],
     ['gzip that is cut off', gzipSync(TEXT.repeat(9)).subarray(0, 90), /gzip file is incomplete or damaged.*gzip -dc/],
     ['operations in a field', `{"seed": 1, "history": [${LINES[0]}]}`, /a list 'history'\. .*jq '\.history'/],
     ['a list and something after it', `[${LINES[0]}]\n${LINES[1]}`, /^line 2: '\{"index":1.* follows the end/],

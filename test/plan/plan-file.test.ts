@@ -74,8 +74,6 @@ describe('a plan file', () => {
     const mark = Buffer.from([0xff, 0xfe])
     for (const bytes of [
       `\ufeff${text}`,
-      little,
-      big,
       Buffer.concat([mark, little]),
       Buffer.concat([Buffer.from([0xfe, 0xff]), big]),
     ]) {
@@ -99,6 +97,7 @@ describe('a plan file', () => {
 
   it.each([
     ['a comment', toJson(FILE).replace('"plan"', '// mine\n  "plan"'), 4],
+    ['NaN', '{\n"format":\nNaN,\n"plan": {}}', 3],
     ['a comma too many', toJson(FILE).replace('"eventCount": 3', '"eventCount": 3,'), undefined],
   ])('with %s is refused with what JSON does not allow, and the line', (_, text, line) => {
     expect(refusal(text)).toMatchObject({

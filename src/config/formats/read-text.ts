@@ -1,14 +1,12 @@
 /** Reads a configuration file as text with plain line breaks, however it was saved. */
 import { readdirSync, statSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { LimitError } from '../../base/input-limits.ts'
 import { readWithin } from '../../base/read-file.ts'
 import { decodeLeniently } from '../../base/file-text.ts'
 import { errorAt, type FilePlace } from './places.ts'
 
-/** Colours of a terminal, in pasted output. */
-// oxlint-disable-next-line no-control-regex
-const COLOUR = /\u001b\[[\d;?]*[a-zA-Z]/g
 // oxlint-disable-next-line no-control-regex
 const CONTROL_CHARACTER = /[\u0000-\u0008\u000e-\u0019]/
 
@@ -27,7 +25,8 @@ export function readConfigText(file: string, namedAt?: FilePlace): string {
       ? refuse('does not exist', 'check the path')
       : refuse(`cannot be read (${code})`, 'check its permissions')
   }
-  const text = decodeLeniently(bytes).replace(COLOUR, '')
+  // The log of a broker, which lists its settings, may have colours.
+  const text = stripVTControlCharacters(decodeLeniently(bytes))
   if (CONTROL_CHARACTER.test(text)) throw refuse('is not a text file', 'unpack it, or save it as UTF-8')
   return withPlainLines(text)
 }

@@ -23,8 +23,7 @@ export function* dumpLines(path: string, hash: Hash): Generator<string> {
     yield* linesOf(plainText(fileSource(descriptor)), path, hash)
   } catch (error) {
     if (!(error instanceof TrialError) && (error as NodeJS.ErrnoException).syscall === undefined) throw error
-    // The decoder of files speaks of histories.
-    const reason = (error as Error).message.replace(/, not a history\.$|\.$/, '')
+    const reason = (error as Error).message.replace(/\.$/, '')
     throw new TrialError('input', `cannot read the dump '${path}': ${reason}`, 'give a file of text, or one in gzip')
   } finally {
     if (descriptor !== undefined && descriptor !== 0) closeSync(descriptor)

@@ -34,7 +34,7 @@ export function readSampleText(path: string, name = path): SampleText {
     const reason = (error as Error).message.split(', ')[0]
     throw new TrialError('input', `cannot read the samples in '${name}': ${reason}`, 'give the path of a file')
   }
-  // The header of the schema registry would pass for UTF-16.
+  // The header of the schema registry is valid UTF-8.
   if (bytes[0] === 0 && bytes[1] === 0) throw binaryError(name)
   const isCut = bytes.length > limitOf('file-size')
   try {
