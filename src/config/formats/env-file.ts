@@ -2,9 +2,13 @@
  * Reads env files. The tools that load them disagree about comments, escapes and references, so one parser yields the
  * reading of each tool. A service or a setup script may load the same file with another tool, so the values of all
  * readings are masked. `docs/reference/service-definition.md#env-files` says where ours differs from dotenv's.
+ *
+ * dotenv reads single values only. For a whole file it gives neither lines nor the text as written, and it drops an
+ * overridden value, which may be a secret too.
  */
 import { checkLimit } from '../../base/input-limits.ts'
 import { type Expansion, interpolate, type VariableLookup } from './interpolation.ts'
+import { dotenvParser } from './parsers.ts'
 import { placed, type PlacedValue } from './places.ts'
 import { withPlainLines } from './read-text.ts'
 import { shellWords } from './shell-words.ts'
@@ -42,7 +46,8 @@ function closingQuote(text: string, start: number): number {
 }
 
 export function assignmentsIn(content: string): readonly Assignment[] {
-  const text = withPlainLines(content)
+  // UTF-16 without a byte order mark has a zero beside each ASCII character. Its secrets must be found all the same.
+  const text = withPlainLines(content.replaceAll('\0', ''))
   const assignments: Assignment[] = []
   let line = 1
   let counted = 0
@@ -60,17 +65,8 @@ export function assignmentsIn(content: string): readonly Assignment[] {
   return assignments
 }
 
-const unescaped = (text: string, escapes: RegExp, dollar = '\\$'): string =>
-  text.replace(escapes, (_, sign: string) => (sign === '$' ? dollar : (ESCAPES[sign] ?? sign)))
-
-const withoutQuotes = (text: string): string => text.replace(/^(['"`])(.*)\1$/, '$2')
-
 /** dotenv for Node starts a comment at any `#`, and knows only the escapes of line breaks. */
-function asDotenv({ quote, written }: Assignment): string {
-  const text = quote === '' ? written.replace(/#.*/, '').trim() : quote + written + quote
-  const inner = quote === '' ? withoutQuotes(text) : written
-  return text.startsWith('"') ? unescaped(inner, /\\([nr])/g) : inner
-}
+const asDotenv = ({ quote, written }: Assignment): string => dotenvParser().parse(`A=${quote}${written}${quote}`)['A']!
 
 /** Unlike dotenv, Compose and Node end a value at its closing quote, whatever follows it. */
 export function upToClosingQuote(assignment: Assignment): Assignment {
@@ -79,9 +75,10 @@ export function upToClosingQuote(assignment: Assignment): Assignment {
 }
 
 /** Compose and python-dotenv start a comment only after a blank, and know more escapes. */
-function asCompose(assignment: Assignment, dollar?: string): string {
+function asCompose(assignment: Assignment, dollar = '\\$'): string {
   const { quote, written } = upToClosingQuote(assignment)
-  if (quote === '"') return unescaped(written, /\\(["\\$nrt])/g, dollar)
+  if (quote === '"')
+    return written.replace(/\\(["\\$nrt])/g, (_, sign: string) => (sign === '$' ? dollar : (ESCAPES[sign] ?? sign)))
   if (quote === "'") return written.replaceAll("\\'", "'")
   return (quote + written + quote).replace(/\s#.*/, '').trim()
 }

@@ -1,4 +1,7 @@
-/** Expands `$NAME`, `${NAME}` and `${NAME:-default}` in compose files and env files. */
+/**
+ * Expands `$NAME`, `${NAME}` and `${NAME:-default}` in compose files and env files. dotenv-expand misreads passwords:
+ * it cuts `Xy7$kLm9` to `Xy7`, also in single quotes, and runs out of memory when it inserts a value that has `$&`.
+ */
 import { checkLimit } from '../../base/input-limits.ts'
 import { errorAt, type FilePlace } from './places.ts'
 

@@ -112,6 +112,8 @@ it.each([
   ['A=hidden$word', 'hidden'],
   ['A=a$$hidden42', 'a3117hidden42'],
   ['A=hid\\den"word"', 'hiddenword'],
+  ['A="x\\n\\"hidden"', 'x\\n\\"hidden'],
+  [Buffer.from('A=hidden\r\n', 'utf16le').toString(), 'hidden'],
 ])('of %j, the reading %j is masked', (text, reading) => {
   read(text)
   expect(masked(`it is ${reading}`)).not.toContain('hidden')
