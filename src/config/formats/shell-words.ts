@@ -1,4 +1,7 @@
-/** Splits a command into words by the quoting rules of a POSIX shell. It expands nothing. */
+/**
+ * Splits a command into words by the quoting rules of a POSIX shell. It expands nothing. shlex keeps the backslash of
+ * `sh -c "echo \$HOME"`, refuses a comment such as `# don't`, and cannot stop at an operator in a script.
+ */
 
 /**
  * @param delimiters signs that end the word outside quotes, as white space does

@@ -1,12 +1,13 @@
 /** Parses a Dockerfile, from which `trial init` takes the start command and environment variables of a program. */
+import { createRequire } from 'node:module'
+import type * as DockerfileAst from 'dockerfile-ast'
 import { interpolate } from '../../../config/formats/interpolation.ts'
-import { withPlainLines } from '../../../config/formats/read-text.ts'
 import { shellWords } from '../../../config/formats/shell-words.ts'
 
 export interface Instruction {
   /** The keyword in upper case, such as `CMD`. */
   readonly keyword: string
-  /** The text after the keyword, with continuation lines joined. */
+  /** The text after the keyword and its flags, with continuation lines joined. */
   readonly rest: string
   readonly line: number
 }
@@ -14,25 +15,15 @@ export interface Instruction {
 export const isDockerfile = (file: string): boolean => /(?:^|\/)(?:Dockerfile[\w.-]*|[\w-]+\.Dockerfile)$/.test(file)
 
 export function instructionsIn(text: string): readonly Instruction[] {
-  const lines = withPlainLines(text).split('\n')
-  const isSkipped = (at: number): boolean => ['', '#'].includes(lines[at]!.trim().charAt(0))
-  const instructions: Instruction[] = []
-  for (let at = 0; at < lines.length; at++) {
-    if (isSkipped(at)) continue
-    const line = at + 1
-    let whole = lines[at]!.trim()
-    while (whole.endsWith('\\') && ++at < lines.length)
-      if (!isSkipped(at)) whole = whole.slice(0, -1) + lines[at]!.trimEnd()
-    const [keyword = ''] = whole.split(/\s/, 1)
-    instructions.push({ keyword: keyword.toUpperCase(), rest: whole.slice(keyword.length).trim(), line })
-    // The lines of a here-document are not instructions, and are skipped.
-    for (const [, end] of whole.matchAll(/\s<<-?["']?([A-Za-z_]\w*)/g))
-      at = Math.max(
-        at,
-        lines.findIndex((one, index) => index > at && one.trim() === end),
-      )
-  }
-  return instructions
+  // The parser takes 30 ms to load, and many projects have no Dockerfile.
+  const { DockerfileParser } = createRequire(import.meta.url)('dockerfile-ast') as typeof DockerfileAst
+  return DockerfileParser.parse(text)
+    .getInstructions()
+    .map(one => ({
+      keyword: one.getKeyword(),
+      rest: one.getArgumentsContent() ?? '',
+      line: one.getRange().start.line + 1,
+    }))
 }
 
 /** Returns the variables that `ENV` sets, with references to earlier `ARG` and `ENV` values filled in. */
@@ -60,7 +51,10 @@ export function dockerVariablesIn(file: string, text: string) {
   })
 }
 
-/** Returns the words of the exec form, such as `["node", "main.js"]`, or undefined for the shell form. */
+/**
+ * Returns the words of the exec form, such as `["node", "main.js"]`, or undefined for the shell form. The parser's
+ * `getJSONStrings` is not used, because it loses the space in `"echo \"a\""`.
+ */
 export function execWordsOf({ rest }: Instruction): readonly string[] | undefined {
   try {
     const words: unknown = JSON.parse(rest)

@@ -23,7 +23,7 @@ function stagesIn(dockerfile: string): readonly Stage[] {
     const words = (): readonly string[] => execWordsOf(instruction) ?? shellWords(rest)
     const stage = stages.at(-1)
     if (keyword === 'FROM') {
-      const [image, , name] = shellWords(rest.toLowerCase()).filter(word => !word.startsWith('--'))
+      const [image, , name] = shellWords(rest.toLowerCase())
       const base = stages.find(one => one.name === image)
       const inheritedCommand = base?.command ?? base?.inheritedCommand ?? []
       stages.push({ name, entrypoint: base?.entrypoint ?? [], command: undefined, inheritedCommand })

@@ -144,6 +144,11 @@ services:
     expect(composeWarnings(project, '')).toEqual([expect.stringContaining('compose.yml:2')])
   })
 
+  it('come from a Dockerfile for Windows, which continues a line with a backtick', () => {
+    const text = '# escape=`\r\nFROM a\r\nENV A=1 `\r\n  B=2\r\n'
+    expect(dockerVariablesIn('Dockerfile', text).map(({ name, value }) => `${name}=${value}`)).toEqual(['A=1', 'B=2'])
+  })
+
   it('come from ENV in both forms', () => {
     const text = 'ARG V=3\nENV A=1 \\\n# why\n  B="x y" C=$V\nRUN <<EOF\nENV NO=1\nEOF\nenv D the rest'
     expect(dockerVariablesIn('Dockerfile', text).map(({ name, value }) => `${name}=${value}`)).toEqual([
