@@ -51,10 +51,12 @@ const AFTER_TABLES = words('WHERE GROUP ORDER LIMIT WINDOW FOR SELECT SET UPDATE
 const LOCK_MODES = words('UPDATE SHARE NO KEY')
 const ADVISORY_LOCK = /^(?:pg_(?:try_)?advisory_(?:xact_)?lock(?:_shared)?|get_lock)$/
 
-interface Reference {
+export interface Reference {
   readonly table: SqlTable
   /** What the rest of the statement may call it, in lower case. */
   readonly names: readonly string[]
+  /** The tokens among which it is named. */
+  readonly tokens: readonly Token[]
   /** The position after its name. */
   readonly end: number
 }
@@ -81,8 +83,11 @@ class ParsedStatement implements SqlStatement {
   private readonly dialect: Dialect
   /** The names that WITH has given to queries. They are no tables. */
   private readonly queries = new Set<string>()
+  /** Only on request, because a cached statement would keep all its tokens alive. */
+  readonly found: Reference[] | undefined
 
-  constructor(tokens: readonly Token[], dialect: Dialect) {
+  constructor(tokens: readonly Token[], dialect: Dialect, found?: Reference[]) {
+    this.found = found
     this.dialect = dialect
     this.verb = this.statement(tokens)
   }
@@ -211,17 +216,25 @@ class ParsedStatement implements SqlStatement {
     const last = tokens[end - 1]!
     const alias = tokens[tokens[end]?.word === 'AS' ? end + 1 : end]
     const parts = tokens.slice(start, end).map(({ text }) => text)
-    return { table: { name: unquoted(last), text: parts.join('') }, names: [last, alias ?? last].map(lowered), end }
+    const table = { name: unquoted(last), text: parts.join('') }
+    return { table, names: [last, alias ?? last].map(lowered), tokens, end }
   }
 
   private write(target: Reference | undefined, operation: SqlWrite['operation']): void {
     this.writes.push({ name: '', text: '', ...target?.table, operation })
+    if (target !== undefined) this.found?.push(target)
   }
 
   private read(source: Reference | undefined): void {
-    if (source !== undefined && !this.queries.has(source.names[0]!)) this.reads.push(source.table)
+    if (source === undefined || this.queries.has(source.names[0]!)) return
+    this.reads.push(source.table)
+    this.found?.push(source)
   }
 }
+
+/** The places at which a statement names the tables that it reads or writes. */
+export const referencesIn = (statement: readonly Token[], dialect: Dialect): readonly Reference[] =>
+  new ParsedStatement(statement, dialect, []).found!
 
 const MAX_CACHED_CHARACTERS = 2_000_000
 const cache = new Map<string, readonly SqlStatement[]>()

@@ -1,6 +1,7 @@
 /**
  * Parses SQL for `trial init`: it splits statements into tokens that keep their literal values, and finds the tables
- * and columns that a script defines. It builds on the lexer of `src/base/sql`.
+ * and columns that a script defines. It builds on the lexer of `src/base/sql`. `classifySql` does not suit the strings of
+ * a program, because it takes a message such as "Insert failed" for a write to the table `failed`.
  */
 import { dialectOf } from '../../../base/sql/classify.ts'
 import { type Dialect, isName, normalizeSql, splitStatements, type Token, unquoted } from '../../../base/sql/tokens.ts'

@@ -2,8 +2,8 @@
  * Extracts tables, columns and values from the SQL statements of a service, so that `trial init` can tell which rows a
  * record needs. Only comparisons and lists of values are understood.
  */
-import { classifySql, dialectOf } from '../../../base/sql/classify.ts'
-import { isName } from '../../../base/sql/tokens.ts'
+import { classifySql, dialectOf, type Reference, referencesIn } from '../../../base/sql/classify.ts'
+import { isName, unquoted } from '../../../base/sql/tokens.ts'
 import type { EndedStatement } from '../../../service/probe.ts'
 import { itemsIn, plainName, statementsOf, type ValuedToken } from '../parsers/sql.ts'
 
@@ -17,34 +17,6 @@ export interface Assignment {
 type Tokens = readonly ValuedToken[]
 
 const statementsIn = (sql: string) => classifySql(sql, dialectOf(sql))
-
-/** Returns the list of tokens, and the list within each pair of parentheses. */
-const levelsOf = (tokens: Tokens): readonly Tokens[] => [
-  tokens,
-  ...tokens.flatMap(({ inner }) => (inner ? levelsOf(inner) : [])),
-]
-
-/** Returns the tables of a statement, each with its name and alias and the tokens that follow it. */
-const tablesIn = (statement: Tokens) =>
-  levelsOf(statement).flatMap(tokens =>
-    tokens.flatMap(({ word }, at) => {
-      const start = at + (tokens[at + 1]?.word === 'ONLY' ? 2 : 1)
-      if (!['FROM', 'JOIN', 'UPDATE', 'INTO'].includes(word) || !isName(tokens[start]) || tokens[start]!.word === 'SET')
-        return []
-      const end = start + (tokens[start + 1]?.word === '.' && start + 2 < tokens.length ? 3 : 1)
-      const alias = tokens[end + (tokens[end]?.word === 'AS' ? 1 : 0)]
-      const table = tokens
-        .slice(start, end)
-        .map(({ text }) => text)
-        .join('')
-      return {
-        table,
-        word,
-        names: [tokens[end - 1]!, ...(alias ? [alias] : [])].map(plainName),
-        rest: tokens.slice(end),
-      }
-    }),
-  )
 
 /** Returns the first literal value in an expression. */
 const valueIn = (tokens: Tokens = []): string | undefined =>
@@ -62,33 +34,39 @@ function comparedIn([first, second]: Tokens): readonly string[] {
 }
 
 /** @param isCondition whether all tokens are part of a condition. If not, only the tokens after a WHERE count. */
-function equalities(statement: Tokens, tokens: Tokens, isCondition: boolean): readonly Assignment[] {
+function equalities(outer: readonly Reference[], tokens: Tokens, isCondition: boolean): readonly Assignment[] {
+  // A column without a table belongs to the first table of the nearest query.
+  const tables = [...new Set([...outer.filter(one => tokens.includes(one.tokens[one.end - 1]!)), ...outer])]
   const where = isCondition ? 0 : tokens.findIndex(({ word }) => word === 'WHERE')
   return tokens.flatMap(({ word, inner }, at) => {
     const counts = where >= 0 && at >= where
-    if (inner !== undefined) return equalities(statement, inner, counts)
+    if (inner !== undefined) return equalities(tables, inner, counts)
     if (!counts || !['=', 'IN', 'LIKE', 'ILIKE'].includes(word) || tokens[at - 1]?.word === 'NOT') return []
     const before = tokens.slice(0, tokens[at - 2]?.word === ':' ? at - 3 : at)
     // In `lower(name) = ...`, the column is the argument.
     const [column, dot, owner] = (before.at(-1)?.inner ?? before).toReversed()
-    const tables = tablesIn(statement)
-    const found = dot?.word === '.' && owner ? tables.find(({ names }) => names.includes(plainName(owner))) : tables[0]
+    const alias = dot?.word === '.' && owner ? unquoted(owner).toLowerCase() : undefined
+    const found = tables.find(({ names }) => alias === undefined || names.includes(alias))
     if (found === undefined || !isName(column)) return []
     return comparedIn(tokens.slice(at + 1))
       .flatMap(itemsOf)
-      .map(value => ({ table: found.table, column: plainName(column!), value }))
+      .map(value => ({ table: found.table.text, column: plainName(column!), value }))
   })
 }
 
 /** Returns the values that a row must hold for a SELECT, UPDATE or DELETE to find it. */
 export const conditionsOf = (sql: string): readonly Assignment[] =>
-  statementsIn(sql)[0]?.verb === 'INSERT' ? [] : statementsOf(sql).flatMap(tokens => equalities(tokens, tokens, false))
+  statementsIn(sql)[0]?.verb === 'INSERT'
+    ? []
+    : statementsOf(sql).flatMap(tokens => equalities(referencesIn(tokens, dialectOf(sql)), tokens, false))
 
 /** Returns each value that a statement assigns to a column or compares with one. Only an INSERT's first row counts. */
 export const assignmentsOf = (sql: string): readonly Assignment[] =>
   statementsOf(sql).flatMap(statement => {
-    const inserted = tablesIn(statement).flatMap(({ table, word, rest }) => {
-      const at = word === 'INTO' ? rest.findIndex(token => token.word === 'VALUES') : -1
+    const tables = referencesIn(statement, dialectOf(sql))
+    const inserted = tables.flatMap(({ table: { text: table }, tokens, end }) => {
+      const rest = tokens.slice(end)
+      const at = rest.findIndex(token => token.word === 'VALUES')
       const values = itemsIn(rest[at + 1]?.inner)
       return itemsIn(at > 0 ? rest[at - 1]!.inner : []).flatMap(([column], index) => {
         const value = valueIn(values[index])
@@ -96,7 +74,7 @@ export const assignmentsOf = (sql: string): readonly Assignment[] =>
         return { table, column: plainName(column), value: itemsOf(value).length === 1 ? itemsOf(value)[0]! : value }
       })
     })
-    return inserted.length > 0 ? inserted : equalities(statement, statement, true)
+    return inserted.length > 0 ? inserted : equalities(tables, statement, true)
   })
 
 /** The first table that a SELECT reads. */

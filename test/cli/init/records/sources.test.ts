@@ -59,6 +59,14 @@ it('finds the row that a statement looks for, and the values that it writes', ()
   ])
 })
 
+it('takes a column for one of the nearest query', () => {
+  const select = `SELECT extract(year FROM at) FROM a WHERE n = 1 AND id IN (SELECT a_id FROM b WHERE kind = 'x')`
+  expect(conditionsOf(select)).toEqual([
+    { table: 'a', column: 'n', value: '1' },
+    { table: 'b', column: 'kind', value: 'x' },
+  ])
+})
+
 it('finds each of several rows that a statement looks for', () => {
   const values = (where: string) => conditionsOf(`SELECT * FROM a WHERE ${where}`).map(({ value }) => value)
   expect(values("id IN ('x'::uuid, 'y'::uuid) AND n = 1 ORDER BY 2, 3")).toEqual(['x', 'y', '1'])
