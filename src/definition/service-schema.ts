@@ -35,7 +35,10 @@ export const ISOLATE_EXAMPLE = "{ passThrough: ['localhost:5672'] }"
 
 const trueOr = <S extends Schema>(options: S) =>
   z.union([z.literal(true), options], '`true`, or an object with options')
-const eachOf = (names: readonly string[], value: Schema) => Object.fromEntries(names.map(name => [name, value]))
+const eachOf = <Name extends string, S extends Schema>(names: readonly Name[], value: S) =>
+  Object.fromEntries(names.map(name => [name, value])) as Record<Name, S>
+const DAMAGE = Object.keys(USUAL_DAMAGE) as (keyof typeof USUAL_DAMAGE)[]
+const LIMITS = eachOf(['crashes', ...DAMAGE], z.union([count, z.literal(Infinity)]))
 
 const MIGRATION = "a path, or a command such as { entry: 'knex/bin/cli.js', args: ['migrate:latest'] }"
 const migrationCommand = fields({ entry: z.string(MIGRATION) }, { args: texts("a list such as ['migrate:latest']") })
@@ -182,13 +185,7 @@ export const serviceSchema = fields(
     brokenRecords: z.union([z.boolean(), z.array(z.enum(BROKEN_KINDS), BROKEN).check(z.minLength(1))], BROKEN),
     lateTopics: z.array(z.union([z.string(), fields({ name: text, like: text }, {})], LATE_TOPICS), LATE_TOPICS),
     backlog: z.int(`a number of records, up to ${MAX_BACKLOG}`).check(z.gte(0), z.lte(MAX_BACKLOG)),
-    limits: fields(
-      {},
-      {
-        waitMs: wholeWithin(1, MAX_WAIT_MS),
-        ...eachOf(['crashes', ...Object.keys(USUAL_DAMAGE)], z.union([count, z.literal(Infinity)])),
-      },
-    ),
+    limits: fields({}, { waitMs: wholeWithin(1, MAX_WAIT_MS), ...LIMITS }),
     conditions: fields(
       {},
       eachOf(
