@@ -20,7 +20,6 @@ import { type Release, releaseOfBuild } from '../stored/migrations/releases.ts'
 import { resolveToken } from '../trial/input/resolve-token.ts'
 import type { Digests } from '../plan/digests.ts'
 import type { SeedOrigin } from './seed-origin.ts'
-import { migratedUnfired } from '../stored/migrations/pin-without-unfired.ts'
 
 export interface Reproduction {
   readonly name: string
@@ -85,13 +84,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
   if (isToken(input.replace(/\s+/g, '')) && !existsSync(input)) {
     const { isOfThisBuild, ...resolved } = await resolveToken(input, workloads)
     const { token, plan } = resolved
-    return {
-      ...resolved,
-      name: token,
-      unfired: migratedUnfired(resolved.unfired, plan, resolved.release),
-      ...bound(plan),
-      sameBuild: isOfThisBuild,
-    }
+    return { ...resolved, name: token, ...bound(plan), sameBuild: isOfThisBuild }
   }
   if ((isExperimentToken(input) || isLibraryToken(input)) && !existsSync(input))
     throw new TrialError(
@@ -126,7 +119,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     file: path,
     release: releaseOfBuild(build),
     realKafka,
-    unfired: migratedUnfired(unfired, plan, releaseOfBuild(build)),
+    unfired,
     experiment,
     ...(anomaly !== undefined && { isReported: other => other === anomaly, anomalyBits: witnessBitsOf(anomaly) }),
     ...(anomalyBits !== undefined && { isReported: other => witnessBitsOf(other) === anomalyBits, anomalyBits }),

@@ -1,14 +1,14 @@
 /** Names the version that wrote a token or plan file whose anomaly is gone, since a corrected rule can end one. */
-import { RELEASES } from '../stored/migrations/releases.ts'
+import { versionOf } from '../stored/migrations/releases.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { type Reproduction, reportedViolation } from './reproduction.ts'
 
 /** @returns undefined if the run shows what it showed then, or is not of a release */
 export function versionNoteOf(reproduction: Reproduction, result: TrialResult): string | undefined {
-  const release = RELEASES.find(({ commit }) => commit === reproduction.release)
-  if (release === undefined || isAsRecorded(reproduction, result)) return undefined
+  const version = versionOf(reproduction.release)
+  if (version === undefined || isAsRecorded(reproduction, result)) return undefined
   const stored = reproduction.token === undefined ? 'plan' : 'token'
-  return `version ${release.version} wrote this ${stored}; the CHANGELOG.md of Kafka Trial lists what has changed since`
+  return `version ${version} wrote this ${stored}; the CHANGELOG.md of Kafka Trial lists what has changed since`
 }
 
 function isAsRecorded(reproduction: Reproduction, { findings, verdict, digests }: TrialResult): boolean {

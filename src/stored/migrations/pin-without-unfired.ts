@@ -1,9 +1,6 @@
 /** Tokens and plan files of version 0.1.0 do not say which of their faults fired, so none of them has to fire. */
-import type { Plan } from '../../plan/plan.ts'
-import { type Release, RELEASES } from './releases.ts'
+import { type Release, versionOf } from './releases.ts'
 
-/** @param stored the field `unfired` of the token or plan file */
-export function migratedUnfired(stored: readonly number[] | undefined, plan: Plan, release: Release | undefined) {
-  const version = RELEASES.find(({ commit }) => commit === release)?.version
-  return version === '0.1.0' ? plan.faults.map(({ id }) => id) : stored
-}
+/** @returns words for the warning about a fault that does not fire, or undefined if that makes the pin unknown */
+export const whyFaultsMayMiss = (release: Release | undefined): string | undefined =>
+  versionOf(release) === '0.1.0' ? 'it passes only because version 0.1.0 wrote it' : undefined

@@ -18,6 +18,9 @@ export type Release = (typeof RELEASES)[number]['commit']
 export const releaseOfBuild = (build: string): Release | undefined =>
   RELEASES.find(release => release.build === build)?.commit
 
+export const versionOf = (release: Release | undefined): string | undefined =>
+  RELEASES.find(({ commit }) => commit === release)?.version
+
 const firstBits = (build: string): number => Number.parseInt(build.slice(0, 4), 16)
 
 /** For tokens of format t5, which the first release did not write. */

@@ -17,6 +17,8 @@ export interface Pin extends Pick<PointSearch, 'isReported' | 'checkers' | 'sign
   readonly isRecorded: boolean
   /** Ids of the faults that did not fire in the recorded run either. */
   readonly unfired?: readonly number[] | undefined
+  /** Set if the pin does not say which faults fired. It then passes without them, and these words end its warning. */
+  readonly excuse?: string | undefined
 }
 
 export interface PinCheck {
@@ -48,18 +50,19 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
     const beside = others.map(anomaly => `at another point its faults lead to ${anomaly}: run new trials`)
     return { ...check, warnings: [...moved, ...beside, ...lostChoices(first), ...outdatedValues(first)] }
   }
+  if (pin.excuse !== undefined) return { ...check, warnings: [`${why.reason}; ${pin.excuse}`] }
   return { ...check, unknownReason: why, warnings: [] }
 }
 
 /** Ids of the faults that must fire. */
 export function requiredFaults(
   { plan, result }: Pick<RunWithPoints, 'plan' | 'result'>,
-  { isRecorded, unfired = [] }: Pin,
+  { isRecorded, unfired = [], excuse }: Pin,
 ): number[] {
   // Conditions add faults of their own.
   const fired = result.faults.filter(({ id }) => plan.faults.some(fault => fault.id === id))
   // Before shrinking a plan has many faults that never fire, and these pins do not tell which.
-  const isOpen = !isRecorded && plan.choices.mode === 'drawn' && fired.length > 0
+  const isOpen = (!isRecorded || excuse !== undefined) && plan.choices.mode === 'drawn' && fired.length > 0
   const faults = isOpen ? fired : plan.faults.filter(({ isMoment }) => isMoment !== true)
   return faults.map(({ id }) => id).filter(id => !unfired.includes(id))
 }

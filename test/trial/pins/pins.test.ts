@@ -148,9 +148,10 @@ describe('a pin', LONG, () => {
     expect(run.result.verdict).toBe('unknown')
   })
 
-  it('of version 0.1.0 then passes, because it does not say which faults fired', async () => {
+  it('of version 0.1.0 then passes with a warning that names the fault and the version', async () => {
     const { run, pin } = await replay(saved({ ...file, build: RELEASES[2].build }), NO_SENDS)
-    expect([run.result.verdict, pin?.missed]).toEqual(['valid', []])
+    expect(run.result.verdict).toBe('valid')
+    expect(pin?.warnings).toEqual([expect.stringMatching(/plan\.faults\[0\].*version 0\.1\.0/)])
   })
 
   it('that was written by hand keeps its points', async () => {
