@@ -85,7 +85,7 @@ export function leftOutOf(plan: Plan): string[] {
 const preemptedHost = (key: string): string => /^interleave:([^:]+)/.exec(key)?.[1] ?? ''
 
 function fitCluster(cluster: ClusterConfig): ClusterConfig {
-  const server = { ...DEFAULT_SERVER_CONFIG, ...cluster.server }
+  const { server } = cluster
   const { groupShareRecordLockDurationMs, groupSharePartitionMaxRecordLocks } = shareSettings(server)
   const share = {
     ...server.share,

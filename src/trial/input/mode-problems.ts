@@ -1,5 +1,5 @@
 /** Finds the parts of a plan from a file or a token that its metadata mode does not have. */
-import { brokersOf, controllersOf, DEFAULT_SERVER_CONFIG, ensembleOf } from '../../config/cluster.ts'
+import { brokersOf, controllersOf, ensembleOf } from '../../config/cluster.ts'
 import { zookeeperSettings } from '../../config/zookeeper.ts'
 import { changesQuorum } from '../../nemesis/in-zookeeper-mode.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -23,7 +23,7 @@ function serversProblem({ cluster }: Plan): string | undefined {
 }
 
 function settingsProblem({ cluster }: Plan): string | undefined {
-  const server = { ...DEFAULT_SERVER_CONFIG, ...cluster.server }
+  const { server } = cluster
   const { sessionTimeoutMs, tickTimeMs } = zookeeperSettings(server)
   const wrong = (name: string, value: string): string =>
     `plan.cluster.server.${name} must be ${value} in ZooKeeper mode`
