@@ -190,9 +190,8 @@ export interface CheckResult {
 /** What a service has done badly without any fault, or (`call`) when a call got no response. It fails no trial. */
 export interface Note {
   /**
-   * `setting`: a value that a client gave could not be used. `race`: the input cannot show a race. The last seven are
-   * warnings. Only stored results of releases up to 0.7.0 have `state` (the state differs) and `dead-letter` (`amount`
-   * records were excused by a guessed role). `sink`: a sink was not checked as the definition suggests.
+   * `setting`: a value that a client gave could not be used. `race`: the input cannot show a race. The last six are
+   * warnings. `sink`: a sink was not checked as the definition suggests.
    * `version`: a client has sent a request in a version that the cluster does not serve.
    * `recovery`: the service has refused its last steps, and the trial could not send new ones.
    * `unsimulated`: a workload has used something real, such as a socket. `error`: an `info` without any fault.
@@ -204,8 +203,6 @@ export interface Note {
     | 'call'
     | 'setting'
     | 'race'
-    | 'state'
-    | 'dead-letter'
     | 'sink'
     | 'version'
     | 'recovery'

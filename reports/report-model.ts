@@ -26,11 +26,11 @@ export interface ReportStep {
   readonly callers?: readonly string[]
   /** The step comes from the trace, not from the checker. */
   readonly isAdded?: boolean
-  /** Marks the step that makes the failure inevitable. Older reports mark none. */
+  /** Marks the step that makes the failure inevitable. */
   readonly isDecisive?: true
-  /** Marks a step of the chain of effects that leads to the finding. Older reports mark none. */
+  /** Marks a step of the chain of effects that leads to the finding. */
   readonly isOnChain?: true
-  /** Absent in older reports. */
+  /** Absent if the stored report lacks it, since only a run can tell. */
   readonly why?: StepCauses
 }
 
@@ -68,7 +68,7 @@ export interface VerdictSection {
   readonly excuse: 'allowed' | 'known' | null
   /** The finding is about the simulated servers alone, in a trial of a user's code. */
   readonly isClusterBug?: true
-  /** The id of that known issue of Kafka; absent in reports of earlier versions. */
+  /** The id of that known issue of Kafka. */
   readonly knownIssue?: string
   /** The known finding is a bug of a client library, not of Kafka. */
   readonly isClientBug?: true
@@ -123,8 +123,8 @@ export interface ReproduceSection {
   readonly historyDigest: string
   /** Source of a regression test for the run. */
   readonly vitest: string
-  /** Verdict that the test expects; absent in older reports. */
-  readonly expect?: string
+  /** Verdict that the test expects. */
+  readonly expect: string
   /** Config file that defines the workload, relative to the report's folder; absent when no config file is needed. */
   readonly config?: string
   /** Set if the test names a request of the service instead of the token. */
@@ -319,11 +319,9 @@ export interface ReportModel {
   readonly keyEventsOmitted?: number
   /** The runs that each omit one element of the plan, if any were made. */
   readonly whatIf?: WhatIf
-  /**
-   * The labels that renderers show instead of host ids (`withLabels`). Only newer reports on a user's code have them.
-   */
+  /** The labels that renderers show instead of host ids (`withLabels`). Only reports on a user's code have them. */
   readonly hostLabels?: HostLabels
-  /** The user's code around the lines that steps and events refer to. Older reports lack it. */
+  /** The user's code around the lines that steps and events refer to. */
   readonly code?: CodeExcerpts
   /** The user's own `check` has named the anomaly, so the catalogue says nothing about it. */
   readonly isOwnAnomaly?: true

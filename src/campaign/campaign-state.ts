@@ -14,24 +14,12 @@ import type { Recipe } from './subjects/simulation/search/knowledge.ts'
 import { type CampaignName, readRecord, type TrialRecord, valueOf } from './trial-record.ts'
 import { listingFilesOnce } from '../base/code-counts.ts'
 import { migratedRequest } from '../stored/migrations/campaign-1.ts'
+import { fits } from '../base/schema.ts'
+import { orNone } from '../replay/run-store/run-folder.ts'
+import { CAMPAIGN_FORMAT, requestSchema, type StoredRequest } from './record-schemas.ts'
 
 const NAME = /^campaign-[0-9a-f]{12}\.jsonl$/
-export const CAMPAIGN_FORMAT = 2
 export const KEEP_MS = 30 * 24 * 3_600_000
-
-/** The first line of the file: the request of the campaign. */
-export interface StoredRequest {
-  readonly campaignFormat: typeof CAMPAIGN_FORMAT
-  readonly build: string
-  /** Workloads that the command line named. */
-  readonly names: readonly string[]
-  /** Merged flags, with the base seed. */
-  readonly flags: Readonly<Record<string, unknown>>
-  /** True if `--seeds` was not given. With `--time` or `--until-failure`, trials then have no limit. */
-  readonly hasDefaultSeeds: boolean
-  /** As in `CampaignRequest`. It is absent in the files of releases whose default was always 100 trials. */
-  readonly hasDefaultLength?: boolean
-}
 
 export interface StoredCampaign {
   readonly path: string
@@ -44,25 +32,34 @@ export interface StoredCampaign {
   readonly files?: { readonly corpus: readonly Recipe[]; readonly thresholds: MarkCounts }
 }
 
-/** Campaigns that were killed or interrupted, the latest first. Other files are ignored. */
-export function storedCampaigns(out: string): StoredCampaign[] {
-  return stateFiles(out).flatMap(path => readCampaign(path) ?? [])
+/**
+ * The latest of the wanted campaigns that were killed or interrupted. Files without a request are ignored.
+ * @throws TrialError('input') if one of its trials is damaged
+ */
+export function storedCampaign(out: string, isWanted: (request: StoredRequest) => boolean): StoredCampaign | undefined {
+  for (const path of stateFiles(out)) {
+    const [first = '', ...lines] = completeLines(path)
+    const request = requestIn(first)
+    if (request === undefined || !isWanted(request)) continue
+    const stored = lines.map((line, index) => readTrial(line, `line ${index + 2} of '${path}'`))
+    return { path, request, trials: stored.map(({ trial }) => trial), elapsedMs: stored.at(-1)?.elapsedMs ?? 0 }
+  }
+  return undefined
 }
 
-function readCampaign(path: string): StoredCampaign | undefined {
-  const [first, ...lines] = completeLines(path)
-  const request = requestIn(first)
-  if (request === undefined) return undefined
-  const stored = lines.map(line => JSON.parse(line) as { readonly elapsedMs: number })
-  const trials = stored.map(({ elapsedMs: _elapsedMs, ...trial }) => readRecord(trial, path).trial)
-  return { path, request, trials, elapsedMs: stored.at(-1)?.elapsedMs ?? 0 }
+function readTrial(line: string, where: string) {
+  const { trial } = readRecord(valueIn(line), where, 'without --resume the campaign begins again')
+  const { elapsedMs, ...record }: TrialRecord & { readonly elapsedMs?: unknown } = trial
+  return { trial: record, elapsedMs: Number(elapsedMs) || 0 }
 }
+
+const valueIn = (line: string): unknown => orNone(() => [JSON.parse(line)])[0]
 
 /** Removes campaigns that were not resumed for 30 days. `now` in milliseconds. */
 export function pruneCampaigns(out: string, now: number): void {
   for (const path of stateFiles(out)) {
     const isOld = now - statSync(path).mtimeMs > KEEP_MS
-    if (isOld && requestIn(completeLines(path)[0]) !== undefined) rmSync(path, { force: true })
+    if (isOld && requestIn(completeLines(path)[0] ?? '') !== undefined) rmSync(path, { force: true })
   }
 }
 
@@ -77,13 +74,9 @@ function stateFiles(out: string): string[] {
   }
 }
 
-function requestIn(line: string | undefined): StoredRequest | undefined {
-  try {
-    const request = migratedRequest(JSON.parse(line ?? '') as StoredRequest | null)
-    return request?.campaignFormat === CAMPAIGN_FORMAT ? request : undefined
-  } catch {
-    return undefined
-  }
+function requestIn(line: string): StoredRequest | undefined {
+  const request = migratedRequest(valueIn(line))
+  return fits(requestSchema, request) ? request : undefined
 }
 
 /** A kill may cut the last line short. */

@@ -8,7 +8,15 @@ import { decodeParts } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { CampaignLength } from './subjects/simulation/campaign-length.ts'
 import { trialsOfShard } from './subjects/simulation/search/blocks.ts'
-import { type CampaignName, type EndRecord, HINT, isEnd, readRecord, type ParsedTrialRecord } from './trial-record.ts'
+import {
+  type CampaignName,
+  type EndRecord,
+  HINT,
+  isEnd,
+  readEnd,
+  readRecord,
+  type ParsedTrialRecord,
+} from './trial-record.ts'
 import { groupBy } from '../base/group-by.ts'
 import { uncoveredBy } from '../plan/sweep/join-shards.ts'
 import type { Sweep } from '../plan/sweep/sweep.ts'
@@ -32,8 +40,6 @@ interface Shard {
 
 export class MergedFiles {
   private readonly shards = new Map<string, Shard>()
-  /** Trials without the name of their campaign, from files of older versions. */
-  private readonly unnamed = new Set<string>()
   /** By campaign, for those that end with their schedules. */
   private readonly lengths = new Map<string, CampaignLength>()
   private readonly empty: string[] = []
@@ -49,11 +55,12 @@ export class MergedFiles {
     for (const { value, where } of valuesIn(path)) {
       count++
       if (isEnd(value)) {
-        this.shardOf(value.campaign).end = value
+        const end = readEnd(value, where)
+        this.shardOf(end.campaign).end = end
         continue
       }
       const record = readRecord(value, where)
-      if (record.campaign !== undefined) this.lengthOf(record.campaign)?.learn(record.trial)
+      this.lengthOf(record.campaign)?.learn(record.trial)
       if (this.isNew(record)) yield record
     }
     if (count === 0) this.empty.push(path)
@@ -64,7 +71,7 @@ export class MergedFiles {
     const all = this.groups.flatMap(group =>
       allShardsOf(group[0]!.campaign).map(one => plannedOf(one, this.lengthOf(one))),
     )
-    return this.unnamed.size > 0 || all.includes(null) ? null : all.reduce<number>((sum, one) => sum + one!, 0)
+    return all.includes(null) ? null : all.reduce<number>((sum, one) => sum + one!, 0)
   }
 
   /** What is missing, a sentence each. */
@@ -116,14 +123,12 @@ export class MergedFiles {
   }
 
   private isNew({ trial, campaign }: ParsedTrialRecord): boolean {
-    const { index, seed, workload, digest } = trial
-    const name = `${index} ${seed} ${workload} ${digest}`
-    const isKnown = campaign === undefined ? this.unnamed.has(name) : this.shardOf(campaign).finished.has(index)
+    const { finished, workloads, sweeps } = this.shardOf(campaign)
+    const isKnown = finished.has(trial.index)
     if (isKnown) this.repeated++
-    else if (campaign === undefined) this.unnamed.add(name)
-    else this.shardOf(campaign).finished.add(index)
-    if (campaign) this.shardOf(campaign).workloads.add(workload)
-    if (!isKnown && campaign && trial.pass) this.shardOf(campaign).sweeps.set(workload, trial.pass)
+    else if (trial.pass) sweeps.set(trial.workload, trial.pass)
+    finished.add(trial.index)
+    workloads.add(trial.workload)
     return !isKnown
   }
 }

@@ -1,7 +1,8 @@
 /** `--resume`: finds the interrupted campaign that the command line means, and its settings. */
 import { buildId } from '../trial/build-id.ts'
 import { releaseOfBuild } from '../stored/migrations/releases.ts'
-import { storedCampaigns, type StoredCampaign, type StoredRequest } from './campaign-state.ts'
+import { type StoredCampaign, storedCampaign } from './campaign-state.ts'
+import type { StoredRequest } from './record-schemas.ts'
 
 /** Settings that may change when a campaign goes on: they do not decide what its trials are. */
 const FREE = new Set([
@@ -48,8 +49,9 @@ export function findCampaign(
   flags: Flags,
   out: string,
 ): StoredCampaign | undefined {
-  return storedCampaigns(out).find(
-    ({ request }) =>
+  return storedCampaign(
+    out,
+    request =>
       (request.build === buildId() || releaseOfBuild(request.build) !== undefined) &&
       isMeant(given, names, flags, request),
   )

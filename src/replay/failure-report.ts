@@ -359,7 +359,7 @@ export function reportIn(folder: string, { model, token, home, file, origin, rep
     target: token ?? file ?? join(folder, PLAN_FILE),
     file: join(folder, PLAN_FILE),
     anomaly,
-    expect: reproduce.expect ?? anomaly,
+    expect: reproduce.expect,
     point: reproduce.point,
   })
   return {

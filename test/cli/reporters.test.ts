@@ -80,8 +80,8 @@ function written(valid: Partial<TrialRecord> = {}): Readonly<Record<string, stri
   return Object.fromEntries(REPORTER_NAMES.map(name => [name, readFileSync(join(folder, name), 'utf8')]))
 }
 
-it.each(['state', 'dead-letter', 'sink'] as const)('every reporter shows a warning of the kind %s', kind => {
-  const files = written({ notes: [{ kind, sink: 'table t', amount: 3, text: 'the advice' }] })
+it('every reporter shows a warning', () => {
+  const files = written({ notes: [{ kind: 'sink', sink: 'table t', amount: 3, text: 'the advice' }] })
   expect(REPORTER_NAMES.filter(name => !files[name]!.includes('the advice'))).toEqual(['lcov'])
   expect(files['github']).toMatch(/^::warning .*the advice/m)
 })

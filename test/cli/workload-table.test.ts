@@ -11,7 +11,7 @@ afterAll(removeFolders)
 
 async function merged(...trials: readonly object[]) {
   const cwd = emptyFolder()
-  const campaign = { baseSeed: 's', build: 'b', trials: trials.length, shard: null, defects: ['KIP-101'] }
+  const campaign = { baseSeed: 's', settings: '', build: 'b', trials: trials.length, shard: null, defects: ['KIP-101'] }
   const usual = { workload: 'a', verdict: 'valid', property: 'x < y', operations: 7, campaign }
   const lines = trials.map((one, index) => `${JSON.stringify({ ...usual, index, seed: `s${index}`, ...one })}\n`)
   writeFileSync(join(cwd, 'trials.jsonl'), lines.join(''))

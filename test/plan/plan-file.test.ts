@@ -66,6 +66,14 @@ describe('a plan file', () => {
     })
   })
 
+  it.each([{ digests: null }, { checkpoints: 7 }, { expect: { verdict: 7 } }, { realKafka: {} }])(
+    'is refused with the name of a damaged field: %j',
+    damage => {
+      const { message } = refusal(JSON.stringify({ ...FILE, ...damage }))
+      expect(message).toContain(`has a damaged field ${Object.keys(damage)[0]}`)
+    },
+  )
+
   it('is read as Windows saves it, and refused with the cause when it is no text', () => {
     const text = toJson({ ...FILE, note: 'Größe' })
     const path = join(folder, 'saved.trial.json')

@@ -196,7 +196,7 @@ function built(o: Partial<ReportInput> = {}): ReportModel {
     digests: { events: 'e', history: 'h' },
     firedFaults: [],
     token: undefined,
-    reproduce: { command: 'run', vitest: 'test' },
+    reproduce: { command: 'run', vitest: 'test', expect: 'valid' },
     build: 'b',
     reproduced: 1,
     before: SIZE,

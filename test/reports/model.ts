@@ -28,6 +28,7 @@ export function model(text: (plain: string) => string = plain => plain): ReportM
       eventDigest: text('aa'),
       historyDigest: text('bb'),
       vitest: text('import {}'),
+      expect: 'valid',
     },
     keyEvents: [],
     firedFaults: [],

@@ -3,9 +3,10 @@
  * latest starter of a campaign can write it.
  */
 import * as z from 'zod/mini'
-import { count, fits, text } from '../../base/schema.ts'
+import { count, fits } from '../../base/schema.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
-import { CAMPAIGN_FORMAT, KEEP_MS, type StoredRequest } from '../campaign-state.ts'
+import { KEEP_MS } from '../campaign-state.ts'
+import { requestSchema, type StoredRequest } from '../record-schemas.ts'
 import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import { campaignKey, type Fingerprint } from './fingerprint.ts'
 import { recipesSchema, type Journal, type JournalContent, readJournal } from './journal.ts'
@@ -19,15 +20,7 @@ export interface FleetRequest extends StoredRequest {
   readonly thresholds: MarkCounts
 }
 
-const requestSchema = z.object({
-  campaignFormat: z.literal(CAMPAIGN_FORMAT),
-  build: text,
-  names: z.array(text),
-  flags: z.object({}),
-  hasDefaultSeeds: z.boolean(),
-  corpus: recipesSchema,
-  thresholds: countsSchema,
-})
+const fleetRequestSchema = z.extend(requestSchema, { corpus: recipesSchema, thresholds: countsSchema })
 
 /**
  * ARGV: incarnation, number of this write, expiry, first segment to keep, then fields and values. Returns the number of
@@ -64,7 +57,7 @@ export async function listCampaigns({ client }: RedisConnection): Promise<Listed
     }),
   )
   return found
-    .filter(({ id, request }) => /^[0-9a-f]{12}$/.test(id) && fits(requestSchema, request))
+    .filter(({ id, request }) => /^[0-9a-f]{12}$/.test(id) && fits(fleetRequestSchema, request))
     .sort((a, b) => b.expiresInMs - a.expiresInMs)
 }
 

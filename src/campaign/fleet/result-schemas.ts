@@ -229,7 +229,7 @@ const failureSchema = z.object({
 
 const summarySchema = z.object({ ...TRIAL, failure: z.optional(failureSchema), clusterBug: z.optional(failureSchema) })
 
-const foundSchema = z.object({
+export const foundSchema = z.object({
   token: nullOr(tokenSchema),
   anomaly: text,
   clusterNote: z.optional(z.string()),

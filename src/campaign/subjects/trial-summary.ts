@@ -47,7 +47,7 @@ export interface TrialSummary extends CampaignJob {
   readonly virtualUs: number
   readonly wallMs: number
   readonly events: number
-  /** The operations that clients invoked. Absent without a result, and in files of older versions. */
+  /** The operations that clients invoked. Absent if they are not known. */
   readonly operations?: number
   readonly stats?: OperationStats
   readonly digest: string

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
+import * as z from 'zod/mini'
 import { ANOMALIES } from '../../../checkers/anomalies.ts'
 import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
 import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
@@ -136,6 +137,8 @@ export function defineList(command: Command): void {
     )
 }
 
+const verdictSchema = z.object({ anomaly: z.nullish(z.string()), finding: z.nullish(z.object({ title: z.string() })) })
+
 function storedRuns(out: string): Row[] {
   if (!existsSync(out)) return []
   const runs = readdirSync(out, { withFileTypes: true }).filter(
@@ -143,10 +146,7 @@ function storedRuns(out: string): Row[] {
   )
   return runs.map((entry): Row => {
     try {
-      const verdict = JSON.parse(readFileSync(join(out, entry.name, 'verdict.json'), 'utf8')) as {
-        anomaly?: string | null
-        finding?: { title?: string } | null
-      }
+      const verdict = z.parse(verdictSchema, JSON.parse(readFileSync(join(out, entry.name, 'verdict.json'), 'utf8')))
       return [entry.name, verdict.anomaly ?? 'valid', verdict.finding?.title ?? '']
     } catch {
       return [entry.name, '?', 'its verdict.json cannot be read']

@@ -29,6 +29,7 @@ interface MergeFlags extends CommonFlags, Switches {
   readonly marks?: boolean
 }
 
+/** Stands in if all files are empty. */
 const UNNAMED: CampaignName = { baseSeed: 'unknown', settings: '', trials: null, shard: null, build: 'unknown' }
 
 export function defineMerge(command: Command): void {
@@ -62,7 +63,7 @@ async function merge(files: readonly string[], flags: MergeFlags, output: CliOut
   // Read everything before a reporter begins its file: one of the files may be no report at all.
   const records = files.flatMap(path => [...merged.trialsIn(path)])
   const seeds = seedLogger({ out: flags.out, configFile: flags.config }, reporters.listeners, text => output.warn(text))
-  for (const { trial: read, campaign = UNNAMED } of records) {
+  for (const { trial: read, campaign } of records) {
     const trial = failOnClusterBug ? failingOnClusterBug(read) : read
     tally.add(trial)
     // A line does not tell whether real processes were isolated, so only its printed command starts them again.
@@ -75,7 +76,7 @@ async function merge(files: readonly string[], flags: MergeFlags, output: CliOut
     ...tally.result,
     properties: Object.fromEntries(
       records.flatMap(({ trial: { workload, property } }) =>
-        typeof property === 'string' ? [[workload, property] as const] : [],
+        property === undefined ? [] : [[workload, property] as const],
       ),
     ),
     campaign: commonName(merged.campaigns),

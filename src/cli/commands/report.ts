@@ -2,10 +2,8 @@
 import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type Command, Option } from 'commander'
-import { withinDepth } from '../../base/input-limits.ts'
-import { readWithin } from '../../base/read-file.ts'
 import { junitXml, outcomeOfRun } from '../../../reports/ci/junit.ts'
-import { REPORT_SCHEMA, type ReportModel } from '../../../reports/report-model.ts'
+import type { ReportModel } from '../../../reports/report-model.ts'
 import { summaryMarkdown, terminalDigest } from '../../../reports/text/terminal-digest.ts'
 import { LATEST, storedRun } from '../../replay/run-store/stored-runs.ts'
 import { storedPage } from '../../replay/run-store/stored-page.ts'
@@ -29,7 +27,7 @@ import { isPortableSeed, isToken } from '../../base/token-form.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
 import { protectFiles, reporterSpecs } from '../reporters/reporter-spec.ts'
 import { checkFlags } from '../given-flags.ts'
-import { migratedReport } from '../../stored/migrations/report.ts'
+import { readReportFile } from '../../stored/read-report.ts'
 
 interface ReportFlags extends CommonFlags {
   readonly reporter: readonly string[]
@@ -123,16 +121,7 @@ function readReport(run: string): { model: ReportModel; folder: string; file: st
     const isFolder = statSync(run).isDirectory()
     const folder = isFolder ? run : join(run, '..')
     const file = isFolder ? join(run, 'report.json') : run
-    const model = withinDepth(JSON.parse(readWithin('data-size', file).toString()), file) as Partial<ReportModel> | null
-    if (model === null || typeof model !== 'object' || model.verdict === undefined || model.schema === undefined)
-      throw new TrialError('input', `'${file}' contains no report`, 'give the folder of a run below reports/runs')
-    if (model.schema !== REPORT_SCHEMA)
-      throw new TrialError(
-        'input',
-        `'${file}' has report schema ${model.schema}, this version reads ${REPORT_SCHEMA}`,
-        `create it again with \`trial replay\``,
-      )
-    return { model: migratedReport(model as ReportModel), folder, file }
+    return { model: readReportFile(file), folder, file }
   } catch (error) {
     if (error instanceof TrialError) throw error
     throw new TrialError(

@@ -6,7 +6,8 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOptions } from '../../campaign/subjects/simulation/options.ts'
 import type { TrialKeeper } from '../../campaign/campaign-record.ts'
 import { type CampaignRequest, earlierTrials, plannedTrials } from '../../campaign/campaign-request.ts'
-import { CAMPAIGN_FORMAT, type StoredCampaign } from '../../campaign/campaign-state.ts'
+import type { StoredCampaign } from '../../campaign/campaign-state.ts'
+import { CAMPAIGN_FORMAT } from '../../campaign/record-schemas.ts'
 import { announcements, campaignIdOf, CampaignQueues } from '../../campaign/fleet/campaign-queues.ts'
 import {
   CampaignStore,

@@ -42,8 +42,6 @@ const BRIEF_NOTES: Readonly<Record<Exclude<Note['kind'], 'race'>, string>> = {
   crash: 'crashes without a fault',
   call: 'a call without a timeout',
   setting: 'an unused topic setting',
-  state: 'values that were not compared',
-  'dead-letter': 'records that were excused as dead letters',
   sink: 'a sink that was not fully checked',
   version: 'an unsupported version',
   recovery: 'recovery that was not shown',

@@ -1,7 +1,7 @@
 /** Finds the run folder that a name stands for, and reads its report. */
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { REPORT_SCHEMA, type ReportModel } from '../../../reports/report-model.ts'
+import type { ReportModel } from '../../../reports/report-model.ts'
 import { isPortableSeed, isToken } from '../../base/token-form.ts'
 import { findSeed, runOfPortableSeed } from './find-seed.ts'
 import { partsOf } from './descriptors.ts'
@@ -9,7 +9,7 @@ import { checksumOf, readMark, PLAN_FILE, orNone } from './run-folder.ts'
 import { findShortId } from './short-ids.ts'
 import { storedRun, tokenIn } from './stored-runs.ts'
 import { folderOfToken, MODEL_FILE } from './write-artifacts.ts'
-import { migratedReport } from '../../stored/migrations/report.ts'
+import { readReportFile } from '../../stored/read-report.ts'
 
 export interface StoredReport {
   readonly folder: string
@@ -24,8 +24,7 @@ export interface StoredReport {
 export function findStoredReport(name: string, outs: readonly string[]): StoredReport | undefined {
   const folder = folderOf(name, outs)
   if (folder === undefined) return undefined
-  const [model] = orNone(() => [JSON.parse(readFileSync(join(folder, MODEL_FILE), 'utf8')) as ReportModel | null])
-  return model?.schema === REPORT_SCHEMA ? orNone(() => [{ folder, model: migratedReport(model) }])[0] : undefined
+  return orNone(() => [{ folder, model: readReportFile(join(folder, MODEL_FILE)) }])[0]
 }
 
 /** False if the user has edited the plan of the folder, so that its other files describe another run. */

@@ -1,7 +1,6 @@
 /** Finds the trial of a printed seed: in the seed logs of campaigns, and among the stored runs. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ReportModel } from '../../../reports/report-model.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { isExperimentToken } from '../../base/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -15,6 +14,8 @@ import type { SeedOrigin } from '../seed-origin.ts'
 import { planOfOrigin } from '../plan-of-origin.ts'
 import { readPortableSeed } from '../portable-seed.ts'
 import { buildBitsOf, releaseOfBuildBits } from '../../stored/migrations/releases.ts'
+import { readReportFile } from '../../stored/read-report.ts'
+import { MODEL_FILE } from './write-artifacts.ts'
 
 /** Its `run` and `config` are paths from the current folder, and they exist. */
 export type FoundSeed = LoggedSeed
@@ -66,7 +67,7 @@ export function findPortableSeed(text: string, outs: readonly string[]): FoundSe
 
 /** The folder of a report that has this portable seed. */
 export function runOfPortableSeed(text: string, outs: readonly string[]): string | undefined {
-  const seedsIn = (run: string) => orNone(() => [readModel(run, 'report.json').reproduce.portableSeed])
+  const seedsIn = (run: string) => orNone(() => [readReportFile(join(run, MODEL_FILE)).reproduce.portableSeed])
   // In reverse order, the folder of a shrunk failure (`t5...`) comes before that of a replayed seed (`seed-...`).
   return outs
     .flatMap(out => orNone(() => readdirSync(out).sort().reverse()).map(name => join(out, name)))
@@ -145,13 +146,10 @@ function storedRuns(seed: string, out: string): FoundSeed[] {
     .sort((a, b) => b.writtenAt - a.writtenAt)
 }
 
-const readModel = (run: string, file: string): ReportModel =>
-  JSON.parse(readFileSync(join(run, file), 'utf8')) as ReportModel
-
 function storedRun(seed: string, run: string): (FoundSeed & { readonly writtenAt: number })[] {
   // The plan is much smaller than the report.
-  if (readModel(run, 'plan.json').seed !== seed) return []
-  const { workload, verdict, reproduce } = readModel(run, 'report.json')
+  if (JSON.parse(readFileSync(join(run, 'plan.json'), 'utf8')).seed !== seed) return []
+  const { workload, verdict, reproduce } = readReportFile(join(run, MODEL_FILE))
   const { build, token, command, config } = reproduce
   const writtenAt = statSync(join(run, PLAN_FILE)).mtimeMs
   const hasPassed = verdict.anomaly === 'valid'

@@ -28,7 +28,7 @@ import { type ReportCandidate, type ReportLocation, placeFor } from './report-pl
 import { checksumOf, type NewRun, writeRun, PLAN_FILE } from './run-folder.ts'
 import { traceLines } from '../../../reports/trace/trace-lines.ts'
 import { isSystemError, reasonOf, writeWhole } from './write-file.ts'
-import { migratedReport } from '../../stored/migrations/report.ts'
+import { readReportFile } from '../../stored/read-report.ts'
 
 export const DEFAULT_OUT = 'reports/runs'
 export const PAGE_FILE = 'report.html'
@@ -171,7 +171,7 @@ export function prepareReport(run: TracedRun, out: string, options: ArtifactOpti
  * repeat the search that made these runs. `placeFor` has checked that the files of the stored report are unchanged.
  */
 function withTests(model: ReportModel, folder: string): ReportModel {
-  const { story, verdict } = migratedReport(JSON.parse(readFileSync(join(folder, MODEL_FILE), 'utf8')) as ReportModel)
+  const { story, verdict } = readReportFile(join(folder, MODEL_FILE))
   const { whichFaults, howFound } = verdict
   return {
     ...model,

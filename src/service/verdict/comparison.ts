@@ -173,7 +173,7 @@ export interface ServiceComparison {
  */
 export const COMPARISON = optionalKey<ServiceComparison>('service-comparison')
 
-/** Recordings up to 0.7.0 have a further kind of step that leaves the trial unknown. */
+/** A recording may have a further kind of step that leaves the trial unknown. */
 export function readComparison(stored: ServiceComparison): ServiceComparison {
   const { mayBeDropped, ...exceptions }: IdExemptions & { mayBeDropped?: readonly number[] } = stored.exceptions
   if (mayBeDropped === undefined) return stored

@@ -1,14 +1,10 @@
 /** Campaign files of format 1 have other names for the flags `brokers` and `fix`, and a word for `report`. */
+import { isFields } from '../../base/kinds.ts'
 
-interface Request {
-  readonly campaignFormat: number
-  readonly flags: Readonly<Record<string, unknown>>
-}
-
-/** @param request the first line of the file */
-export function migratedRequest<R extends Request>(request: R | null): R | null {
-  if (request?.campaignFormat !== 1) return request
-  const { nodes, mend, report, ...others } = request.flags
+/** @param request the first line of the file, which is checked afterwards */
+export function migratedRequest(request: unknown): unknown {
+  if (!isFields(request) || request['campaignFormat'] !== 1 || !isFields(request['flags'])) return request
+  const { nodes, mend, report, ...others } = request['flags']
   const flags = {
     ...others,
     ...(nodes !== undefined && { brokers: nodes }),

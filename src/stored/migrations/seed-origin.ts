@@ -11,5 +11,7 @@ export function migratedOrigin<O extends Origin>(origin: O): O {
 }
 
 /** For a stored trial or failure. */
-export const withMigratedOrigin = <T extends { readonly origin?: Origin | undefined }>(stored: T): T =>
-  stored?.origin === undefined ? stored : { ...stored, origin: migratedOrigin(stored.origin) }
+export function withMigratedOrigin<T>(stored: T): T {
+  const { origin }: { readonly origin?: Origin } = stored ?? {}
+  return origin === undefined ? stored : { ...stored, origin: migratedOrigin(origin) }
+}

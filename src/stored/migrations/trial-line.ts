@@ -1,24 +1,37 @@
 /** Lines of `--reporter jsonl` and of campaign files, in which the first versions wrote fewer fields. */
+import { type Fields, isFields } from '../../base/kinds.ts'
+import { count } from '../../base/words.ts'
 import { withMigratedOrigin } from './seed-origin.ts'
-
-interface Line {
-  readonly workload: string
-  readonly seed: string
-  readonly origin?: { readonly options: object }
-  /** The first versions wrote only these fields. */
-  readonly failure?: { readonly token?: string | null; readonly anomaly?: string; readonly title?: string }
-}
 
 const EMPTY = { virtualUs: 0, wallMs: 0, events: 0, digest: '', marks: {}, anomalies: {}, known: [], owed: [] }
 
+/** @param line may be damaged, since lines are checked afterwards */
+export function migratedLine(line: unknown, replayCommand: (token: string) => string): unknown {
+  if (!isFields(line)) return line
+  const trial: Fields = { ...EMPTY, ...withMigratedOrigin(line) }
+  const { campaign = campaignOfOne(trial), failure, notes } = trial
+  return {
+    ...trial,
+    campaign,
+    ...(isFields(failure) && { failure: wholeFailure(failure, trial, replayCommand) }),
+    ...(Array.isArray(notes) && { notes: notes.map(migratedNote) }),
+  }
+}
+
+/** A trial that names no campaign stands for itself, so no other trial can be missing. */
+const campaignOfOne = ({ seed, workload, digest }: Fields) => ({
+  baseSeed: 'unknown',
+  settings: JSON.stringify([seed, workload, digest]),
+  trials: 1,
+  shard: null,
+  build: 'unknown',
+})
+
 /** Also gives a failure the workload and the seed of its trial, which no version stores twice. */
-export function migratedLine<L extends Line>(line: L, replayCommand: (token: string) => string): L {
-  const trial = { ...EMPTY, ...withMigratedOrigin(line) }
-  if (trial.failure === undefined) return trial
-  const { workload, seed, digest } = trial
-  const { token = null, anomaly = 'unknown', title = '' } = trial.failure
-  const command = token === null ? 'none: the file names no token' : replayCommand(token)
-  const filled = {
+function wholeFailure(failure: Fields, { workload, seed, digest }: Fields, replayCommand: (token: string) => string) {
+  const { token = null, anomaly = 'unknown', title = '' } = failure
+  const command = typeof token === 'string' ? replayCommand(token) : 'none: the file names no token'
+  return {
     token,
     anomaly,
     title,
@@ -31,6 +44,15 @@ export function migratedLine<L extends Line>(line: L, replayCommand: (token: str
     text: `FAIL ${anomaly}  ${title}   workload ${workload}\n  replay  ${command}`,
     reason: `${workload} ${anomaly}`,
     isRepeated: false,
+    ...failure,
   }
-  return { ...trial, failure: { ...filled, ...trial.failure } }
+}
+
+/** Up to version 0.7.0, two warnings about a sink had kinds of their own. */
+function migratedNote(note: unknown): unknown {
+  if (!isFields(note)) return note
+  const { kind, amount, text } = note
+  if (kind === 'dead-letter')
+    return { ...note, kind: 'sink', text: `${count(Number(amount), 'record')} excused: ${text}` }
+  return kind === 'state' ? { ...note, kind: 'sink' } : note
 }

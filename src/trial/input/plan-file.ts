@@ -46,12 +46,23 @@ export interface PlanFile {
   }
 }
 
-const pinSchema = z.object({
-  anomalyBits: z.optional(count),
-  unfired: z.optional(z.array(count)),
-  experiment: z.optional(text),
-})
-const realKafkaSchema = z.object({ version: text, finding: z.optional(z.object({ anomaly: text, status: text })) })
+const texts = z.optional(z.array(z.string()))
+
+/** The fields beside the plan and its format. A file that was written by hand needs none of them. */
+const planFileSchema = z.partial(
+  z.object({
+    build: z.string(),
+    digests: z.object({ events: z.string(), history: z.string() }),
+    anomaly: text,
+    anomalyBits: count,
+    unfired: z.array(count),
+    experiment: text,
+    checkpoints: z.array(z.string()),
+    realKafka: z.object({ version: text, finding: z.optional(z.object({ anomaly: text, status: text })) }),
+    note: z.string(),
+    expect: z.object({ verdict: text, anomalies: texts, known: texts }),
+  }),
+)
 
 /** @throws TrialError('input') for anything that is not a plan file of this version */
 export function readPlanFile(path: string): PlanFile {
@@ -97,13 +108,7 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
   if (problem !== undefined) {
     throw new TrialError('input', `the plan in '${name}' cannot run: ${problem}`, 'correct this value in the file')
   }
-  if (file.realKafka !== undefined && !fits(realKafkaSchema, file.realKafka))
-    throw new TrialError(
-      'input',
-      `'${name}' has a damaged field realKafka`,
-      'remove it, and the plan is a simulated one',
-    )
-  const wrong = findMismatch(pinSchema, file)
+  const wrong = findMismatch(planFileSchema, file)
   if (wrong !== undefined)
     throw new TrialError('input', `'${name}' has a damaged field ${wrong.path}`, `it must be ${wrong.expected}`)
   return { ...file, plan } as PlanFile

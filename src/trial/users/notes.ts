@@ -20,8 +20,6 @@ export const NOTE_LEVELS: Readonly<Record<Note['kind'], 'note' | 'warning'>> = {
   call: 'note',
   setting: 'note',
   race: 'note',
-  state: 'warning',
-  'dead-letter': 'warning',
   sink: 'warning',
   version: 'warning',
   recovery: 'warning',
@@ -63,7 +61,7 @@ const byKindAndSink = <N extends Note>(notes: readonly N[]): N[][] =>
 
 function worstOf<N extends Note & Partial<CampaignNote>>(same: readonly N[]): N {
   // A partial sum depends on the order of trials, so it must not decide which note is kept.
-  const isSummed = same[0]!.kind === 'dead-letter' || same[0]!.kind === 'error' || same[0]!.kind === 'exit'
+  const isSummed = same[0]!.kind === 'error' || same[0]!.kind === 'exit'
   const worst = same.toSorted(
     (a, b) =>
       Number(a.isOfBaseline === true) - Number(b.isOfBaseline === true) ||
@@ -89,10 +87,9 @@ export function noteText(note: Note & Partial<CampaignNote>): string {
   const { kind, text, amount, isOfBaseline, trials, portableSeed: seed = note.seed } = note
   // These texts may end with a line to copy, so nothing follows them.
   const inTrials = seed === undefined ? '' : `in ${count(trials!, 'trial')} (seed ${seed})`
-  if (kind === 'dead-letter') return `${`${count(amount, 'record')} excused ${inTrials}`.trim()}: ${text}`
   if (kind === 'exit') return `${text}, ${count(amount, 'time')} ${inTrials}`.trim()
   if (kind === 'error') return `${text}, ${count(amount, 'time')} without a fault ${inTrials}`.trim()
-  if (kind === 'race' || kind === 'state' || kind === 'sink' || kind === 'recovery' || kind === 'unsimulated')
+  if (kind === 'race' || kind === 'sink' || kind === 'recovery' || kind === 'unsimulated')
     return inTrials === '' ? text : `${inTrials}: ${text}`
   const where = seed === undefined ? '' : ` (seed ${seed}; ${count(trials!, 'trial')} with such a note)`
   if (kind === 'setting') return `${text}${where}. List the topic in \`writes\`, so that trials are generated for it.`

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
-import { storedCampaigns } from '../../../src/campaign/campaign-state.ts'
+import { storedCampaign } from '../../../src/campaign/campaign-state.ts'
 import { filesIn, removeFolders, trial } from '../../cli/run-cli.ts'
 import { itOpensRunFolder, itReplays } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
@@ -34,7 +34,7 @@ it('a served session is replayed with the request of its client', LONG, async ()
 })
 
 it('the settings of an interrupted campaign get the names of today', () => {
-  const [campaign] = storedCampaigns(fileURLToPath(new URL('project/interrupted', import.meta.url)))
+  const campaign = storedCampaign(fileURLToPath(new URL('project/interrupted', import.meta.url)), () => true)
   expect(campaign!.request.flags).toMatchObject({ brokers: '3', fix: ['KAFKA-14359'], report: true })
 })
 

@@ -66,12 +66,12 @@ it('keeps wide tables and many endpoints short', () => {
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThan(100)
 })
 
-const excused = (name: string, amount: number): Note => ({ kind: 'dead-letter', sink: name, amount, text: name })
-const NOTES = [[excused('a', 2), excused('a', 1)], [excused('a', 4), excused('b', 1)], [excused('a', 5)]].map(
+const errors = (name: string, amount: number): Note => ({ kind: 'error', sink: name, amount, text: name })
+const NOTES = [[errors('a', 2), errors('a', 1)], [errors('a', 4), errors('b', 1)], [errors('a', 5)]].map(
   (notes, index) => addNotes([], notes, `s${index}`),
 )
 
-it('sums the excused records of each sink, in every order', () => {
+it('sums the errors of each place, in every order', () => {
   fc.assert(
     fc.property(orders(NOTES), all => {
       const merged = all.reduce((notes, more) => mergeNotes([...notes, ...more]))
@@ -79,7 +79,7 @@ it('sums the excused records of each sink, in every order', () => {
         { sink: 'a', amount: 12, trials: 3, seed: 's0' },
         { sink: 'b', amount: 1, trials: 1 },
       ])
-      expect(warningTexts(merged)[0]).toMatch(/^12 records/)
+      expect(warningTexts(merged)[0]).toMatch(/^a, 12 times/)
     }),
   )
 })

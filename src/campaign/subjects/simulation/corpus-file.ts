@@ -4,13 +4,14 @@
  */
 import { existsSync } from 'node:fs'
 import * as z from 'zod/mini'
-import { fits, text } from '../../../base/schema.ts'
+import { text } from '../../../base/schema.ts'
 import { LimitError, withinDepth } from '../../../base/input-limits.ts'
 import { readWithin } from '../../../base/read-file.ts'
 import { reasonOf, writeWhole } from '../../../replay/run-store/write-file.ts'
 import { decodeFile } from '../../../base/file-text.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { variationSchema } from '../../../plan/vary-plan.ts'
+import { checkStored } from '../../../stored/check-stored.ts'
 import type { Recipe } from './search/knowledge.ts'
 
 const FORMAT = 1
@@ -34,8 +35,8 @@ export function readCorpus(path: string, mayBeAbsent: boolean): readonly Recipe[
     if (error instanceof LimitError) throw error
     throw new TrialError('input', `cannot read a corpus from '${path}': ${reasonOf(error)}`, HINT)
   }
-  if (!fits(corpusSchema, value)) throw new TrialError('input', `'${path}' is no corpus of format ${FORMAT}`, HINT)
-  return value['plans'] as readonly Recipe[]
+  checkStored(corpusSchema, value, `'${path}' is no corpus of format ${FORMAT}`, HINT)
+  return value.plans
 }
 
 /** @throws TrialError('usage' | 'output') */
