@@ -21,12 +21,6 @@
  *   services      a service that runs as it is, relative to the same service written with `defineWorkload`: processor
  *                 time of the same plans, median of pairs. A path after it measures another program that does the same
  *   state         only by name: the state comparison of a table, and of one with ten times the rows
- *
- * Only by name, because they need Go. They print Markdown tables instead of JSON. A number
- * after the name is the limit for one check, in processor seconds.
- *
- *   speed      `trials`, the standard trial, `kernel` and `porcupine`
- *   porcupine  the linearizability checker and Porcupine on the same histories
  */
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -37,8 +31,6 @@ import { generatePlan } from '../src/plan/generate-plan.ts'
 import { trialSeed } from '../src/plan/seed-random.ts'
 import { runPlan } from '../src/trial/run-plan.ts'
 import type { TrialResult } from '../src/trial/trial-result.ts'
-import { hasGo } from './checkers/porcupine.ts'
-import { figure, printSideBySide } from './checkers/side-by-side.ts'
 import { measureCosts } from './costs.ts'
 import { benchGroups } from './groups.ts'
 import { benchKernel } from './kernel.ts'
@@ -254,37 +246,9 @@ function all(): unknown {
   }
 }
 
-function printSimulator(): void {
-  const row = (what: string, value: string): void => console.log(`| ${what} | ${value} |`)
-  console.log('| what | per processor second |\n|---|---|')
-  const trials = inOwnProcess<ReturnType<typeof measureTrials>>('trials')
-  row('default trials', `${figure(trials.trialsPerProcessorSecond)} trials`)
-  const { virtualSeconds, processorSeconds, peakMemoryMB } = inOwnProcess<Measured>('standard')
-  row('the standard trial', `${figure(virtualSeconds / processorSeconds)} virtual seconds, with ${peakMemoryMB} MB`)
-  const { eventsPerSecond } = inOwnProcess<{ eventsPerSecond: number }>('kernel')
-  row('the kernel alone', `${figure(eventsPerSecond / 1e6)} million events`)
-  console.log()
-}
-
-function refuse(error: string, hint: string): void {
-  console.error(`error: ${error}\nhint: ${hint}`)
-  process.exitCode = 64
-}
-
-function printTables(withSimulator: boolean): void {
-  const limitSeconds = Number(entry ?? 3)
-  if (!(limitSeconds > 0 && Number.isFinite(limitSeconds)))
-    return refuse(`'${entry ?? ''}' is not a number of seconds`, 'give the limit for one check, such as 3')
-  if (!hasGo()) return refuse('Porcupine needs Go, and `go` is not on the PATH', 'install Go 1.21 or newer')
-  if (withSimulator) printSimulator()
-  printSideBySide(limitSeconds)
-}
-
-const TABLES = ['speed', 'porcupine']
-
 const measure = name === undefined ? all : MEASUREMENTS[name]
-if (name !== undefined && TABLES.includes(name)) printTables(name === 'speed')
-else if (measure === undefined) {
-  const known = [...TABLES, ...Object.keys(MEASUREMENTS)].join(', ')
-  refuse(`there is no measurement called '${name ?? ''}'`, `known: ${known}; none: all of them`)
+if (measure === undefined) {
+  const known = Object.keys(MEASUREMENTS).join(', ')
+  console.error(`error: there is no measurement called '${name ?? ''}'\nhint: known: ${known}; none: all of them`)
+  process.exitCode = 64
 } else console.log(JSON.stringify(await measure(), null, name === undefined ? 2 : undefined))

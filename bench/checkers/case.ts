@@ -34,8 +34,6 @@ export interface Case {
    * `endToEndMs`.
    */
   readonly aim?: { readonly medianMs?: number; readonly endToEndMs?: number; readonly peakMemoryMB?: number }
-  /** A case that does the same with another method; the bench prints the ratio of the times. */
-  readonly comparedWith?: string
   /** Rows of one series differ only in this size; the bench prints how the time grows with it. */
   readonly series?: {
     readonly name: string

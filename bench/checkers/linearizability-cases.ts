@@ -9,7 +9,6 @@ import {
 import { casRegister } from '../../checkers/linearizability/models/cas-register.ts'
 import { log } from '../../checkers/linearizability/models/log.ts'
 import { register } from '../../checkers/linearizability/models/register.ts'
-import type { Operation } from '../../src/history/operation.ts'
 import type { Case, CaseChecker } from './case.ts'
 import {
   appendLog,
@@ -20,9 +19,8 @@ import {
   smallRegister,
   uniqueRegister,
 } from './simulated-clients.ts'
-import { wingGongLowe } from './wing-gong-lowe.ts'
 
-function checkerOf(options: LinearizabilityOptions, deadline?: () => boolean): CaseChecker {
+export function checkerOf(options: LinearizabilityOptions, deadline?: () => boolean): CaseChecker {
   const check = new LinearizabilityCheck(deadline === undefined ? options : { ...options, deadline })
   return {
     add: operation => void check.add(operation),
@@ -120,40 +118,6 @@ function fastCases(): Case[] {
   ])
 }
 
-/**
- * A hundred histories like those that Jepsen recorded of etcd: 170 operations of 5 clients, one in seven without a
- * response, and a wrong read in every fourth history. Each has its own key, and they run one after another.
- */
-function* etcdLogs(): Generator<Operation> {
-  let base = 0
-  let processes = 0
-  for (let log = 0; log < 100; log++) {
-    const events = [
-      ...simulate({
-        object: smallRegister(5, true),
-        operations: 170,
-        clients: 5,
-        seed: 1_000 + log,
-        indeterminate: 24,
-      }),
-    ]
-    const reads = events.filter(({ type, f }) => type === 'ok' && f === 'read')
-    const wrong = log % 4 === 0 ? reads[(reads.length * 3) >> 2] : undefined
-    for (const event of events) {
-      const value = event === wrong ? ((event.value as number | null) ?? 0) + 1 : event.value
-      yield {
-        ...event,
-        index: base + event.index,
-        time: (base + event.index) * 1_000,
-        process: processes + (event.process as number),
-        value: [log, value],
-      }
-    }
-    base += events.length
-    processes += 1 + Math.max(...events.map(({ process }) => process as number))
-  }
-}
-
 export const LINEARIZABILITY_CASES: readonly Case[] = [
   ...fastCases(),
   caseOf('unique-register/100-keys', register, () => independent(100, uniqueRegister), {
@@ -168,33 +132,13 @@ export const LINEARIZABILITY_CASES: readonly Case[] = [
     options: { independent: true },
     aim: { medianMs: 400 },
   }),
-  ...[5, 10, 20, 50].flatMap((clients): Case[] => {
-    const ours = caseOf(`small-register/${clients}-clients`, register, () => smallRegister(5, false), {
+  ...[5, 10, 20, 50].map(clients =>
+    caseOf(`small-register/${clients}-clients`, register, () => smallRegister(5, false), {
       operations: 1_000,
       clients,
       series: { name: 'small-register by clients', by: 'clients', at: clients },
-    })
-    // With 50 clients the reference search does not finish: after minutes it holds 8 GB of configurations.
-    if (clients === 50) return [ours]
-    const theirs = `small-register/${clients}-clients-wing-gong-lowe`
-    return [
-      { ...ours, comparedWith: theirs },
-      {
-        ...ours,
-        name: theirs,
-        checker: () => wingGongLowe(register),
-        series: { name: 'small-register by clients, Wing-Gong-Lowe', by: 'clients', at: clients },
-      },
-    ]
-  }),
-  {
-    name: 'cas-register/100-logs-many-timeouts',
-    operations: 17_000,
-    history: etcdLogs,
-    checker: deadline => checkerOf({ model: casRegister, independent: true }, deadline),
-    expect: 'invalid',
-    aim: { medianMs: 30 },
-  },
+    }),
+  ),
   ...[20, 140].map(indeterminate =>
     caseOf(`cas-register/${indeterminate}-timeouts`, casRegister, () => smallRegister(5, true), {
       operations: 1_000,

@@ -5,7 +5,7 @@
  *   --only TEXT      cases with TEXT in their name
  *   --repeats N      number of new processes for each case
  *   --list           names only
- *   --porcupine      a table of cold and warm times beside Porcupine instead; needs Go
+ *   --porcupine      cold and warm times beside Porcupine instead, for its own histories; needs Go
  *
  * Exits with 1 if a verdict is not the expected one. A missed performance aim is shown, but is no failure, because
  * machines differ.
@@ -20,6 +20,7 @@ import type { Case } from './case.ts'
 import { ISOLATION_CASES } from './isolation-cases.ts'
 import { LINEARIZABILITY_CASES } from './linearizability-cases.ts'
 import { type Measured, measureCase, writeCase } from './measure-case.ts'
+import { PORCUPINE_CHECKERS } from './porcupine-histories.ts'
 import { printSideBySide } from './side-by-side.ts'
 
 const CASES: readonly Case[] = [...LINEARIZABILITY_CASES, ...ISOLATION_CASES]
@@ -101,15 +102,6 @@ function growthOf(cases: readonly Case[], rows: readonly Row[]): { [series: stri
   return growth
 }
 
-function ratiosOf(cases: readonly Case[], rows: readonly Row[]): { [name: string]: number } {
-  return Object.fromEntries(
-    cases.flatMap(({ name, comparedWith }, i) => {
-      const other = cases.findIndex(one => one.name === comparedWith)
-      return other === -1 ? [] : [[name, round(rows[i]!.medianMs / rows[other]!.medianMs)]]
-    }),
-  )
-}
-
 function caseNamed(name: string): Case {
   const found = CASES.find(one => one.name === name)
   if (found === undefined) throw new Error(`there is no case ${name}`)
@@ -133,7 +125,7 @@ const command = new Command('bench:checkers')
   .option('--only <TEXT>', 'cases whose names have this')
   .option('--repeats <N>', 'processes a case', '3')
   .option('--list', 'names of the cases')
-  .option('--porcupine', 'cold and warm times beside Porcupine')
+  .option('--porcupine', 'cold and warm times beside Porcupine, for its own histories')
   .option('--write <CASE>', 'write its history to the file')
   .option('--measure <CASE>', 'check the file as this case')
   .option('--checks <N>', 'with --measure: checks in this process, each with a line of output', Number, 1)
@@ -144,12 +136,13 @@ const positionals = command.args
 
 if (flags.write !== undefined) writeCase(caseNamed(flags.write), positionals[0]!)
 else if (flags.measure !== undefined) {
+  const one = PORCUPINE_CHECKERS.find(({ name }) => name === flags.measure) ?? caseNamed(flags.measure)
   for (let i = 0; i < flags.checks; i++) {
-    const measured = measureCase(caseNamed(flags.measure), positionals[0]!, flags.limit)
+    const measured = measureCase(one, positionals[0]!, flags.limit)
     console.log(JSON.stringify(measured))
     if (measured.verdict === 'unknown') break
   }
-} else if (flags.porcupine === true) printSideBySide(flags.limit ?? 3)
+} else if (flags.porcupine === true) printSideBySide(Number(flags.repeats), flags.limit ?? 10)
 else if (flags.list === true) for (const { name } of CASES) console.log(name)
 else {
   const cases = CASES.filter(({ name }) => name.includes(flags.only ?? ''))
@@ -164,7 +157,7 @@ else {
       process.exitCode = 1
     }
   }
-  console.log(`],"ratios":${JSON.stringify(ratiosOf(cases, rows))},"growth":{`)
+  console.log('],"growth":{')
   console.log(
     Object.entries(growthOf(cases, rows))
       .map(([name, growth]) => `${JSON.stringify(name)}:${JSON.stringify(growth)}`)

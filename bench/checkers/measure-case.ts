@@ -44,7 +44,7 @@ function spend<T>(spent: Spent, work: () => T): T {
 }
 
 /** `limitSeconds` limits the processor time of the check. */
-export function measureCase(one: Case, path: string, limitSeconds?: number): Measured {
+export function measureCase(one: Pick<Case, 'checker'>, path: string, limitSeconds?: number): Measured {
   const parsing: Spent = { ms: 0, cpuMs: 0 }
   const checking: Spent = { ms: 0, cpuMs: 0 }
   const from = processorSeconds()
@@ -78,7 +78,7 @@ export function measureCase(one: Case, path: string, limitSeconds?: number): Mea
   }
 }
 
-export function writeCase(one: Case, path: string): void {
+export function writeCase(one: Pick<Case, 'history'>, path: string): void {
   const file = openSync(path, 'w')
   for (const chunk of formatHistory(one.history())) writeSync(file, chunk)
   closeSync(file)

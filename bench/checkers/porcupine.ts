@@ -1,4 +1,4 @@
-/** Runs Porcupine on histories of registers, through the Go program in `test/e2e/porcupine`. */
+/** Runs Porcupine on histories of registers or strings, through the Go program in `test/e2e/porcupine`. */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import type { Verdict } from '../../checkers/contract.ts'
@@ -11,7 +11,18 @@ export interface TimedVerdict {
   readonly cpuMs: number
 }
 
-export const hasGo = (): boolean => spawnSync('go', ['version']).status === 0
+const PROGRAM = join(PACKAGE, 'test/e2e/porcupine')
+
+/** `execFileSync` would throw if the program reached its limit before it had read all input. */
+function runGo(words: readonly string[], input = ''): string {
+  const { status, stdout, stderr } = spawnSync('go', words, { cwd: PROGRAM, input, encoding: 'utf8' })
+  if (status !== 0) throw new Error(`Porcupine did not run: ${stderr ?? 'Go is not installed'}`)
+  return stdout
+}
+
+/** The folder of Porcupine's Go module, which also has its tests and their data. */
+export const porcupineFolder = (): string =>
+  (JSON.parse(runGo(['mod', 'download', '-json', 'github.com/anishathalye/porcupine'])) as { Dir: string }).Dir
 
 /**
  * Checks the histories in one new process. The first one that needs more than `limitSeconds` of processor time is
@@ -28,14 +39,7 @@ export function askPorcupine(
       return { process, type, f, key: JSON.stringify(key), value }
     }),
   )
-  // `execFileSync` would throw if the program reached the limit before it had read all input.
-  const { status, stdout, stderr } = spawnSync('go', ['run', '.', '-limit', `${limitSeconds}s`], {
-    cwd: join(PACKAGE, 'test/e2e/porcupine'),
-    input: lines.map(line => JSON.stringify(line)).join('\n'),
-    encoding: 'utf8',
-  })
-  if (status !== 0) throw new Error(`Porcupine did not run: ${stderr ?? 'Go is not installed'}`)
-  return stdout
+  return runGo(['run', '.', '-limit', `${limitSeconds}s`], lines.map(line => JSON.stringify(line)).join('\n'))
     .trim()
     .split('\n')
     .map(line => JSON.parse(line) as TimedVerdict)

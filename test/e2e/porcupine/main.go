@@ -1,17 +1,19 @@
-// Reads histories of compare-and-set registers, each a JSON array of Jepsen's operations, and prints Porcupine's
-// verdict and processor time for each. It pairs invocations and completions itself, so that it shares only the parser
-// with our checker.
+// Reads histories, each a JSON array of Jepsen's operations, and prints Porcupine's verdict and processor time for
+// each. A history is of compare-and-set registers, or of strings with get, put and append. The program pairs
+// invocations and completions itself, so that it shares only the parser with our checker.
 package main
 
 import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"log"
 	"math"
 	"os"
 	"runtime"
+	"slices"
 	"syscall"
 	"time"
 
@@ -70,6 +72,40 @@ var register = porcupine.Model{
 	},
 }
 
+// The text is the result of a get, or the argument of a put or an append.
+type textOperation struct{ f, text string }
+
+var seed = maphash.MakeSeed()
+
+var text = porcupine.Model{
+	Init: func() any { return "" },
+	Hash: func(state any) uint64 { return maphash.String(seed, state.(string)) },
+	Step: func(state, input, _ any) (bool, any) {
+		switch operation := input.(textOperation); operation.f {
+		case "put":
+			return true, operation.text
+		case "append":
+			return true, state.(string) + operation.text
+		default:
+			return operation.text == state.(string), state
+		}
+	},
+}
+
+func isOfText(one event) bool {
+	return one.F == "get" || one.F == "put" || one.F == "append"
+}
+
+func inputOf(invoked, completed event) any {
+	if !isOfText(invoked) {
+		return effectOf(invoked, completed)
+	}
+	if invoked.F == "get" {
+		return textOperation{invoked.F, completed.Value.(string)}
+	}
+	return textOperation{invoked.F, invoked.Value.(string)}
+}
+
 // A failed operation did not happen. A write with an unknown outcome may take effect at any later time.
 func operationsByKey(history []event) map[string][]porcupine.Operation {
 	byKey := map[string][]porcupine.Operation{}
@@ -86,8 +122,8 @@ func operationsByKey(history []event) map[string][]porcupine.Operation {
 				break
 			}
 		}
-		if completed.Type == "ok" || (completed.Type == "info" && invoked.F != "read") {
-			operation := porcupine.Operation{Input: effectOf(invoked, completed), Call: int64(call), Return: end}
+		if completed.Type == "ok" || (completed.Type == "info" && invoked.F != "read" && invoked.F != "get") {
+			operation := porcupine.Operation{Input: inputOf(invoked, completed), Call: int64(call), Return: end}
 			byKey[invoked.Key] = append(byKey[invoked.Key], operation)
 		}
 	}
@@ -95,8 +131,7 @@ func operationsByKey(history []event) map[string][]porcupine.Operation {
 }
 
 // Porcupine searches the keys concurrently, and stops at the first invalid one.
-func verdict(byKey map[string][]porcupine.Operation) string {
-	model := register
+func verdict(model porcupine.Model, byKey map[string][]porcupine.Operation) string {
 	model.Partition = func([]porcupine.Operation) (parts [][]porcupine.Operation) {
 		for _, operations := range byKey {
 			parts = append(parts, operations)
@@ -120,10 +155,14 @@ func processorTime() time.Duration {
 // Porcupine's own timeout counts wall time, which would give it less work on a busy machine.
 func timedVerdict(history []event, limit time.Duration) (string, time.Duration) {
 	byKey := operationsByKey(history)
+	model := register
+	if slices.ContainsFunc(history, isOfText) {
+		model = text
+	}
 	// The garbage of parsing must not count as time of the check.
 	runtime.GC()
 	from, done := processorTime(), make(chan string)
-	go func() { done <- verdict(byKey) }()
+	go func() { done <- verdict(model, byKey) }()
 	for processorTime()-from < limit {
 		select {
 		case result := <-done:
