@@ -7,7 +7,7 @@ import { type Attempt, attemptText } from '../story/attempts.ts'
 import { droppingReset } from './dropping-reset.ts'
 import { hasLines, beginningOfFault, type ProvingEvent } from './proofs.ts'
 import { isRelayed } from './relays.ts'
-import type { Sample } from './samples.ts'
+import type { RecordSample } from './samples.ts'
 import { faultsDuring, inputAt, recordBefore, type DetectorContext } from './detector.ts'
 import type { Delivery } from './lost-work.ts'
 import { errorDuring } from '../story/service-failures.ts'
@@ -25,7 +25,7 @@ export const SOON_US = 1_000_000
 
 export function failureBefore(
   delivery: Delivery,
-  samples: readonly Sample[],
+  samples: readonly RecordSample[],
   context: DetectorContext,
 ): FailureBeforeCommit | undefined {
   const { activity, read, commit, writes } = delivery
@@ -96,7 +96,7 @@ export function isOfEarlier(
 function hasGivenUp(
   write: Attempt,
   { activity, read, commit }: Delivery,
-  samples: readonly Sample[],
+  samples: readonly RecordSample[],
   context: DetectorContext,
 ): boolean {
   if (samples.some(({ isEarly }) => isEarly)) return false

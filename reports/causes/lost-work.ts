@@ -18,7 +18,7 @@ import { outboxOf } from './outbox.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
 import { claim, isAutomatic } from './proofs.ts'
-import { isWanted, type Sample, samplesBeside } from './samples.ts'
+import { isWanted, type RecordSample, samplesBeside } from './samples.ts'
 import {
   type Detector,
   faultsDuring,
@@ -125,7 +125,7 @@ function countedDelivery(activity: RecordActivity, context: DetectorContext): De
  */
 function failedEarlyCommit(
   activity: RecordActivity,
-  samples: readonly Sample[],
+  samples: readonly RecordSample[],
   context: DetectorContext,
 ): FoundCause[] {
   const last = activity.reads.at(-1)
@@ -226,7 +226,7 @@ function isDroppedByLibrary(
   return commit.data.source === null && !isOfOther && !isFetchedAgain
 }
 
-function committedEarly(delivery: Delivery, samples: readonly Sample[], context: DetectorContext): FoundCause[] {
+function committedEarly(delivery: Delivery, samples: readonly RecordSample[], context: DetectorContext): FoundCause[] {
   const { activity, read, commit, writes, end, isHeld } = delivery
   const early = samples.filter(({ isEarly }) => isEarly)
   const open = writes.find(one => (one.end?.index ?? Infinity) > commit.index)
@@ -270,7 +270,7 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], context:
 const mayHaveFailedEarlier = (
   write: Attempt,
   commit: ServiceCommit,
-  early: readonly Sample[],
+  early: readonly RecordSample[],
   { timeline }: DetectorContext,
 ): boolean =>
   early.length === 0 &&
@@ -279,7 +279,7 @@ const mayHaveFailedEarlier = (
   faultsDuring(write.event.time, commit.event.time - 1, timeline).length > 0
 
 /** Whether only the end of the process kept it from writing. Otherwise it may have dropped the record on purpose. */
-function wouldHaveWritten(delivery: Delivery, samples: readonly Sample[], context: DetectorContext): boolean {
+function wouldHaveWritten(delivery: Delivery, samples: readonly RecordSample[], context: DetectorContext): boolean {
   const { activity, commit, writes, end } = delivery
   if (end === undefined || writes.length > 0) return false
   const early = samples.filter(({ isEarly }) => isEarly)

@@ -7,7 +7,7 @@ import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { inputAt, type DetectorContext } from './detector.ts'
 
 /** The order of the write and the offset commit for another record, which shows how the service normally behaves. */
-export interface Sample {
+export interface RecordSample {
   readonly write: Attempt
   /** The commit was sent before the write had its response. */
   readonly isEarly: boolean
@@ -23,7 +23,7 @@ export const isWanted = ({ isWrite, sink }: Attempt, { isReportedSink }: RecordA
   isWrite && isReportedSink(sink)
 
 /** Samples the other records whose first write succeeded. */
-export function samplesBeside(activity: RecordActivity, context: DetectorContext): Sample[] {
+export function samplesBeside(activity: RecordActivity, context: DetectorContext): RecordSample[] {
   const { reads, attempts, timeline, trace } = context
   const commits = requestedCommits(timeline, trace)
   return reads.flatMap(read =>

@@ -3,7 +3,7 @@ import { plainText } from '../../base/plain-text.ts'
 import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOutput } from '../../campaign/subjects/core/output.ts'
-import type { SummaryOutput } from '../../cli/run/campaign-summary.ts'
+import type { SummaryOutput } from '../../cli/run/summary-output.ts'
 import { inOptionNames } from './option-settings.ts'
 import { progressPrinter } from './test-progress.ts'
 

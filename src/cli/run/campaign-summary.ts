@@ -15,7 +15,8 @@ import { conditionTablesOf } from './condition-tables.ts'
 import { knownLines } from './known-lines.ts'
 import { type PassOptions, printPass } from './pass-summary.ts'
 import { sweepLines, sweepTablesOf } from './sweep-lines.ts'
-import { printDetails, printField, printServices, type SummaryOutput } from './service-summary.ts'
+import { printDetails, printField, printServices } from './service-summary.ts'
+import type { SummaryOutput } from './summary-output.ts'
 import { processSweeps, totalsOf } from './totals-line.ts'
 import { table } from '../table.ts'
 import { timeSpan } from '../../base/words.ts'
@@ -23,8 +24,6 @@ import { campaignWarnings, warningLines } from '../../campaign/campaign-warnings
 import { type CodeCounts, describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
 import { defectLines, printWorkloads, resultOf } from './workload-table.ts'
 import { statsLines } from '../../history/operation-stats.ts'
-
-export type { SummaryOutput }
 
 export interface SummaryOptions extends PassOptions {
   readonly showsMarks: boolean

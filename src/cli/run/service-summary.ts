@@ -9,7 +9,7 @@ import type { SweepTable } from '../../plan/sweep/sweep-table.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { noteTexts } from '../../trial/users/notes.ts'
 import { checkedParts } from '../../trial/users/sink-counts.ts'
-import type { CliOutput } from '../output.ts'
+import type { SummaryOutput } from './summary-output.ts'
 import { triedConditions } from './condition-tables.ts'
 import { type Fact, LABEL_WIDTH } from './fit-fields.ts'
 import { firedFaults, hasFired, sweepTablesOf } from './sweep-lines.ts'
@@ -17,9 +17,6 @@ import { processSweeps } from './totals-line.ts'
 import { gapsOf } from './service-gaps.ts'
 import { statsLines } from '../../history/operation-stats.ts'
 import { resultOf } from './workload-table.ts'
-
-/** A terminal, or the output of a test. */
-export type SummaryOutput = Pick<CliOutput, 'verbose' | 'columns' | 'style' | 'line' | 'row' | 'note' | 'warn'>
 
 /** Prints nothing if there are no parts. */
 export function printField(label: string, parts: readonly string[], output: SummaryOutput): void {

@@ -4,7 +4,7 @@ import { count, listed } from '../../base/words.ts'
 import { allProblems, type CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { FAULT_FAMILIES, FAULT_KINDS, type FaultKind } from '../../nemesis/fault.ts'
 import { firedMark } from '../../trial/coverage/fault-coverage.ts'
-import type { CliOutput } from '../output.ts'
+import type { SummaryOutput } from './summary-output.ts'
 import { table } from '../table.ts'
 import { MAX_COLUMNS, wrapped } from '../wrap.ts'
 
@@ -66,7 +66,7 @@ export function defectLines({ campaign: { defects = [] }, totals, clusterBugs }:
 
 export function printWorkloads(
   outcome: CampaignOutcome,
-  output: Pick<CliOutput, 'columns' | 'style' | 'line' | 'row'>,
+  output: Pick<SummaryOutput, 'columns' | 'style' | 'line' | 'row'>,
 ): void {
   const rows = workloadRows(outcome)
   if (rows.length === 0) return

@@ -5,7 +5,7 @@ import type { InputOperation } from '../../config/input.ts'
 import type { Experiment } from './experiment.ts'
 
 /** The input of one experiment, or of one part of the baseline. Replay tokens store it with these keys. */
-export interface Batch {
+export interface InputBatch {
   readonly records: readonly InputOperation[]
   /** The records at whose injection points a fault may be injected, by the ids that the service sees. */
   readonly targets: readonly number[]
@@ -20,12 +20,12 @@ export interface Batch {
 }
 
 /** Everything that is needed to run some experiments again. */
-export interface Candidate {
+export interface RunCandidate {
   readonly experiments: readonly Experiment[]
   readonly instances: number
   readonly conditions?: Conditions | undefined
   /** The generated records of the baseline and of these experiments. */
-  readonly input?: readonly Batch[] | undefined
+  readonly input?: readonly InputBatch[] | undefined
   /** The input variant (a changed form of the input). Only a replay token needs it here. */
   readonly variant?: string | undefined
   /** The default is KRaft. */

@@ -11,7 +11,7 @@ import { hasPglite } from '../../../service/definition/own-databases.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
 import { EXPERIMENT_STATE } from '../../../service/workload/experiment-state.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import { isTarget } from '../../../service/injection/input-steps.ts'
 import { ExpectedWrites } from './expected-writes.ts'
 import { awaitStart, type InstanceProblem, workSharingProblem } from './instance-startup.ts'
@@ -106,7 +106,7 @@ export class ExperimentRunner {
     return Object.keys(this.cluster.conditions).length > 0
   }
 
-  feedBacklog(records: Batch['records']): void {
+  feedBacklog(records: InputBatch['records']): void {
     this.backlogIds = this.feed(records, false)
   }
 
@@ -133,7 +133,7 @@ export class ExperimentRunner {
    * @returns undefined if the service does no work at which a fault could be aimed
    */
   async runBaseline(
-    batches: readonly Batch[],
+    batches: readonly InputBatch[],
     known: ProcessBaseline | undefined,
   ): Promise<ProcessBaseline | undefined> {
     const { cluster, expected } = this
@@ -203,7 +203,7 @@ export class ExperimentRunner {
     return { ...baseline, ...programs }
   }
 
-  private async feedBaseline(batch: Batch, known: ProcessBaseline | undefined): Promise<void> {
+  private async feedBaseline(batch: InputBatch, known: ProcessBaseline | undefined): Promise<void> {
     const { cluster, expected } = this
     const { tracker } = cluster
     const isFirst = this.baselineIds.length === 0
@@ -237,7 +237,7 @@ export class ExperimentRunner {
     this.cluster.activity.beginExperiment()
     const { arrival, backlog, records: batchRecords } = input.batch
     if (arrival === 'late-topics') await this.environment.createLateTopics()
-    const feed = (records: Batch['records']): readonly number[] => [
+    const feed = (records: InputBatch['records']): readonly number[] => [
       ...(backlog !== undefined && records === batchRecords ? this.backlogIds : []),
       ...this.feed(records, false),
     ]
@@ -266,7 +266,7 @@ export class ExperimentRunner {
    * @param stopsEarly whether to leave the last flush and commit to SIGTERM. `hasFlushed` tells if that has worked.
    */
   async runSerial(
-    records: Batch['records'],
+    records: InputBatch['records'],
     isSent: () => boolean,
     baseline: ProcessBaseline | undefined,
     stopsEarly: boolean,
@@ -343,7 +343,7 @@ export class ExperimentRunner {
    * @param holdsSteps whether to hold the later steps of entities back, until `sendHeldSteps` sends them
    * @returns the ids of the records that must have side effects
    */
-  private feed(records: Batch['records'], isBaseline: boolean, holdsSteps = false): number[] {
+  private feed(records: InputBatch['records'], isBaseline: boolean, holdsSteps = false): number[] {
     const { tracker, masks } = this.cluster
     for (const steps of inputGroups(records))
       for (const [at, step] of steps.entries()) {

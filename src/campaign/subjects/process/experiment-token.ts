@@ -11,14 +11,14 @@ import { EXPERIMENT_FAULTS } from '../../../plan/sweep/fault-catalogue.ts'
 import { METADATA_MODES } from '../../../config/cluster.ts'
 import { operationSchema } from '../../../stored/plan-schema.ts'
 import { conditionsSchema } from '../../../plan/conditions/named-conditions.ts'
-import type { Candidate, Batch } from '../../../plan/sweep/candidate.ts'
+import type { RunCandidate, InputBatch } from '../../../plan/sweep/candidate.ts'
 import { hasConditions } from '../../../config/conditions.ts'
 import { injectedResponseSchema } from '../../../base/failure-response.ts'
 import type { AimedFault } from '../../../plan/sweep/experiment.ts'
 import { migratedBatch } from '../../../stored/migrations/token-r2.ts'
 
 /** The content of a token. */
-export interface PinnedFailure extends Candidate {
+export interface PinnedFailure extends RunCandidate {
   readonly workload: string
   readonly anomaly: string
 }
@@ -85,7 +85,7 @@ function decode(token: string): PinnedFailure | undefined {
   >
   const experiments = storedExperiments.map(experiment => experiment.map(readFault))
   let pinned: PinnedFailure = { workload, anomaly, instances, experiments }
-  if (input) pinned = { ...pinned, input: input as unknown as Batch[] }
+  if (input) pinned = { ...pinned, input: input as unknown as InputBatch[] }
   if (metadata === 'zookeeper') pinned = { ...pinned, metadata }
   if (hasConditions(conditions)) pinned = { ...pinned, conditions }
   if (variant !== undefined) pinned = { ...pinned, variant }

@@ -8,7 +8,7 @@ import { hasStoredInput } from '../../../config/input.ts'
 import type { FaultAction } from '../../../nemesis/fault.ts'
 import type { Hold } from '../../../service/runtime/process/contract.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import type { AimedFault, Experiment } from '../../../plan/sweep/experiment.ts'
 import { FAULT_PROCEDURES, injectActions } from './fault-procedures.ts'
 import { isOfStart, pointName } from '../../../config/injection-point.ts'
@@ -24,7 +24,7 @@ const withoutPort = (origin: string): string => origin.replace(/:\d+$/, '')
 
 export interface InjectionPlan {
   readonly experiment: Experiment
-  readonly batch: Batch
+  readonly batch: InputBatch
   readonly baseline: ProcessBaseline
   readonly outageMs: Millis
 }

@@ -14,11 +14,11 @@ import { hasStoredInput } from '../../../config/input.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
 import { allInputOf } from './input-batches.ts'
 import { hasFaults } from './shrink-candidates.ts'
-import type { Candidate } from '../../../plan/sweep/candidate.ts'
+import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
 import { writersOf } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
 
-export interface Violation extends Candidate {
+export interface Violation extends RunCandidate {
   readonly run: Pick<ProcessRun, 'plan' | 'relayNotAwaited' | 'crossesWindow'>
   readonly finding: Finding
   /** How many of the repetitions have failed again. */

@@ -23,7 +23,7 @@ import { loadedSamplesOf, sampleStepsOf } from '../../../service/feeds/samples/s
 import type { EntityDefinition } from '../../../service/input/definition.ts'
 import { sampleStepOf } from '../../../service/input/sample-steps.ts'
 import { BROKEN_KINDS, kindsForValue } from '../../../config/feeding.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 
 /** The first batch warms the service up, and the second shows its usual behaviour. */
 export const BASELINE_BATCHES = 2
@@ -32,7 +32,7 @@ const RECORDS_AFTER_TARGET = 2
 /** The first batch has at least this many records of each feed, so that each instance gets some. */
 const MIN_FIRST_RECORDS = 6
 const MAX_FIRST_RECORDS = 24
-/** The number of recovery probes (see `Batch#probes`) for each route and feed. */
+/** The number of recovery probes (see `InputBatch#probes`) for each route and feed. */
 const PROBES = 6
 /** The records of an experiment lie in this many partitions. */
 export const PROBED_PARTITIONS = 2
@@ -52,7 +52,7 @@ const BETWEEN_TOPICS_US = msToUs(50)
  * Lists all input in the order of feeding. The feeder, a simulated producer, waits at each record until the run asks
  * for it or skips it.
  */
-export const allInputOf = (batches: readonly Batch[]): readonly InputOperation[] => [
+export const allInputOf = (batches: readonly InputBatch[]): readonly InputOperation[] => [
   ...batches.flatMap(({ backlog = [] }) => backlog),
   ...batches.flatMap(({ records, trailers, probes = [] }) => [...records, ...trailers, ...probes]),
 ]
@@ -72,11 +72,11 @@ export function generateBatches(
   seed: string,
   experiments: number,
   conditions: Conditions = {},
-): readonly Batch[] {
+): readonly InputBatch[] {
   const generator = new BatchGenerator(service, seed, conditions)
   // Feeders send records in the order of their ids, so the backlog needs the lowest.
   const backlog = generator.backlog()
-  const batches = Array.from({ length: BASELINE_BATCHES + experiments }, (_, index): Batch => {
+  const batches = Array.from({ length: BASELINE_BATCHES + experiments }, (_, index): InputBatch => {
     const batch = generator.batch(index)
     return index === BASELINE_BATCHES && backlog.length > 0 ? { ...batch, backlog } : batch
   })
@@ -92,7 +92,7 @@ export const hasGeneratedValues = (service: InputDefinition, seed: string): bool
   hasStoredInput(allInputOf(generateBatches(service, seed, 0)).filter(step => !sampleStepOf(service.definition, step)))
 
 /** Moves the records of late topics out of the baseline, and leaves only such records in the experiments. */
-function withLateTopics(batches: readonly Batch[], topics: readonly string[]): readonly Batch[] {
+function withLateTopics(batches: readonly InputBatch[], topics: readonly string[]): readonly InputBatch[] {
   const isLate = (step: InputOperation): boolean => topics.includes(sourceOf(step))
   return batches.map((batch, index) => {
     if (index < BASELINE_BATCHES) return { ...batch, records: batch.records.filter(step => !isLate(step)) }
@@ -111,7 +111,7 @@ interface FeedShape {
 
 /**
  * Returns the partition of each record that a feed gets in a batch, to be taken modulo the number of partitions. The
- * first batch spreads its records over the partitions. Batch 4, for example, gets `[4, 4, 4, 5]`: the target and two
+ * first batch spreads its records over the partitions. InputBatch 4, for example, gets `[4, 4, 4, 5]`: the target and two
  * more records in one partition, and one record in the next partition.
  */
 function partitionsOfBatch(index: number, feed: FeedShape, fullBatchSize: number | undefined): readonly number[] {
@@ -145,7 +145,7 @@ class BatchGenerator {
   }
 
   /** Generates one batch. The order of the steps here decides the ids, so it must stay as it is. */
-  batch(index: number): Batch {
+  batch(index: number): InputBatch {
     const isBaseline = index < BASELINE_BATCHES
     const fullBatchSize = isBaseline ? undefined : this.conditions.fullBatches
     const singles = [

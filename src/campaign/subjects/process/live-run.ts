@@ -14,7 +14,7 @@ import type { NetworkChoice } from '../../../service/runtime/process/network/cho
 import { realProcesses } from '../../../service/runtime/process/real-processes.ts'
 import { projectSecrets } from '../../../service/secrets/project-secrets.ts'
 import type { CommandService } from '../../../service/workload/command-workload.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import { hasLateFeeds } from './conditions/applied-conditions.ts'
 import { TOPIC_DISCOVERY_MS } from './wait-limits.ts'
 import { ExperimentRunner } from './experiment-runner.ts'
@@ -58,7 +58,7 @@ export class LiveRun {
   /** The feeds whose topics exist when the service starts. */
   private readonly initialFeeds: readonly string[]
   private readonly hasLateFeeds: boolean
-  private readonly backlog: Batch['records']
+  private readonly backlog: InputBatch['records']
 
   constructor(service: CommandService, { plan, hosts, batches }: ProcessPlan, options: LiveOptions) {
     const { feeds, network, baseline, note, speedsUpUntil = 0 } = options

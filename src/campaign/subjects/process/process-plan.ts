@@ -15,7 +15,7 @@ import { COMMAND_SERVER, COMMAND_SERVER_WITH_ZOOKEEPER } from '../../../service/
 import type { FedTopicDefinition } from '../../../service/definition/definition.ts'
 import type { CommandService } from '../../../service/workload/command-workload.ts'
 import { allInputOf, BASELINE_BATCHES, generateBatches } from './input-batches.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import { applyConditionsToBatches, applyConditionsToPlan } from './conditions/applied-conditions.ts'
 
@@ -39,15 +39,15 @@ export interface RunShape {
   readonly migratedAtMs?: number | undefined
   readonly conditions?: Conditions | undefined
   /** Stored input, which replaces newly generated batches. */
-  readonly input?: readonly Batch[] | undefined
+  readonly input?: readonly InputBatch[] | undefined
 }
 
 export interface ProcessPlan {
   readonly plan: Plan
   /** The batches as they are fed. */
-  readonly batches: readonly Batch[]
+  readonly batches: readonly InputBatch[]
   /** The batches before conditions have changed their records, as a token stores them. */
-  readonly input: readonly Batch[]
+  readonly input: readonly InputBatch[]
   /** The machines of the real processes. */
   readonly hosts: readonly string[]
 }

@@ -5,7 +5,7 @@
 import type { ReferenceStep } from '../../../service/baseline/reference-runs.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
 import { allInputOf } from './input-batches.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import type { ReferenceInput, ReferenceRun } from './run-reference.ts'
 
 /** The cache is limited, because shrinking tries many inputs, and each run keeps all its rows. */
@@ -30,20 +30,20 @@ export class ReferenceCache {
     this.hasSeeds = hasSeeds
   }
 
-  add(batches: readonly Batch[], input: ReferenceInput, run: ReferenceRun): void {
+  add(batches: readonly InputBatch[], input: ReferenceInput, run: ReferenceRun): void {
     this.entries = [...this.entries, { key: this.keyOf(batches, input), input, run }].slice(-MAX_KEPT_RUNS)
   }
 
-  get(batches: readonly Batch[], input: ReferenceInput): ReferenceRun | undefined {
+  get(batches: readonly InputBatch[], input: ReferenceInput): ReferenceRun | undefined {
     return this.matchesInAnyOrder(batches, input).find(one => orderOf(one.input) === orderOf(input))?.run
   }
 
   /** Returns the steps of a cached run that differs from the wanted one at most in the order of its steps. */
-  knownOrder(batches: readonly Batch[], input: ReferenceInput): readonly ReferenceStep[] | undefined {
+  knownOrder(batches: readonly InputBatch[], input: ReferenceInput): readonly ReferenceStep[] | undefined {
     return this.matchesInAnyOrder(batches, input)[0]?.input.steps
   }
 
-  private matchesInAnyOrder(batches: readonly Batch[], wanted: ReferenceInput): readonly Entry[] {
+  private matchesInAnyOrder(batches: readonly InputBatch[], wanted: ReferenceInput): readonly Entry[] {
     const key = this.keyOf(batches, wanted)
     // A run without records is made to see a timer fire, so any run that has lasted long enough will do.
     const hasMatchingDuration = ({ input: { endsAt }, run }: Entry): boolean =>
@@ -54,7 +54,7 @@ export class ReferenceCache {
   }
 
   /** The key holds everything that affects the result, except for the order and the timing of the steps. */
-  private keyOf(batches: readonly Batch[], input: ReferenceInput): string {
+  private keyOf(batches: readonly InputBatch[], input: ReferenceInput): string {
     const { steps, move, stepUs, skipsGeneratedKeys } = input
     const partitionsAndGaps = new Map(steps.map(({ id, partition, gap }) => [id - FIRST_ID, [partition ?? 'any', gap]]))
     const records = allInputOf(batches)

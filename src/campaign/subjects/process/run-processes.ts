@@ -28,7 +28,7 @@ import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { type ProcessPlan, processPlan } from './process-plan.ts'
 import type { Outside } from '../../../../workloads/outside.ts'
 import { allInputOf, BASELINE_BATCHES } from './input-batches.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import { hasStoredInput } from '../../../config/input.ts'
 import type { Conditions } from '../../../config/conditions.ts'
 import { newWatch, SERVICE_WATCH } from '../../../service/watch.ts'
@@ -47,7 +47,7 @@ export interface ProcessRunOptions extends LiveOptions {
   /** Runs with different numbers generate different values. */
   readonly inputSeed?: number
   /** Stored input, which also limits the number of experiments. */
-  readonly input?: readonly Batch[] | undefined
+  readonly input?: readonly InputBatch[] | undefined
   /** Chooses the next experiment. @returns undefined to end the run */
   next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[]): Experiment | undefined
   /**
@@ -72,7 +72,7 @@ export interface ProcessRun {
   /** The reference runs of the comparison that a report can show. */
   readonly references?: readonly TracedReference[]
   /** The input for a replay token. It is undefined if all experiments get records of the same form. */
-  readonly input: readonly Batch[] | undefined
+  readonly input: readonly InputBatch[] | undefined
   readonly topics: RequestedTopics
   /** What a full wait for an outbox relay has shown, if no relay came. */
   readonly missingRelay?: MissingRelay | undefined

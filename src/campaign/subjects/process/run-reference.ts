@@ -13,7 +13,7 @@ import { CALLER_HOST } from '../../../service/requests/sent-requests.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
 import { commandOf, LEARNED } from '../../../service/workload/command-workload.ts'
 import { allInputOf } from './input-batches.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
 import { processPlan } from './process-plan.ts'
 import { commitsRarely } from './record-waits.ts'
@@ -27,7 +27,7 @@ export const MINUTE_MS = 60_000
 export interface ReferenceSource extends LiveOptions {
   readonly seed: string
   /** All batches of the trial, including those that were not fed, because the database has their seeded rows. */
-  readonly batches: readonly Batch[]
+  readonly batches: readonly InputBatch[]
   readonly migratedAtMs?: number | undefined
 }
 

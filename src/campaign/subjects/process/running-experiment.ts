@@ -5,7 +5,7 @@
 import { timeSpan } from '../../../base/words.ts'
 import type { Stall } from '../../../../checkers/stall.ts'
 import { RESPONSE_TIMEOUT_MS } from '../../../service/requests/exchange.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
 import { FaultInjector } from './fault-injector.ts'
 import type { InjectionPoint } from '../../../config/injection-point.ts'
@@ -28,14 +28,14 @@ import { awaitCommits, probeRecovery } from './probe-recovery.ts'
 
 export interface ExperimentInput {
   readonly experiment: Experiment
-  readonly batch: Batch
+  readonly batch: InputBatch
   readonly baseline: ProcessBaseline
   /** Whether to wait for missing writes after the experiment. Otherwise only the end of the run waits for them. */
   readonly waitsForLateWrites: boolean
   /** Whether a violation in this run is only a risk, which does not change the verdict. */
   readonly isRiskSearch?: boolean | undefined
   /** Sends records. @returns the ids of those that must have side effects */
-  feed(records: Batch['records']): readonly number[]
+  feed(records: InputBatch['records']): readonly number[]
 }
 
 export interface FinishedExperiment {

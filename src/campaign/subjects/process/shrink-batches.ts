@@ -7,7 +7,7 @@ import { type FailingInput, shrinkValues } from '../../../plan/shrink/shrink-val
 import { removeGroups } from '../../../plan/shrink/shrink-with-input.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
 import { BASELINE_BATCHES } from './input-batches.ts'
-import type { Batch } from '../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 
 const MAX_RUNS = 60
 const MAX_MS = 120_000
@@ -18,10 +18,10 @@ const MAX_MS = 120_000
  * @param fails runs a candidate, and keeps it if it fails
  */
 export async function shrinkBatches(
-  batches: readonly Batch[],
+  batches: readonly InputBatch[],
   input: WorkloadInput,
   budget: number,
-  fails: (candidate: readonly Batch[]) => Promise<boolean>,
+  fails: (candidate: readonly InputBatch[]) => Promise<boolean>,
 ): Promise<void> {
   // A failure that needs no fault has only baseline batches. Then the first is shrunk, since every run feeds it.
   const mayShrink = (index: number): boolean =>

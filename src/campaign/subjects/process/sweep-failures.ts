@@ -19,7 +19,7 @@ import type { ShareResult } from './run-share.ts'
 import { hasStalled } from './stalled-run.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
-import type { Candidate } from '../../../plan/sweep/candidate.ts'
+import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
 import { mayBeRelayed, needsAnotherRun, whyInconclusive } from './inconclusive-violations.ts'
 
 /** A finding that is not confirmed yet. */
@@ -46,7 +46,10 @@ type Start = (request: RunRequest) => Promise<ProcessRun>
  * Builds the request for a run with exactly these experiments.
  * @param until after this wall-clock time, no experiment but the first begins
  */
-export const requestFor = ({ experiments, instances, conditions, input }: Candidate, until = Infinity): RunRequest => ({
+export const requestFor = (
+  { experiments, instances, conditions, input }: RunCandidate,
+  until = Infinity,
+): RunRequest => ({
   instances,
   conditions,
   input,

@@ -9,7 +9,7 @@ import { chooseNetwork } from '../../../../src/service/runtime/process/network/c
 import { FIRST_ID } from '../../../../src/service/side-effects.ts'
 import { commandOf } from '../../../../src/service/workload/command-workload.ts'
 import { generateBatches } from '../../../../src/campaign/subjects/process/input-batches.ts'
-import type { Batch } from '../../../../src/plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../../src/plan/sweep/candidate.ts'
 import type { ProcessBaseline } from '../../../../src/campaign/subjects/process/process-baseline.ts'
 import { ReferenceCache } from '../../../../src/campaign/subjects/process/reference-cache.ts'
 import {
@@ -37,7 +37,7 @@ const inputOf = (ids: readonly number[], endsAt = 0): ReferenceInput => ({
 describe('a cached reference run', () => {
   const run = { observation: { endedAt: 12 } } as ReferenceRun
   const withKeys = (keys: string) =>
-    [{ records: [...keys].map((key, at) => ({ id: at + 1, key })), trailers: [] }] as unknown as Batch[]
+    [{ records: [...keys].map((key, at) => ({ id: at + 1, key })), trailers: [] }] as unknown as InputBatch[]
 
   it.each<[string, boolean, string, ReferenceInput, boolean]>([
     ['other records that are not sent', false, 'abx', inputOf([1, 2], 11), true],

@@ -18,7 +18,7 @@ import type { ResolvedService } from '../../../../service/definition/resolved-se
 import { isTarget, sourceOf } from '../../../../service/injection/input-steps.ts'
 import { FIRST_ID } from '../../../../service/side-effects.ts'
 import { allInputOf, BASELINE_BATCHES } from '../input-batches.ts'
-import type { Batch } from '../../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../../plan/sweep/candidate.ts'
 
 type Steps = readonly InputOperation[]
 
@@ -32,10 +32,13 @@ interface PlannedService {
  * Whether the condition `lateTopics` delays the creation of the feeds (input topics). This is false if the definition's
  * own field `lateTopics` delays them, because that field has separate batches.
  */
-export const hasLateFeeds = (conditions: Conditions | undefined, batches: readonly Batch[]): boolean =>
+export const hasLateFeeds = (conditions: Conditions | undefined, batches: readonly InputBatch[]): boolean =>
   conditions?.lateTopics !== undefined && batches.every(({ arrival }) => arrival === undefined)
 
-export function applyConditionsToBatches(batches: readonly Batch[], service: PlannedService): readonly Batch[] {
+export function applyConditionsToBatches(
+  batches: readonly InputBatch[],
+  service: PlannedService,
+): readonly InputBatch[] {
   const { idlePartitions, repeatedRequests, addedPartitions } = service.plan.conditions ?? {}
   const isRepeatableRequest = (step: InputOperation): boolean =>
     step.f === 'request' && !isCall(service.definition, step)
@@ -52,7 +55,7 @@ export function applyConditionsToBatches(batches: readonly Batch[], service: Pla
 }
 
 /** Puts the batches from `applyConditionsToBatches` into the plan, and adapts the cluster to the conditions. */
-export function applyConditionsToPlan(given: Plan, batches: readonly Batch[], feeds: readonly string[]): Plan {
+export function applyConditionsToPlan(given: Plan, batches: readonly InputBatch[], feeds: readonly string[]): Plan {
   const { addedPartitions, rewind } = given.conditions ?? {}
   const sends = allInputOf(batches)
   const additions = addedPartitions ? partitionAdditions(given, feeds, 0) : []
@@ -91,7 +94,7 @@ function applyAsInSimulation(name: keyof Conditions, steps: Steps, { plan, facts
 const inAddedPartition = (steps: Steps): Steps =>
   steps.map(step => (step.f === 'send' ? { ...step, partition: null, isInAddedPartition: true } : step))
 
-const mapInput = (batch: Batch, change: (steps: Steps) => Steps): Batch => ({
+const mapInput = (batch: InputBatch, change: (steps: Steps) => Steps): InputBatch => ({
   ...batch,
   records: change(batch.records),
   trailers: change(batch.trailers),
@@ -104,7 +107,10 @@ const mapInput = (batch: Batch, change: (steps: Steps) => Steps): Batch => ({
  * 1. A record that names partition 2 moves to partition 0.
  * 2. A record whose key hashes to partition 2 is left out, together with the later steps of its entity.
  */
-function withEmptyPartition(batches: readonly Batch[], { definition, plan, facts }: PlannedService): readonly Batch[] {
+function withEmptyPartition(
+  batches: readonly InputBatch[],
+  { definition, plan, facts }: PlannedService,
+): readonly InputBatch[] {
   const records = new AddedRecords(plan, facts)
   const sends = allInputOf(batches).filter(step => step.f === 'send')
   const partitionCount = sends.map(send => records.partitionsOf(send)).find(count => count > 1)

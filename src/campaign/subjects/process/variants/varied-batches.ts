@@ -14,7 +14,7 @@ import { RECORDS_PER_ENTITY } from '../../../../service/variants/shared-entities
 import type { VariedService } from '../../../../service/variants/varied-service.ts'
 import type { CommandService } from '../../../../service/workload/command-workload.ts'
 import { allInputOf, BASELINE_BATCHES, generateBatches } from '../input-batches.ts'
-import type { Batch } from '../../../../plan/sweep/candidate.ts'
+import type { InputBatch } from '../../../../plan/sweep/candidate.ts'
 
 /** The number of records that a batch gets for every two feeds (input topics) or routes. They form two entities. */
 const RECORDS_PER_BATCH = 2 * RECORDS_PER_ENTITY
@@ -26,7 +26,7 @@ export function variedBatches(
   seed: string,
   experiments: number,
   conditions?: Conditions,
-): readonly Batch[] {
+): readonly InputBatch[] {
   const varied = service.varied!
   const { definition, input, variation } = varied
   const batches = generateBatches(service, seed, Math.min(experiments, MAX_EXPERIMENTS), conditions)
