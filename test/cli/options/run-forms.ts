@@ -118,7 +118,7 @@ export const RUN_FORMS: readonly Form[] = [
       ...varied('copier'),
       [
         `run copier --seed a --jobs 1 --faults none ${CONDITIONS}`,
-        { ...REPORTING, ...CONFIG_ACTS, '--faults deploy': /^PASS .* \(deploy\)/m, '--rounds 1': /^1 run: /m },
+        { ...REPORTING, ...CONFIG_ACTS, '--faults deploy': /^ +faults +deploy\b/m, '--rounds 1': /^1 run: /m },
       ],
       ['run copier --seed a --jobs 1 --faults none', { '--print-config': /"baseSeed"/ }],
     ],
