@@ -24,7 +24,7 @@ function filesOfCheck(name = '*'): string[] {
 
 const ALL = ['test/**/*.test.ts']
 const CHECKERS = testsIn('checkers', 'history')
-const SERVICE = testsIn('service', 'cli/init', 'workloads/user')
+const SERVICE = testsIn('service', 'init', 'workloads/user')
 const CLI = [...testsIn('cli', 'api', 'campaign', 'reports', 'released', 'scripts', 'bench'), 'test/*.test.ts']
 
 const PROJECTS: Record<string, ProjectConfig> = {

@@ -10,7 +10,7 @@
 import type { Task } from '../src/base/task.ts'
 import { US_PER_SECOND, msToUs } from '../src/base/time.ts'
 import { startServer } from '../src/kafka/broker/start-server.ts'
-import { Admin } from '../src/kafka/client/admin.ts'
+import { Admin } from '../src/kafka/client/admin/admin.ts'
 import { Consumer } from '../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG } from '../src/config/client.ts'
 import { DEFAULT_SERVER_CONFIG } from '../src/config/cluster.ts'

@@ -3,7 +3,7 @@
  * run the same plans in turn.
  */
 import { fileURLToPath } from 'node:url'
-import { defineService } from '../src/service/workload/define-service.ts'
+import { defineService } from '../src/service/hosting/workload/define-service.ts'
 import { defineWorkload } from '../workloads/user/define-workload.ts'
 import type { Workload } from '../workloads/contract.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../src/plan/generate-options.ts'

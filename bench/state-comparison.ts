@@ -1,7 +1,7 @@
 /** How the time of the state comparison grows with the number of rows. */
-import { comparedRows, learnModel } from '../src/service/baseline/sink-model.ts'
+import { comparedRows, learnModel } from '../src/service/verdict/baseline/sink-model.ts'
 import { Sinks } from '../src/service/definition/sinks.ts'
-import { stateOf } from '../src/service/observation/rows.ts'
+import { stateOf } from '../src/service/verdict/observation/rows.ts'
 import { sideEffectOfRow } from '../src/service/side-effects.ts'
 import { rowDifferences } from '../src/service/verdict/state/row-differences.ts'
 

@@ -1,6 +1,6 @@
 /**
  * Refuses a Node that `engines` of package.json does not admit. Not compiled and without imports, so that it runs
- * before the build, and before any module that such a Node cannot load. `src/base/require-node.ts` does this for the
+ * before the build, and before any module that such a Node cannot load. `src/base/runtime/require-node.ts` does this for the
  * library.
  */
 

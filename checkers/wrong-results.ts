@@ -1,5 +1,5 @@
 /** Finds the results in a history that do not have the type which a model or checker has declared. */
-import { shownValue } from '../src/base/shown-value.ts'
+import { shownValue } from '../src/base/text/shown-value.ts'
 import type { History, Json, Operation, Process } from '../src/history/operation.ts'
 import { isSame } from './identity.ts'
 import type { BuiltInResultType, ResultTypes } from './result-types.ts'

@@ -34,7 +34,7 @@ import { acceptingSetting, isUserAnomaly } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
 import { callEvidenceOf } from '../checkers/evidence/evidence.ts'
 import { callersOfHelper } from './callers.ts'
-import { shortened } from '../src/base/shortened.ts'
+import { shortened } from '../src/base/text/shortened.ts'
 
 export interface ReportSize {
   readonly operations: number

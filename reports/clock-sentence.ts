@@ -1,5 +1,5 @@
 /** Describes in one sentence the clock skew that a failure needs. */
-import { listed } from '../src/base/words.ts'
+import { listed } from '../src/base/text/words.ts'
 import type { NeededClocks, WrongClock } from '../src/config/wrong-clocks.ts'
 import type { FiredFault } from '../src/nemesis/injected-faults.ts'
 import { amountText } from '../src/plan/conditions/units.ts'

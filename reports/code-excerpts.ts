@@ -1,5 +1,5 @@
 /** Extracts the lines of the user's source code around each location that a run refers to, for the HTML report. */
-import { showInvisible } from '../src/base/plain-text.ts'
+import { showInvisible } from '../src/base/text/plain-text.ts'
 import { masked } from '../src/base/secrets/secrets.ts'
 import { type CodeExcerpts, placeOf } from './page/code-frame.ts'
 

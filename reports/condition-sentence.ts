@@ -2,7 +2,7 @@
  * Describes the conditions (such as a backlog) and the input variant under which a service failed, and the settings in
  * its definition that turn them off.
  */
-import { listed } from '../src/base/words.ts'
+import { listed } from '../src/base/text/words.ts'
 import { conditionEntries } from '../src/config/conditions.ts'
 import { describeVariant, variantOffLine } from '../src/config/variants.ts'
 import { describeConditions } from '../src/plan/conditions/describe-conditions.ts'

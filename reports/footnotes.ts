@@ -1,5 +1,5 @@
 /** The footnotes of the table of guarantees: the known issues of Kafka that can break the claim of a row. */
-import { count, listed } from '../src/base/words.ts'
+import { count, listed } from '../src/base/text/words.ts'
 import type { KindOfNeeds } from '../src/config/needs.ts'
 
 const HARMS = {

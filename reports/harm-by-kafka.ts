@@ -2,7 +2,7 @@
 import type { Cause, CauseCode } from '../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../checkers/contract.ts'
 import { serviceEvidence } from '../checkers/evidence/evidence.ts'
-import { listed } from '../src/base/words.ts'
+import { listed } from '../src/base/text/words.ts'
 import { kindOfNeeds, type NeededSetting, type Needs, needsText } from '../src/config/needs.ts'
 import type { VerdictSection } from './report-model.ts'
 

@@ -4,10 +4,10 @@
  */
 import { shownWithin } from './trace/words/phrases.ts'
 import type { RunColumns, SideBySide } from './report-model.ts'
-import { attemptText } from './story/attempts.ts'
-import { resultOf } from './story/compare-runs.ts'
-import type { FirstDifference } from './story/first-difference.ts'
-import type { ServiceAttempt } from './story/attempt-log.ts'
+import { attemptText } from './story/service/attempts.ts'
+import { resultOf } from './story/service/compare-runs.ts'
+import type { FirstDifference } from './story/service/first-difference.ts'
+import type { ServiceAttempt } from './story/service/attempt-log.ts'
 
 const MAX_COLUMNS = 4
 const MAX_ROWS = 40

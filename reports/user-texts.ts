@@ -1,5 +1,5 @@
 /** The texts of a run that come from the user's code or definition, which reports must show as they are. */
-import { messageOf } from '../src/base/log-message.ts'
+import { messageOf } from '../src/base/text/log-message.ts'
 import type { ObservationKind } from '../src/simulator/api/observation.ts'
 import type { ColumnarTrace } from '../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from './trace/timeline/timeline.ts'

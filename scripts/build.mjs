@@ -66,7 +66,7 @@ export function build(root) {
   for (const path of modules) cpSync(join(root, path), join(dist, path))
   for (const path of declarations) fixDeclarations(join(dist, path))
   const bundled = client.length === 0 ? 0 : run(join(root, CLIENT_BUNDLER))
-  const status = bundled === 0 ? run(join(dist, 'src/trial/write-build-id.js')) : bundled
+  const status = bundled === 0 ? run(join(dist, 'src/stored/write-build-id.js')) : bundled
   if (status === 0) writeFileSync(stamp, JSON.stringify({ input, output: outputOf(dist) }))
   return status ?? 1
 }

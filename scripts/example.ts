@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { ExitCode } from '../src/base/exit-code.ts'
-import { wrappedLine } from '../src/cli/wrap.ts'
+import { wrappedLine } from '../src/base/text/wrap.ts'
 import { runArguments } from '../src/cli/replay-command.ts'
 import { quote } from '../src/replay/shell-command.ts'
 

@@ -11,8 +11,8 @@ import { ROWS_BY_MODE, rowsToRun } from '../src/campaign/guarantees.ts'
 import { RowMeasurement } from '../src/campaign/measure-row.ts'
 import { storedPlans, withMechanism } from '../src/campaign/stored-plans.ts'
 import type { MetadataMode } from '../src/config/cluster.ts'
-import { encodeToken } from '../src/plan/token/token.ts'
-import { writeWhole } from '../src/replay/run-store/write-file.ts'
+import { encodeToken } from '../src/stored/tokens/token.ts'
+import { writeWhole } from '../src/base/files/write-file.ts'
 
 const FILE = fileURLToPath(new URL('../src/campaign/generated/guarantee-plans.ts', import.meta.url))
 const MODES = Object.keys(ROWS_BY_MODE) as MetadataMode[]

@@ -7,18 +7,18 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { Finding } from '../checkers/contract.ts'
 import { wholeNumber } from '../src/cli/suggest.ts'
-import { ISSUE_NEEDS } from '../src/config/known-issues/generated/needs.ts'
-import type { IssueNeeds } from '../src/config/known-issues/known-issue.ts'
-import { KNOWN_ISSUES, type KnownIssue } from '../src/config/known-issues/known-issues.ts'
+import { ISSUE_NEEDS } from '../src/catalogue/known-issues/generated/needs.ts'
+import type { IssueNeeds } from '../src/catalogue/known-issues/known-issue.ts'
+import { KNOWN_ISSUES, type KnownIssue } from '../src/catalogue/known-issues/known-issues.ts'
 import { KINDS_OF_NEEDS, kindOfNeeds, type Needs, needsText } from '../src/config/needs.ts'
 import { needsOf } from '../src/plan/needs.ts'
 import { runAttributed } from '../src/trial/attribution/attribute-findings.ts'
 import { isOfMonitor } from '../src/trial/confirm/same-finding.ts'
-import { readPlanFile } from '../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../src/stored/plans/plan-file.ts'
 import { shrinkFailure } from '../src/trial/shrink-failure.ts'
 import { findWorkload } from '../workloads/index.ts'
 
-const FILE = fileURLToPath(new URL('../src/config/known-issues/generated/needs.ts', import.meta.url))
+const FILE = fileURLToPath(new URL('../src/catalogue/known-issues/generated/needs.ts', import.meta.url))
 const { values, positionals: wanted } = parseArgs({
   allowPositionals: true,
   options: { budget: { type: 'string', default: '250' } },

@@ -1,8 +1,8 @@
 /** `kafka-trial`: what a user's own code may import. Everything else is free to change. */
 /// <reference types="node" preserve="true" />
-import './base/require-node.ts'
+import './base/runtime/require-node.ts'
 
-export { defineService } from './service/workload/define-service.ts'
+export { defineService } from './service/hosting/workload/define-service.ts'
 export type { ServiceCall } from '../workloads/user/scripts/service-calls.ts'
 export type {
   FedTopicDefinition,
@@ -33,16 +33,28 @@ export type {
   Seed,
   SeedRow,
   WrittenTopicDefinition,
-} from './service/feeds/definition.ts'
-export type { RequestDefinition, RequestHeaders } from './service/requests/definition.ts'
-export type { ApiDefinition, ApiInvocation, ApiOperation, ApiRequest, ApiResponse } from './service/api/definition.ts'
+} from './service/definition/feeds/definition.ts'
+export type { RequestDefinition, RequestHeaders } from './service/hosting/requests/definition.ts'
+export type {
+  ApiDefinition,
+  ApiInvocation,
+  ApiOperation,
+  ApiRequest,
+  ApiResponse,
+} from './service/hosting/api/definition.ts'
 export type { Consistency } from '../checkers/consistency/check-calls.ts'
 export type { SentRequest } from '../workloads/user/scripts/sent-request.ts'
 export type { ConditionOptions } from './config/conditions.ts'
-export type { BrokenKind, LateTopic, ServiceLimits } from './service/feeds/options.ts'
-export type { EntityDefinition, EntityStep, RecordStep, RequestStep, SampleStep } from './service/input/definition.ts'
-export { fromResponse } from './service/input/response-references.ts'
-export { uuidOf } from './service/feeds/uuid-of.ts'
+export type { BrokenKind, LateTopic, ServiceLimits } from './service/definition/feeds/options.ts'
+export type {
+  EntityDefinition,
+  EntityStep,
+  RecordStep,
+  RequestStep,
+  SampleStep,
+} from './service/definition/input/definition.ts'
+export { fromResponse } from './service/definition/input/response-references.ts'
+export { uuidOf } from './service/definition/feeds/uuid-of.ts'
 export { defineWorkload } from '../workloads/user/define-workload.ts'
 export type { WorkloadDefinition } from '../workloads/user/define-workload.ts'
 export { OperationFailed } from '../workloads/user/operations/definition.ts'
@@ -52,7 +64,7 @@ export type {
   Invocation,
   Invoke,
 } from '../workloads/user/operations/definition.ts'
-export type { ModuleContext } from './service/operations/definition.ts'
+export type { ModuleContext } from './service/hosting/operations/definition.ts'
 export type { OperationStats } from './history/operation-stats.ts'
 export type { ClusterDefinition } from '../workloads/user/given-cluster.ts'
 export type { ClusterFacts } from './config/described-cluster.ts'
@@ -73,8 +85,8 @@ export type { AsyncConsumer, AsyncRebalanceListener, RecordHandler } from '../wo
 export type { ConsumedRecord } from '../workloads/user/scripts/consumed-record.ts'
 export type { AsyncShareConsumer, SharedRecord } from '../workloads/user/scripts/async-share-consumer.ts'
 export type { AsyncProducer, RecordToSend } from '../workloads/user/scripts/async-producer.ts'
-export type { DatabaseTransaction } from '../workloads/clients/external-database.ts'
-export type { SqlRow, SqlTransaction, SqlValue } from '../workloads/clients/sql-database.ts'
+export type { DatabaseTransaction } from '../workloads/clients/databases/external-database.ts'
+export type { SqlRow, SqlTransaction, SqlValue } from '../workloads/clients/databases/sql-database.ts'
 export type { OpenOperation, Workload } from '../workloads/contract.ts'
 export { defineConfig } from './trial/input/load-config.ts'
 export type { TrialConfig } from './trial/input/load-config.ts'

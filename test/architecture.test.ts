@@ -60,6 +60,13 @@ describe('the folders', () => {
       expect(imports.filter(({ from, to }) => isIn(from, folders) && isIn(to, mustNotImport))).toEqual([])
     })
 
+  it('have few enough files side by side to be read as a list', () => {
+    const MAX_FILES = 33
+    const folders = sources.map(path => dirname(path))
+    const crowded = [...new Set(folders)].filter(folder => folders.filter(other => other === folder).length > MAX_FILES)
+    expect(crowded).toEqual([])
+  })
+
   it('are drawn in the same layers on the architecture page', () => {
     const page = readFileSync(join(ROOT, 'docs/internals/architecture.md'), 'utf8')
     expect([...page.matchAll(/^│ (.+?) +│/gm)].map(([, layer]) => layer!.split(', '))).toEqual(LAYERS)
@@ -72,10 +79,10 @@ describe('a file', () => {
   const CATALOGUES = [
     'checkers/catalogue/',
     'src/campaign/guarantee-rows.ts',
-    'src/config/broker-configs.ts',
-    'src/config/defects/',
-    'src/config/known-issues/known-issues.ts',
-    'src/plan/token/typical-settings.ts',
+    'src/config/settings/broker-configs.ts',
+    'src/catalogue/defects/',
+    'src/catalogue/known-issues/known-issues.ts',
+    'src/stored/tokens/typical-settings.ts',
   ]
   const WIDE = 140
   /** Links and templates may be wide: of 1 000 lines this many. */
@@ -108,7 +115,8 @@ describe('a file', () => {
 it('no two files export a type of the same name', () => {
   // Service testing wraps databases and parts of Node, each with its own `Connection`, `Statement` or `Session`.
   const checked = files.filter(
-    path => !/^(?:src\/service|src\/campaign\/subjects\/process|src\/cli\/init|bench|examples)\//.test(path),
+    path =>
+      !/^(?:src\/service|src\/(?:campaign\/subjects|trial)\/process|src\/(?:cli\/)?init|bench|examples)\//.test(path),
   )
   const declaration = /^export (?:abstract )?(?:type|interface|class) (\w+)/gm
   const filesByName = new Map<string, string[]>()

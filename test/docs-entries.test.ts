@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { entryOf } from '../checkers/catalogue/cause-entries.ts'
 import { type CauseCode, MISTAKES } from '../checkers/catalogue/mistakes.ts'
-import { verdictHtml } from '../reports/page/verdict-html.ts'
+import { verdictHtml } from '../reports/page/sections/verdict-html.ts'
 import { summaryMarkdown, terminalDigest } from '../reports/text/terminal-digest.ts'
 import { exists, markdownFiles, readPage } from '../scripts/docs/markdown.ts'
 import { retiredTermsIn } from '../scripts/docs/retired-terms.ts'

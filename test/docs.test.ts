@@ -22,7 +22,7 @@ import { SCENES } from './real-kafka/index.ts'
 import { brokenLinks, codeBlocks, exists, linksOf, markdownFiles, readPage, ROOT } from '../scripts/docs/markdown.ts'
 import { stalePages } from '../scripts/docs/reference.ts'
 import { REPORTER_NAMES } from '../src/cli/reporters/index.ts'
-import { KNOWN_ISSUES } from '../src/config/known-issues/known-issues.ts'
+import { KNOWN_ISSUES } from '../src/catalogue/known-issues/known-issues.ts'
 import { trial } from './cli/run-cli.ts'
 import { LONG } from './long.ts'
 

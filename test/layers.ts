@@ -4,6 +4,7 @@
 export const LAYERS: readonly (readonly string[])[] = [
   ['api'],
   ['cli', 'index.ts'],
+  ['init'],
   ['campaign'],
   ['replay'],
   ['trial'],
@@ -11,11 +12,13 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['service'],
   ['backend', 'register.ts'],
   ['workloads', 'reports'],
+  ['formats'],
   ['definition'],
   ['checkers', 'plan'],
   ['nemesis'],
   ['kafka'],
   ['simulator'],
+  ['catalogue'],
   ['config', 'history'],
   ['base'],
 ]
@@ -49,8 +52,8 @@ export const RULES: readonly Rule[] = [
   },
   {
     name: 'the verdict on a service does not depend on its runtime',
-    folders: ['service/verdict', 'service/baseline', 'service/observation', 'service/traffic'],
-    mustNotImport: ['service/runtime/node', 'service/runtime/process', 'service/databases', 'service/workload'],
+    folders: ['service/verdict', 'service/hosting/traffic'],
+    mustNotImport: ['service/hosting/node', 'service/hosting/process', 'service/databases', 'service/hosting/workload'],
   },
   {
     name: 'only the code that starts a simulation uses its kernel, and all other code uses `simulator/api`',
@@ -66,17 +69,12 @@ export const RULES: readonly Rule[] = [
       'plan',
       'checkers',
       'backend/simulated',
-      'service/runtime/node',
+      'service/hosting/node',
       'trial',
       '!trial/confirm',
+      '!trial/process',
     ],
-    mustNotImport: [
-      'backend/kafka',
-      'backend/running',
-      'backend/processes',
-      'service/runtime/process',
-      'config/formats',
-    ],
+    mustNotImport: ['backend/kafka', 'backend/running', 'backend/processes', 'service/hosting/process', 'formats'],
   },
   {
     name: 'the cluster, the nemesis and the interface of the simulator do not read the trace',
@@ -89,19 +87,13 @@ export const RULES: readonly Rule[] = [
     mustNotImport: ['reports', '!reports/trace', 'checkers', 'nemesis', 'plan', '!plan/shrink/describe-choice.ts'],
   },
   {
-    name: 'settings do not depend on the readers of files',
-    folders: ['config', '!config/formats'],
-    mustNotImport: ['config/formats'],
-  },
-  {
     name: 'subjects and `init` do not depend on the campaigns and commands that use them',
-    folders: ['campaign/subjects', 'cli/init'],
-    mustNotImport: ['campaign', '!campaign/subjects', 'cli/commands', 'simulator/kernel'],
+    folders: ['campaign/subjects', 'init'],
+    mustNotImport: ['campaign', '!campaign/subjects', 'simulator/kernel'],
   },
   {
     name: 'the exports for Vitest depend on no command and on no other entry point',
     folders: ['api/vitest'],
-    // The summary is only text, which a test prints as the terminal does.
-    mustNotImport: ['api/commonjs', 'cli', '!cli/run/campaign-summary.ts', 'index.ts', 'register.ts'],
+    mustNotImport: ['api/commonjs', 'cli', 'index.ts', 'register.ts'],
   },
 ]

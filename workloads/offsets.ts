@@ -5,8 +5,8 @@
  */
 import fc, { type Arbitrary } from 'fast-check'
 import type { Task } from '../src/base/task.ts'
-import { partitionName } from '../src/base/partition-name.ts'
-import { Admin } from '../src/kafka/client/admin.ts'
+import { partitionName } from '../src/base/names/partition-name.ts'
+import { Admin } from '../src/kafka/client/admin/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../src/config/client.ts'
 import {
   ADMINISTRATOR_HOST,

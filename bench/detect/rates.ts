@@ -2,7 +2,7 @@
  * Measures detections per processor second of several builds. The builds take turns in small batches, so that a noisy
  * machine affects all alike. Saved batches do not run again.
  */
-import type { DefectId } from '../../src/config/defects.ts'
+import type { DefectId } from '../../src/catalogue/defects.ts'
 import type { MeasuredBuild } from './measured-build.ts'
 import { sumOf } from './processor-time.ts'
 import type { SavedResults } from './saved-results.ts'

@@ -5,7 +5,7 @@
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { reasonOf } from '../../src/replay/run-store/write-file.ts'
+import { reasonOf } from '../../src/base/files/write-file.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 
 /** Says what was measured, and under which conditions. */

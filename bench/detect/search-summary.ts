@@ -1,5 +1,5 @@
 /** Words for the results of searches: a line for each defect, and the figures by which builds are compared. */
-import type { Defect } from '../../src/config/defects.ts'
+import type { Defect } from '../../src/catalogue/defects.ts'
 import { sumOf } from './processor-time.ts'
 import { median, type Row, type SearchResult } from './searches.ts'
 

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { DefectId } from '../../src/config/defects.ts'
+import type { DefectId } from '../../src/catalogue/defects.ts'
 import type { TrialSummary } from '../../src/campaign/subjects/trial-summary.ts'
 import { processorSeconds } from './processor-time.ts'
 

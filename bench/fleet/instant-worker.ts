@@ -10,7 +10,7 @@ import { parseRedisUrl, RedisConnection } from '../../src/campaign/fleet/redis.t
 import type { BatchRunner } from '../../src/campaign/fleet/trial-processes.ts'
 import { jobOf } from '../../src/campaign/subjects/simulation/jobs.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import { buildId } from '../../src/trial/build-id.ts'
+import { buildId } from '../../src/stored/build-id.ts'
 import type { InstantWorker } from './local-fleet.ts'
 
 const {

@@ -1,5 +1,5 @@
 /** What the rules for clients know of each client from its requests, and the form in which they report. */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { Micros } from '../../src/base/time.ts'
 import { OWN_SOFTWARE } from '../../src/config/client.ts'
 import type { Exchange } from '../../src/simulator/api/exchange.ts'

@@ -2,7 +2,7 @@
  * A library may fetch from a wrong offset and discard what it gets, as kafkajs does while a batch is in work. Under
  * `trial client` its deliveries are known, so a jump counts only if the deliveries follow it.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { entry } from '../invariants/rules/watch.ts'
 import type { BrokenRule, ClientWire, ReportRule } from './client-wire.ts'
 

@@ -2,7 +2,7 @@
  * The offsets in a transaction come from the owner of their partition. Otherwise the former and the new owner can both
  * commit the results of one record. A coordinator refuses the former owner only if the request names its member id.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { decodeAssignment } from '../../src/kafka/protocol/consumer-protocol.ts'
 import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
 import { type Answered, type Asked, entry } from '../invariants/rules/watch.ts'

@@ -6,7 +6,7 @@
  * A library may fetch ahead and discard records, so only its confirmed commits show what it has delivered. A
  * reference consumer fetches a partition only when it has delivered all earlier records, but such a fetch may be late.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
 import type { FetchRequest, FetchResponsePartitionData } from '../../src/kafka/protocol/generated/types.ts'
 import { batchPositions, nextOffsetOf } from '../../src/kafka/protocol/records/record-batch.ts'

@@ -22,7 +22,7 @@ import { type QueueMessage, QueueHistory } from './queue-history.ts'
 import { coded } from '../verdict.ts'
 import { QUEUE_RESULTS, STORED_VALUES } from '../result-types.ts'
 import { canHaveTaken } from './missing-messages.ts'
-import { count } from '../../src/base/words.ts'
+import { count } from '../../src/base/text/words.ts'
 
 export interface QueueOptions {
   /** At-least-once delivery: a message may come out more than once. */

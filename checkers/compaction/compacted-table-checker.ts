@@ -18,7 +18,7 @@
 import type { History, Json } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult } from '../contract.ts'
 import { FindingCollector } from '../finding-collector.ts'
-import { logStartOf } from '../kafka-log/find-loss.ts'
+import { logStartOf } from '../kafka-log/anomalies/find-loss.ts'
 import { Scan } from '../kafka-log/scan.ts'
 import type { SendRecord } from '../kafka-log/send-table.ts'
 import { Story } from '../kafka-log/story.ts'

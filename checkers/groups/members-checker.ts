@@ -9,7 +9,7 @@
  *   assign, revoke   {group, member, partitions}   the member begins or ends to own them
  *   delete-topic  {topic}   partitions of this topic are no longer checked: one name may stand for two partitions
  */
-import { duration } from '../../src/base/words.ts'
+import { duration } from '../../src/base/text/words.ts'
 import type { History, Json, Operation, Process } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult, ExplanationStep } from '../contract.ts'
 import { FindingCollector } from '../finding-collector.ts'

@@ -7,7 +7,7 @@
  * another controller takes over, registrations that no broker has acted upon may never have been committed, so they are
  * forgotten until the partition changes again. In ZooKeeper mode registrations are the committed `state` znodes instead.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { MetadataMode, ServerSpec } from '../../src/config/cluster.ts'
 import type { Observation, ObservationOf } from '../../src/simulator/api/observation.ts'
 import {

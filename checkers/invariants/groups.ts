@@ -12,7 +12,7 @@
  * loads two owners (ConsumerGroup#addPartitionEpochs). This is permitted only for the state that a coordinator loads,
  * and only if the configuration has permitted the loss that made the replicas differ (`LossesAfterCompaction`).
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'

@@ -8,7 +8,7 @@
  *
  * Kafka never repairs this, because a follower only fetches from the end of its log (UnifiedLog#truncateTo).
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import type { ObservedStep } from './partition-shadow.ts'

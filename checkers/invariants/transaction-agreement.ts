@@ -13,7 +13,7 @@
  *
  * A state of a coordinator counts once its record is acknowledged, or once the next coordinator has loaded the record.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { US_PER_SECOND } from '../../src/base/time.ts'
 import type { ObservationOf } from '../../src/simulator/api/observation.ts'
 import { OperatorAborts } from '../operator-aborts.ts'

@@ -2,7 +2,7 @@
  * The harms of each known issue of Kafka: the anomalies that it can cause, the rules that it can break, and how a run
  * shows that it did. It explains no other finding (known-issues.ts).
  */
-import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'
 import {
   onAbortedRecords,
   onBatchOutOfOrder,

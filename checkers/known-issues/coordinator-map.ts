@@ -3,7 +3,7 @@
  * in an internal topic concerns only the subjects whose coordinator has its log there.
  */
 import { partitionForId } from '../../src/base/java-hash.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { type Detectors, type InPartition, keyOf } from './detector.ts'
 import type { Subjects } from './subjects.ts'
 

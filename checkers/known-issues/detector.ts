@@ -5,8 +5,8 @@
  * Some observations name a known issue. The code under test publishes them, and a new bug nearby would publish them
  * too, so they only say where to look. The detector verifies the precondition of the issue from other observations.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
-import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
+import type { KnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'
 import type { ObservationKind, ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { Harm } from './harms.ts'
 import type { OffsetRange } from './offset-range.ts'

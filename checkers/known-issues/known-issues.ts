@@ -10,7 +10,7 @@
  * then confirms it by a run with the fix (src/trial/attribution/attribute-findings.ts).
  */
 import type { MetadataMode } from '../../src/config/cluster.ts'
-import { KNOWN_ISSUES, type KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import { KNOWN_ISSUES, type KnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'
 import { belongsTo } from '../../src/config/metadata-modes.ts'
 import { canLoseCommitted, harmsOf, losesCommitted } from './consequences.ts'
 import type { Harm } from './harms.ts'

@@ -1,29 +1,29 @@
 /** Records the mechanisms of known issues (known-issues.ts) that nodes report while a trial runs. */
 import type { Observation, ObservationKind, Observer } from '../../src/simulator/api/observation.ts'
-import { brokerEpochMechanisms } from './broker-epoch-mechanisms.ts'
-import { controllerMechanisms, lateRegistrations } from './controller-mechanisms.ts'
+import { brokerEpochMechanisms } from './detectors/broker-epoch-mechanisms.ts'
+import { controllerMechanisms, lateRegistrations } from './detectors/controller-mechanisms.ts'
 import type { AnyDetector, Detection, Detectors } from './detector.ts'
-import { ensembleMechanisms } from './ensemble-mechanisms.ts'
+import { ensembleMechanisms } from './detectors/ensemble-mechanisms.ts'
 import { FileTimes } from './file-times.ts'
-import { groupMechanisms } from './group-mechanisms.ts'
-import { loadMechanisms } from './load-mechanisms.ts'
-import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechanisms.ts'
+import { groupMechanisms } from './detectors/group-mechanisms.ts'
+import { loadMechanisms } from './detectors/load-mechanisms.ts'
+import { cleanerMechanisms, indexMechanisms, logMechanisms } from './detectors/log-mechanisms.ts'
 import { type Mechanism, Mechanisms } from './mechanisms.ts'
 import { MinIsrChanges } from './min-isr-changes.ts'
 import { PartitionRegistrations } from './partition-registrations.ts'
-import { producerMechanisms } from './producer-mechanisms.ts'
-import { quorumMechanisms } from './quorum-mechanisms.ts'
-import { readerMechanisms } from './reader-mechanisms.ts'
+import { producerMechanisms } from './detectors/producer-mechanisms.ts'
+import { quorumMechanisms } from './detectors/quorum-mechanisms.ts'
+import { readerMechanisms } from './detectors/reader-mechanisms.ts'
 import { RecordLosses } from './record-losses.ts'
 import { ReplicaStates } from './replica-states.ts'
-import { replicationMechanisms, watermarkMechanisms } from './replication-mechanisms.ts'
-import { transactionMechanisms } from './transaction-mechanisms.ts'
+import { replicationMechanisms, watermarkMechanisms } from './detectors/replication-mechanisms.ts'
+import { transactionMechanisms } from './detectors/transaction-mechanisms.ts'
 import {
   lastReplicaMechanisms,
   lateRequestMechanisms,
   staleConfigMechanisms,
   zookeeperMechanisms,
-} from './zookeeper-mechanisms.ts'
+} from './detectors/zookeeper-mechanisms.ts'
 
 /** An observer for every trial, so it must be cheap: it does only a few steps for each appended batch. */
 export class MechanismRecorder implements Observer {

@@ -2,7 +2,7 @@
  * What a finding is about, and since when it holds. A known issue of Kafka can explain a finding only if its mechanism
  * touched one of these subjects before that time.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { TopicSpec } from '../../src/config/workload.ts'
 import type { Finding } from '../contract.ts'
 import { evidenceOf } from '../evidence/evidence.ts'

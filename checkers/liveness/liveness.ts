@@ -6,7 +6,7 @@
  * What stays broken on purpose is allowed: replicas on machines that do not run, partitions without an electable
  * running replica, and a drain that waits only for transactions that lost their markers in an unclean election.
  */
-import { listed } from '../../src/base/words.ts'
+import { listed } from '../../src/base/text/words.ts'
 import type { CheckResult } from '../contract.ts'
 import type { Unrecovered } from '../evidence/of-monitors.ts'
 import { FindingCollector } from '../finding-collector.ts'

@@ -8,7 +8,7 @@
  * was written after the election by a deposed leader that does not know of its successor, and committed by the replicas
  * that still follow the deposed leader.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { Observation, Observer } from '../../src/simulator/api/observation.ts'
 
 interface Transaction {

@@ -1,5 +1,5 @@
 /** Reads the object or list in a text. Undefined: the text is none, or is no JSON. */
-import { parseExactly } from '../../src/base/exact-json.ts'
+import { parseExactly } from '../../src/base/files/exact-json.ts'
 
 const OPENING = /^\s*[{[]/
 /** A schema registry's serializers write a zero byte and the four bytes of the schema's id before the data. */

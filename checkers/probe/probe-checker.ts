@@ -1,5 +1,5 @@
 /** Reports stopped writes, lost topics, and losses in the internal topics. `kafka-log` finds other lost records. */
-import { duration } from '../../src/base/words.ts'
+import { duration } from '../../src/base/text/words.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Checker, ExplanationStep } from '../contract.ts'
 import { type FindingBody, FindingCollector } from '../finding-collector.ts'

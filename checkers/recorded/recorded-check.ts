@@ -3,7 +3,7 @@
  * merges their results. The history stays in memory only if a checker or the caller needs all of it at once.
  */
 import { TrialError } from '../../src/base/trial-error.ts'
-import { count, listed } from '../../src/base/words.ts'
+import { count, listed } from '../../src/base/text/words.ts'
 import type { HistoryReader } from '../../src/history/history-reader.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import { mergeVerdicts } from '../compose.ts'

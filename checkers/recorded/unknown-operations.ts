@@ -2,7 +2,7 @@
  * Finds the operations of clients that no selected checker knows. Many are harmless, such as Jepsen's `crash`, so they
  * are only named. One that looks like a misspelled read or write makes a valid result unknown.
  */
-import { shortened } from '../../src/base/shortened.ts'
+import { shortened } from '../../src/base/text/shortened.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import { OPERATION_ROLES, type OperationRoles } from './operation-roles.ts'
 import { partsOf } from './reads-and-writes.ts'

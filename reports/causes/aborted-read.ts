@@ -1,8 +1,8 @@
 /** Detects a service that fetched with read_uncommitted and received a record of an aborted transaction. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { reportedIds } from '../story/finding-fields.ts'
-import { isAborted, leaderAppends } from '../story/leader-appends.ts'
-import { attemptLog } from '../story/attempt-log.ts'
+import { isAborted, leaderAppends } from '../story/cluster/leader-appends.ts'
+import { attemptLog } from '../story/service/attempt-log.ts'
 import { claim } from './proofs.ts'
 import { type Detector, recordFields, type DetectorContext } from './detector.ts'
 

@@ -2,7 +2,7 @@
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { AccountEvidence } from '../../checkers/evidence/of-services.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import type { Detector, DetectorContext } from './detector.ts'
 import { claim, type ProvingEvent } from './proofs.ts'

@@ -6,7 +6,7 @@ import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { refines } from '../../checkers/catalogue/refinements.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { FoundCause } from './detector.ts'
-import { topicOf } from './unread-topics.ts'
+import { topicOf } from './stalls/unread-topics.ts'
 
 /** @param isStall whether the service has stalled. Then each partition or topic may have its own cause. */
 export function chooseClaims(claims: readonly FoundCause[], isStall: boolean): readonly FoundCause[] {

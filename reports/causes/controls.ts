@@ -1,7 +1,7 @@
 /** Defines the control runs with which a detector decides between causes that look alike in a single run. */
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { SentInput } from '../story/input-steps.ts'
-import { type Attempt, hasSucceeded } from '../story/attempts.ts'
+import { type Attempt, hasSucceeded } from '../story/service/attempts.ts'
 
 /** How a control run differs from the trial. */
 export type Control =

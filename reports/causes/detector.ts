@@ -3,11 +3,11 @@
  */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { FaultSpan, Timeline } from '../trace/timeline/timeline.ts'
-import type { RecordActivity, ServiceRun } from '../story/service-run.ts'
+import type { RecordActivity, ServiceRun } from '../story/service/service-run.ts'
 import type { StoryStep } from '../story/story.ts'
 import { type TracedEvent, idsIn } from '../story/observed-events.ts'
-import type { Attempt } from '../story/attempts.ts'
-import type { FirstDifference } from '../story/first-difference.ts'
+import type { Attempt } from '../story/service/attempts.ts'
+import type { FirstDifference } from '../story/service/first-difference.ts'
 import type { AskControl } from './controls.ts'
 import type { Trail } from '../chain/trails.ts'
 

@@ -1,9 +1,9 @@
 /** Words the statements and results that a cause quotes. Long ones are shortened, because the story shows them. */
 import { shownWithin } from '../trace/words/phrases.ts'
-import { resultOf } from '../story/compare-runs.ts'
-import { verbOf } from '../story/service-queries.ts'
-import type { ServiceAttempt } from '../story/attempt-log.ts'
-import { sinksWritten } from '../story/row-match.ts'
+import { resultOf } from '../story/service/compare-runs.ts'
+import { verbOf } from '../story/service/service-queries.ts'
+import type { ServiceAttempt } from '../story/service/attempt-log.ts'
+import { sinksWritten } from '../story/service/row-match.ts'
 
 const LONGEST = 140
 

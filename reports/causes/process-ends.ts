@@ -1,8 +1,8 @@
 /** Finds how a process of the service ended, and whether it dropped pending work at a SIGTERM. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { killedBy } from '../../src/base/exit-reason.ts'
-import { duration, listed } from '../../src/base/words.ts'
-import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-run.ts'
+import { duration, listed } from '../../src/base/text/words.ts'
+import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service/service-run.ts'
 import { type TracedEvent, observedEvents, type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 
 export interface ProcessEnd extends TracedEvent<'process-stopped'> {

@@ -5,12 +5,12 @@
 import type { Finding } from '../../checkers/contract.ts'
 import { serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
-import { GeneratedIds } from '../../src/base/generated-ids.ts'
-import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
-import { count } from '../../src/base/words.ts'
-import { type Attempt, attemptsIn, hasSucceeded } from '../story/attempts.ts'
-import type { ServiceRun } from '../story/service-run.ts'
-import { type StoredCopy, copiesOf } from '../story/stored-copies.ts'
+import { GeneratedIds } from '../../src/base/names/generated-ids.ts'
+import { isSameSink, sinkName } from '../../src/base/names/sink-name.ts'
+import { count } from '../../src/base/text/words.ts'
+import { type Attempt, attemptsIn, hasSucceeded } from '../story/service/attempts.ts'
+import type { ServiceRun } from '../story/service/service-run.ts'
+import { type StoredCopy, copiesOf } from '../story/cluster/stored-copies.ts'
 import { observedEvents } from '../story/observed-events.ts'
 
 export interface ProgramAtFault {

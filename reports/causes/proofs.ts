@@ -2,10 +2,10 @@
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { faultBegunIn } from '../trace/timeline/event-codes.ts'
 import type { FaultSpan } from '../trace/timeline/timeline.ts'
-import { type ServiceCommit, commitOf } from '../story/service-commits.ts'
+import { type ServiceCommit, commitOf } from '../story/service/service-commits.ts'
 import type { FoundCause, DetectorContext } from './detector.ts'
-import type { InputDelivery } from '../story/deliveries.ts'
-import type { ServiceAttempt } from '../story/attempt-log.ts'
+import type { InputDelivery } from '../story/service/deliveries.ts'
+import type { ServiceAttempt } from '../story/service/attempt-log.ts'
 
 /**
  * Returns whether the run records lines of the service's source code, which a run of real processes does not. Only then

@@ -1,8 +1,8 @@
 /** Finds in which order a service writes and commits for the records that it has not lost. */
-import { partitionName } from '../../src/base/partition-name.ts'
-import { requestedCommits } from '../story/requested-commits.ts'
-import type { Attempt } from '../story/attempts.ts'
-import type { RecordActivity } from '../story/service-run.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
+import { requestedCommits } from '../story/service/requested-commits.ts'
+import type { Attempt } from '../story/service/attempts.ts'
+import type { RecordActivity } from '../story/service/service-run.ts'
 import { type TracedEvent, isSameProcess } from '../story/observed-events.ts'
 import { inputAt, type DetectorContext } from './detector.ts'
 

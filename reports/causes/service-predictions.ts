@@ -3,12 +3,12 @@
  * are listed here infer a mistake from events that another mistake can produce too.
  */
 import { type Cause, type CauseCode, losesWork } from '../../checkers/catalogue/mistakes.ts'
-import { hasSucceeded } from '../story/attempts.ts'
-import { touchesSink } from '../story/row-match.ts'
-import { isDelete, isInsert } from '../story/service-queries.ts'
+import { hasSucceeded } from '../story/service/attempts.ts'
+import { touchesSink } from '../story/service/row-match.ts'
+import { isDelete, isInsert } from '../story/service/service-queries.ts'
 import { observedEvents, isSameProcess } from '../story/observed-events.ts'
-import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../story/attempt-log.ts'
-import { isRelayed } from './relays.ts'
+import { mayHaveWritten, type ServiceAttempt, attemptLog, soleInputOf } from '../story/service/attempt-log.ts'
+import { isRelayed } from './losses/relays.ts'
 import type { DetectorContext } from './detector.ts'
 
 /** Returns false if the trace or a control run shows otherwise. */

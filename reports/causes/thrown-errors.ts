@@ -3,9 +3,9 @@
  * kafkajs and NestJS, and do not depend on the user's own messages.
  */
 import { CLEAN_EXIT } from '../../src/base/exit-reason.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
-import { loggedErrors } from '../story/service-failures.ts'
+import { loggedErrors } from '../story/service/service-failures.ts'
 import { observedEvents, type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 import type { DetectorContext } from './detector.ts'
 

@@ -1,11 +1,11 @@
 /** Detects an output that a service sent from within a database transaction which it then did not commit. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { builtInEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
-import { attemptText } from '../story/attempts.ts'
+import { attemptText } from '../story/service/attempts.ts'
 import { reportsDuplicate } from '../story/finding-fields.ts'
-import { attemptsOnRow, touchesSink } from '../story/row-match.ts'
-import { changesNothing, isCommit } from '../story/service-queries.ts'
-import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
+import { attemptsOnRow, touchesSink } from '../story/service/row-match.ts'
+import { changesNothing, isCommit } from '../story/service/service-queries.ts'
+import { mayHaveWritten, type ServiceAttempt, attemptLog } from '../story/service/attempt-log.ts'
 import { claim, transactionEnd } from './proofs.ts'
 import type { Detector, DetectorContext } from './detector.ts'
 

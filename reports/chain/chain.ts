@@ -3,8 +3,8 @@
  * requests that wrote their records or rows, and to the operations or inputs that made those requests.
  */
 import type { Json } from '../../src/history/operation.ts'
-import { commitAfter } from '../story/service-commits.ts'
-import type { ServiceRun } from '../story/service-run.ts'
+import { commitAfter } from '../story/service/service-commits.ts'
+import type { ServiceRun } from '../story/service/service-run.ts'
 import { type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 import { type Effect, effectsOf, isAcknowledged, isOfSession, isRequest, isWrite, mayHaveWritten } from './effects.ts'
 import { appendedBy, isMistakenForDuplicate } from './sends.ts'

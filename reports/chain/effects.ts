@@ -3,13 +3,13 @@
  * HTTP calls with their outcomes, and fetches. A chain is a selection of these effects.
  */
 import { groupBy } from '../../src/base/group-by.ts'
-import { hostOf, isSameSink, sinkName } from '../../src/base/sink-name.ts'
+import { hostOf, isSameSink, sinkName } from '../../src/base/names/sink-name.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import { isControl, isInsert, isRelativeChange, sinksOf, readsFrom } from '../story/service-queries.ts'
-import type { AppendedRecord } from '../story/leader-appends.ts'
+import { isControl, isInsert, isRelativeChange, sinksOf, readsFrom } from '../story/service/service-queries.ts'
+import type { AppendedRecord } from '../story/cluster/leader-appends.ts'
 import { type EventOfProcess, observedEvents } from '../story/observed-events.ts'
-import { type ObservedRun, type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
+import { type ObservedRun, type ServiceAttempt, attemptLog } from '../story/service/attempt-log.ts'
 import { fetchesIn } from './fetches.ts'
 import { type Send, sendsIn } from './sends.ts'
 

@@ -3,11 +3,11 @@
  * identify a record: a log may reuse it after a truncation, and a deposed leader may append another record there.
  */
 import { groupBy } from '../../src/base/group-by.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { baseOffsetOf, batchPositions, crcOf } from '../../src/kafka/protocol/records/record-batch.ts'
-import type { ObservedRun } from '../story/attempt-log.ts'
+import type { ObservedRun } from '../story/service/attempt-log.ts'
 import { isHarness } from '../story/host-names.ts'
-import { type AppendedRecord, replicasWith } from '../story/leader-appends.ts'
+import { type AppendedRecord, replicasWith } from '../story/cluster/leader-appends.ts'
 import { observedEvents } from '../story/observed-events.ts'
 import { isSameBatch } from '../trace/timeline/same-batch.ts'
 import type { BatchCell } from '../trace/timeline/timeline.ts'

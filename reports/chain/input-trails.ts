@@ -1,7 +1,7 @@
 /** Follows the records and HTTP requests that the trial has sent to a service. */
-import type { ServiceRun } from '../story/service-run.ts'
+import type { ServiceRun } from '../story/service/service-run.ts'
 import { idsIn } from '../story/observed-events.ts'
-import { type ServiceAttempt, attemptLog } from '../story/attempt-log.ts'
+import { type ServiceAttempt, attemptLog } from '../story/service/attempt-log.ts'
 import { effectsOf, type UserRequest } from './effects.ts'
 import { type Origin, type Trail, trailsOf } from './trails.ts'
 

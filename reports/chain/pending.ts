@@ -1,5 +1,5 @@
 /** Finds the requests for whose responses a process is still waiting when its trial gives up. */
-import type { ServiceRun } from '../story/service-run.ts'
+import type { ServiceRun } from '../story/service/service-run.ts'
 import { type EventOfProcess, isSameProcess } from '../story/observed-events.ts'
 import { effectsOf, isRequest, type UserRequest } from './effects.ts'
 

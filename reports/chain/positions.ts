@@ -1,8 +1,8 @@
 /** Finds the records of a chain that a reader's process never got, and where that process began to read instead. */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { msToUs } from '../../src/base/time.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
-import type { ServiceRun } from '../story/service-run.ts'
+import type { ServiceRun } from '../story/service/service-run.ts'
 import { type EventOfProcess, observedEvents, isSameProcess } from '../story/observed-events.ts'
 import { isInProcessOf } from './chain.ts'
 import { type Effect, effectsOf, type Fetch } from './effects.ts'

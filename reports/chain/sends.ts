@@ -1,14 +1,14 @@
 /** Lists the sends of the user's processes, each with what the broker did with it. */
 import { groupBy } from '../../src/base/group-by.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { crcOf } from '../../src/kafka/protocol/records/record-batch.ts'
-import { sinkName } from '../../src/base/sink-name.ts'
+import { sinkName } from '../../src/base/names/sink-name.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
-import { hasSucceeded } from '../story/attempts.ts'
-import { type AppendedRecord, leaderAppends, topicOf } from '../story/leader-appends.ts'
-import { outcomeOfAppend } from '../story/stored-copies.ts'
+import { hasSucceeded } from '../story/service/attempts.ts'
+import { type AppendedRecord, leaderAppends, topicOf } from '../story/cluster/leader-appends.ts'
+import { outcomeOfAppend } from '../story/cluster/stored-copies.ts'
 import { type EventOfProcess, type TracedEvent, observedEvents, isSameProcess } from '../story/observed-events.ts'
-import { type ObservedRun, attemptLog } from '../story/attempt-log.ts'
+import { type ObservedRun, attemptLog } from '../story/service/attempt-log.ts'
 import type { UserRequest } from './effects.ts'
 
 /** What a leader did with a batch. */

@@ -3,8 +3,8 @@
  * that changed a partition, group, table or endpoint that it uses, and the faults that hit one of these.
  */
 import type { Finding } from '../../checkers/contract.ts'
-import { databaseOn } from '../../src/base/database-titles.ts'
-import { hostOf } from '../../src/base/sink-name.ts'
+import { databaseOn } from '../../src/base/names/database-titles.ts'
+import { hostOf } from '../../src/base/names/sink-name.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { StoryStep } from '../story/story.ts'

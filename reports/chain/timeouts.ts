@@ -1,6 +1,6 @@
 /** Recognizes a send that has timed out. No client reports that on the wire, so we infer it from its actions. */
 import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
-import type { ServiceRun } from '../story/service-run.ts'
+import type { ServiceRun } from '../story/service/service-run.ts'
 import { isSameProcess } from '../story/observed-events.ts'
 import { effectsOf, isRequest, LATE_US, type UserRequest } from './effects.ts'
 import { isSameWrite } from './trails.ts'

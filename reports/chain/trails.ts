@@ -5,8 +5,8 @@
  * The trace does not record which value a program computed from which. So a link rests on time and on content: a
  * request was made during the operation, or it carries a value that its process has got from the trail.
  */
-import { isSameSink } from '../../src/base/sink-name.ts'
-import type { InputDelivery } from '../story/deliveries.ts'
+import { isSameSink } from '../../src/base/names/sink-name.ts'
+import type { InputDelivery } from '../story/service/deliveries.ts'
 import { processOf } from '../story/observed-events.ts'
 import {
   type Effect,

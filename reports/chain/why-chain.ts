@@ -1,5 +1,5 @@
 /** Follows a step of a story back to its faults and inputs, for the HTML report and for `trial why`. */
-import { listed } from '../../src/base/words.ts'
+import { listed } from '../../src/base/text/words.ts'
 
 export interface StepCauses {
   /** The numbers of the steps that it directly follows from, counted from 1. */

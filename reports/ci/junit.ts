@@ -2,7 +2,7 @@
  * Writes the test cases of a campaign or a single run as JUnit XML. The callers decide what becomes a test case. The
  * file contains no times, so reruns are byte-identical.
  */
-import { breakCommands, showInvisible } from '../../src/base/plain-text.ts'
+import { breakCommands, showInvisible } from '../../src/base/text/plain-text.ts'
 import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
 import type { ReportModel } from '../report-model.ts'
 

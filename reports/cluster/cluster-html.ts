@@ -1,6 +1,6 @@
 /** Renders the HTML report of `trial guarantees FILE...`: the verdict, the advice, the topology and all results. */
 import { groupBy } from '../../src/base/group-by.ts'
-import { count } from '../../src/base/words.ts'
+import { count } from '../../src/base/text/words.ts'
 import type { DescribedServer } from '../../src/config/described-cluster.ts'
 import { escapeHtml } from '../html/escape.ts'
 import { PILL_STYLE } from '../html/guarantees-html.ts'

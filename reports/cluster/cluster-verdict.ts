@@ -1,6 +1,6 @@
 /** Summarizes which topics of a user's cluster lose records or stop accepting writes, under one failure or several. */
 import { groupBy } from '../../src/base/group-by.ts'
-import { listed } from '../../src/base/words.ts'
+import { listed } from '../../src/base/text/words.ts'
 import { isSingleFailure } from '../../src/config/described-cluster.ts'
 import type { ClusterRow, RequiredResult, TopicAnswer } from './cluster-report.ts'
 import { type AnsweredCluster, type AnswerWords, classNames } from './cluster-words.ts'

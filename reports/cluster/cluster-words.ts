@@ -1,6 +1,6 @@
 /** Provides the wording about a user's cluster that the terminal, the HTML report and the CI reporters share. */
 import { groupBy } from '../../src/base/group-by.ts'
-import { count, listed, timeSpan } from '../../src/base/words.ts'
+import { count, listed, timeSpan } from '../../src/base/text/words.ts'
 import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/config/described-cluster.ts'
 import type { ChangedAnswer, ClusterAdvice, ClusterReport, ReportedClass, TopicAnswer } from './cluster-report.ts'
 

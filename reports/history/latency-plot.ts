@@ -2,7 +2,7 @@
  * Draws Jepsen's `latency-raw` plot as SVG: a point for each operation at the time of its invocation and its latency.
  * The shape is the operation's `f`. Colour and filling both show the outcome. Faults are shaded.
  */
-import { shortened } from '../../src/base/shortened.ts'
+import { shortened } from '../../src/base/text/shortened.ts'
 import { escapeHtml } from '../html/escape.ts'
 import type { Latencies } from './latencies.ts'
 

@@ -7,7 +7,7 @@ import { escapeHtml } from '../html/escape.ts'
 import { operationText } from '../page/operation-text.ts'
 import type { PageOperation } from '../page/page-data.ts'
 import { endOf } from './drawn-operations.ts'
-import { shortened } from '../../src/base/shortened.ts'
+import { shortened } from '../../src/base/text/shortened.ts'
 
 /** Sizes in pixels. `CHARACTER` is the width of a character of a label, `LONGEST` the most characters of a label. */
 const LEAST_LEFT = 110

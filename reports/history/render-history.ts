@@ -18,7 +18,7 @@ import type { HistoryReport } from './history-report.ts'
 import type { Latencies } from './latencies.ts'
 import { LATENCY_STYLE, latencyPlotHtml } from './latency-plot.ts'
 import { PICTURE_STYLE } from './picture-style.ts'
-import { count } from '../../src/base/words.ts'
+import { count } from '../../src/base/text/words.ts'
 
 export interface HistoryPage extends ClientScript {
   readonly report: HistoryReport

@@ -1,5 +1,5 @@
 /** Escapes text for HTML. Record values may hold any bytes, so all text of a page must pass through here. */
-import { breakCommands, showInvisible } from '../../src/base/plain-text.ts'
+import { breakCommands, showInvisible } from '../../src/base/text/plain-text.ts'
 
 const ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',

@@ -1,6 +1,6 @@
 /** The page of `trial guarantees`: a row for each configuration, with links to the reports of what was seen. */
 import { groupBy } from '../../src/base/group-by.ts'
-import { count } from '../../src/base/words.ts'
+import { count } from '../../src/base/text/words.ts'
 import { evidenceText, Footnotes, footnoteSummary, harmsText, type MatrixIssue } from '../footnotes.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'

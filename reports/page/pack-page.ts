@@ -1,6 +1,6 @@
 /** Packs what the script of the page needs, as `packed.ts` describes it. */
 import { gzipSync } from 'node:zlib'
-import { codeOf } from '../../src/base/plain-text.ts'
+import { codeOf } from '../../src/base/text/plain-text.ts'
 import type { ShownEvent } from '../trace/timeline/timeline.ts'
 import { Latencies } from '../history/latencies.ts'
 import { type HostLabels, labelled } from '../host-labels.ts'

@@ -1,10 +1,10 @@
 /** Finds the request and the response of a step of the story: their messages in the diagram, and their text. */
-import { databaseOn } from '../../src/base/database-titles.ts'
+import { databaseOn } from '../../src/base/names/database-titles.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { requestEventOf } from '../chain/step-causes.ts'
 import { eventAt } from '../story/events-at.ts'
-import { leaderAppends } from '../story/leader-appends.ts'
+import { leaderAppends } from '../story/cluster/leader-appends.ts'
 import type { StoryStep } from '../story/story.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { produceRequestsOf } from '../trace/timeline/produce-requests.ts'

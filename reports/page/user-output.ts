@@ -1,18 +1,18 @@
 /**
  * Builds the HTML report's lists of a run's input, and of the log lines, statements and HTTP calls of the user's code.
  */
-import { showInvisible } from '../../src/base/plain-text.ts'
+import { showInvisible } from '../../src/base/text/plain-text.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
-import { messageOf } from '../../src/base/log-message.ts'
-import { callsIn } from '../story/attempts.ts'
-import { type StatementEffect, effectOf, isWriteStatement, queriesIn } from '../story/service-queries.ts'
+import { messageOf } from '../../src/base/text/log-message.ts'
+import { callsIn } from '../story/service/attempts.ts'
+import { type StatementEffect, effectOf, isWriteStatement, queriesIn } from '../story/service/service-queries.ts'
 import type { SentInput } from '../story/input-steps.ts'
 import { observedEvents, idsIn } from '../story/observed-events.ts'
 import type { OutputLine, PageOperation, PageOutput, UserPart } from './page-data.ts'
-import { shortened } from '../../src/base/shortened.ts'
+import { shortened } from '../../src/base/text/shortened.ts'
 
 /** If a list is longer than this, the lines closest in time to the failure are kept. */
 const MAX_LINES = 500

@@ -1,14 +1,14 @@
 /** Defines the actions from which the story of a user's code is made. `user-story.ts` marks, joins and selects them. */
 import { firstEventFrom } from './events-at.ts'
 import { hasName } from '../trace/timeline/causes.ts'
-import { listed } from '../../src/base/words.ts'
+import { listed } from '../../src/base/text/words.ts'
 import { masked } from '../../src/base/secrets/secrets.ts'
 import { shownWithin } from '../trace/words/phrases.ts'
 import { stepAt, type StoryFact, type StoryStep } from './story.ts'
 import type { EventOfProcess } from './observed-events.ts'
-import type { FirstDifference } from './first-difference.ts'
+import type { FirstDifference } from './service/first-difference.ts'
 import type { FoundCause } from '../causes/detector.ts'
-import type { ServiceRun } from './service-run.ts'
+import type { ServiceRun } from './service/service-run.ts'
 import type { SuiteRun } from '../chain/suite-question.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 

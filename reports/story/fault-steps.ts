@@ -7,8 +7,8 @@ import { HELD_WRITE } from '../../src/simulator/api/observations/service.ts'
 import { chainTo } from '../trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { isNotCoveredBy, stepAt, type StoryStep } from './story.ts'
-import { violationOf } from './violation.ts'
-import { type RunWithStory, whatBroke } from './what-broke.ts'
+import { violationOf } from './cluster/violation.ts'
+import { type RunWithStory, whatBroke } from './cluster/what-broke.ts'
 
 /** Up to this many faults are all shown, because the run may be the replay of a shrunk plan. */
 export const FEW_FAULTS = 3

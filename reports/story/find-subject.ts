@@ -5,12 +5,12 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { hasName } from '../trace/timeline/causes.ts'
 import { reportedIds, userText } from './finding-fields.ts'
 import type { TracedEvent, RowWrite } from './observed-events.ts'
-import { RECORD_ID } from '../../src/base/record-ids.ts'
+import { RECORD_ID } from '../../src/base/names/record-ids.ts'
 
 export interface PartitionOffset {
   readonly partition: string

@@ -5,11 +5,11 @@
 import { type Cause, losesWork } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { builtInEvidence, callEvidenceOf, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
-import { isSameSink, parseSink } from '../../src/base/sink-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
+import { isSameSink, parseSink } from '../../src/base/names/sink-name.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { hasName } from '../trace/timeline/causes.ts'
-import type { Attempt } from './attempts.ts'
+import type { Attempt } from './service/attempts.ts'
 
 /**
  * Returns the entry for the `sinks` setting with which a user can declare this failure acceptable, or an empty string

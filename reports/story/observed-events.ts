@@ -5,7 +5,7 @@
 import type { ObservationKind, ObservationOf } from '../../src/simulator/api/observation.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
-import { RECORD_IDS } from '../../src/base/record-ids.ts'
+import { RECORD_IDS } from '../../src/base/names/record-ids.ts'
 
 /** A timeline event, together with the full data that the trace has for it. */
 export interface TracedEvent<K extends ObservationKind> {

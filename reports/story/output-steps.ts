@@ -4,13 +4,13 @@
  * first attempt may finish last.
  */
 import { inputName } from '../../checkers/collections/exactly-once-checker.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { FindingRun } from './checker-steps.ts'
 import { eventsAt } from './events-at.ts'
-import { appendStoryStep, leaderAppends } from './leader-appends.ts'
+import { appendStoryStep, leaderAppends } from './cluster/leader-appends.ts'
 import type { StoryStep } from './story.ts'
 
 /**

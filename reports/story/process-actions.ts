@@ -2,7 +2,7 @@
  * Describes all else that the user's processes do or suffer: errors, files, other calls of their clients, what a client library
  * does by itself, rebalances, signals, their ends, and the faults.
  */
-import { KAFKA_CLIENT_LOG } from './service-failures.ts'
+import { KAFKA_CLIENT_LOG } from './service/service-failures.ts'
 import { actionAt, actionOf, eventAction, short, type Action, type UserRun } from './action.ts'
 import { checkerStorySteps } from './checker-steps.ts'
 import { effectsOf, isRequest } from '../chain/effects.ts'
@@ -10,7 +10,7 @@ import { eventsAt } from './events-at.ts'
 import { firstInputIn } from './request-actions.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { hasName } from '../trace/timeline/causes.ts'
-import { howEnded, isEndOfTrial } from './service-run.ts'
+import { howEnded, isEndOfTrial } from './service/service-run.ts'
 import {
   idsIn,
   isSameProcess,
@@ -20,7 +20,7 @@ import {
   type TracedEvent,
 } from './observed-events.ts'
 import { isHarness } from './host-names.ts'
-import { isLoggedError } from '../../src/base/log-message.ts'
+import { isLoggedError } from '../../src/base/text/log-message.ts'
 import { partitionList, partitionNameOf } from '../trace/words/phrases.ts'
 import type { DependencyFailure } from '../../src/simulator/api/observations/dependency.ts'
 import type { EventCode } from '../trace/timeline/event-codes.ts'

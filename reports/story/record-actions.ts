@@ -9,15 +9,15 @@ import {
   isRequest,
 } from '../chain/effects.ts'
 import { actionAt, actionOf, itemsText, short, type Action, type UserRun } from './action.ts'
-import { duration, listed } from '../../src/base/words.ts'
+import { duration, listed } from '../../src/base/text/words.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { hasTimedOut } from '../chain/timeouts.ts'
 import { isDiscarded } from '../chain/positions.ts'
 import { isMistakenForDuplicate, type BrokerAction } from '../chain/sends.ts'
-import { isRepeated, lastCopyStoryStep, leaderAppends, producerText } from './leader-appends.ts'
+import { isRepeated, lastCopyStoryStep, leaderAppends, producerText } from './cluster/leader-appends.ts'
 import { offsets, partitionNameOf } from '../trace/words/phrases.ts'
-import { requestedCommits } from './requested-commits.ts'
-import { withOutcome, type ServiceCommit } from './service-commits.ts'
+import { requestedCommits } from './service/requested-commits.ts'
+import { withOutcome, type ServiceCommit } from './service/service-commits.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 
 /** @param values the ids and values that the finding is about */

@@ -9,14 +9,14 @@ import {
   type UserRequest,
 } from '../chain/effects.ts'
 import { actionAt, itemsText, short, type Action, type UserRun } from './action.ts'
-import { changesNothing, isCommit, rowsChanged, verbOf } from './service-queries.ts'
-import { count, duration } from '../../src/base/words.ts'
+import { changesNothing, isCommit, rowsChanged, verbOf } from './service/service-queries.ts'
+import { count, duration } from '../../src/base/text/words.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { isHarness } from './host-names.ts'
 import { isSameProcess, observedEvents, processOf } from './observed-events.ts'
 import { operationsIn } from '../chain/operations.ts'
 import { rowsIn } from '../chain/values.ts'
-import type { ServiceRun } from './service-run.ts'
+import type { ServiceRun } from './service/service-run.ts'
 import type { TimelineEvent } from '../trace/timeline/timeline.ts'
 
 /** The responses of the supported databases to a read that finds nothing. */

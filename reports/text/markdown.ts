@@ -1,5 +1,5 @@
 /** Escapes text for Markdown: no HTML, links, pictures, mentions or formatting come out of it. */
-import { breakCommands, showInvisible } from '../../src/base/plain-text.ts'
+import { breakCommands, showInvisible } from '../../src/base/text/plain-text.ts'
 
 const entityOf = (character: string): string => `&#${character.charCodeAt(0)};`
 

@@ -1,5 +1,5 @@
 /** Summarizes a failure as text for the terminal or a test's error message, and as Markdown for CI services. */
-import { plainText } from '../../src/base/plain-text.ts'
+import { plainText } from '../../src/base/text/plain-text.ts'
 import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
 import { faultList } from '../fault-sentence.ts'
 import { withLabels } from '../host-labels.ts'

@@ -5,7 +5,7 @@
 import type { Observation } from '../../src/simulator/api/observation.ts'
 import { apiName } from '../../src/kafka/protocol/api-keys.ts'
 import type { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
-import { shortened } from '../../src/base/shortened.ts'
+import { shortened } from '../../src/base/text/shortened.ts'
 
 /**
  * Longest message body in characters, after FoundationDB's limit for trace events. A body with very many fields is

@@ -2,7 +2,7 @@
 import { Command, type Option } from 'commander'
 import { withCommonFlags } from '../../src/cli/command-context.ts'
 import { COMMANDS } from '../../src/cli/commands/index.ts'
-import { markdownTable } from '../../src/cli/table.ts'
+import { markdownTable } from '../../src/base/text/table.ts'
 import { anchorOf } from './markdown.ts'
 
 export async function cliReference(): Promise<string> {

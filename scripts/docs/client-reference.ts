@@ -1,6 +1,6 @@
 /** The table of recommended settings in Common mistakes. */
 import { CLIENTS, type Goal, GOALS } from '../../checkers/catalogue/client-settings.ts'
-import { markdownTable } from '../../src/cli/table.ts'
+import { markdownTable } from '../../src/base/text/table.ts'
 
 export function clientReference(): string {
   const sections = Object.entries(CLIENTS).flatMap(([name, { docs, since, defaultAcks, advice }]) => {

@@ -1,6 +1,6 @@
 /** The table of conditions, from their catalogue and the doc comments of `ConditionOptions`. */
 import { join } from 'node:path'
-import { markdownTable } from '../../src/cli/table.ts'
+import { markdownTable } from '../../src/base/text/table.ts'
 import { CATALOGUE } from '../../src/plan/conditions/catalogue.ts'
 import { amountText } from '../../src/plan/conditions/units.ts'
 import { findDeclared } from './declarations.ts'

@@ -1,7 +1,7 @@
 /** The tables of the exceptions that the verdict on a service makes. */
 import { CALL_EXEMPTIONS, GENERAL_EXEMPTIONS, STEP_EXEMPTIONS, VALUE_EXEMPTIONS } from '../../checkers/exemptions.ts'
 import type { VerdictExemption } from '../../checkers/exemptions.ts'
-import { markdownTable } from '../../src/cli/table.ts'
+import { markdownTable } from '../../src/base/text/table.ts'
 
 function section(heading: string, exceptions: Readonly<Record<string, VerdictExemption>>): string {
   const rows = Object.entries(exceptions).map(([code, one]) => [`\`${code}\``, one.evidence, one.limit, one.beyond])

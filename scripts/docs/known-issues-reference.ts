@@ -1,12 +1,12 @@
 /** The reference of known issues: a table for each kind of needs, then its entries. Also their scenes, for `trial explain`. */
 import { SCENES } from '../../test/real-kafka/index.ts'
-import { markdownTable } from '../../src/cli/table.ts'
-import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
-import { resultOn, TRIED_RELEASES } from '../../src/config/known-issues/evidence.ts'
-import { describeFixCost } from '../../src/config/known-issues/fix-costs.ts'
-import { byNeeds, kindOfIssue, needsOfIssue } from '../../src/config/known-issues/issue-needs.ts'
+import { markdownTable } from '../../src/base/text/table.ts'
+import { KNOWN_ISSUES, type KnownIssue } from '../../src/catalogue/known-issues/known-issues.ts'
+import { resultOn, TRIED_RELEASES } from '../../src/catalogue/known-issues/evidence.ts'
+import { describeFixCost } from '../../src/catalogue/known-issues/fix-costs.ts'
+import { byNeeds, kindOfIssue, needsOfIssue } from '../../src/catalogue/known-issues/issue-needs.ts'
 import type { KindOfNeeds } from '../../src/config/needs.ts'
-import { describeUpstream, upstreamStatus } from '../../src/config/known-issues/upstream.ts'
+import { describeUpstream, upstreamStatus } from '../../src/catalogue/known-issues/upstream.ts'
 import { anchorOf } from './markdown.ts'
 
 const code = (text: string): string => `\`${text}\``
@@ -69,7 +69,7 @@ function knownIssue(issue: KnownIssue): string {
   ].join('\n')
 }
 
-export const SCENE_TEXTS_FILE = 'src/config/known-issues/generated/scene-texts.ts'
+export const SCENE_TEXTS_FILE = 'src/catalogue/known-issues/generated/scene-texts.ts'
 
 /** The package does not contain `bench`, so the command line gets a copy of what the scenes say of themselves. */
 export function sceneTextsSource(): string {

@@ -2,7 +2,7 @@
  * Compares the output that a page shows with what its command printed, and brings it up to date. A line `…` stands
  * for any lines, and `…` at the end of a line for the rest of it. A long line may be wrapped as on a terminal.
  */
-import { MAX_COLUMNS, wrappedLine } from '../../src/cli/wrap.ts'
+import { MAX_COLUMNS, wrappedLine } from '../../src/base/text/wrap.ts'
 
 const GAP = '…'
 

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { processorSeconds } from '../../bench/detect/processor-time.ts'
-import { writeWhole } from '../../src/replay/run-store/write-file.ts'
+import { writeWhole } from '../../src/base/files/write-file.ts'
 
 const SAVE_EVERY_MS = 20_000
 

@@ -13,7 +13,7 @@ import { Source } from './syntax.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const FOLDERS = ['observation', 'baseline', 'verdict', 'variants'].map(name => `src/service/${name}`)
-const TESTS = ['test/service/verdict', 'test/service/variants']
+const TESTS = ['test/service/verdict', 'test/service/definition/variants']
 const COPIED =
   'bin src checkers workloads reports compat scripts test package.json tsconfig.json vitest.config.ts'.split(' ')
 /** A mutant that never ends counts as killed. */

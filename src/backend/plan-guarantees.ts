@@ -2,7 +2,7 @@
 import type { Expiry } from '../../checkers/contract.ts'
 import type { GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
-import { partitionName } from '../base/partition-name.ts'
+import { partitionName } from '../base/names/partition-name.ts'
 import type { Millis } from '../base/time.ts'
 import { brokersOf, controllersOf } from '../config/cluster.ts'
 import { resolveTopicConfig } from '../config/topic.ts'

@@ -1,7 +1,7 @@
 /** Checks and describes the responses with which faults make an HTTP host refuse calls. */
 import * as z from 'zod/mini'
 import { fits, wholeWithin } from './schema.ts'
-import { shownValue } from './shown-value.ts'
+import { shownValue } from './text/shown-value.ts'
 import { isFields } from './kinds.ts'
 
 /** A response with which a host says that a call has failed. The call has no effect, whatever the status is. */

@@ -4,7 +4,7 @@
  * can leave out what is not used.
  */
 import * as z from 'zod/mini'
-import { closest } from './closest.ts'
+import { closest } from './text/closest.ts'
 import { type Fields, isFields } from './kinds.ts'
 
 export type Schema<T = unknown> = z.ZodMiniType<T>

@@ -1,6 +1,6 @@
 /** Checks the values of settings, and suggests a correction for each invalid value. */
 import ms, { type StringValue } from 'ms'
-import { closest } from './closest.ts'
+import { closest } from './text/closest.ts'
 import { TrialError } from './trial-error.ts'
 
 /** Returns `name` if `known` contains it. @throws TrialError('usage') with a suggestion otherwise */

@@ -3,11 +3,11 @@ import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
 import type { Sweep } from '../plan/sweep/sweep.ts'
 import type { CampaignTotals } from './subjects/totals.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
-import { count } from '../base/words.ts'
+import { count } from '../base/text/words.ts'
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
 import { reasonLine, type UnknownReason } from '../../checkers/verdict.ts'
-import { seedOf } from '../replay/portable-seed.ts'
-import type { SeedOrigin } from '../replay/seed-origin.ts'
+import { seedOf } from '../stored/seeds/portable-seed.ts'
+import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 
 export interface CampaignOutcome {
   readonly totals: CampaignTotals

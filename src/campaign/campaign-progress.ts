@@ -1,6 +1,6 @@
 /** The progress line of a campaign: its phase, its trials, and the remaining time once that can be estimated. */
 import type { CampaignTotals } from './subjects/totals.ts'
-import { count, timeSpan } from '../base/words.ts'
+import { count, timeSpan } from '../base/text/words.ts'
 
 /** Trials differ in length, so an estimate needs the duration of this many. */
 const MIN_MEASURED_TRIALS = 10

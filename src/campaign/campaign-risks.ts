@@ -1,7 +1,7 @@
 /** The risks that a campaign has found and the stated bounds that it has not reached, in words. */
 import { unlessSymptom } from '../../checkers/catalogue/mistakes.ts'
 import { clocksText } from '../../reports/clock-sentence.ts'
-import { count } from '../base/words.ts'
+import { count } from '../base/text/words.ts'
 import { describeVariant, statedUpdatesLine } from '../config/variants.ts'
 import { describeConditions } from '../plan/conditions/describe-conditions.ts'
 import { conditionLines } from '../plan/conditions/unstated.ts'

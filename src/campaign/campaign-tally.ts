@@ -1,5 +1,5 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
-import { seedOf } from '../replay/portable-seed.ts'
+import { seedOf } from '../stored/seeds/portable-seed.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { NO_WRITE } from '../trial/coverage/acknowledged-writes.ts'
 import { addToTotals, addWithoutMarks, type CampaignTotals, emptyTotals, provesNothing } from './subjects/totals.ts'
@@ -11,9 +11,9 @@ import { SweepTally } from './subjects/simulation/sweep-trials.ts'
 import { includesReason } from '../trial/same-failure.ts'
 import { groupBy } from '../base/group-by.ts'
 import { joinShards } from '../plan/sweep/join-shards.ts'
-import { count } from '../base/words.ts'
+import { count } from '../base/text/words.ts'
 import { coded, type UnknownReason } from '../../checkers/verdict.ts'
-import { portableSeedOf } from '../replay/portable-seed.ts'
+import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
 
 type Tallied = Pick<
   CampaignOutcome,

@@ -1,5 +1,5 @@
 /** Warnings about the user's settings that only the trials of a campaign reveal. */
-import { count } from '../base/words.ts'
+import { count } from '../base/text/words.ts'
 import { DEFAULT_TRIALS } from './subjects/simulation/campaign-length.ts'
 import { DELIVERY_TIMEOUT_RAISED } from '../config/client-problems.ts'
 import { warningsOn } from '../trial/users/notes.ts'

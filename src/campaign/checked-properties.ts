@@ -1,7 +1,7 @@
 /** Says in a few words what the trials of each workload check. */
 import { selectCheckers } from '../../checkers/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { listed } from '../base/words.ts'
+import { listed } from '../base/text/words.ts'
 
 /**
  * By the name of the workload. Services have a summary of their own, and no entry.

@@ -6,7 +6,7 @@ import { addSinkCounts } from '../trial/users/sink-counts.ts'
 import { addToTotals, type CampaignTotals, emptyTotals } from './subjects/totals.ts'
 import type { Recipe } from './subjects/simulation/search/knowledge.ts'
 import type { TrialRecord } from './trial-record.ts'
-import { addCodeCounts } from '../base/code-counts.ts'
+import { addCodeCounts } from '../base/runtime/code-counts.ts'
 import { worstDamage } from '../trial/users/damage-risks.ts'
 import { addStats } from '../history/operation-stats.ts'
 

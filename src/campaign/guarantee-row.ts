@@ -1,7 +1,7 @@
 /** A row of `trial guarantees`: a configuration, a claim about it, and the expected result. */
 import type { MetadataMode } from '../config/cluster.ts'
-import type { DefectId } from '../config/defects.ts'
-import type { KnownIssue, KnownIssueId } from '../config/known-issues/known-issues.ts'
+import type { DefectId } from '../catalogue/defects.ts'
+import type { KnownIssue, KnownIssueId } from '../catalogue/known-issues/known-issues.ts'
 import type { FaultFamily } from '../nemesis/fault.ts'
 import type { ProfileName, SmallPlan } from '../plan/generate-options.ts'
 import type { RecordHarm } from './harms.ts'

@@ -3,7 +3,7 @@
  * must have reached its marks: rare events, such as a retry, without which it proves nothing. Its control must fail
  * without the mechanism of the row. A row searches only if its stored plan is outdated, or if the user asks for it.
  */
-import { count } from '../base/words.ts'
+import { count } from '../base/text/words.ts'
 import { losesData } from '../nemesis/fault.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { CampaignTotals } from './subjects/totals.ts'

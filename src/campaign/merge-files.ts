@@ -2,9 +2,9 @@
  * Reads the JSON Lines of several shards as one campaign, and reports which of its trials are missing: a shard that was
  * killed must not look as if all of its trials had passed.
  */
-import { partsOf } from '../replay/run-store/descriptors.ts'
-import { isSystemError, reasonOf } from '../replay/run-store/write-file.ts'
-import { decodeParts } from '../base/file-text.ts'
+import { partsOf } from '../base/files/descriptors.ts'
+import { isSystemError, reasonOf } from '../base/files/write-file.ts'
+import { decodeParts } from '../base/files/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { CampaignLength } from './subjects/simulation/campaign-length.ts'
 import { trialsOfShard } from './subjects/simulation/search/blocks.ts'
@@ -20,7 +20,7 @@ import {
 import { groupBy } from '../base/group-by.ts'
 import { uncoveredBy } from '../plan/sweep/join-shards.ts'
 import type { Sweep } from '../plan/sweep/sweep.ts'
-import { count } from '../base/words.ts'
+import { count } from '../base/text/words.ts'
 
 /** One shard, or a whole campaign. */
 interface Shard {

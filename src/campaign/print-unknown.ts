@@ -2,7 +2,7 @@
 import type { UnknownTrial } from './campaign-outcome.ts'
 import type { CampaignOutput } from './subjects/core/output.ts'
 import { reasonLine } from '../../checkers/verdict.ts'
-import { seedOf } from '../replay/portable-seed.ts'
+import { seedOf } from '../stored/seeds/portable-seed.ts'
 
 export function unknownPrinter(output: CampaignOutput) {
   return (

@@ -1,5 +1,5 @@
 /** `--resume`: finds the interrupted campaign that the command line means, and its settings. */
-import { buildId } from '../trial/build-id.ts'
+import { buildId } from '../stored/build-id.ts'
 import { releaseOfBuild } from '../stored/migrations/releases.ts'
 import { type StoredCampaign, storedCampaign } from './campaign-state.ts'
 import type { StoredRequest } from './record-schemas.ts'

@@ -1,7 +1,7 @@
 /** The known issues of Kafka that can break the claim of a row, whether or not its trials have met them. */
-import { ISSUE_NEEDS } from '../config/known-issues/generated/needs.ts'
-import { KNOWN_ISSUES, type KnownIssue } from '../config/known-issues/known-issues.ts'
-import { byNeeds } from '../config/known-issues/issue-needs.ts'
+import { ISSUE_NEEDS } from '../catalogue/known-issues/generated/needs.ts'
+import { KNOWN_ISSUES, type KnownIssue } from '../catalogue/known-issues/known-issues.ts'
+import { byNeeds } from '../catalogue/known-issues/issue-needs.ts'
 import { belongsTo } from '../config/metadata-modes.ts'
 import { type PinnedConfig, PROFILES } from '../plan/generate-options.ts'
 import type { GuaranteeRow } from './guarantee-row.ts'

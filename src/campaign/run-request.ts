@@ -2,7 +2,7 @@
 import { findChecker, HISTORY_CHECKERS } from '../../checkers/index.ts'
 import { withoutReport } from '../replay/run-store/report-failure.ts'
 import { homeOf } from '../replay/reproduce-lines.ts'
-import { checkWritable } from '../replay/run-store/write-file.ts'
+import { checkWritable } from '../base/files/write-file.ts'
 import { startedAs } from '../replay/shell-command.ts'
 import { settingWarnings } from '../config/given-settings.ts'
 import { GeneratorError, OversizedInput } from '../../workloads/user/input/input-errors.ts'

@@ -4,7 +4,7 @@
  */
 import type { MetadataMode } from '../config/cluster.ts'
 import type { Plan } from '../plan/plan.ts'
-import { decodeToken } from '../stored/decode-token.ts'
+import { decodeToken } from '../stored/tokens/decode-token.ts'
 import { withProfile } from '../plan/with-profile.ts'
 import { GUARANTEE_PLANS } from './generated/guarantee-plans.ts'
 import type { GuaranteeRow } from './guarantee-row.ts'

@@ -3,7 +3,7 @@
  * `--resume` read them. Each line names its campaign, so that a part of a file is enough to know what is missing.
  */
 import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
-import type { SeedOrigin } from '../replay/seed-origin.ts'
+import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { trialCommand } from '../replay/shell-command.ts'
 import type { TrialSummary } from './subjects/trial-summary.ts'
 import type { ExitCode } from '../base/exit-code.ts'

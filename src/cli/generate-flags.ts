@@ -1,7 +1,7 @@
 /** Flags that control how plans are generated. */
 import { type Command, Option } from 'commander'
-import { DEFECTS } from '../config/defects.ts'
-import { KNOWN_ISSUES } from '../config/known-issues/known-issues.ts'
+import { DEFECTS } from '../catalogue/defects.ts'
+import { KNOWN_ISSUES } from '../catalogue/known-issues/known-issues.ts'
 import { SIMULATED_FAULT_NAMES } from '../plan/sweep/fault-catalogue.ts'
 import { FAULT_FAMILIES } from '../nemesis/fault.ts'
 import { CONFIGURATIONS, FAULT_RATES } from '../plan/generate-options.ts'

@@ -4,7 +4,7 @@ import { digestTexts } from '../../reports/text/terminal-digest.ts'
 import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
 import type { CliOutput, Style } from './output.ts'
 import { withReplayCommand } from './replay-command.ts'
-import { labelOf } from './wrap.ts'
+import { labelOf } from '../base/text/wrap.ts'
 
 export type PrintedFailure = Pick<ReportedFailure, 'text' | 'verboseText' | 'token' | 'report'>
 

@@ -3,9 +3,9 @@
  * Pipes and CI get the command that works anywhere, because their reader may be on another machine.
  */
 import { basename, dirname, resolve } from 'node:path'
-import { isToken } from '../base/token-form.ts'
+import { isToken } from '../base/names/token-form.ts'
 import { commandName, pathHere, trialCommand } from '../replay/shell-command.ts'
-import { shortIdOf } from '../replay/run-store/short-ids.ts'
+import { shortIdOf } from '../stored/run-folders/short-ids.ts'
 import { DEFAULT_OUT } from '../replay/run-store/write-artifacts.ts'
 import type { CliOutput } from './output.ts'
 

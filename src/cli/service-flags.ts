@@ -58,7 +58,7 @@ export async function typedService(flags: ServiceFlags, command: readonly string
       'add it last: -- python main.py',
     )
   }
-  const { serviceIn } = await import('../service/workload/define-service.ts')
+  const { serviceIn } = await import('../service/hosting/workload/define-service.ts')
   const words = NAMES.flatMap(name => {
     const value = flags[name]
     return value === undefined ? [] : value === true ? [flagOf(name)] : [flagOf(name), value].flat()

@@ -1,5 +1,5 @@
 /** Checks the values of flags, and suggests a correction for each invalid value. */
-import { closest } from '../base/closest.ts'
+import { closest } from '../base/text/closest.ts'
 import { TrialError } from '../base/trial-error.ts'
 
 export { closest }

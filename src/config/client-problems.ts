@@ -5,7 +5,7 @@
 import * as z from 'zod/mini'
 import { expectedBy, fits, nullOr, type Schema, text, wholeWithin } from '../base/schema.ts'
 import { COMPRESSION_TYPES } from '../base/compression-type.ts'
-import { shownValue } from '../base/shown-value.ts'
+import { shownValue } from '../base/text/shown-value.ts'
 import type { AdminConfig, ConsumerConfig, ProducerConfig } from './client.ts'
 
 const nameOrNull = nullOr(text)

@@ -1,4 +1,4 @@
-/** A user's cluster, as its configuration files describe it. `src/config/formats/cluster` reads them. */
+/** A user's cluster, as its configuration files describe it. `src/formats/cluster` reads them. */
 import type { ProducerConfig } from './client.ts'
 import type { MetadataMode, ServerConfig, ServerSpec } from './cluster.ts'
 

@@ -2,7 +2,7 @@
 import type { ProducerConfig } from './client.ts'
 import type { MetadataMode, ServerConfig, ServerSpec } from './cluster.ts'
 import type { DescribedTopic } from './described-cluster.ts'
-import { fieldOfSetting } from './server-settings.ts'
+import { fieldOfSetting } from './settings/server-settings.ts'
 import { TOPIC_CONFIGS } from './topic.ts'
 import type { TopicSpec } from './workload.ts'
 

@@ -1,5 +1,5 @@
 /** What a failure or a known issue needs beside its faults, and the words for it. */
-import { listed } from '../base/words.ts'
+import { listed } from '../base/text/words.ts'
 
 export interface NeededSetting {
   readonly name: string

@@ -1,7 +1,7 @@
 /** Topic configuration as in Kafka: string entries of ConfigRecords override the servers' defaults (LogConfig). */
 import type { ServerConfig } from './cluster.ts'
 import type { BrokerCompressionType } from '../base/compression-type.ts'
-import { type ConfigKey, configNumber, configValueProblem, listItems } from './config-key.ts'
+import { type ConfigKey, configNumber, configValueProblem, listItems } from './settings/config-key.ts'
 
 /** The effective configuration of one topic. */
 export interface TopicConfig {

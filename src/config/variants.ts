@@ -1,5 +1,5 @@
 /** The names of a service's input variants. A name and the definition together decide the input. */
-import { listed } from '../base/words.ts'
+import { listed } from '../base/text/words.ts'
 
 export const VARIANT_KINDS = [
   'distinct',

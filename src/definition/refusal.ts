@@ -1,9 +1,9 @@
 /** Refuses a definition that does not fit its schema, with one sentence that names the field, and a hint. */
 import * as z from 'zod/mini'
-import { closest } from '../base/closest.ts'
+import { closest } from '../base/text/closest.ts'
 import { isFields } from '../base/kinds.ts'
 import { firstIssue, type Schema, valueAt } from '../base/schema.ts'
-import { shownValue } from '../base/shown-value.ts'
+import { shownValue } from '../base/text/shown-value.ts'
 import { TrialError } from '../base/trial-error.ts'
 
 /** Ends with an error: `what` follows the name of the definition. */

@@ -1,6 +1,6 @@
 /** Turns what a history or a dump holds into UTF-8 without a byte order mark. The file may be packed with gzip. */
 import { gunzipSync } from 'node:zlib'
-import { decodeParts, encodingOf } from '../base/file-text.ts'
+import { decodeParts, encodingOf } from '../base/files/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { type ByteSource, bytesOf, piecesOf, piecesSource, recognise, textSource } from './byte-source.ts'
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { TrialError } from '../base/trial-error.ts'
 import { fileSource } from './byte-source.ts'
 import { HistoryReader, type ReadOptions } from './history-reader.ts'
-import { shellWord } from '../base/shell-word.ts'
+import { shellWord } from '../base/text/shell-word.ts'
 
 /** The names of histories in a folder; the first that exists is read. */
 const NAMES = ['history.edn', 'history.jsonl', 'history.json', 'history.edn.gz', 'history.jsonl.gz', 'history.txt']

@@ -6,7 +6,7 @@
  * A text is written as it is, or in quotes where it would be mistaken for another content. Other bytes are hexadecimal.
  */
 import { mixBytes } from '../base/random.ts'
-import { decodeUtf8, isUtf8Of } from '../base/utf8.ts'
+import { decodeUtf8, isUtf8Of } from '../base/text/utf8.ts'
 
 export interface RecordContent {
   readonly key: Uint8Array | null

@@ -3,7 +3,7 @@
  * other fields have plain values.
  */
 import { expectedBy, fits, type Schema } from '../base/schema.ts'
-import { closest } from '../base/closest.ts'
+import { closest } from '../base/text/closest.ts'
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { ApiKey } from '../kafka/protocol/api-keys.ts'

@@ -24,7 +24,7 @@ import {
   describeTimeout,
   describeTrigger,
 } from './trigger-words.ts'
-import { duration } from '../base/words.ts'
+import { duration } from '../base/text/words.ts'
 
 /** Summary of each kind, for lists. */
 export const FAULT_DESCRIPTIONS = Object.fromEntries(

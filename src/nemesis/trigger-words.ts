@@ -2,7 +2,7 @@
 import { type DependencyOperation, OPERATIONS } from '../simulator/api/injected-errors.ts'
 import { apiName } from '../kafka/protocol/api-keys.ts'
 import type { Occurrence, Trigger, TriggerEvent } from './trigger.ts'
-import { duration, ordinal } from '../base/words.ts'
+import { duration, ordinal } from '../base/text/words.ts'
 
 interface EventWords {
   /** Follows an ordinal: `the second ...`. */

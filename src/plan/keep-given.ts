@@ -4,7 +4,7 @@
  */
 import { type GivenSettings, isGivenFor } from '../config/given-settings.ts'
 import { resolveTopicConfig, TOPIC_CONFIGS } from '../config/topic.ts'
-import { groupOfSetting, type UnusualSetting, withUsual } from '../config/unusual-settings.ts'
+import { groupOfSetting, type UnusualSetting, withUsual } from '../config/settings/unusual-settings.ts'
 import type { ClientSpec, TopicSpec } from '../config/workload.ts'
 import type { Plan } from './plan.ts'
 

@@ -1,8 +1,8 @@
 /** Determines the metadata mode (KRaft or ZooKeeper), and rejects the options that this mode does not support. */
 import { TrialError } from '../base/trial-error.ts'
 import type { MetadataMode } from '../config/cluster.ts'
-import { DEFECTS } from '../config/defects.ts'
-import { KNOWN_ISSUES } from '../config/known-issues/known-issues.ts'
+import { DEFECTS } from '../catalogue/defects.ts'
+import { KNOWN_ISSUES } from '../catalogue/known-issues/known-issues.ts'
 import { belongsTo, type InModes, MODE_NAMES } from '../config/metadata-modes.ts'
 import { type GenerateOptions, hasClusterFamilies, type PinnedConfig, PROFILES } from './generate-options.ts'
 

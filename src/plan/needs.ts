@@ -1,5 +1,5 @@
 /** Lists what a shrunk failure requires apart from its faults: non-default settings and admin operations. */
-import { changedSettingsOf, hiddenSettingsOf } from '../config/plan-settings.ts'
+import { changedSettingsOf, hiddenSettingsOf } from '../config/settings/plan-settings.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import type { NeededSetting, Needs } from '../config/needs.ts'
 import type { PlanOperation } from '../config/workload.ts'

@@ -1,6 +1,6 @@
 /** Fits the options and features of a plan to the `cluster` of a user's definition. */
 import { TrialError } from '../base/trial-error.ts'
-import { count } from '../base/words.ts'
+import { count } from '../base/text/words.ts'
 import type { ClusterConfig, MetadataMode, ServerSpec } from '../config/cluster.ts'
 import type { GivenCluster } from '../config/given-settings.ts'
 import { MODE_NAMES } from '../config/metadata-modes.ts'

@@ -4,7 +4,7 @@
  * flight. That cannot happen with default settings.
  */
 import { type ClusterConfig, DEFAULT_SERVER_CONFIG } from '../config/cluster.ts'
-import { type Configured, mapSettings } from '../config/plan-settings.ts'
+import { type Configured, mapSettings } from '../config/settings/plan-settings.ts'
 import { DEFAULT_ZOOKEEPER_SETTINGS } from '../config/zookeeper.ts'
 
 /** Returns the broker session timeout as a fraction of its default. */

@@ -7,7 +7,7 @@ import type { RowWriter, StateEvidence } from '../../checkers/sinks.ts'
 import { idsByOffset } from '../../reports/page/record-ids.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { partitionName } from '../base/partition-name.ts'
+import { partitionName } from '../base/names/partition-name.ts'
 import { masked } from '../base/secrets/secrets.ts'
 import {
   hasStoredInput,

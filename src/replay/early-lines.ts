@@ -6,10 +6,10 @@
 import { closingLines, field } from '../../reports/text/cause-lines.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { masked } from '../base/secrets/secrets.ts'
-import { seedOf } from './portable-seed.ts'
+import { seedOf } from '../stored/seeds/portable-seed.ts'
 import type { SeededFailure } from './run-store/report-failure.ts'
 import { labelledTitle } from './user-code.ts'
-import { shortened } from '../base/shortened.ts'
+import { shortened } from '../base/text/shortened.ts'
 
 /** A user's check may put whole rows into a title. The story has all of it. */
 const LONGEST_TITLE = 300

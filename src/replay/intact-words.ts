@@ -1,6 +1,12 @@
 /** Searches any text for seeds and tokens. Their checksums show where they end, even if they are broken into lines. */
-import { checkedPrefixOf, isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../base/token-form.ts'
-import { hasValidChecksum } from '../plan/token/letters.ts'
+import {
+  checkedPrefixOf,
+  isExperimentToken,
+  isLibraryToken,
+  isPortableSeed,
+  isToken,
+} from '../base/names/token-form.ts'
+import { hasValidChecksum } from '../stored/tokens/letters.ts'
 
 /** A word, and the space before the next word if nothing else is between them. A shell continues a line with `\`. */
 const WORD = /([rc]\d-[\w-]{16,}|\w+)([\s\\]+(?=\w))?/g

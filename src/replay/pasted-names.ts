@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
-import { isDashedToken, isPortableSeed, isToken } from '../base/token-form.ts'
+import { isDashedToken, isPortableSeed, isToken } from '../base/names/token-form.ts'
 import { intactWords } from './intact-words.ts'
 
 /** What a pasted text names. */

@@ -13,10 +13,10 @@ import type { Plan } from '../plan/plan.ts'
 import { variedPlan } from '../plan/vary-plan.ts'
 import { boundsOf } from '../trial/follow/follow-violation.ts'
 import { checkPlan } from '../trial/check-plan.ts'
-import { buildId } from '../trial/build-id.ts'
+import { buildId } from '../stored/build-id.ts'
 import { buildBitsOf } from '../stored/migrations/releases.ts'
 import { mixString } from '../base/random.ts'
-import { ORIGIN_FORMAT, type SeedOrigin } from './seed-origin.ts'
+import { ORIGIN_FORMAT, type SeedOrigin } from '../stored/seeds/seed-origin.ts'
 
 const defaultsOf = ({ name, isService }: Workload): GenerateOptions => ({
   ...DEFAULT_GENERATE_OPTIONS,

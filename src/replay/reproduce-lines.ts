@@ -8,13 +8,13 @@ import type { RegressionPoint, ReproduceSection, TestCase } from '../../reports/
 import type { Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import type { Plan } from '../plan/plan.ts'
-import { isExperimentToken, isToken } from '../base/token-form.ts'
+import { isExperimentToken, isToken } from '../base/names/token-form.ts'
 import { findConfigFile } from '../trial/input/load-config.ts'
 import { seedArguments } from './seed-arguments.ts'
-import type { SeedOrigin } from './seed-origin.ts'
+import type { SeedOrigin } from '../stored/seeds/seed-origin.ts'
 import { pathHere, trialCommand } from './shell-command.ts'
 import { testCommand } from './test-command.ts'
-import { portableSeedOf } from './portable-seed.ts'
+import { portableSeedOf } from '../stored/seeds/portable-seed.ts'
 
 /** Windows allows 8 191 characters in a command line, and Linux 131 071 in an argument. */
 const FITS_ANYWHERE = 8_000

@@ -9,7 +9,7 @@ import { TrialError } from '../base/trial-error.ts'
 import { conditionsText } from '../plan/conditions/named-conditions.ts'
 import { ALL_FAMILIES, type GenerateOptions, hasClusterFamilies } from '../plan/generate-options.ts'
 import { experimentText } from '../plan/sweep/experiment.ts'
-import { seedOriginSchema, type SeedOrigin } from './seed-origin.ts'
+import { seedOriginSchema, type SeedOrigin } from '../stored/seeds/seed-origin.ts'
 
 const PREFIX = 'd1'
 const MAX_BYTES = 100_000

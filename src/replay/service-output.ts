@@ -1,9 +1,9 @@
 /** What the processes of a service wrote to their console during a run, for replays. */
 import { observedEvents } from '../../reports/story/observed-events.ts'
-import { plainText } from '../base/plain-text.ts'
+import { plainText } from '../base/text/plain-text.ts'
 import { formatTime, type Micros, US_PER_SECOND } from '../base/time.ts'
 import type { TracedRun } from './failure-report.ts'
-import { KAFKA_CLIENT_LOG } from '../../reports/story/service-failures.ts'
+import { KAFKA_CLIENT_LOG } from '../../reports/story/service/service-failures.ts'
 
 const MAX_LINES = 10
 /** A test runner prints the whole error, and the failure must remain easy to find. */

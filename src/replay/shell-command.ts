@@ -6,7 +6,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, delimiter, dirname, join, relative, resolve, sep } from 'node:path'
 import { PACKAGE } from '../base/package-folder.ts'
-import { shellWord } from '../base/shell-word.ts'
+import { shellWord } from '../base/text/shell-word.ts'
 
 const MAIN = join(PACKAGE, 'dist/src/cli/main.js')
 /** Files that start the command line. */

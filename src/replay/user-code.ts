@@ -7,7 +7,7 @@ import type { ReportModel } from '../../reports/report-model.ts'
 import { userTexts } from '../../reports/user-texts.ts'
 import type { UserCode } from '../../workloads/contract.ts'
 import { pathNamed } from '../../workloads/user/scripts/user-place.ts'
-import { decodeLeniently } from '../base/file-text.ts'
+import { decodeLeniently } from '../base/files/file-text.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { TracedRun } from './failure-report.ts'
 

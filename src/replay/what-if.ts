@@ -3,7 +3,7 @@
  * beside those of the failing run. The report shows what each of them is needed for.
  */
 import type { Finding } from '../../checkers/contract.ts'
-import { alignEvents } from '../../reports/page/align-events.ts'
+import { alignEvents } from '../../reports/page/sections/align-events.ts'
 import type { Variant, WhatIf } from '../../reports/page/page-data.ts'
 import { nearestPassing } from '../../reports/page/variants.ts'
 import { isHarness } from '../../reports/story/host-names.ts'

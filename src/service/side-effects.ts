@@ -4,16 +4,16 @@
  * duplicated work.
  */
 import { parse, unescape } from 'node:querystring'
-import { partitionName } from '../base/partition-name.ts'
+import { partitionName } from '../base/names/partition-name.ts'
 import type { ConsumerRecord } from '../kafka/client/completed-fetch.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
-import { encodedIds, isText, mayHideIds, possibleIds, textOfBytes } from './feeds/encoded-ids.ts'
-import { serializedNumber } from './feeds/serialized-numbers.ts'
-import { unpacked } from './packed-body.ts'
-import type { HttpRequest } from './runtime/runtime.ts'
+import { encodedIds, isText, mayHideIds, possibleIds, textOfBytes } from './definition/feeds/encoded-ids.ts'
+import { serializedNumber } from './definition/feeds/serialized-numbers.ts'
+import { unpacked } from './hosting/packed-body.ts'
+import type { HttpRequest } from './hosting/runtime.ts'
 import type { Micros } from '../base/time.ts'
-import { IDEMPOTENCY_HEADER } from '../base/idempotency-header.ts'
-import { RECORD_IDS, ID_DIGITS } from '../base/record-ids.ts'
+import { IDEMPOTENCY_HEADER } from '../base/names/idempotency-header.ts'
+import { RECORD_IDS, ID_DIGITS } from '../base/names/record-ids.ts'
 
 /** The id in an input record is this number plus the id of its send operation. */
 export const FIRST_ID = 1_000_000

@@ -1,7 +1,7 @@
 /** Reads the `report.json` of a run folder, whichever version wrote it. */
 import type { ReportModel } from '../../reports/report-model.ts'
-import { decodeFile, parseJsonFile } from '../base/file-text.ts'
-import { readWithin } from '../base/read-file.ts'
+import { decodeFile, parseJsonFile } from '../base/files/file-text.ts'
+import { readWithin } from '../base/files/read-file.ts'
 import { checkStored } from './check-stored.ts'
 import { migratedReport } from './migrations/report.ts'
 import { reportSchema } from './report-schema.ts'

@@ -5,7 +5,7 @@
  */
 import type { HangingTransaction } from '../../checkers/liveness/lost-markers.ts'
 import type { Task } from '../base/task.ts'
-import { Admin } from '../kafka/client/admin.ts'
+import { Admin } from '../kafka/client/admin/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../config/client.ts'
 import type { Env } from '../simulator/api/env.ts'
 import type { RunningTrial } from './running-trial.ts'

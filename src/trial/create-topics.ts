@@ -2,7 +2,7 @@
 import { LATE_TOPICS_DUE, LOG_STARTS, type Outside } from '../../workloads/outside.ts'
 import { Future, type Task } from '../base/task.ts'
 import { US_PER_MS } from '../base/time.ts'
-import { Admin } from '../kafka/client/admin.ts'
+import { Admin } from '../kafka/client/admin/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../config/client.ts'
 import { brokersOf } from '../config/cluster.ts'
 import type { TopicSpec } from '../config/workload.ts'

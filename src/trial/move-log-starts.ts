@@ -1,10 +1,10 @@
 /** Lets the logs of the input begin above offset 0, as after retention: it writes fillers, and deletes them. */
-import { partitionName } from '../base/partition-name.ts'
+import { partitionName } from '../base/names/partition-name.ts'
 import { all, type Task } from '../base/task.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import type { TopicSpec } from '../config/workload.ts'
-import type { Admin } from '../kafka/client/admin.ts'
-import { Producer } from '../kafka/client/producer.ts'
+import type { Admin } from '../kafka/client/admin/admin.ts'
+import { Producer } from '../kafka/client/producer/producer.ts'
 import { fillerLike } from '../kafka/protocol/records/filler.ts'
 import type { Env } from '../simulator/api/env.ts'
 

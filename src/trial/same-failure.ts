@@ -5,7 +5,7 @@
  * the original run did not have, and a failure that needs a fault still needs one. Otherwise shrinking could remove a
  * record that a script expects, and mistake the resulting finding for the original failure.
  */
-import { shapeOf } from '../base/text-shape.ts'
+import { shapeOf } from '../base/text/text-shape.ts'
 import { CHECK_FAILED } from '../../checkers/check-failed.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { builtInEvidence, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'

@@ -1,6 +1,6 @@
 /** Tests that texts of users reach terminals and CI services as text. */
 import { expect, it } from 'vitest'
-import { plainText } from '../../src/base/plain-text.ts'
+import { plainText } from '../../src/base/text/plain-text.ts'
 
 it('shows what a terminal would obey', () => {
   expect(plainText('a\u001b[31mred\u009b0m\rb\u202ec\u0007')).toBe('a\\u001b[31mred\\u009b0m\\u000db\\u202ec\\u0007')

@@ -1,8 +1,8 @@
 /** Tests which topics count as internal topics of a Kafka Streams application. */
 import { expect, it } from 'vitest'
-import { isChangelog, isStreamsTopic } from '../../src/base/streams-topics.ts'
-import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
-import { inputTopics } from '../../src/campaign/subjects/process/learned-feeds.ts'
+import { isChangelog, isStreamsTopic } from '../../src/base/names/streams-topics.ts'
+import { noRequestedTopics } from '../../src/service/hosting/traffic/requested-topics.ts'
+import { inputTopics } from '../../src/trial/process/learned-feeds.ts'
 
 const INTERNAL = [
   'shop-totals-changelog',

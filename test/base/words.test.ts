@@ -1,6 +1,6 @@
 /** Tests counts and times as people write them. */
 import { expect, it } from 'vitest'
-import { count, timeSpan } from '../../src/base/words.ts'
+import { count, timeSpan } from '../../src/base/text/words.ts'
 
 it('counts in the singular only one', () => {
   expect([0, 1, 2].map(n => count(n, 'fault'))).toEqual(['0 faults', '1 fault', '2 faults'])

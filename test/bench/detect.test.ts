@@ -9,7 +9,7 @@ import { SavedResults } from '../../bench/detect/saved-results.ts'
 import { summaryOf } from '../../bench/detect/search-summary.ts'
 import { type Effort, isSettled, Searches, type SearchResult } from '../../bench/detect/searches.ts'
 import type { Batch } from '../../bench/detect/trial-process.ts'
-import { DEFECTS } from '../../src/config/defects.ts'
+import { DEFECTS } from '../../src/catalogue/defects.ts'
 import { WorkerPool } from '../../src/campaign/subjects/simulation/executors/worker-pool.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'detect-'))

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { Announcer } from '../../src/campaign/announcer.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { portableSeedOf } from '../../src/replay/portable-seed.ts'
+import { portableSeedOf } from '../../src/stored/seeds/portable-seed.ts'
 import type { TrialSummary } from '../../src/campaign/subjects/trial-summary.ts'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 

@@ -1,7 +1,7 @@
 /** How much of `--time` the replays of earlier failures get with real processes. */
 import { expect, it } from 'vitest'
 import { EarlierFailures } from '../../src/campaign/earlier/earlier-failures.ts'
-import { defineService } from '../../src/service/workload/define-service.ts'
+import { defineService } from '../../src/service/hosting/workload/define-service.ts'
 
 const MINUTE = 60_000
 

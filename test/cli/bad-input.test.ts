@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { encodeToken } from '../../src/plan/token/token.ts'
+import { encodeToken } from '../../src/stored/tokens/token.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { LONG, shares } from '../long.ts'
 import { type Outcome, emptyFolder, filesIn, removeFolders, trial, trials } from './run-cli.ts'

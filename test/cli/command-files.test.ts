@@ -2,8 +2,8 @@
 import { relative } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { commandFiles } from '../../src/cli/watch/command-files.ts'
-import { commandOf } from '../../src/service/workload/command-workload.ts'
-import { serviceIn } from '../../src/service/workload/define-service.ts'
+import { commandOf } from '../../src/service/hosting/workload/command-workload.ts'
+import { serviceIn } from '../../src/service/hosting/workload/define-service.ts'
 import { folderWith } from './project-folder.ts'
 import { removeFolders } from './run-cli.ts'
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { SCENES } from '../real-kafka/index.ts'
 import { ANOMALIES } from '../../checkers/anomalies.ts'
 import { explainName } from '../../src/cli/commands/explain.ts'
-import { KNOWN_ISSUES } from '../../src/config/known-issues/known-issues.ts'
+import { KNOWN_ISSUES } from '../../src/catalogue/known-issues/known-issues.ts'
 
 describe('an explanation', () => {
   it.each(ANOMALIES.map(one => [one.id, one] as const))('of %s has its four parts', (id, anomaly) => {

@@ -1,6 +1,6 @@
 /** Tests how sentences and help are laid out for a terminal. */
 import { afterAll, expect, it } from 'vitest'
-import { wrapped, wrappedLine } from '../../src/cli/wrap.ts'
+import { wrapped, wrappedLine } from '../../src/base/text/wrap.ts'
 import { emptyFolder, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { recordName } from '../../src/history/record-name.ts'
-import { encodeUtf8 } from '../../src/base/utf8.ts'
+import { encodeUtf8 } from '../../src/base/text/utf8.ts'
 
 const bytes = (text: string | null): Uint8Array | null => (text === null ? null : encodeUtf8(text))
 const nameOf = (key: string | null, value: string | null): string =>

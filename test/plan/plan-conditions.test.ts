@@ -9,7 +9,7 @@ import { type ConditionCase, type ConditionPlan, planConditions } from '../../sr
 import { EXPERIMENT_FAULTS, type ExperimentFault } from '../../src/plan/sweep/fault-catalogue.ts'
 import { pointOfName } from '../../src/plan/sweep/scenario.ts'
 import { resolveConditions } from '../../src/service/definition/resolve-conditions.ts'
-import { defineService } from '../../src/service/workload/define-service.ts'
+import { defineService } from '../../src/service/hosting/workload/define-service.ts'
 
 const { facts } = defineService({ name: 'shop', command: ['shop'], feeds: [{ name: 'orders' }] })
 const BASELINE = { points: ['before POST /send', 'after POST /send', 'before OffsetCommit'].map(pointOfName) }

@@ -3,15 +3,15 @@
 import { describe, expect, it } from 'vitest'
 import type { GivenSettings } from '../../src/config/given-settings.ts'
 import { kindOfNeeds } from '../../src/config/needs.ts'
-import { changedSettingsOf } from '../../src/config/plan-settings.ts'
+import { changedSettingsOf } from '../../src/config/settings/plan-settings.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { needsOf } from '../../src/plan/needs.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { timeScaleOf } from '../../src/plan/proportions.ts'
 import { type SettingsOutcome, ShrinkingSettings, withDefaults } from '../../src/plan/shrink/shrink-settings.ts'
-import { packPlan, unpackPlan } from '../../src/plan/token/pack-plan.ts'
-import { planProblem } from '../../src/trial/input/plan-problems.ts'
+import { packPlan, unpackPlan } from '../../src/stored/tokens/pack-plan.ts'
+import { planProblem } from '../../src/stored/plans/plan-problems.ts'
 import { findWorkload } from '../../workloads/index.ts'
 
 const planOf = (seed: string, options: Partial<GenerateOptions>): Plan =>

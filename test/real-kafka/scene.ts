@@ -1,6 +1,6 @@
 /** What a scene is, and how its two observations become a result. */
 import { isDeepStrictEqual } from 'node:util'
-import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'
 import type { Shape } from './stage/shapes.ts'
 import type { Stage } from './stage/stage.ts'
 

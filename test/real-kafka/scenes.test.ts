@@ -4,9 +4,9 @@ import { SCENES } from './index.ts'
 import { runScenes, sharesOf } from './run-scenes.ts'
 import { checkScene, type Scene } from './scene.ts'
 import { ONE_BROKER, THREE_BROKERS } from './stage/shapes.ts'
-import { isKnownIssueId } from '../../src/config/known-issues/known-issues.ts'
-import { resultOn } from '../../src/config/known-issues/evidence.ts'
-import { RESULTS_BY_RELEASE } from '../../src/config/known-issues/results-by-release.ts'
+import { isKnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'
+import { resultOn } from '../../src/catalogue/known-issues/evidence.ts'
+import { RESULTS_BY_RELEASE } from '../../src/catalogue/known-issues/results-by-release.ts'
 
 const OUTCOMES = { harm: { lost: 1 }, harmless: { lost: 0 } }
 const HARM = { lost: 1 }

@@ -7,7 +7,7 @@ import { behaviourOf } from '../../src/config/revision.ts'
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
-import { readPlanFile } from '../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
 import manifest from '../../package.json' with { type: 'json' }

@@ -4,7 +4,7 @@ import { NONE_TESTED } from '../../reports/fault-sentence.ts'
 import { describeKafkaRun } from '../../src/replay/kafka-report.ts'
 import { homeOf } from '../../src/replay/reproduce-lines.ts'
 import { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
-import { readPlanFile } from '../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { findWorkload } from '../../workloads/index.ts'
 

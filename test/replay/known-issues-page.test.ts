@@ -1,7 +1,7 @@
 /** A valid run that shows a known issue of Kafka has a report that explains it. */
 import { expect, it } from 'vitest'
 import { traceRun } from '../../src/replay/failure-report.ts'
-import { readPlanFile } from '../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { LONG } from '../long.ts'
 

@@ -1,6 +1,6 @@
 /** Tests the runs without one fault or operation that a report shows beside the failing run. */
 import { describe, expect, it } from 'vitest'
-import { alignEvents } from '../../reports/page/align-events.ts'
+import { alignEvents } from '../../reports/page/sections/align-events.ts'
 import { isInBoth, nearestPassing } from '../../reports/page/variants.ts'
 import { failurePage } from '../../src/replay/run-store/failure-page.ts'
 import { traceRun } from '../../src/replay/failure-report.ts'

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { withWhatIf } from '../../reports/fault-sentence.ts'
 import type { Variant, WhatIf } from '../../reports/page/page-data.ts'
-import { whatIfHtml } from '../../reports/page/what-if-html.ts'
+import { whatIfHtml } from '../../reports/page/sections/what-if-html.ts'
 import type { ReportModel, StorySection } from '../../reports/report-model.ts'
 import { model } from './model.ts'
 

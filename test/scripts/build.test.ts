@@ -33,7 +33,7 @@ beforeEach(() => {
     write(name, readFileSync(join(ROOT, name), 'utf8'))
   }
   write('package.json', '{ "type": "module" }')
-  write('src/trial/write-build-id.ts', 'export {}\n')
+  write('src/stored/write-build-id.ts', 'export {}\n')
   write('src/index.ts', `import { two } from './two.ts'\nexport const one = two\n`)
   write('src/api/vitest/index.ts', `export { two } from '../../two.ts'\n`)
   write('src/two.ts', 'export const two = new Uint8Array(2)\n')

@@ -1,7 +1,7 @@
 /** The nightly comparison of how often known issues occur. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { isKnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import { isKnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'
 import { countIssues, type IssueCounts, multipliedIssues } from '../e2e/known-issues/rates.ts'
 
 it('counts an issue once in a trial', () => {

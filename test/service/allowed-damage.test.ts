@@ -7,7 +7,7 @@ import { LONG } from '../long.ts'
 import { runUnder } from './conditions/run-under.ts'
 import { damageIn } from '../../src/trial/users/damage-risks.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
-import { decodeToken } from '../../src/stored/decode-token.ts'
+import { decodeToken } from '../../src/stored/tokens/decode-token.ts'
 import { tracedRun } from '../reports/own-workloads.ts'
 import { run } from '../reports/planted-mistakes.ts'
 

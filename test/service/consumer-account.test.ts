@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { ServiceOptions } from '../../src/service/definition/definition.ts'
-import { defineService } from '../../src/service/workload/define-service.ts'
+import { defineService } from '../../src/service/hosting/workload/define-service.ts'
 import { damageIn } from '../../src/trial/users/damage-risks.ts'
 import { LONG } from '../long.ts'
 import { runUnder } from './conditions/run-under.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { defineService } from '../../src/service/workload/define-service.ts'
+import { defineService } from '../../src/service/hosting/workload/define-service.ts'
 import type { ServiceDefinition } from '../../src/service/definition/definition.ts'
 
 const GOOD: ServiceDefinition = {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ServiceActivity } from '../../src/service/service-activity.ts'
+import { ServiceActivity } from '../../src/service/hosting/service-activity.ts'
 
 it.each([
   ['{"level":"ERROR","message":"no table"}', 'ERROR no table'],

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { HostNames } from '../../src/service/definition/programs.ts'
-import { routeOf } from '../../src/service/runtime/routes.ts'
+import { routeOf } from '../../src/service/hosting/routes.ts'
 
 it('leads the usual ports of PostgreSQL to the database, and leaves other ports to the machine', () => {
   const places = { node: 'client-3', programs: new HostNames([]), brokers: ['broker-1'] }

@@ -9,8 +9,8 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { ColumnarTrace } from '../../src/simulator/trace/columnar-trace.ts'
 import { traceLines } from '../../reports/trace/trace-lines.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
-import { defineService } from '../../src/service/workload/define-service.ts'
-import { folder } from './runtime/node/programs.ts'
+import { defineService } from '../../src/service/hosting/workload/define-service.ts'
+import { folder } from './hosting/node/programs.ts'
 import { LONG } from '../long.ts'
 
 afterEach(forgetSecrets)

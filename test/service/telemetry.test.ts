@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { isTelemetry } from '../../src/service/telemetry.ts'
+import { isTelemetry } from '../../src/service/hosting/telemetry.ts'
 
 const JSON_TYPE = { 'content-type': 'application/json' }
 

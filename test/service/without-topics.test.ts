@@ -1,7 +1,7 @@
 /** A service whose results are rows or calls needs no topic. */
 import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import { defineService } from '../../src/service/workload/define-service.ts'
+import { defineService } from '../../src/service/hosting/workload/define-service.ts'
 import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
 
 it('a definition with only requests gets a plan, with a topic for the faults to aim at', async () => {

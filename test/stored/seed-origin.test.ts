@@ -1,8 +1,8 @@
 /** A stored seed keeps the fixes that it has under the old name of that option. */
 import { expect, it } from 'vitest'
 import { readRecord } from '../../src/campaign/trial-record.ts'
-import { originIn, portableSeedOf } from '../../src/replay/portable-seed.ts'
-import type { SeedOrigin } from '../../src/replay/seed-origin.ts'
+import { originIn, portableSeedOf } from '../../src/stored/seeds/portable-seed.ts'
+import type { SeedOrigin } from '../../src/stored/seeds/seed-origin.ts'
 
 const origin = { seed: 'a', workload: 'bank', options: { brokers: 3, mends: ['KAFKA-14359'] } } as SeedOrigin
 const options = { brokers: 3, fixes: ['KAFKA-14359'] }

@@ -3,13 +3,13 @@
  * single fix leaves the other.
  */
 import { describe, expect, it } from 'vitest'
-import type { DefectId } from '../../src/config/defects.ts'
-import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import type { DefectId } from '../../src/catalogue/defects.ts'
+import type { KnownIssueId } from '../../src/catalogue/known-issues/known-issues.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { shrinkFailure } from '../../src/trial/shrink-failure.ts'
-import { readPlanFile } from '../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { runPlan, runTrial } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { userActions } from '../../workloads/user-actions.ts'

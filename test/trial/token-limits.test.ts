@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { Plan } from '../../src/plan/plan.ts'
-import { encodeToken } from '../../src/plan/token/token.ts'
-import { decodeToken } from '../../src/stored/decode-token.ts'
-import { parsePlanFile } from '../../src/trial/input/plan-file.ts'
+import { encodeToken } from '../../src/stored/tokens/token.ts'
+import { decodeToken } from '../../src/stored/tokens/decode-token.ts'
+import { parsePlanFile } from '../../src/stored/plans/plan-file.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { trialError } from '../trial-error.ts'
 

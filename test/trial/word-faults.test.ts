@@ -5,7 +5,7 @@
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import type { CheckResult } from '../../checkers/contract.ts'
-import { readPlanFile } from '../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { wordFaults } from '../../src/trial/word-faults.ts'
 import { findWorkload } from '../../workloads/index.ts'

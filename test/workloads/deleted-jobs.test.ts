@@ -4,7 +4,7 @@
  */
 import { expect, it } from 'vitest'
 import { ADMINISTRATOR_HOST, type PlanOperation } from '../../src/config/workload.ts'
-import { readPlanFile } from '../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../src/stored/plans/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { withoutDeleted } from '../../workloads/clients/drain.ts'
 import { CONFIRMED_DELETIONS } from '../../workloads/clients/partition-operations.ts'

@@ -1,6 +1,6 @@
 /** Tests the drain of pipelines with an input whose write has timed out at its producer and reaches the log late. */
 import { expect, it } from 'vitest'
-import { Producer } from '../../src/kafka/client/producer.ts'
+import { Producer } from '../../src/kafka/client/producer/producer.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import { IMPORT } from '../../src/config/workload.ts'
 import type { Json } from '../../src/history/operation.ts'

@@ -4,7 +4,7 @@
  */
 import { all, type Future, type Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import { Admin } from '../../src/kafka/client/admin.ts'
+import { Admin } from '../../src/kafka/client/admin/admin.ts'
 import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG } from '../../src/config/client.ts'
 import type { PlanOperation } from '../../src/config/workload.ts'

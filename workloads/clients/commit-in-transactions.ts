@@ -2,7 +2,7 @@
  * An application of the `offsets` workload. It commits offsets in transactions, without being a member of the group,
  * and fetches them as consumers do: the coordinator refuses the fetch while a transaction has an offset pending.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { Task } from '../../src/base/task.ts'
 import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { noMember } from '../../src/kafka/client/group/offset-commits.ts'

@@ -8,7 +8,7 @@
  * again with the current topics, and finally records which topic ids it has read.
  */
 import type { Task } from '../../src/base/task.ts'
-import { Admin } from '../../src/kafka/client/admin.ts'
+import { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG, type ConsumerConfig } from '../../src/config/client.ts'

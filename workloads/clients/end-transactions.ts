@@ -4,8 +4,8 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import { Admin } from '../../src/kafka/client/admin.ts'
-import { Producer } from '../../src/kafka/client/producer.ts'
+import { Admin } from '../../src/kafka/client/admin/admin.ts'
+import { Producer } from '../../src/kafka/client/producer/producer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import type { DrainContext } from '../contract.ts'
 

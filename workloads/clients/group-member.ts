@@ -4,7 +4,7 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import { partitionName, type TopicPartition } from '../../src/base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../src/base/names/partition-name.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import { Consumer } from '../../src/kafka/client/consumer.ts'
 import type { GroupMetadata, OffsetToCommit } from '../../src/kafka/client/group/group-metadata.ts'

@@ -3,10 +3,10 @@
  * share.auto.offset.reset=latest. Plans begin with `earliest`, so that the group owes all records. The admin therefore
  * sets `latest` first, once the group's start in all existing partitions is stored.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { Task } from '../../src/base/task.ts'
 import { msToUs } from '../../src/base/time.ts'
-import { Admin } from '../../src/kafka/client/admin.ts'
+import { Admin } from '../../src/kafka/client/admin/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../src/config/client.ts'
 import type { ClientContext } from '../contract.ts'
 import { waitUntil } from './client-script.ts'

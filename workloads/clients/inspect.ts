@@ -4,9 +4,9 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import type { Inspection } from '../../src/config/workload.ts'
-import type { AdminResult } from '../../src/kafka/client/admin-call.ts'
-import type { Admin } from '../../src/kafka/client/admin.ts'
-import type { ClusterDescription } from '../../src/kafka/client/topic-calls.ts'
+import type { AdminResult } from '../../src/kafka/client/admin/admin-call.ts'
+import type { Admin } from '../../src/kafka/client/admin/admin.ts'
+import type { ClusterDescription } from '../../src/kafka/client/admin/topic-calls.ts'
 import type { ClientContext } from '../contract.ts'
 import { finish } from './finish-operation.ts'
 

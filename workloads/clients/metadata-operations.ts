@@ -6,7 +6,7 @@
 import fc, { type Arbitrary } from 'fast-check'
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import type { Admin } from '../../src/kafka/client/admin.ts'
+import type { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { OperationDraft, TopicSpec, WorkloadShape } from '../../src/config/workload.ts'
 import type { DrainContext } from '../contract.ts'
 

@@ -5,7 +5,7 @@
  */
 import fc, { type Arbitrary } from 'fast-check'
 import type { Task } from '../../src/base/task.ts'
-import type { Admin } from '../../src/kafka/client/admin.ts'
+import type { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { OperationDraft, PlanOperation, TopicSpec, WorkloadShape } from '../../src/config/workload.ts'
 import type { ClientContext } from '../contract.ts'
 import { finish } from './finish-operation.ts'

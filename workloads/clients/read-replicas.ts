@@ -4,7 +4,7 @@
  * becomes leader. Records that a follower does not serve in time prove nothing and are left out.
  */
 import type { Task } from '../../src/base/task.ts'
-import type { Admin } from '../../src/kafka/client/admin.ts'
+import type { Admin } from '../../src/kafka/client/admin/admin.ts'
 import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { DEFAULT_CONSUMER_CONFIG, type ConsumerConfig } from '../../src/config/client.ts'
 import type { DrainContext } from '../contract.ts'

@@ -2,7 +2,7 @@
  * Records the acknowledgements of a share consumer as operations of the history, one for each partition and poll. An
  * operation begins when the application acknowledges the records, and ends when the consumer knows the result.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { AcknowledgeOutcome, Acknowledgement, ShareRecord } from '../../src/kafka/client/share/share-record.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { ClientRecorder, OpenOperation } from '../contract.ts'

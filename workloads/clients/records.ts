@@ -3,7 +3,7 @@
  * unique in a trial. The header `id` holds it, and the payload is a pure function of that id, key and size. A reader
  * can therefore detect a corrupted or misdirected record without knowing the original.
  */
-import { asReadBack, decodeUtf8, encodeUtf8, isUtf8Of } from '../../src/base/utf8.ts'
+import { asReadBack, decodeUtf8, encodeUtf8, isUtf8Of } from '../../src/base/text/utf8.ts'
 import type { SendOperation } from '../../src/config/input.ts'
 import type { Json } from '../../src/history/operation.ts'
 

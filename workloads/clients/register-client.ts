@@ -9,7 +9,7 @@
  */
 import { Future, type Task } from '../../src/base/task.ts'
 import { msToUs } from '../../src/base/time.ts'
-import { decodeUtf8 } from '../../src/base/utf8.ts'
+import { decodeUtf8 } from '../../src/base/text/utf8.ts'
 import { DEFAULT_CONSUMER_CONFIG, DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import type { PlanOperation } from '../../src/config/workload.ts'
 import type { Json } from '../../src/history/operation.ts'

@@ -4,7 +4,7 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import type { Admin } from '../../src/kafka/client/admin.ts'
+import type { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { DrainContext } from '../contract.ts'
 import { uncertainTopics } from './requested-changes.ts'
 import { recreatedTopics } from './topic-incarnations.ts'

@@ -4,8 +4,8 @@
  * topic id exists at the end. Checkers check only that incarnation, because the others were deleted with all their
  * records.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
-import type { SendResult } from '../../src/kafka/client/send-result.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
+import type { SendResult } from '../../src/kafka/client/producer/send-result.ts'
 import type { MetadataMode } from '../../src/config/cluster.ts'
 import type { PlanOperation } from '../../src/config/workload.ts'
 

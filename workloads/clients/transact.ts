@@ -8,9 +8,9 @@
  */
 import { Future, type Task } from '../../src/base/task.ts'
 import { type Micros, US_PER_MS } from '../../src/base/time.ts'
-import { asReadBack } from '../../src/base/utf8.ts'
-import { Producer } from '../../src/kafka/client/producer.ts'
-import type { SendResult } from '../../src/kafka/client/send-result.ts'
+import { asReadBack } from '../../src/base/text/utf8.ts'
+import { Producer } from '../../src/kafka/client/producer/producer.ts'
+import type { SendResult } from '../../src/kafka/client/producer/send-result.ts'
 import type { TransactionOutcome } from '../../src/kafka/client/transaction/transaction-outcome.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import type { PlanOperation, TopicSpec } from '../../src/config/workload.ts'

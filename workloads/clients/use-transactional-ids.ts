@@ -6,7 +6,7 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import { Producer } from '../../src/kafka/client/producer.ts'
+import { Producer } from '../../src/kafka/client/producer/producer.ts'
 import type { TransactionOutcome } from '../../src/kafka/client/transaction/transaction-outcome.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import type { ClientSpec } from '../../src/config/workload.ts'

@@ -1,6 +1,6 @@
 /** Reads the committed offsets of a group again and again, as a lag exporter does, for the checker `expiry`. */
 import type { Task } from '../../src/base/task.ts'
-import type { Admin } from '../../src/kafka/client/admin.ts'
+import type { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { PlanOperation } from '../../src/config/workload.ts'
 import type { ClientContext } from '../contract.ts'
 

@@ -3,9 +3,9 @@
  * same replica has served, for the checker `expiry`. A replica that forgets a producer too early shows it here at once;
  * a duplicate would need a retry at just that moment, too.
  */
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { all, Future, type Task } from '../../src/base/task.ts'
-import type { Admin } from '../../src/kafka/client/admin.ts'
+import type { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { BrokerRpc, RpcResult } from '../../src/kafka/client/broker-rpc.ts'
 import { connectBrokers } from '../../src/kafka/client/connect.ts'
 import type { AdminConfig } from '../../src/config/client.ts'

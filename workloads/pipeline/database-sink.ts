@@ -7,13 +7,13 @@
  *   commit-before  committed to the group before the outputs: at most once, loss after a crash in between
  */
 import type { Task } from '../../src/base/task.ts'
-import { partitionName, type TopicPartition } from '../../src/base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../src/base/names/partition-name.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import type { OffsetToCommit } from '../../src/kafka/client/group/group-metadata.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
 import { type Instance, positionsAfter, recordOutputs, type PipelineSink, type PipelineStep, work } from './pipeline.ts'
-import { SqlDatabase, type SqlTransaction } from '../clients/sql-database.ts'
+import { SqlDatabase, type SqlTransaction } from '../clients/databases/sql-database.ts'
 import { OutsideKey } from '../outside.ts'
 
 export type Ordering = 'in-database' | 'commit-after' | 'commit-before'

@@ -6,7 +6,7 @@
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import { partitionsOf, type Subjects } from '../../checkers/known-issues/subjects.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import type { Task } from '../../src/base/task.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import { IMPORT, type TopicSpec } from '../../src/config/workload.ts'

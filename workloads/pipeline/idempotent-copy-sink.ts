@@ -5,7 +5,7 @@
  */
 import { all, type Task } from '../../src/base/task.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
-import { Producer } from '../../src/kafka/client/producer.ts'
+import { Producer } from '../../src/kafka/client/producer/producer.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import { encodeOutput, nextOutputId } from './copy-sink.ts'
 import type { GroupMember } from '../clients/group-member.ts'

@@ -4,7 +4,7 @@
  * topic that exists at the end must be processed.
  */
 import type { Task } from '../../src/base/task.ts'
-import { Admin } from '../../src/kafka/client/admin.ts'
+import { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG } from '../../src/config/client.ts'

@@ -8,8 +8,8 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import { type Micros, US_PER_MS } from '../../src/base/time.ts'
-import { partitionName, type TopicPartition } from '../../src/base/partition-name.ts'
-import { Admin } from '../../src/kafka/client/admin.ts'
+import { partitionName, type TopicPartition } from '../../src/base/names/partition-name.ts'
+import { Admin } from '../../src/kafka/client/admin/admin.ts'
 import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import type { OffsetToCommit } from '../../src/kafka/client/group/group-metadata.ts'
 import { DEFAULT_ADMIN_CONFIG, type ConsumerConfig, type ProducerConfig } from '../../src/config/client.ts'

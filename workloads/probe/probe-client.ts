@@ -3,14 +3,14 @@
  * through its coordinators, so that their timeouts and their loading count.
  */
 import { partitionForId } from '../../src/base/java-hash.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { Future, type Task } from '../../src/base/task.ts'
 import { type Micros, US_PER_MS } from '../../src/base/time.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../src/config/client.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/config/described-cluster.ts'
 import type { PlanOperation, TopicSpec } from '../../src/config/workload.ts'
-import { Admin } from '../../src/kafka/client/admin.ts'
-import type { AdminResult } from '../../src/kafka/client/admin-call.ts'
+import { Admin } from '../../src/kafka/client/admin/admin.ts'
+import type { AdminResult } from '../../src/kafka/client/admin/admin-call.ts'
 import { RecordedProducer } from '../clients/recorded-producer.ts'
 import { plainPayload } from '../clients/records.ts'
 import type { ClientContext, ClientRecorder } from '../contract.ts'

@@ -13,7 +13,7 @@ import { type GivenSettings, limitReplicas } from '../../src/config/given-settin
 import { givenOnly } from '../../src/config/client-problems.ts'
 import { runClient } from '../clients/client-script.ts'
 import { UNUSED_FACTOR } from './scripts/topic-changes.ts'
-import { SqlDatabase } from '../clients/sql-database.ts'
+import { SqlDatabase } from '../clients/databases/sql-database.ts'
 import type { ClientContext, UserCode, Workload } from '../contract.ts'
 import { surveyClients } from '../injection/survey-clients.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'

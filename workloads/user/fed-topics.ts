@@ -20,7 +20,7 @@ import { clientHost, KEEPS_RECORDS, operationCount } from '../draft-parts.ts'
 import { DRAINED_LOG, DrainedLog } from './scripts/finished-trial.ts'
 import { isFiller } from '../../src/kafka/protocol/records/filler.ts'
 import { EXPIRED_INPUT } from './expired-records.ts'
-import { partitionName } from '../../src/base/partition-name.ts'
+import { partitionName } from '../../src/base/names/partition-name.ts'
 import { REPEATED_EVENTS } from '../clients/repeated-events.ts'
 
 export interface UserTopic {

@@ -1,8 +1,8 @@
 /** The `cluster` of a user's definition: reads its files, and refuses what the definition says otherwise. */
 import { resolve } from 'node:path'
 import { TrialError } from '../../src/base/trial-error.ts'
-import { count } from '../../src/base/words.ts'
-import { readCluster } from '../../src/config/formats/cluster/read-cluster.ts'
+import { count } from '../../src/base/text/words.ts'
+import { readCluster } from '../../src/formats/cluster/read-cluster.ts'
 import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../../src/config/client.ts'
 import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../src/config/cluster.ts'
 import {
@@ -12,7 +12,7 @@ import {
   TRANSACTIONS_TOPIC,
 } from '../../src/config/described-cluster.ts'
 import { type GivenCluster, MAX_BROKERS } from '../../src/config/given-settings.ts'
-import { settingOfField } from '../../src/config/server-settings.ts'
+import { settingOfField } from '../../src/config/settings/server-settings.ts'
 import type { UserTopic } from './fed-topics.ts'
 import type { Refuse } from '../../src/definition/refusal.ts'
 

@@ -1,5 +1,5 @@
 /** What every assignor promises, on a group's leader or on its coordinator. */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
 import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 import type { Rule } from './rule-monitor.ts'
 

@@ -2,7 +2,7 @@
  * What a member of the metadata quorum promises (KIP-595, KIP-996). It handles one event at a time and responds within
  * it, so its state at a response is the state in which it has decided.
  */
-import { count } from '../../../src/base/words.ts'
+import { count } from '../../../src/base/text/words.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { faultsView } from './faults.ts'
 import { quorumView } from './quorum-view.ts'

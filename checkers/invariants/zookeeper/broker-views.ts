@@ -1,5 +1,5 @@
 /** What each running broker of ZooKeeper mode believes: its roles, its metadata cache, and what it was told to delete. */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
 import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import type { Replica } from '../../../src/simulator/api/observations/replica.ts'
 

@@ -6,7 +6,7 @@
  * Nothing in this mode repairs a missed request, and clients may not notice one before the next fault. The trial waits
  * for agreement as long as its bound allows.
  */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
 import type { Replica } from '../../../src/simulator/api/observations/replica.ts'
 import type { ClusterShadow } from '../cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type MonitoredAnomaly, type Violation } from '../invariant-monitor.ts'

@@ -2,7 +2,7 @@
  * Kafka's metadata as ZooKeeper has committed it. The monitors trust this and not the controller's memory, which may
  * lack a write whose response was lost. They parse the znodes themselves, so that they share no error with the cluster.
  */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import type { Replica } from '../../../src/simulator/api/observations/replica.ts'
 import { type ObservedWrite, WriteHistory, type Znode } from './write-history.ts'

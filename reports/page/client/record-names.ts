@@ -1,5 +1,5 @@
 /** Shortens a record to its id, for display in the table of replica logs. */
-import { RECORD_ID } from '../../../src/base/record-ids.ts'
+import { RECORD_ID } from '../../../src/base/names/record-ids.ts'
 
 /** Matches the payload of the built-in workloads, such as `v12|k3|xxx`, even if it is truncated. */
 const PAYLOAD = /\bv(\d+)\|[^|]*(?:\|x*)?…?/

@@ -1,5 +1,5 @@
 /** The tab of the selected step: its line of code, its request and response, and its causes. */
-import { DATABASE_TITLES } from '../../../src/base/database-titles.ts'
+import { DATABASE_TITLES } from '../../../src/base/names/database-titles.ts'
 import { type FrameLine, frameOf, placeOf } from '../code-frame.ts'
 import { firstAtLeast } from '../search-sorted.ts'
 import { shownTime } from '../shown-time.ts'

@@ -1,7 +1,7 @@
 /** Compares the failing run side by side with runs that each omit one fault or operation. */
 import { Component } from 'preact'
 import type { AlignedEvent, Variant, WhatIf } from '../page-data.ts'
-import { foldEvents } from '../fold-events.ts'
+import { foldEvents } from '../sections/fold-events.ts'
 import { shownTime } from '../shown-time.ts'
 import { endingOf, isInBoth } from '../variants.ts'
 import { Sentence } from './sentence.tsx'

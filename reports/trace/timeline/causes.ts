@@ -16,7 +16,7 @@ import { beginningOf, isOn, lastTroubleOf, lastWhere } from './earlier-events.ts
 import { type EventCode, groupLeftIn, isComeback, isMark } from './event-codes.ts'
 import { leaderCause } from './leader-causes.ts'
 import type { Timeline, TimelineEvent } from './timeline.ts'
-import { WHOLE_ID } from '../../../src/base/record-ids.ts'
+import { WHOLE_ID } from '../../../src/base/names/record-ids.ts'
 
 export interface CausalLink {
   /** Index of the event. */

@@ -1,5 +1,5 @@
 /** Groups: their state, members with their assignments, and committed offsets. */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
 import type { Frame } from '../../../src/simulator/api/network.ts'
 import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'

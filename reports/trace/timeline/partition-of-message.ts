@@ -3,7 +3,7 @@
  * definitions: in a list of topics, each with a list of partitions, possibly within other lists.
  */
 import type { Frame } from '../../../src/simulator/api/network.ts'
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
 import { apiDescription, isApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { messageTable } from '../../../src/kafka/protocol/codec.ts'
 import type { FieldTable, MessageTable } from '../../../src/kafka/protocol/schema.ts'

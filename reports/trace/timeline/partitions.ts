@@ -1,5 +1,5 @@
 /** Partitions: what the controller has registered, and the log of each replica. */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
 import type { Observation, ObservationOf } from '../../../src/simulator/api/observation.ts'
 import type { KnownNames } from '../words/known-names.ts'
 import { orderNames } from './order-names.ts'

@@ -1,5 +1,5 @@
 /** Finds the Produce requests that carried a record of a workload that ships: the first one, and each retry. */
-import { decodeUtf8 } from '../../../src/base/utf8.ts'
+import { decodeUtf8 } from '../../../src/base/text/utf8.ts'
 import { batchSizeOf, isWholeBatchAt, readRecords } from '../../../src/kafka/protocol/records/record-batch.ts'
 import type { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import type { Timeline } from './timeline.ts'

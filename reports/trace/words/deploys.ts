@@ -1,7 +1,7 @@
 /** The signals of a deploy, and how the process of a service ends. */
 import { exitedWith, killedBy } from '../../../src/base/exit-reason.ts'
 import { msToUs } from '../../../src/base/time.ts'
-import { duration } from '../../../src/base/words.ts'
+import { duration } from '../../../src/base/text/words.ts'
 import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 import type { DeployObservation } from '../../../src/simulator/api/observations/deploy.ts'
 import { count, shownWithin, unlisted, type WordsFor } from './phrases.ts'

@@ -2,7 +2,7 @@
  * The words for each event of a trace: for the report page, the terminal, `trial diff` and Markdown. Each subject has a
  * file of its own. The compiler finds kinds of observations that have no words.
  */
-import { duration } from '../../../src/base/words.ts'
+import { duration } from '../../../src/base/text/words.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import type { TraceEvent } from '../../../src/simulator/trace/columnar-trace.ts'
 import { CLIENT_WORDS } from './clients.ts'

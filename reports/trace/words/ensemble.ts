@@ -1,5 +1,5 @@
 /** ZooKeeper's servers: their elections, synchronization, commits and the expiry of sessions. */
-import { count } from '../../../src/base/words.ts'
+import { count } from '../../../src/base/text/words.ts'
 import type { EnsembleObservation } from '../../../src/simulator/api/observations/ensemble.ts'
 import { zxidText } from '../../../src/kafka/protocol/zookeeper/transactions.ts'
 import { label, type WordsFor } from './phrases.ts'

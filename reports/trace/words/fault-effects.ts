@@ -2,7 +2,7 @@
  * What a fault changes, link by link and disk by disk. These are routine events, because the event of the fault itself
  * says in one sentence what all of them do.
  */
-import { duration } from '../../../src/base/words.ts'
+import { duration } from '../../../src/base/text/words.ts'
 import type { FaultEffect } from '../../../src/simulator/api/observations/fault-effects.ts'
 import { count, label, unlisted, type WordsFor } from './phrases.ts'
 

@@ -1,9 +1,9 @@
 /** Faults, what they do to processes and disks, and marks: rare steps that coverage is measured by. */
-import { duration } from '../../../src/base/words.ts'
+import { duration } from '../../../src/base/text/words.ts'
 import { STALL_POINTS, type StallPoint } from '../../../src/simulator/api/pause-points.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import type { SimulationObservation } from '../../../src/simulator/api/observations/simulation.ts'
-import { databaseOn } from '../../../src/base/database-titles.ts'
+import { databaseOn } from '../../../src/base/names/database-titles.ts'
 import { CHUNK } from '../../../src/simulator/api/network.ts'
 import { apiName } from '../../../src/kafka/protocol/api-keys.ts'
 import { type ListedMark, MARK_WORDS } from './marks.ts'

@@ -1,6 +1,6 @@
 /** What happens to the log of a replica: appends, truncation, retention and compaction. */
 import type { LogObservation } from '../../../src/simulator/api/observations/log.ts'
-import { duration } from '../../../src/base/words.ts'
+import { duration } from '../../../src/base/text/words.ts'
 import { US_PER_MS } from '../../../src/base/time.ts'
 import type { Names } from './event-words.ts'
 import { count, isInternal, label, offsets, partitionNameOf, shown, unlisted, type WordsFor } from './phrases.ts'

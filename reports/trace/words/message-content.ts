@@ -2,7 +2,7 @@
  * Finds what a message is about: partitions, groups, transactional ids and errors. They have the same few field names
  * in all of Kafka's messages.
  */
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
 import type { Fields } from '../../../src/base/kinds.ts'
 import type { Frame } from '../../../src/simulator/api/network.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'

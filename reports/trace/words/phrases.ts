@@ -1,6 +1,6 @@
 /** Parts of the sentences about events: names, offsets, errors, and labels that fit into the diagram. */
-import { partitionName } from '../../../src/base/partition-name.ts'
-import { codeOf, showInvisible } from '../../../src/base/plain-text.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
+import { codeOf, showInvisible } from '../../../src/base/text/plain-text.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import type { EventWords, Names } from './event-words.ts'
 
@@ -68,7 +68,7 @@ export function offsets(first: number, last: number): string {
   return first === last ? `offset ${first}` : `offsets ${first}-${last}`
 }
 
-export { count } from '../../../src/base/words.ts'
+export { count } from '../../../src/base/text/words.ts'
 
 /** Hosts of brokers or controllers: `broker-1, broker-3`, or `no broker`. */
 export function hosts(ids: readonly number[], names: Names): string {

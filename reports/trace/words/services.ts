@@ -1,6 +1,6 @@
 /** What users' services do that run unmodified. */
 import { accessOf, type SqlAccess } from '../../../src/base/sql/classify.ts'
-import { messageOf } from '../../../src/base/log-message.ts'
+import { messageOf } from '../../../src/base/text/log-message.ts'
 import type { ServiceObservation } from '../../../src/simulator/api/observations/service.ts'
 import { commitLabel } from './groups.ts'
 import {

@@ -1,6 +1,6 @@
 /** Coordinators and their state, and the transactions that they decide. */
 import { US_PER_MS } from '../../../src/base/time.ts'
-import { duration } from '../../../src/base/words.ts'
+import { duration } from '../../../src/base/text/words.ts'
 import type { CoordinatorObservation } from '../../../src/simulator/api/observations/coordinator.ts'
 import type { Names } from './event-words.ts'
 import { type GroupObservation, partitionOf } from './groups.ts'

@@ -1,5 +1,5 @@
 /** What ZooKeeper's frames carry, in words. */
-import { count } from '../../../src/base/words.ts'
+import { count } from '../../../src/base/text/words.ts'
 import { apiName } from '../../../src/kafka/protocol/api-keys.ts'
 import { ZkKey } from '../../../src/kafka/protocol/zookeeper/keys.ts'
 import type {

@@ -1,7 +1,7 @@
 /** Runs the trial that `TRIAL_REPLAY` names in place of what a test would run. */
 import { writeFileSync } from 'node:fs'
 import type { Workload } from '../../../workloads/contract.ts'
-import { isInspected } from '../../base/debugging.ts'
+import { isInspected } from '../../base/runtime/debugging.ts'
 import { ExitCode, exitCodeOf } from '../../base/exit-code.ts'
 import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -79,7 +79,7 @@ async function targetOf(name: string, { workloads, out, output }: ReplayInTest):
 async function isOf(target: ReplayTarget, workloads: readonly Workload[]): Promise<boolean> {
   if (target.kind === 'library') return false
   if (target.kind === 'plan') return workloads.some(({ name }) => name === target.reproduction.plan.workload)
-  const { readExperimentToken } = await import('../../campaign/subjects/process/experiment-token.ts')
+  const { readExperimentToken } = await import('../../stored/tokens/experiment-token.ts')
   return workloads.some(({ name }) => name === readExperimentToken(target.token).workload)
 }
 

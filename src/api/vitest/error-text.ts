@@ -1,7 +1,7 @@
 /** The message of the error that `runTrials` throws. */
 import { reasonLine } from '../../../checkers/verdict.ts'
 import { field } from '../../../reports/text/cause-lines.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import {
   type CampaignOutcome,
   type DistinctFailure,
@@ -10,7 +10,7 @@ import {
 } from '../../campaign/campaign-outcome.ts'
 import { isMinor } from '../../campaign/subjects/simulation/simulated-subject.ts'
 import { statsLines } from '../../history/operation-stats.ts'
-import { seedOf } from '../../replay/portable-seed.ts'
+import { seedOf } from '../../stored/seeds/portable-seed.ts'
 import { keepLine } from './keep-line.ts'
 import type { TestOutput } from './test-output.ts'
 

@@ -4,7 +4,7 @@
  * vitest, Jest and `node:test`.
  */
 /// <reference types="node" preserve="true" />
-import '../../base/require-node.ts'
+import '../../base/runtime/require-node.ts'
 
 export type { RunTrialsOptions } from './trial-options.ts'
 export type { RequestName, ScenarioStep } from '../../plan/sweep/scenario.ts'

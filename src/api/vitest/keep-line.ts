@@ -1,7 +1,7 @@
 /** The line of a failure that a user copies into the options of `runTrials`. */
 import { dirname, join, relative } from 'node:path'
 import { field } from '../../../reports/text/cause-lines.ts'
-import { PLAN_FILE } from '../../replay/run-store/run-folder.ts'
+import { PLAN_FILE } from '../../stored/run-folders/run-folder.ts'
 import { regressionsOption } from '../../replay/reproduce-lines.ts'
 
 /** A longer token would fill the screen, and the test. */

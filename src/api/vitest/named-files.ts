@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { type Node, parseSync, Visitor } from 'oxc-parser'
-import { isInPackages } from '../../base/native-path.ts'
-import { ModuleResolver } from '../../service/runtime/node/modules/module-resolver.ts'
+import { isInPackages } from '../../base/files/native-path.ts'
+import { ModuleResolver } from '../../service/hosting/node/modules/module-resolver.ts'
 
 type Import = readonly [specifier: string, kind: 'import' | 'require']
 

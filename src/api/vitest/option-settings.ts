@@ -1,7 +1,7 @@
 /** Writes the options of `runTrials` as settings of `trial run`, so that one reader checks the values of both. */
 import { inspect } from 'node:util'
 import * as z from 'zod/mini'
-import { closest } from '../../base/closest.ts'
+import { closest } from '../../base/text/closest.ts'
 import { expectedBy, type Schema } from '../../base/schema.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignSettings } from '../../campaign/request/campaign-settings.ts'

@@ -2,7 +2,7 @@
  * `kafka-trial/plugin` sets up Vitest for trials. The simulation loads the modules of a service itself, so without this
  * plugin neither `vitest related` nor watch mode knows that a test depends on them.
  */
-import { isInPackages } from '../../base/native-path.ts'
+import { isInPackages } from '../../base/files/native-path.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import { filesNamedBy, importsPackage, isImportable, isScript } from './named-files.ts'
 import { VITEST_ARGUMENTS } from './plugin-variable.ts'

@@ -1,9 +1,9 @@
 /** The output of a campaign inside a test: warnings go to the console, and other text is kept for the test's error. */
-import { plainText } from '../../base/plain-text.ts'
+import { plainText } from '../../base/text/plain-text.ts'
 import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOutput } from '../../campaign/subjects/core/output.ts'
-import type { SummaryOutput } from '../../cli/run/summary-output.ts'
+import type { SummaryOutput } from '../../campaign/summary/summary-output.ts'
 import { inOptionNames } from './option-settings.ts'
 import { progressPrinter } from './test-progress.ts'
 

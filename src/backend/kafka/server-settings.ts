@@ -1,6 +1,6 @@
 /** Builds the server.properties and feature flags of a real server, from a plan that fit-plan.ts has adapted. */
 import { BROKER_PORT, type ClusterConfig, CONTROLLER_PORT, type ServerSpec } from '../../config/cluster.ts'
-import { changedSettings } from '../../config/server-properties.ts'
+import { changedSettings } from '../../config/settings/server-properties.ts'
 import { LOOPBACK } from './jvm/jvm-group.ts'
 import type { Settings } from './jvm/kafka-server.ts'
 

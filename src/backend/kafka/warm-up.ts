@@ -5,9 +5,9 @@
  */
 import type { Task } from '../../base/task.ts'
 import { US_PER_MS } from '../../base/time.ts'
-import { Admin } from '../../kafka/client/admin.ts'
+import { Admin } from '../../kafka/client/admin/admin.ts'
 import { Consumer } from '../../kafka/client/consumer.ts'
-import { Producer } from '../../kafka/client/producer.ts'
+import { Producer } from '../../kafka/client/producer/producer.ts'
 import { ShareConsumer } from '../../kafka/client/share/share-consumer.ts'
 import {
   type CommonClientConfig,
@@ -17,7 +17,7 @@ import {
   DEFAULT_SHARE_CONSUMER_CONFIG,
 } from '../../config/client.ts'
 import { brokersOf } from '../../config/cluster.ts'
-import { RANGES_WITHOUT_COORDINATORS } from '../../config/setting-ranges.ts'
+import { RANGES_WITHOUT_COORDINATORS } from '../../config/settings/setting-ranges.ts'
 import { shareSettings } from '../../config/share.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import type { Plan } from '../../plan/plan.ts'

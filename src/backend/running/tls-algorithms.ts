@@ -1,6 +1,6 @@
 /** Reads the settings that restrict the TLS versions, cipher suites, curves and signature algorithms. */
 import { createSecureContext, DEFAULT_MIN_VERSION, type SecureContextOptions } from 'node:tls'
-import { errorAt, invalidValue, type PlacedValue, textOf } from '../../config/formats/places.ts'
+import { errorAt, invalidValue, type PlacedValue, textOf } from '../../formats/places.ts'
 import type { FirstSetting } from './tls-settings.ts'
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const

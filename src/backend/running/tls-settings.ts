@@ -1,11 +1,11 @@
 /** Reads the certificates, keys and revocation lists that the settings of the Java client or of librdkafka name. */
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
-import { readWithin } from '../../base/read-file.ts'
-import { shellWord } from '../../base/shell-word.ts'
+import { readWithin } from '../../base/files/read-file.ts'
+import { shellWord } from '../../base/text/shell-word.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { errorAt, type PlacedValue } from '../../config/formats/places.ts'
-import { filesAt, isPlainFile } from '../../config/formats/read-text.ts'
+import { errorAt, type PlacedValue } from '../../formats/places.ts'
+import { filesAt, isPlainFile } from '../../formats/read-text.ts'
 import { pkcs12ToPem } from './pkcs12.ts'
 
 /** Returns the first of these settings that the file has. */

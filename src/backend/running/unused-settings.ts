@@ -1,6 +1,6 @@
 /** Warns about the security settings that nothing has read, and refuses those without which a connection is weaker. */
-import { meantName } from '../../config/formats/cluster/setting-names.ts'
-import { errorAt, type PlacedValue, type PlacedValues, placeText } from '../../config/formats/places.ts'
+import { meantName } from '../../formats/cluster/setting-names.ts'
+import { errorAt, type PlacedValue, type PlacedValues, placeText } from '../../formats/places.ts'
 import { TRUST_SETTINGS } from './tls-settings.ts'
 
 const PROTOCOL = 'security.protocol'

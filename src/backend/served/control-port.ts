@@ -3,7 +3,7 @@
  * faults and heals them. docs/kafka/serve.md lists its requests.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
-import { closest } from '../../base/closest.ts'
+import { closest } from '../../base/text/closest.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { FAULT_DESCRIPTIONS } from '../../nemesis/describe-fault.ts'
 import { definitionOf, CLUSTER_KINDS } from '../../nemesis/fault.ts'

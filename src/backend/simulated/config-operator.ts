@@ -5,8 +5,8 @@
  */
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
-import { Admin } from '../../kafka/client/admin.ts'
-import type { ReplicaMove } from '../../kafka/client/cluster-calls.ts'
+import { Admin } from '../../kafka/client/admin/admin.ts'
+import type { ReplicaMove } from '../../kafka/client/admin/cluster-calls.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../config/client.ts'
 import type { Env } from '../../simulator/api/env.ts'
 

@@ -4,7 +4,7 @@
  * itself (KIP-919), and sends each request once.
  */
 import type { Task } from '../../base/task.ts'
-import { electLeadersRequest, reassignmentsRequest } from '../../kafka/client/partition-calls.ts'
+import { electLeadersRequest, reassignmentsRequest } from '../../kafka/client/admin/partition-calls.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import { ApiKey, type RequestOf } from '../../kafka/protocol/api-keys.ts'

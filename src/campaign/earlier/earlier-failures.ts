@@ -2,10 +2,10 @@
 import { unlessSymptom } from '../../../checkers/catalogue/mistakes.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { without } from '../../base/without.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { supports } from '../../config/service-runtimes.ts'
-import { orNone } from '../../replay/run-store/run-folder.ts'
-import { reasonOf as errorText } from '../../replay/run-store/write-file.ts'
+import { orNone } from '../../stored/run-folders/run-folder.ts'
+import { reasonOf as errorText } from '../../base/files/write-file.ts'
 import { startedAs } from '../../replay/shell-command.ts'
 import type { CampaignOutput } from '../subjects/core/output.ts'
 import { untilDeadline } from '../subjects/core/until-deadline.ts'
@@ -148,7 +148,7 @@ export class EarlierFailures implements TrialListener {
     const began = Date.now()
     // The runtime for real processes takes a while to load.
     const { runCommand } = await import('../subjects/process/campaign/run-command.ts')
-    const { readExperimentToken } = await import('../subjects/process/experiment-token.ts')
+    const { readExperimentToken } = await import('../../stored/tokens/experiment-token.ts')
     const only = readExperimentToken(stored.token ?? '')
     const run = { ...options, seed: stored.seed, faults: [], only, words: commands.words }
     const summary = await untilDeadline(deadline, signal, limited =>

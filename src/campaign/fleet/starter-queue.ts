@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fits } from '../../base/schema.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { type Announcement, CampaignQueues, HEARTBEAT_EVERY_MS, LOOK_EVERY_MS } from './campaign-queues.ts'
 import type { JobListener, JobQueue } from './fleet-executor.ts'
 import { type TrialBatch, messageSchema, type FleetMessage } from './messages.ts'

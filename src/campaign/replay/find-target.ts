@@ -1,10 +1,10 @@
 /** Finds what a token, a seed, a plan file, a run folder or the id of a stored run stands for. */
 import { existsSync } from 'node:fs'
 import type { Workload } from '../../../workloads/contract.ts'
-import { isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../../base/token-form.ts'
+import { isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../../base/names/token-form.ts'
 import { findPortableSeed, findSeed, type FoundSeed, reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
-import { findShortId } from '../../replay/run-store/short-ids.ts'
-import { storedRun, tokenIn } from '../../replay/run-store/stored-runs.ts'
+import { findShortId } from '../../stored/run-folders/short-ids.ts'
+import { storedRun, tokenIn } from '../../stored/run-folders/stored-runs.ts'
 import { findReproduction, type Reproduction, UnknownWorkload } from '../../replay/reproduction.ts'
 import { supports } from '../../config/service-runtimes.ts'
 

@@ -1,10 +1,10 @@
 /** Checks the settings that `trial run` and `runTrials` share, and turns them into the request of a campaign. */
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { LimitError, withinDepth } from '../../base/input-limits.ts'
-import { readWithin } from '../../base/read-file.ts'
+import { LimitError, withinDepth } from '../../base/files/input-limits.ts'
+import { readWithin } from '../../base/files/read-file.ts'
 import { selectCheckers } from '../../../checkers/index.ts'
-import { decodeFile } from '../../base/file-text.ts'
+import { decodeFile } from '../../base/files/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import { defaultJobs } from '../subjects/simulation/options.ts'
@@ -21,7 +21,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { checkNamedConditions, checkScenario, hasOnlySweeps } from './command-settings.ts'
 import { type GenerateFlags, generateOptionsOf, withDefaultConfiguration } from './generate-settings.ts'
 import { type Switches, switchesFrom } from '../../config/switches.ts'
-import { isPortableSeed } from '../../base/token-form.ts'
+import { isPortableSeed } from '../../base/names/token-form.ts'
 
 /** Names and values are written as on the command line. */
 export interface CampaignSettings extends GenerateFlags, Switches {

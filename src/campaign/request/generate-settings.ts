@@ -2,8 +2,8 @@
 import type { Workload } from '../../../workloads/contract.ts'
 import { MAX_OPERATIONS } from '../../config/workload.ts'
 import { conditionsOf } from '../../plan/conditions/named-conditions.ts'
-import { DEFECTS, type DefectId } from '../../config/defects.ts'
-import { KNOWN_ISSUES, type KnownIssueId } from '../../config/known-issues/known-issues.ts'
+import { DEFECTS, type DefectId } from '../../catalogue/defects.ts'
+import { KNOWN_ISSUES, type KnownIssueId } from '../../catalogue/known-issues/known-issues.ts'
 import { MAX_BROKERS } from '../../config/given-settings.ts'
 import { CLUSTER_FAMILIES } from '../../nemesis/fault.ts'
 import {

@@ -5,7 +5,7 @@ import type { UnusedOptions } from '../../base/unused-options.ts'
 import { flagOf, RUNTIME_CAPABILITIES, supports } from '../../config/service-runtimes.ts'
 import { definitionOf, FAULT_FAMILIES } from '../../nemesis/fault.ts'
 import type { GenerateOptions } from '../../plan/generate-options.ts'
-import type { CommandService } from '../../service/workload/command-workload.ts'
+import type { CommandService } from '../../service/hosting/workload/command-workload.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import type { CampaignSettings } from './campaign-settings.ts'
 

@@ -7,10 +7,10 @@ import { faultsAtWorkIn } from '../../trial/coverage/faults-at-work.ts'
 import { addNotes, type CampaignNote } from '../../trial/users/notes.ts'
 import { addSinkCounts } from '../../trial/users/sink-counts.ts'
 import type { TrialSummary } from './trial-summary.ts'
-import { addCodeCounts, type CodeCounts } from '../../base/code-counts.ts'
+import { addCodeCounts, type CodeCounts } from '../../base/runtime/code-counts.ts'
 import { type DamageRisk, worstDamage } from '../../trial/users/damage-risks.ts'
 import { addStats, type OperationStats } from '../../history/operation-stats.ts'
-import { seedOf } from '../../replay/portable-seed.ts'
+import { seedOf } from '../../stored/seeds/portable-seed.ts'
 
 /** The sums over all trials of a campaign, which `runTrials` returns. */
 export interface CampaignTotals {

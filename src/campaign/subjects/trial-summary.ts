@@ -6,19 +6,19 @@ import type { ConditionResults } from '../../plan/conditions/condition-results.t
 import type { Sweep } from '../../plan/sweep/sweep.ts'
 import type { Note, SinkCounts, Verdict } from '../../../checkers/contract.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
-import type { KnownIssueId } from '../../config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../catalogue/known-issues/known-issues.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
 import type { Descent } from '../../plan/vary-plan.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import type { Reached } from '../../trial/coverage/situations.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
-import type { CodeCounts } from '../../base/code-counts.ts'
+import type { CodeCounts } from '../../base/runtime/code-counts.ts'
 import type { DamageRisk } from '../../trial/users/damage-risks.ts'
 import type { Cause } from '../../../checkers/catalogue/mistakes.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 import type { OperationStats } from '../../history/operation-stats.ts'
-import type { SeedOrigin } from '../../replay/seed-origin.ts'
+import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
 
 export interface CampaignJob {
   readonly index: number

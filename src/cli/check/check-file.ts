@@ -5,7 +5,7 @@
 import { type CheckProgress, RecordedCheck } from '../../../checkers/recorded/recorded-check.ts'
 import { withHistoryFile } from '../../history/history-file.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
-import { checkDumps } from './dumps/check-dumps.ts'
+import { checkDumps } from './check-dumps.ts'
 import { canReadAgain, operationsOfPage, pageOf } from './page-of.ts'
 import { refuseTooLarge } from './refuse-too-large.ts'
 

@@ -2,7 +2,7 @@
 import type { CheckSettings } from '../../../checkers/recorded/check-settings.ts'
 import type { CheckedHistory } from '../../../checkers/recorded/recorded-check.ts'
 import type { ReadFormat } from '../../history/history-format.ts'
-import type { DumpFile } from './dumps/record-id.ts'
+import type { DumpFile } from '../../formats/dumps/record-id.ts'
 
 export type DumpFiles = Readonly<Record<'input' | 'output', DumpFile>>
 

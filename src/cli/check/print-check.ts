@@ -6,7 +6,7 @@ import { guaranteesFor } from '../../../checkers/guarantees.ts'
 import type { Outcome, OutcomeCase } from '../../base/outcome.ts'
 import type { CliOutput } from '../output.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { reasonLine } from '../../../checkers/verdict.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 

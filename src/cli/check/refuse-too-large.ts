@@ -3,7 +3,7 @@ import { totalmem } from 'node:os'
 import { TrialError } from '../../base/trial-error.ts'
 import { type EstimatedSize, estimateSize } from '../../history/estimate-size.ts'
 import { historyPath } from '../../history/history-file.ts'
-import { shellWord } from '../../base/shell-word.ts'
+import { shellWord } from '../../base/text/shell-word.ts'
 
 /**
  * The least memory for one event: in a check that keeps the whole history, and in a check that keeps a few numbers of

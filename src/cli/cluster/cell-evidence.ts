@@ -5,7 +5,7 @@ import type { CellEvidence, TopicAnswer } from '../../../reports/cluster/cluster
 import { probe } from '../../../workloads/probe/probe.ts'
 import { describeRun } from '../../replay/failure-report.ts'
 import { prepareReport } from '../../replay/run-store/write-artifacts.ts'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import { type FailurePlan, onlyTopic } from '../../campaign/subjects/cluster-config/failure-plan.ts'
 import { findingOfHarm } from '../../campaign/subjects/cluster-config/topic-answers.ts'
 import type { Plan } from '../../plan/plan.ts'

@@ -22,7 +22,7 @@ import { runOnKafka } from '../../trial/confirm/run-on-kafka.ts'
 import { runPlan } from '../../trial/run-plan.ts'
 import { confirmOutcome } from '../confirm-outcome.ts'
 import type { CliOutput } from '../output.ts'
-import { table } from '../table.ts'
+import { table } from '../../base/text/table.ts'
 
 interface ConfirmOptions {
   readonly install: InstallOptions

@@ -22,7 +22,7 @@ import {
   NOT_FOR_DUMPS,
   semanticsOfDumps,
   withDumpFlags,
-} from '../check/dumps/dump-flags.ts'
+} from '../check/dump-flags.ts'
 import { initialValue } from '../check/initial-value.ts'
 import { type KafkaFlags, kafkaOptions, withKafkaFlags } from '../check/kafka-flags.ts'
 import { pageOf } from '../check/page-of.ts'

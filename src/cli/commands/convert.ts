@@ -7,10 +7,10 @@ import { formatHistory, formatOperation } from '../../history/json-lines.ts'
 import type { Operation } from '../../history/operation.ts'
 import { PartitionKeys } from '../../history/partition-keys.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
-import { writeWhole } from '../../replay/run-store/write-file.ts'
+import { writeWhole } from '../../base/files/write-file.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 
 interface ConvertFlags extends CommonFlags {

@@ -16,7 +16,7 @@ import { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
 import { wholeNumber } from '../suggest.ts'
 import { type NamedTrace, traceRuns } from '../traced-run.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 
 interface DiffFlags extends CommonFlags {
   readonly context: string

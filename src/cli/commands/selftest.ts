@@ -4,7 +4,7 @@
  * seed. In ZooKeeper mode the monitors count too: its defects leave states that clients notice only at a later fault.
  */
 import type { Command } from 'commander'
-import { historicalDefects } from '../../config/defects.ts'
+import { historicalDefects } from '../../catalogue/defects.ts'
 import { belongsTo } from '../../config/metadata-modes.ts'
 import { detect } from '../../campaign/subjects/simulation/detect.ts'
 import { defaultJobs } from '../../campaign/subjects/simulation/options.ts'
@@ -21,7 +21,7 @@ import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { CliOutput } from '../output.ts'
 import { openReporters, type ReporterFlags, withReporters } from '../reporters/reporter-option.ts'
 import { duration, wholeNumber } from '../suggest.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 
 interface SelftestFlags extends CommonFlags, ReporterFlags {

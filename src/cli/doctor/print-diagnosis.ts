@@ -1,14 +1,14 @@
 /** Prints a diagnosis, for `trial doctor`, `trial init` and a `trial run` whose baseline fails. */
 import { join } from 'node:path'
 import { masked } from '../../base/secrets/secrets.ts'
-import { plainText } from '../../base/plain-text.ts'
-import type { Diagnosis } from '../init/doctor/diagnose.ts'
+import { plainText } from '../../base/text/plain-text.ts'
+import type { Diagnosis } from '../../init/doctor/diagnose.ts'
 import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
-import { writeWhole } from '../../replay/run-store/write-file.ts'
+import { writeWhole } from '../../base/files/write-file.ts'
 import type { CliOutput } from '../output.ts'
-import { messageOf } from '../../base/log-message.ts'
-import { shortened } from '../../base/shortened.ts'
-import { shortList } from '../../base/short-list.ts'
+import { messageOf } from '../../base/text/log-message.ts'
+import { shortened } from '../../base/text/shortened.ts'
+import { shortList } from '../../base/text/short-list.ts'
 
 const LABEL_WIDTH = 10
 const MAX_NAMES = 8

@@ -7,7 +7,7 @@ import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'nod
 import type { Workload } from '../../../workloads/contract.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import { type Fingerprint, shortHash } from '../../campaign/fleet/fingerprint.ts'
-import { buildId } from '../../trial/build-id.ts'
+import { buildId } from '../../stored/build-id.ts'
 import { importedNames, withImports } from '../run/imported-files.ts'
 
 const CODE = /\.(?:[cm]?[jt]sx?|sql|proto|avsc|prisma|graphql)$/

@@ -6,7 +6,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import * as z from 'zod/mini'
 import { fits, type Schema } from '../../base/schema.ts'
-import { writeWhole } from '../../replay/run-store/write-file.ts'
+import { writeWhole } from '../../base/files/write-file.ts'
 import { checked, parsed } from '../../campaign/fleet/packing.ts'
 
 type Flags = Readonly<Record<string, unknown>>

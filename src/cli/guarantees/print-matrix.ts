@@ -1,11 +1,11 @@
 /** The lines of `trial guarantees` on the terminal: one table, and with `--verbose` a paragraph for each row. */
 import { evidenceText, type MatrixIssue } from '../../../reports/footnotes.ts'
 import type { MatrixRow, MatrixVerdict } from '../../../reports/html/guarantees-html.ts'
-import { count, timeSpan } from '../../base/words.ts'
+import { count, timeSpan } from '../../base/text/words.ts'
 import { type GuaranteeRow, QUESTIONS } from '../../campaign/guarantee-row.ts'
 import type { RowOutcome } from '../../campaign/measure-row.ts'
 import type { CliOutput, Style } from '../output.ts'
-import { MAX_COLUMNS, wrapped } from '../wrap.ts'
+import { MAX_COLUMNS, wrapped } from '../../base/text/wrap.ts'
 import { VERDICTS } from './matrix-rows.ts'
 
 /** In a narrower terminal the last column would be too narrow to read. */

@@ -1,7 +1,7 @@
 /** A row of `trial guarantees`, as the reporter `json` writes it. */
 import { dirname, join } from 'node:path'
 import type { RowOutcome } from '../../campaign/measure-row.ts'
-import { PLAN_FILE } from '../../replay/run-store/run-folder.ts'
+import { PLAN_FILE } from '../../stored/run-folders/run-folder.ts'
 import { issuesOfRow } from '../../campaign/row-issues.ts'
 import { needsOf } from '../../plan/needs.ts'
 import { trialsApart } from './matrix-rows.ts'

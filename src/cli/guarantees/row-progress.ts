@@ -1,5 +1,5 @@
 /** The progress of `trial guarantees`: the finished rows, and what the latest row is doing. */
-import { count, timeSpan } from '../../base/words.ts'
+import { count, timeSpan } from '../../base/text/words.ts'
 import type { GuaranteeRow } from '../../campaign/guarantee-row.ts'
 import type { RowPhase } from '../../campaign/guarantee-trials.ts'
 import type { CliOutput } from '../output.ts'

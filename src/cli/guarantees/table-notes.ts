@@ -1,6 +1,6 @@
 /** The sentences that say what the table of `trial guarantees` rests on, for the terminal and the page. */
 import type { MatrixRow } from '../../../reports/html/guarantees-html.ts'
-import { count, listed } from '../../base/words.ts'
+import { count, listed } from '../../base/text/words.ts'
 import type { RowOutcome } from '../../campaign/measure-row.ts'
 
 export function plansNote(outcomes: readonly RowOutcome[], isFresh: boolean): string | undefined {

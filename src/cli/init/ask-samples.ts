@@ -1,13 +1,13 @@
 /** Asks in a terminal for the sample that `trial init` lacks. */
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { writeWhole } from '../../replay/run-store/write-file.ts'
+import { writeWhole } from '../../base/files/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { firstSamples } from './given/given-input.ts'
-import type { Learned } from './learn.ts'
-import { unlessRefused } from './parsers/refused.ts'
-import { parseSamples } from '../../service/feeds/samples/read-samples.ts'
-import { readSampleText } from '../../service/feeds/samples/sample-text.ts'
+import { firstSamples } from '../../init/given/given-input.ts'
+import type { Learned } from '../../init/learn.ts'
+import { unlessRefused } from '../../init/parsers/refused.ts'
+import { parseSamples } from '../../formats/samples/read-samples.ts'
+import { readSampleText } from '../../formats/samples/sample-text.ts'
 import type { CliOutput } from '../output.ts'
 
 const MAX_TOPICS = 4

@@ -1,11 +1,11 @@
 /** What `trial init` is asked for, when the project has a service, and how it tells its progress. */
 import { masked } from '../../base/secrets/secrets.ts'
-import type { Run } from './draft.ts'
-import type { GivenInput } from './given/given-input.ts'
-import type { Learning } from './learn.ts'
-import type { ConfigPlace } from './try-draft.ts'
+import type { Run } from '../../init/draft.ts'
+import type { GivenInput } from '../../init/given/given-input.ts'
+import type { Learning } from '../../init/learn.ts'
+import type { ConfigPlace } from '../../init/try-draft.ts'
 import type { CliOutput } from '../output.ts'
-import { keepDraft } from './load-draft.ts'
+import { keepDraft } from '../../init/load-draft.ts'
 import type { Switches } from '../../config/switches.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 

@@ -2,13 +2,13 @@
 import { STORES, storesOf } from '../../service/definition/stores.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { masked } from '../../base/secrets/secrets.ts'
-import type { LearnedService } from './learn-service.ts'
-import { migrationText } from './learners/tables-learner.ts'
-import { placeText } from './project.ts'
-import { sinkAssumptions } from './propose-sinks.ts'
+import type { LearnedService } from '../../init/learn-service.ts'
+import { migrationText } from '../../init/learners/tables-learner.ts'
+import { placeText } from '../../init/project/project.ts'
+import { sinkAssumptions } from '../../init/propose-sinks.ts'
 import type { CliOutput } from '../output.ts'
-import type { Draft } from './draft.ts'
-import { factLine, LABEL_WIDTH } from './fact-lines.ts'
+import type { Draft } from '../../init/draft.ts'
+import { factLine, LABEL_WIDTH } from '../../init/fact-lines.ts'
 
 /** The labels of facts that neither identify the service nor limit a verdict. */
 const DETAILS = ['client', 'group', 'ports', 'varies', 'starts']

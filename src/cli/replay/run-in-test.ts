@@ -10,12 +10,12 @@ import * as z from 'zod/mini'
 import { fits, text } from '../../base/schema.ts'
 import type { TestCase } from '../../../reports/report-model.ts'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
-import { isPortableSeed } from '../../base/token-form.ts'
+import { isPortableSeed } from '../../base/names/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { UnusedOptions } from '../../base/unused-options.ts'
 import { findStoredReport } from '../../replay/run-store/find-folder.ts'
-import { tokenIn } from '../../replay/run-store/stored-runs.ts'
-import { findShortId } from '../../replay/run-store/short-ids.ts'
+import { tokenIn } from '../../stored/run-folders/stored-runs.ts'
+import { findShortId } from '../../stored/run-folders/short-ids.ts'
 import {
   isLoadingFlag,
   REPLAY_VARIABLE,

@@ -1,5 +1,5 @@
 /** Reporter for programs that read text: short and complete. */
-import { plainText } from '../../base/plain-text.ts'
+import { plainText } from '../../base/text/plain-text.ts'
 import {
   allFound,
   allProblems,
@@ -9,8 +9,8 @@ import {
 } from '../../campaign/campaign-outcome.ts'
 import { riskLines } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
-import { lossLines } from '../run/allowed-lines.ts'
-import { noteLines, sideEffectLines } from '../run/campaign-summary.ts'
+import { lossLines } from '../../campaign/summary/allowed-lines.ts'
+import { noteLines, sideEffectLines } from '../../campaign/summary/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
 export const AGENT = textReporter('agent', agentOf, { isData: false })

@@ -1,6 +1,6 @@
 /** Workflow commands of GitHub Actions, within the limits of its runner. */
-import { showInvisible } from '../../base/plain-text.ts'
-import { shortened } from '../../base/shortened.ts'
+import { showInvisible } from '../../base/text/plain-text.ts'
+import { shortened } from '../../base/text/shortened.ts'
 
 /** For each level, in one step. */
 const MAX_ANNOTATIONS = 10

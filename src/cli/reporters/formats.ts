@@ -3,11 +3,11 @@ import { type JunitCase, junitXml } from '../../../reports/ci/junit.ts'
 import { markdownCode, markdownText } from '../../../reports/text/markdown.ts'
 import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
 import { exitCodeOfOutcome, isFailing, type Outcome, type OutcomeCase } from '../../base/outcome.ts'
-import { plainText } from '../../base/plain-text.ts'
+import { plainText } from '../../base/text/plain-text.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { type Annotation, annotationLines } from './annotations.ts'
 import { fileReporter, type ReporterDefinition, textReporter } from './reporter.ts'
-import { escapedTable } from '../table.ts'
+import { escapedTable } from '../../base/text/table.ts'
 
 /** A command prints its own text for the terminal, so this reporter only has to write files. */
 const PRETTY: ReporterDefinition = {

@@ -4,7 +4,7 @@ import { type CampaignFailure, campaignHtml } from '../../../reports/html/campai
 import { conditionsHtml, risksHtml } from '../../../reports/html/conditions-html.ts'
 import { sweepHtml } from '../../../reports/html/sweep-html.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
-import { linkFrom } from '../../replay/run-store/campaign-page.ts'
+import { linkFrom } from '../../stored/run-folders/campaign-page.ts'
 import { firedMark } from '../../trial/coverage/fault-coverage.ts'
 import {
   allProblems,
@@ -15,14 +15,14 @@ import {
 } from '../../campaign/campaign-outcome.ts'
 import { distinctRisks } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
-import { lossLines } from '../run/allowed-lines.ts'
-import { noteLines, reachedMarks, sideEffectLines } from '../run/campaign-summary.ts'
-import { conditionTablesOf } from '../run/condition-tables.ts'
-import { sweepTablesOf } from '../run/sweep-lines.ts'
-import { totalsOf } from '../run/totals-line.ts'
+import { lossLines } from '../../campaign/summary/allowed-lines.ts'
+import { noteLines, reachedMarks, sideEffectLines } from '../../campaign/summary/campaign-summary.ts'
+import { conditionTablesOf } from '../../campaign/summary/condition-tables.ts'
+import { sweepTablesOf } from '../../campaign/summary/sweep-lines.ts'
+import { totalsOf } from '../../campaign/summary/totals-line.ts'
 import { textReporter } from './reporter.ts'
-import { defectLines, faultLines, workloadRows } from '../run/workload-table.ts'
-import { seedOf } from '../../replay/portable-seed.ts'
+import { defectLines, faultLines, workloadRows } from '../../campaign/summary/workload-table.ts'
+import { seedOf } from '../../stored/seeds/portable-seed.ts'
 
 export const HTML = textReporter<CampaignOutcome>('html', (outcome, path) => campaignPage(outcome, dirname(path ?? '')))
 

@@ -1,15 +1,15 @@
 /** Reporters for programs: one JSON object for the campaign, or one line of JSON for each trial. */
 import { existsSync, lstatSync, renameSync } from 'node:fs'
 import { isClientBug } from '../../../checkers/known-source.ts'
-import { LineFile, writeWhole } from '../../replay/run-store/write-file.ts'
+import { LineFile, writeWhole } from '../../base/files/write-file.ts'
 import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../campaign/campaign-outcome.ts'
 import { risksOf } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { type EndRecord, valueOf } from '../../campaign/trial-record.ts'
 import { notesIn } from '../../campaign/subjects/totals.ts'
 import type { Reporter, ReporterDefinition, ReporterDestination } from './reporter.ts'
-import { listingFilesOnce, writesThatNeverRan } from '../../base/code-counts.ts'
-import { portableSeedOf } from '../../replay/portable-seed.ts'
+import { listingFilesOnce, writesThatNeverRan } from '../../base/runtime/code-counts.ts'
+import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
 
 export const JSON_LINES: ReporterDefinition<CampaignOutcome> = { name: 'jsonl', isData: true, create: jsonLines }
 

@@ -1,5 +1,5 @@
 /** Reporter that writes how often the lines of simulated services have run, as a tracefile of LCOV. */
-import { type CoveredFile, coveredFiles } from '../../base/code-counts.ts'
+import { type CoveredFile, coveredFiles } from '../../base/runtime/code-counts.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { type ReporterDefinition, textReporter } from './reporter.ts'

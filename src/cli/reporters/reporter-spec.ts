@@ -1,5 +1,5 @@
 /** One value of `--reporter`: `name`, or `name=path`. */
-import { checkWritable, isSameFile } from '../../replay/run-store/write-file.ts'
+import { checkWritable, isSameFile } from '../../base/files/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { oneOf } from '../suggest.ts'
 

@@ -1,7 +1,7 @@
 /** The interface of reporters. `O` is the outcome of the commands that have the reporter. */
 import type { Outcome } from '../../base/outcome.ts'
 import type { TrialListener } from '../../campaign/campaign-record.ts'
-import { writeWhole } from '../../replay/run-store/write-file.ts'
+import { writeWhole } from '../../base/files/write-file.ts'
 import type { CliOutput } from '../output.ts'
 
 export interface ReporterDefinition<O = Outcome> {

@@ -1,7 +1,7 @@
 /** Reporters for terminals: the whole text of each failure, a line for each failure, or a character for each trial. */
 import { existsSync } from 'node:fs'
 import { type ReportedFailure, wordFor } from '../../replay/run-store/report-failure.ts'
-import { plainText } from '../../base/plain-text.ts'
+import { plainText } from '../../base/text/plain-text.ts'
 import type { CliOutput } from '../output.ts'
 import {
   allFound,
@@ -14,11 +14,11 @@ import {
 } from '../../campaign/campaign-outcome.ts'
 import { riskLines } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
-import { lossLines } from '../run/allowed-lines.ts'
-import { noteLines, sideEffectLines } from '../run/campaign-summary.ts'
+import { lossLines } from '../../campaign/summary/allowed-lines.ts'
+import { noteLines, sideEffectLines } from '../../campaign/summary/campaign-summary.ts'
 import { fileReporter, type Reporter, type ReporterDefinition } from './reporter.ts'
 import { printFailure } from '../print-failure.ts'
-import { totalsOf } from '../run/totals-line.ts'
+import { totalsOf } from '../../campaign/summary/totals-line.ts'
 
 /** Prints the story of each failure when it is found. */
 export const PRETTY: ReporterDefinition<CampaignOutcome> = {

@@ -2,12 +2,12 @@
 import { sourceOf } from '../../../checkers/known-source.ts'
 import { NOT_YOUR_CODE } from '../../../reports/cluster-bug-words.ts'
 import type { OutcomeCase } from '../../base/outcome.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { allProblems, type CampaignOutcome, failureText } from '../../campaign/campaign-outcome.ts'
 import { risksOf } from '../../campaign/campaign-risks.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
-import { noteLines, sideEffectLines } from './campaign-summary.ts'
-import { seedOf } from '../../replay/portable-seed.ts'
+import { noteLines, sideEffectLines } from '../../campaign/summary/campaign-summary.ts'
+import { seedOf } from '../../stored/seeds/portable-seed.ts'
 
 export const anomalyOf = ({ anomaly, isClusterBug }: ReportedFailure): string =>
   isClusterBug === true ? `${NOT_YOUR_CODE} ${anomaly}` : anomaly

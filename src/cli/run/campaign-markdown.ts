@@ -11,15 +11,15 @@ import {
 } from '../../campaign/campaign-outcome.ts'
 import { distinctRisks } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
-import { lossLines } from './allowed-lines.ts'
-import { noteLines, sideEffectLines } from './campaign-summary.ts'
+import { lossLines } from '../../campaign/summary/allowed-lines.ts'
+import { noteLines, sideEffectLines } from '../../campaign/summary/campaign-summary.ts'
 import { anomalyOf } from './campaign-cases.ts'
-import { count, timeSpan } from '../../base/words.ts'
+import { count, timeSpan } from '../../base/text/words.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { SweepTable } from '../../plan/sweep/sweep-table.ts'
-import { sweepTablesOf, sweepTexts } from './sweep-lines.ts'
-import { seedOf } from '../../replay/portable-seed.ts'
-import { escapedTable } from '../table.ts'
+import { sweepTablesOf, sweepTexts } from '../../campaign/summary/sweep-lines.ts'
+import { seedOf } from '../../stored/seeds/portable-seed.ts'
+import { escapedTable } from '../../base/text/table.ts'
 
 function markdownTable(failures: readonly DistinctFailure[]): string[] {
   const rows = failures.map(failure => {

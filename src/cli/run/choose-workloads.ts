@@ -5,8 +5,8 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { OPTIONAL_WORKLOADS } from '../../../workloads/index.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { DEFECTS } from '../../config/defects.ts'
-import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
+import { DEFECTS } from '../../catalogue/defects.ts'
+import { KNOWN_ISSUES } from '../../catalogue/known-issues/known-issues.ts'
 import type { LoadedConfig } from '../load-workloads.ts'
 import { closest, oneOf } from '../suggest.ts'
 
@@ -59,7 +59,7 @@ export async function refuseUntestedProject(
   { file }: LoadedConfig,
 ): Promise<void> {
   if (file !== undefined || namesOf(names, setting).length > 0) return
-  const { declaredClient } = await import('../init/declared-client.ts')
+  const { declaredClient } = await import('../../init/project/declared-client.ts')
   const manifest = declaredClient(process.cwd())
   if (manifest === undefined) return
   throw new TrialError(

@@ -7,7 +7,7 @@ import { removeTopics } from '../../backend/running/own-topics.ts'
 import { RunningCluster } from '../../backend/running/running-cluster.ts'
 import { CLUSTER_WORKLOADS, lackedBy, surveyCluster } from '../../backend/running/survey.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { count, listed } from '../../base/words.ts'
+import { count, listed } from '../../base/text/words.ts'
 import type { CliOutput } from '../output.ts'
 import type { RunRequest } from './run-request.ts'
 

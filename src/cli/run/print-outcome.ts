@@ -4,15 +4,15 @@ import type { ExitCode } from '../../base/exit-code.ts'
 import type { Outcome } from '../../base/outcome.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
-import { reasonOf } from '../../replay/run-store/write-file.ts'
+import { reasonOf } from '../../base/files/write-file.ts'
 import { type CliOutput, withWriteFailure } from '../output.ts'
 import { markdownOf } from '../reporters/formats.ts'
 import { campaignJson } from '../reporters/json-reporters.ts'
 import type { Reporters } from '../reporters/reporter-option.ts'
 import { campaignCases } from './campaign-cases.ts'
 import { campaignMarkdown } from './campaign-markdown.ts'
-import { summarise, type SummaryOptions } from './campaign-summary.ts'
-import { totalsOf } from './totals-line.ts'
+import { summarise, type SummaryOptions } from '../../campaign/summary/campaign-summary.ts'
+import { totalsOf } from '../../campaign/summary/totals-line.ts'
 
 export type CampaignReporters = Reporters<Outcome & CampaignOutcome>
 

@@ -1,12 +1,12 @@
 /** Starts the record of a session, in a folder that no other session has. */
 import { join } from 'node:path'
-import { PLAN_FILE } from '../../replay/run-store/run-folder.ts'
+import { PLAN_FILE } from '../../stored/run-folders/run-folder.ts'
 import { seedInName, toJson } from '../../replay/run-store/write-artifacts.ts'
-import { isSystemError, reasonOf } from '../../replay/run-store/write-file.ts'
+import { isSystemError, reasonOf } from '../../base/files/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { SessionRecorder } from '../../backend/served/session-recorder.ts'
-import { buildId } from '../../trial/build-id.ts'
+import { SessionRecorder } from '../../stored/recordings/session-recorder.ts'
+import { buildId } from '../../stored/build-id.ts'
 
 /**
  * The folder is `session-SEED`, or `session-SEED-2` and so on beside sessions that were kept.

@@ -13,7 +13,7 @@ import { decidingVerdict } from '../cluster-bug-option.ts'
 import type { Outcome, OutcomeCase } from '../../base/outcome.ts'
 import type { CliOutput } from '../output.ts'
 import type { ServeRequest } from './serve-request.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { printVerdict } from '../print-failure.ts'
 import { reasonLine } from '../../../checkers/verdict.ts'
 

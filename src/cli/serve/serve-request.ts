@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { TrialError } from '../../base/trial-error.ts'
 import type { MetadataMode, ServerConfig } from '../../config/cluster.ts'
-import { checkSettingIn, withSetting } from '../../config/server-settings.ts'
+import { checkSettingIn, withSetting } from '../../config/settings/server-settings.ts'
 import type { FaultFamily } from '../../nemesis/fault.ts'
 import { FAULT_RATES, type FaultRate } from '../../plan/generate-options.ts'
 import { DRAWN_FAMILIES, type DrawnFaults, USUAL_FAMILIES } from '../../backend/served/drawn-faults.ts'

@@ -1,5 +1,5 @@
 /** Selects the events that `trial trace` prints. */
-import { closest } from '../../base/closest.ts'
+import { closest } from '../../base/text/closest.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { DescribedEvent } from '../../../reports/trace/words/described-events.ts'
 import type { EventKind, Weight } from '../../../reports/trace/words/event-words.ts'

@@ -2,8 +2,8 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { isEnvFile } from '../../base/secrets/env-file.ts'
-import { listFiles, SOURCE } from '../../service/project-files.ts'
-import type { CommandService } from '../../service/workload/command-workload.ts'
+import { listFiles, SOURCE } from '../../service/hosting/project-files.ts'
+import type { CommandService } from '../../service/hosting/workload/command-workload.ts'
 
 const SETTINGS = /\.(?:properties|ya?ml|toml|sql)$/
 

@@ -2,7 +2,7 @@
 import { tmpdir } from 'node:os'
 import { dirname, join, sep } from 'node:path'
 import { isEnvFile } from '../../base/secrets/env-file.ts'
-import { isInPackages } from '../../base/native-path.ts'
+import { isInPackages } from '../../base/files/native-path.ts'
 import { type FileRead, type FileUse, stateOf } from '../../campaign/subjects/simulation/executors/file-uses.ts'
 
 export interface FileChange {

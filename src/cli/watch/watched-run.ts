@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setEnvironmentData } from 'node:worker_threads'
 import type { Workload } from '../../../workloads/contract.ts'
-import { isReloadable, reload } from '../../base/reload.ts'
+import { isReloadable, reload } from '../../base/runtime/reload.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 import type { EarlierOptions } from '../../campaign/earlier/earlier-failures.ts'
 import { ReplayThread } from '../../campaign/earlier/replay-thread.ts'
@@ -19,7 +19,7 @@ import { threadExecutor } from '../../campaign/subjects/simulation/executors/thr
 import { WorkerPool } from '../../campaign/subjects/simulation/executors/worker-pool.ts'
 import { isShortCampaign, optimiseLess } from '../../campaign/short-campaign.ts'
 import { commandFiles } from './command-files.ts'
-import { commandOf } from '../../service/workload/command-workload.ts'
+import { commandOf } from '../../service/hosting/workload/command-workload.ts'
 import { supports } from '../../config/service-runtimes.ts'
 
 /** Environment variable that gives the runs their common base seed, for a campaign that names none. */

@@ -8,7 +8,7 @@
  * themselves, so the leader only verifies it. With newer clients (transaction version 2) the leader adds it.
  */
 import { partitionForId } from '../../base/java-hash.ts'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
 import type { ServerConfig } from '../../config/cluster.ts'

@@ -9,7 +9,7 @@
 import type { Task } from '../../base/task.ts'
 import { DiskError, type File } from '../../simulator/api/disk.ts'
 import type { Env } from '../../simulator/api/env.ts'
-import { isStorageError } from '../storage/guarded-disk.ts'
+import { isStorageError } from '../storage/directories/guarded-disk.ts'
 import type { FetchResult } from './fetch-read.ts'
 
 /** Returns the results with the bytes that the socket sends; undefined if it cannot send them. */

@@ -11,7 +11,7 @@
  * Unlike Kafka, the cache has no shards; Kafka uses them only to reduce lock contention.
  */
 import type { Millis } from '../../base/time.ts'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import type { FetchRequestFetchPartition } from '../protocol/generated/types.ts'
 import { ZERO_UUID } from '../protocol/uuid.ts'
 

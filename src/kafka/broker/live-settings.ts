@@ -1,6 +1,6 @@
 /** The settings of a broker, of which an administrator can change some while it runs (DynamicBrokerConfig). */
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../config/cluster.ts'
-import { liveSettings, serverProperties } from '../../config/server-properties.ts'
+import { liveSettings, serverProperties } from '../../config/settings/server-properties.ts'
 import { GROUP_DEFAULTS } from '../coordinator/group/group-shard.ts'
 import { CLUSTER_DEFAULT } from '../metadata/effective-config.ts'
 import { BROKER_RESOURCE, type MetadataImage, resourceKey } from '../metadata/metadata-image.ts'

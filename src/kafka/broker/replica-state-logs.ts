@@ -6,7 +6,7 @@
 import { Future } from '../../base/task.ts'
 import type { Millis } from '../../base/time.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type { AppendProof } from '../storage/verification.ts'
+import type { AppendProof } from '../storage/producers/verification.ts'
 import type { StateAppend, StateLog, StateLogs } from '../coordinator/state-logs.ts'
 import { DelayedProduce, pendingAppend } from './delayed-produce.ts'
 import type { Partition } from './replication/partition.ts'

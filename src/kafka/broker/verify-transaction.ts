@@ -7,14 +7,14 @@
  * the leader asks the transaction coordinator also adds the partitions to the transaction. The leader sends it even if
  * verification is disabled.
  */
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { limit } from '../../simulator/api/limit.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import { requiresVerification } from '../storage/verification.ts'
-import type { VerificationGuard } from '../storage/verification.ts'
+import { requiresVerification } from '../storage/producers/verification.ts'
+import type { VerificationGuard } from '../storage/producers/verification.ts'
 import type { PartitionOperation } from './add-partitions-sender.ts'
 import type { BrokerContext } from './broker-context.ts'
 

@@ -11,7 +11,7 @@
  */
 import type { Micros } from '../../base/time.ts'
 import type { PartitionLeaderAndEpoch } from './cluster-metadata.ts'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 
 export interface FetchPosition {
   readonly offset: number

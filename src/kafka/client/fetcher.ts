@@ -14,7 +14,7 @@
  */
 import { msToUs } from '../../base/time.ts'
 import type { Micros } from '../../base/time.ts'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import type { ConsumerConfig } from '../../config/client.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import { ApiKey } from '../protocol/api-keys.ts'

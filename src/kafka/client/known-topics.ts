@@ -8,7 +8,7 @@
  * Partitions are shared with the response object: with a thousand clients and thousands of partitions, copies would
  * take too much memory. `epochs` holds only the epochs that are missing there.
  */
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import { ErrorCode, refreshesMetadata } from '../protocol/errors.ts'
 import type {
   MetadataResponseMetadataResponsePartition,

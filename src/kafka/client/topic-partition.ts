@@ -1,5 +1,5 @@
 /** A partition by the name of its topic, and functions for lists of partitions. */
-import { partitionName, type TopicPartition } from '../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../base/names/partition-name.ts'
 
 export const nameOf = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition)
 

@@ -18,7 +18,7 @@
  * A change that completes a reassignment may elect another leader. Then the sender gets NEW_LEADER_ELECTED, although
  * the records are written.
  */
-import type { Defects } from '../../config/defects.ts'
+import type { Defects } from '../../catalogue/defects.ts'
 import { mayJoinIsr } from '../metadata/broker-registration.ts'
 import type { PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
 import { mergePartition, NO_LEADER_CHANGE, recoveryStateOf, recoveryStateValue } from '../metadata/partition-image.ts'

@@ -1,5 +1,5 @@
 /** Rejects requests from an earlier incarnation of a broker (KIP-380; ClusterControlManager#checkBrokerEpoch). */
-import type { Defects } from '../../config/defects.ts'
+import type { Defects } from '../../catalogue/defects.ts'
 import type { BrokerRegistration } from '../metadata/broker-registration.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'

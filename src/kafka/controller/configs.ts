@@ -6,10 +6,10 @@
  *
  * As in Kafka, enabling unclean election does not start an election; the periodic task does.
  */
-import { BROKER_CONFIGS } from '../../config/broker-configs.ts'
+import { BROKER_CONFIGS } from '../../config/settings/broker-configs.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
-import { type ConfigKey, configValueProblem } from '../../config/config-key.ts'
-import { CLIENT_METRICS_CONFIGS, GROUP_CONFIGS, groupConfigProblem } from '../../config/group-configs.ts'
+import { type ConfigKey, configValueProblem } from '../../config/settings/config-key.ts'
+import { CLIENT_METRICS_CONFIGS, GROUP_CONFIGS, groupConfigProblem } from '../../config/settings/group-configs.ts'
 import { TOPIC_CONFIGS, topicConfigProblem, topicNameProblem } from '../../config/topic.ts'
 import type { Observation } from '../../simulator/api/observation.ts'
 import { changedValue, ConfigOperation } from '../metadata/config-operations.ts'

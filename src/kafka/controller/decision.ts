@@ -5,8 +5,8 @@
  */
 import type { Micros } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
-import type { Defects } from '../../config/defects.ts'
-import type { Fixes } from '../../config/known-issues/known-issues.ts'
+import type { Defects } from '../../catalogue/defects.ts'
+import type { Fixes } from '../../catalogue/known-issues/known-issues.ts'
 import type { Observation } from '../../simulator/api/observation.ts'
 import { NO_LEADER_CHANGE } from '../metadata/partition-image.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'

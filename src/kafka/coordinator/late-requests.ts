@@ -17,7 +17,7 @@
  * simulation knows this, so without a fix the result is only observed. With the fix, the checks throw ApiError
  * REQUEST_TIMED_OUT, which the client does not receive if it has given up the connection.
  */
-import type { KnownIssueId } from '../../config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../catalogue/known-issues/known-issues.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'

@@ -7,7 +7,7 @@
  */
 import type { Future } from '../../base/task.ts'
 import type { Segment } from '../storage/segment.ts'
-import type { AppendProof } from '../storage/verification.ts'
+import type { AppendProof } from '../storage/producers/verification.ts'
 
 /** A state partition that this broker leads. */
 export interface StateLog {

@@ -1,5 +1,5 @@
 /** A broker's registration in the metadata log (Kafka: BrokerRegistration). Immutable; records create new objects. */
-import type { Defects } from '../../config/defects.ts'
+import type { Defects } from '../../catalogue/defects.ts'
 import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord } from '../protocol/generated/types.ts'
 
 export interface BrokerRegistration {

@@ -3,9 +3,14 @@
  * (ConfigHelper, KafkaConfigSchema). Of several places that set the same, the first counts; Kafka calls all of them
  * synonyms.
  */
-import { BROKER_CONFIGS, type BrokerConfigKey } from '../../config/broker-configs.ts'
-import { type ConfigKey, type ConfigType, configValueProblem, shownConfigValue } from '../../config/config-key.ts'
-import { CLIENT_METRICS_CONFIGS, GROUP_CONFIGS } from '../../config/group-configs.ts'
+import { BROKER_CONFIGS, type BrokerConfigKey } from '../../config/settings/broker-configs.ts'
+import {
+  type ConfigKey,
+  type ConfigType,
+  configValueProblem,
+  shownConfigValue,
+} from '../../config/settings/config-key.ts'
+import { CLIENT_METRICS_CONFIGS, GROUP_CONFIGS } from '../../config/settings/group-configs.ts'
 import { TOPIC_CONFIGS, type TopicConfig, type TopicConfigKey } from '../../config/topic.ts'
 import { CLUSTER_DEFAULT } from './effective-config.ts'
 import { BROKER_RESOURCE, type MetadataImage, resourceKey } from './metadata-image.ts'

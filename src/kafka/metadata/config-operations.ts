@@ -1,5 +1,5 @@
 /** The operations of IncrementalAlterConfigs on one setting (ConfigurationControlManager, ConfigAdminManager). */
-import type { ConfigKey } from '../../config/config-key.ts'
+import type { ConfigKey } from '../../config/settings/config-key.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 

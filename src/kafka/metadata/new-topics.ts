@@ -1,7 +1,7 @@
 /** What CreateTopics has in common in KRaft and in ZooKeeper mode. */
 import type { ServerConfig } from '../../config/cluster.ts'
 import { behaviourOf } from '../../config/revision.ts'
-import { changedSettings } from '../../config/server-properties.ts'
+import { changedSettings } from '../../config/settings/server-properties.ts'
 import type {
   CreateTopicsRequestCreatableTopic,
   CreateTopicsResponseCreatableTopicResult,

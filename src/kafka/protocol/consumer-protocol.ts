@@ -4,7 +4,7 @@
  * versions, and the fields of version 3 in newer versions.
  */
 import { groupBy } from '../../base/group-by.ts'
-import type { TopicPartition } from '../../base/partition-name.ts'
+import type { TopicPartition } from '../../base/names/partition-name.ts'
 import { decodeMessage, encodeMessage } from './codec.ts'
 import type { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from './generated/types.ts'
 

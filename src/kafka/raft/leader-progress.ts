@@ -7,7 +7,7 @@
  * is on a majority (Raft's figure 8, KAFKA-12619).
  */
 import type { Micros } from '../../base/time.ts'
-import type { Defects } from '../../config/defects.ts'
+import type { Defects } from '../../catalogue/defects.ts'
 import type { ReplicaKey, VoterSet } from './voter-set.ts'
 
 export interface ReplicaProgress {

@@ -2,7 +2,7 @@
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { BatchHeader } from './batch-header.ts'
-import type { RememberedBatch } from './producer-entry.ts'
+import type { RememberedBatch } from './producers/producer-entry.ts'
 
 export interface AppendInfo {
   /**

@@ -26,8 +26,8 @@ import {
   recordCountOf,
 } from '../protocol/records/record-batch.ts'
 import { DecodeError } from '../protocol/wire.ts'
-import type { EndMarker } from './producer-append.ts'
-import type { ProducerBatchFields } from './producer-entry.ts'
+import type { EndMarker } from './producers/producer-append.ts'
+import type { ProducerBatchFields } from './producers/producer-entry.ts'
 
 export const NO_PRODUCER_ID = -1
 

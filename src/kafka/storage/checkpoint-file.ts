@@ -13,7 +13,7 @@
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
 import type { Env } from '../../simulator/api/env.ts'
-import { isStorageError } from './guarded-disk.ts'
+import { isStorageError } from './directories/guarded-disk.ts'
 
 const VERSION = 0
 

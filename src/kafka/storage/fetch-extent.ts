@@ -1,6 +1,6 @@
 /** What a fetch learns from the positions of batches in the segments of a log, without reading their records. */
 import type { File } from '../../simulator/api/disk.ts'
-import type { AbortedTransaction } from './abort-index.ts'
+import type { AbortedTransaction } from './producers/abort-index.ts'
 import type { Log } from './log.ts'
 
 type FetchedLog = Pick<Log, 'segmentsBetween' | 'abortedTransactions' | 'logEndOffset'>

@@ -8,7 +8,7 @@ import { DiskError, type IndexName } from '../../simulator/api/disk.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import { GuardedDisk } from './guarded-disk.ts'
+import { GuardedDisk } from './directories/guarded-disk.ts'
 import type { LogObserver } from './log-observer.ts'
 
 /** An index or a segment was not written. Kafka has no error code for this. */

@@ -18,7 +18,7 @@ import {
 import { validateClientRecords, validateOwnRecords } from './append-validation.ts'
 import { readBatchHeader } from './batch-header.ts'
 import type { BatchHeader } from './batch-header.ts'
-import type { AppendOrigin } from './producer-append.ts'
+import type { AppendOrigin } from './producers/producer-append.ts'
 
 export interface StampedRecords {
   readonly bytes: Uint8Array

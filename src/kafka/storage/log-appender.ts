@@ -13,10 +13,10 @@ import type { LocalLog } from './local-log.ts'
 import type { LogObserver } from './log-observer.ts'
 import type { Log } from './log.ts'
 import { noteEpochs } from './note-epochs.ts'
-import type { AppendOrigin } from './producer-append.ts'
-import type { ProducerChanges } from './producer-check.ts'
+import type { AppendOrigin } from './producers/producer-append.ts'
+import type { ProducerChanges } from './producers/producer-check.ts'
 import { RolledFlush } from './rolled-flush.ts'
-import type { AppendProof } from './verification.ts'
+import type { AppendProof } from './producers/verification.ts'
 
 const NO_PROOF: AppendProof = {}
 

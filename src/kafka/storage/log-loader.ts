@@ -35,9 +35,9 @@ import {
 } from './file-names.ts'
 import { unlessIndexFails } from './index-failure.ts'
 import type { LeaderEpochCache } from './leader-epoch-cache.ts'
-import { encodeSnapshot } from './producer-snapshot.ts'
-import { type ProducerSettings, ProducerState } from './producer-state.ts'
-import { beginProducerState, rebuildProducerState } from './rebuild-producer-state.ts'
+import { encodeSnapshot } from './producers/producer-snapshot.ts'
+import { type ProducerSettings, ProducerState } from './producers/producer-state.ts'
+import { beginProducerState, rebuildProducerState } from './producers/rebuild-producer-state.ts'
 import { Segment } from './segment.ts'
 import { SegmentList } from './segment-list.ts'
 

@@ -11,13 +11,13 @@ import { batchSizeOf, isWholeBatchAt, lastOffsetOf } from '../protocol/records/r
 import { inspectBatch, inspectRecords } from './batch-header.ts'
 import type { BatchHeader } from './batch-header.ts'
 import type { LogStartReason } from './log-options.ts'
-import type { SkippedEpoch } from './lost-producers.ts'
-import { ProducerRejection } from './producer-append.ts'
-import type { ProducerChanges } from './producer-check.ts'
-import type { RememberedBatch } from './producer-entry.ts'
-import type { ProducerState } from './producer-state.ts'
+import type { SkippedEpoch } from './producers/lost-producers.ts'
+import { ProducerRejection } from './producers/producer-append.ts'
+import type { ProducerChanges } from './producers/producer-check.ts'
+import type { RememberedBatch } from './producers/producer-entry.ts'
+import type { ProducerState } from './producers/producer-state.ts'
 import type { Segment } from './segment.ts'
-import { NO_SEQUENCE, precedesSequence } from './sequence.ts'
+import { NO_SEQUENCE, precedesSequence } from './producers/sequence.ts'
 
 interface Identity {
   readonly topic: string

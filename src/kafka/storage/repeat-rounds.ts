@@ -2,7 +2,7 @@
 import { type Millis, msToUs } from '../../base/time.ts'
 import type { Task } from '../../base/task.ts'
 import type { Env } from '../../simulator/api/env.ts'
-import { untilOffline } from './log-directory-env.ts'
+import { untilOffline } from './directories/log-directory-env.ts'
 
 interface Rounds {
   readonly intervalMs: Millis

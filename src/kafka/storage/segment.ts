@@ -17,7 +17,7 @@ import {
   maxTimestampOf,
   SMALLEST_BATCH,
 } from '../protocol/records/record-batch.ts'
-import { type AbortedTransaction, AbortIndex } from './abort-index.ts'
+import { type AbortedTransaction, AbortIndex } from './producers/abort-index.ts'
 import {
   ABORT_INDEX_SUFFIX,
   CLEANED_SUFFIX,

@@ -4,7 +4,7 @@ import { count, numberWithin, wholeWithin } from '../../base/schema.ts'
 import { US_PER_MS } from '../../base/time.ts'
 import { micros } from '../draw-fields.ts'
 import { targetSchema } from '../target.ts'
-import { duration } from '../../base/words.ts'
+import { duration } from '../../base/text/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
 const TEN_MINUTES_MS = 600_000

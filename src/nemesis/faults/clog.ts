@@ -1,7 +1,7 @@
 /** One direction between two hosts is held up: messages arrive in order once the path is free again. */
 import { count } from '../../base/schema.ts'
 import { targetSchema } from '../target.ts'
-import { duration } from '../../base/words.ts'
+import { duration } from '../../base/text/words.ts'
 import { defineFault, HARMLESS, UNTIL_HEALED } from './define-fault.ts'
 import { refuse } from './injection.ts'
 

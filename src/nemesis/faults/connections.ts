@@ -2,7 +2,7 @@
 import * as z from 'zod/mini'
 import { count } from '../../base/schema.ts'
 import { targetSchema } from '../target.ts'
-import { duration } from '../../base/words.ts'
+import { duration } from '../../base/text/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
 /**

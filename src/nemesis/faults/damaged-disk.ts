@@ -18,7 +18,7 @@ import type { Micros } from '../../base/time.ts'
 import { pick } from '../draw-fields.ts'
 import type { DiskPort } from '../ports.ts'
 import { targetSchema, partitionOf, type Target } from '../target.ts'
-import { duration } from '../../base/words.ts'
+import { duration } from '../../base/text/words.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
 import { type FaultOutcome, refuse, type InjectionContext } from './injection.ts'
 

@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import * as z from 'zod/mini'
 import { count, text } from '../../base/schema.ts'
-import { duration } from '../../base/words.ts'
+import { duration } from '../../base/text/words.ts'
 import {
   BROKER_ERRORS,
   type DependencyOperation,

@@ -3,7 +3,7 @@
  * build rolling deploys from these steps (src/plan/service/deploy-chains.ts), so shrinking can keep a single one.
  */
 import { count } from '../../base/schema.ts'
-import { duration } from '../../base/words.ts'
+import { duration } from '../../base/text/words.ts'
 import type { InstancesPort } from '../ports.ts'
 import { targetSchema, type Target } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'

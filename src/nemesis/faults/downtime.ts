@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { wholeWithin } from '../../base/schema.ts'
 import { msToUs } from '../../base/time.ts'
-import { count, duration, listed } from '../../base/words.ts'
+import { count, duration, listed } from '../../base/text/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 

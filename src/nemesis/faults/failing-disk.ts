@@ -6,7 +6,7 @@ import { count } from '../../base/schema.ts'
 import { micros } from '../draw-fields.ts'
 import type { DiskPort } from '../ports.ts'
 import { targetSchema, type Target } from '../target.ts'
-import { duration } from '../../base/words.ts'
+import { duration } from '../../base/text/words.ts'
 import { defineFault, HARMLESS, ONE_CRASH } from './define-fault.ts'
 import { type FaultOutcome, refuse, type InjectionContext } from './injection.ts'
 

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check'
 import * as z from 'zod/mini'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import { targetSchema, partitionOf } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'

@@ -17,7 +17,7 @@ import {
   PARTITION_SHAPES,
 } from '../partition-shapes.ts'
 import { targetSchema } from '../target.ts'
-import { listed } from '../../base/words.ts'
+import { listed } from '../../base/text/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'
 

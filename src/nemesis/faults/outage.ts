@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import * as z from 'zod/mini'
 import { count } from '../../base/schema.ts'
 import { pick } from '../draw-fields.ts'
-import { listed } from '../../base/words.ts'
+import { listed } from '../../base/text/words.ts'
 import { defineFault } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'
 

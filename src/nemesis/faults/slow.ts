@@ -2,7 +2,7 @@
 import { count } from '../../base/schema.ts'
 import { micros } from '../draw-fields.ts'
 import { targetSchema } from '../target.ts'
-import { duration } from '../../base/words.ts'
+import { duration } from '../../base/text/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
 const fields = { target: targetSchema, extraUs: count, durationUs: count }

@@ -7,7 +7,7 @@
 import fc from 'fast-check'
 import * as z from 'zod/mini'
 import { count } from '../../base/schema.ts'
-import { duration } from '../../base/words.ts'
+import { duration } from '../../base/text/words.ts'
 import { pointsThatNeed, STALL_POINT_NAMES, STALL_POINTS } from '../../simulator/api/pause-points.ts'
 import { targetSchema } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'

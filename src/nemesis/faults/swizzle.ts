@@ -7,7 +7,7 @@ import * as z from 'zod/mini'
 import { count } from '../../base/schema.ts'
 import { mixString } from '../../base/random.ts'
 import { micros, pick } from '../draw-fields.ts'
-import { duration, listed } from '../../base/words.ts'
+import { duration, listed } from '../../base/text/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'
 

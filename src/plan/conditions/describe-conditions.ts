@@ -1,5 +1,5 @@
 /** The conditions of a run in words. */
-import { listed } from '../../base/words.ts'
+import { listed } from '../../base/text/words.ts'
 import { conditionEntries, type ConditionName, type Conditions } from '../../config/conditions.ts'
 import { conditionNamed } from './catalogue.ts'
 import { amountText } from './units.ts'

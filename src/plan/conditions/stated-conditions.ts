@@ -1,5 +1,5 @@
 /** Reads `conditions` of a definition, and decides which values its service must survive. */
-import { shownValue } from '../../base/shown-value.ts'
+import { shownValue } from '../../base/text/shown-value.ts'
 import type { ConditionName, ConditionOptions, Conditions, StatedConditions } from '../../config/conditions.ts'
 import { CATALOGUE, conditionNamed } from './catalogue.ts'
 import type { Condition } from './condition.ts'

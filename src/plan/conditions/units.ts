@@ -1,5 +1,5 @@
 /** Reads and writes the values of conditions. */
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 
 export type Unit = 'ms' | 'bytes' | 'records'
 

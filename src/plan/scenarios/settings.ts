@@ -1,7 +1,7 @@
 /** Settings of servers and clients that no fault or operation depends on. */
 import fc, { type Random } from 'fast-check'
-import * as RANGES from '../../config/setting-ranges.ts'
-import { differences } from '../../config/unusual-settings.ts'
+import * as RANGES from '../../config/settings/setting-ranges.ts'
+import { differences } from '../../config/settings/unusual-settings.ts'
 import type { ClientSpec } from '../../config/workload.ts'
 import { drawOne } from '../seed-random.ts'
 import { statePartitions } from './cluster/absence.ts'

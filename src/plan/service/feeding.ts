@@ -5,7 +5,7 @@
  */
 import fc, { type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../base/time.ts'
-import { encodeUtf8 } from '../../base/utf8.ts'
+import { encodeUtf8 } from '../../base/text/utf8.ts'
 import type { BrokenKind, Feeding } from '../../config/feeding.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import { partitionForKey } from '../../kafka/protocol/murmur2.ts'

@@ -3,7 +3,7 @@
  * it affected, the value how.
  */
 import { apiName } from '../../kafka/protocol/api-keys.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { INTERMITTENT_SITES, isIntermittentSite } from '../../config/intermittent-sites.ts'
 
 /** API key under which packets without content are counted. */

@@ -1,5 +1,5 @@
 /** Describes an element of a plan (an operation, a fault, a server, ...) in words, for shrinking and its report. */
-import { describeUnusual } from '../../config/unusual-settings.ts'
+import { describeUnusual } from '../../config/settings/unusual-settings.ts'
 import { describeFault } from '../../nemesis/describe-fault.ts'
 import { describeChoice } from './describe-choice.ts'
 import type { Element } from './elements.ts'

@@ -10,7 +10,7 @@
 import type { BuggifySite } from '../../config/buggify.ts'
 import type { ServerConfig, ServerSpec } from '../../config/cluster.ts'
 import type { ShareSettings } from '../../config/share.ts'
-import { groupOfSetting, keepUnusual } from '../../config/unusual-settings.ts'
+import { groupOfSetting, keepUnusual } from '../../config/settings/unusual-settings.ts'
 import type { ClientSpec, PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import { holdOf, withoutHolds } from '../../nemesis/holds.ts'

@@ -5,7 +5,7 @@
 import { groupBy } from '../../base/group-by.ts'
 import { DEFAULT_CONSUMER_CONFIG } from '../../config/client.ts'
 import type { GivenSettings } from '../../config/given-settings.ts'
-import { changedSettingsOf, mapSettings, type PlanSetting } from '../../config/plan-settings.ts'
+import { changedSettingsOf, mapSettings, type PlanSetting } from '../../config/settings/plan-settings.ts'
 import type { Plan } from '../plan.ts'
 import { withLongRecovery } from '../recovery-time.ts'
 import { evenlySlower, redrawn, slowerPlans } from './slower-plans.ts'

@@ -2,7 +2,7 @@
 import * as z from 'zod/mini'
 import { count, fits, type Schema, text, wholeWithin } from '../../base/schema.ts'
 import { oneOf } from '../../base/setting-values.ts'
-import { shownValue } from '../../base/shown-value.ts'
+import { shownValue } from '../../base/text/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import { ApiKey, type ApiName } from '../../kafka/protocol/api-keys.ts'

@@ -1,6 +1,6 @@
 /** The result of a sweep as a table of injection points by fault. */
 import type { Sweep, TriedExperiment } from './sweep.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 
 export interface SweepCell {
   /** `missed`: the experiment ran, but its fault did not fire. `weak`: a loss might not have shown. */

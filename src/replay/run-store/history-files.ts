@@ -2,7 +2,7 @@
 import { concernOf } from '../../../checkers/compose.ts'
 import { formatHistory } from '../../history/json-lines.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
-import type { Content } from './descriptors.ts'
+import type { Content } from '../../base/files/descriptors.ts'
 
 export const HISTORY_FILE = 'history.jsonl'
 

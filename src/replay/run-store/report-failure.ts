@@ -18,10 +18,10 @@ import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import { type ReportRequest, traceRun } from '../failure-report.ts'
 import { findRegressionPoint } from '../regression-point.ts'
 import { homeOf, reproduceLines } from '../reproduce-lines.ts'
-import type { SeedOrigin } from '../seed-origin.ts'
+import type { SeedOrigin } from '../../stored/seeds/seed-origin.ts'
 import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
 import { type ArtifactOptions, prepareReport } from './write-artifacts.ts'
-import { portableSeedOf } from '../portable-seed.ts'
+import { portableSeedOf } from '../../stored/seeds/portable-seed.ts'
 
 /** The failure of a campaign knows how its trial was generated. */
 export type SeededFailure = ShrunkFailure & { readonly origin?: SeedOrigin }

@@ -8,10 +8,10 @@ import { dirname, join } from 'node:path'
 import * as z from 'zod/mini'
 import { fits, text } from '../../base/schema.ts'
 import { prepareOut } from './write-artifacts.ts'
-import { reasonOf } from './write-file.ts'
-import { seedOriginSchema } from '../seed-origin.ts'
+import { reasonOf } from '../../base/files/write-file.ts'
+import { seedOriginSchema } from '../../stored/seeds/seed-origin.ts'
 import { withMigratedOrigin } from '../../stored/migrations/seed-origin.ts'
-import { orNone } from './run-folder.ts'
+import { orNone } from '../../stored/run-folders/run-folder.ts'
 
 const FOLDER = '.seeds'
 const FORMAT = 1

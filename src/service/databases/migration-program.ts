@@ -13,8 +13,8 @@ import { TOO_MANY_SESSIONS } from './postgres/process-pool.ts'
 import { PostgresServer } from './postgres/server.ts'
 import { Simulation } from '../../simulator/kernel/simulation.ts'
 import type { StartOptions } from '../definition/programs.ts'
-import { POSTGRES } from '../runtime/routes.ts'
-import type { Address, ServiceProcess, ServiceRuntime } from '../runtime/runtime.ts'
+import { POSTGRES } from '../hosting/routes.ts'
+import type { Address, ServiceProcess, ServiceRuntime } from '../hosting/runtime.ts'
 
 const PROGRAM = 'migrations'
 const LONGEST_US = 600_000_000

@@ -7,7 +7,7 @@ import { nameOf, SqliteFailure } from './sqlite/result-codes.ts'
 import type { Statement } from './sqlite/statement.ts'
 import { literalOf, rowOf, type Value } from './sqlite/values.ts'
 import { shownValue } from './sqlite-databases.ts'
-import { shortened } from '../../base/shortened.ts'
+import { shortened } from '../../base/text/shortened.ts'
 import { type OfLine, uncutField } from '../../simulator/api/observations/service.ts'
 
 const LONGEST = 400

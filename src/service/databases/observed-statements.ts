@@ -7,9 +7,9 @@ import type { Env } from '../../simulator/api/env.ts'
 import { boundValues, guessedText, sizedValues, textOfValue } from './postgres/binary-values.ts'
 import { errorFields, message, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
 import { rowsOf } from './postgres/rows.ts'
-import type { EndedStatement } from '../probe.ts'
-import type { ByteTap } from '../runtime/runtime.ts'
-import { shortened } from '../../base/shortened.ts'
+import type { EndedStatement } from '../hosting/probe.ts'
+import type { ByteTap } from '../hosting/runtime.ts'
+import { shortened } from '../../base/text/shortened.ts'
 import { type OfLine, uncutField } from '../../simulator/api/observations/service.ts'
 
 /** The codes of SSLRequest and GSSENCRequest, each of which the server answers with a single byte. */

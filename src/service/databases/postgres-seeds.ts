@@ -4,7 +4,7 @@
  */
 import { draw32 } from '../../base/random.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
-import { columnsOf, quotedTable, refusedSeed, type Seeds, type SeedStep } from '../feeds/seeds.ts'
+import { columnsOf, quotedTable, refusedSeed, type Seeds, type SeedStep } from '../definition/feeds/seeds.ts'
 import { type SideEffect, sideEffectOfRow } from '../side-effects.ts'
 import { clockFrom } from './server-clock.ts'
 import type { PostgresContent, PostgresTable } from './postgres/content.ts'

@@ -10,7 +10,7 @@ import type { Env } from '../../simulator/api/env.ts'
 import { type Chunk, chunkFrame, type Connection } from '../../simulator/api/network.ts'
 import type { Simulation } from '../../simulator/kernel/simulation.ts'
 import { isStoreName, STORES } from '../definition/stores.ts'
-import { POSTGRES } from '../runtime/routes.ts'
+import { POSTGRES } from '../hosting/routes.ts'
 import { type MigratedStore, smallSimulation } from './migration-program.ts'
 
 /** A command opens or closes a connection, or sends data, which are stored in base64. */

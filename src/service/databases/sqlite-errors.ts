@@ -3,11 +3,11 @@ import type { SqlStatement } from '../../base/sql/classify.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import type { DependencyOperation } from '../../simulator/api/injected-errors.ts'
-import type { Dependencies } from '../dependencies/dependencies.ts'
+import type { Dependencies } from '../hosting/dependencies/dependencies.ts'
 import { idsIn } from '../side-effects.ts'
 import { BUSY, FULL, IOERR, SqliteFailure } from './sqlite/result-codes.ts'
 import type { Statement } from './sqlite/statement.ts'
-import { shortened } from '../../base/shortened.ts'
+import { shortened } from '../../base/text/shortened.ts'
 
 const IOERR_WRITE = IOERR | (3 << 8)
 const MAX_SUBJECT = 400

@@ -5,7 +5,7 @@
 import { classifySql, classifyStatement, type SqlStatement } from '../../base/sql/classify.ts'
 import type { Env } from '../../simulator/api/env.ts'
 import type { Outside } from '../../../workloads/outside.ts'
-import { type DatabaseError, ROW_WRITES } from '../row-writes.ts'
+import { type DatabaseError, ROW_WRITES } from '../hosting/row-writes.ts'
 import { idsIn } from '../side-effects.ts'
 import { boundValues, textOfValue } from './postgres/binary-values.ts'
 import { errorFields, type Message, splitMessages, textsOf } from './postgres/protocol.ts'

@@ -11,14 +11,14 @@ import type {
   ResponseDefinition,
   Seed,
   WrittenTopicDefinition,
-} from '../feeds/definition.ts'
-import type { RequestDefinition } from '../requests/definition.ts'
-import type { FeedOptions } from '../feeds/options.ts'
-import type { EntityDefinition } from '../input/definition.ts'
+} from './feeds/definition.ts'
+import type { RequestDefinition } from '../hosting/requests/definition.ts'
+import type { FeedOptions } from './feeds/options.ts'
+import type { EntityDefinition } from './input/definition.ts'
 import type { SinkRole } from '../../../checkers/sinks.ts'
-import type { ApiDefinition } from '../api/definition.ts'
+import type { ApiDefinition } from '../hosting/api/definition.ts'
 import type { FailureResponse } from '../../base/failure-response.ts'
-import type { OperationOptions } from '../operations/definition.ts'
+import type { OperationOptions } from '../hosting/operations/definition.ts'
 
 export type { FedTopicDefinition }
 

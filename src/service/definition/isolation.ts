@@ -4,8 +4,8 @@
  */
 import type { Switches } from '../../config/switches.ts'
 import type { ServiceDefinition } from './definition.ts'
-import { plainName } from '../registry/addresses.ts'
-import type { Address } from '../runtime/runtime.ts'
+import { plainName } from '../hosting/registry/addresses.ts'
+import type { Address } from '../hosting/runtime.ts'
 
 export const MAX_PORT = 65_535
 

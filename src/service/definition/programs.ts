@@ -5,7 +5,7 @@
 import { resolve } from 'node:path'
 import { clientHost } from '../../../workloads/draft-parts.ts'
 import type { PortProtocol, ProgramDefinition, ServiceDefinition } from './definition.ts'
-import { REGISTRY_URL } from '../registry/addresses.ts'
+import { REGISTRY_URL } from '../hosting/registry/addresses.ts'
 import { ownDatabaseOf } from './own-databases.ts'
 import { isStoreName, STORES } from './stores.ts'
 

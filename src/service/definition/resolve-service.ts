@@ -2,7 +2,7 @@
  * Turns a validated service definition into a `ResolvedService`. Only this file gives a meaning to an absent field, so
  * later code needs no defaults.
  */
-import { parseSink } from '../../base/sink-name.ts'
+import { parseSink } from '../../base/names/sink-name.ts'
 import type { ServiceDefinition } from './definition.ts'
 import type { ResolvedService } from './resolved-service.ts'
 import { resolveConditions } from './resolve-conditions.ts'

@@ -3,7 +3,7 @@
  * filled in by resolve-service.ts.
  */
 import type { GuaranteeId } from '../../../checkers/guarantees.ts'
-import type { WrittenTopicDefinition } from '../feeds/definition.ts'
+import type { WrittenTopicDefinition } from './feeds/definition.ts'
 import type { ServiceDefinition, SinkDefinition } from './definition.ts'
 import type { ResolvedConditions } from '../../config/conditions.ts'
 

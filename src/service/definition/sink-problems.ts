@@ -1,5 +1,5 @@
 /** Validates the names in `sinks` of a service's definition, and the settings that only some sinks can have. */
-import { parseSink } from '../../base/sink-name.ts'
+import { parseSink } from '../../base/names/sink-name.ts'
 import type { ServiceDefinition } from './definition.ts'
 import type { Refuse } from '../../definition/refusal.ts'
 

@@ -3,8 +3,8 @@
  * effects. They come from `sinks` in the definition.
  */
 import { isRandom } from '../../base/secrets/secret-forms.ts'
-import { hostOf, parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
-import { isStreamsTopic } from '../../base/streams-topics.ts'
+import { hostOf, parseSink, type SinkName, sinkName } from '../../base/names/sink-name.ts'
+import { isStreamsTopic } from '../../base/names/streams-topics.ts'
 import type { SinkDefinition } from './definition.ts'
 import type { ResolvedService } from './resolved-service.ts'
 

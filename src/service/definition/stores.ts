@@ -2,7 +2,7 @@
  * Lists the stores: the databases other than PostgreSQL and SQLite, which a trial runs as real servers. Each entry says
  * how a service finds the store. The name of a store is also its host name.
  */
-import { DATABASE_TITLES } from '../../base/database-titles.ts'
+import { DATABASE_TITLES } from '../../base/names/database-titles.ts'
 
 export interface StoreFacts {
   readonly title: string

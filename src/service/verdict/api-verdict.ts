@@ -15,11 +15,11 @@ import { mayHaveWritten, openItemReads, writtenValue } from '../../../checkers/c
 import type { ApiCounts } from '../../../checkers/contract.ts'
 import { describeCall } from '../../../checkers/linearizability/model.ts'
 import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
-import { shortened } from '../../base/shortened.ts'
-import { apiOf, type ServiceApi } from '../api/service-api.ts'
-import { sentRequests } from '../requests/sent-requests.ts'
+import { shortened } from '../../base/text/shortened.ts'
+import { apiOf, type ServiceApi } from '../hosting/api/service-api.ts'
+import { sentRequests } from '../hosting/requests/sent-requests.ts'
 import type { Check } from './check.ts'
-import { shownBody } from '../shown-body.ts'
+import { shownBody } from '../hosting/shown-body.ts'
 import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 
 /** Holds the calls of the baseline. It is absent for real processes, whose runs begin with a baseline of their own. */

@@ -4,9 +4,9 @@
  */
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { type CheckFindingsOptions, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import { ClientBugs } from '../traffic/client-libraries.ts'
-import { type ServiceActivity } from '../service-activity.ts'
-import { type ServiceTraffic } from '../traffic/service-traffic.ts'
+import { ClientBugs } from '../hosting/traffic/client-libraries.ts'
+import { type ServiceActivity } from '../hosting/service-activity.ts'
+import { type ServiceTraffic } from '../hosting/traffic/service-traffic.ts'
 import { SKIPPED_BY_NEW_GROUP } from './ids/record-findings.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { RECOVERY_VERDICT } from './progress/recovery.ts'

@@ -4,8 +4,8 @@ import type { AllowedDamage } from '../../../checkers/exemptions.ts'
 import type { UnknownVerdict } from '../../../checkers/verdict.ts'
 import type { RunToCheck } from '../../../workloads/contract.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import type { ServiceActivity } from '../service-activity.ts'
-import type { ServiceTraffic } from '../traffic/service-traffic.ts'
+import type { ServiceActivity } from '../hosting/service-activity.ts'
+import type { ServiceTraffic } from '../hosting/traffic/service-traffic.ts'
 import type { CheckedRun } from './ids/id-findings.ts'
 
 /** What every check gets. */

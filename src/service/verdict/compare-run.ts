@@ -3,13 +3,13 @@
  * runtimes (simulation and real processes) call this after a trial, and pass the result to the verdict.
  */
 import type { StateCheck } from '../../../workloads/contract.ts'
-import { faultFreePart, learnBaseline, type ServiceBaseline } from '../baseline/baseline.ts'
-import { commitOrder } from '../baseline/commit-order.ts'
-import { learnEndpoints } from '../baseline/endpoints.ts'
-import type { ReferenceRuns } from '../baseline/reference-runs.ts'
+import { faultFreePart, learnBaseline, type ServiceBaseline } from './baseline/baseline.ts'
+import { commitOrder } from './baseline/commit-order.ts'
+import { learnEndpoints } from './baseline/endpoints.ts'
+import type { ReferenceRuns } from './baseline/reference-runs.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks } from '../definition/sinks.ts'
-import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import type { ObservedStep, RunObservation } from './observation/observation.ts'
 import { checkIds } from './ids/check-ids.ts'
 import { compareState } from './state/compare-state.ts'
 import type { IdExemptions, ServiceComparison } from './comparison.ts'

@@ -7,7 +7,7 @@
  */
 import type { SinkCoverage, StateEvidence } from '../../../checkers/sinks.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
-import type { ServiceBaseline } from '../baseline/baseline.ts'
+import type { ServiceBaseline } from './baseline/baseline.ts'
 
 type ByStep<T> = { readonly [id: number]: T }
 

@@ -2,13 +2,13 @@
  * Provides the reference runs of one trial: runs without faults that get the trial's steps (input records and
  * requests). It selects the steps to send, and makes each run only when it is first needed.
  */
-import { isSameSink } from '../../base/sink-name.ts'
-import { areWritesAttributed, commitOrder, idsOf, plannedOrder, withGaps } from '../baseline/commit-order.ts'
-import type { ReferencePace, ReferenceRuns, ReferenceStep } from '../baseline/reference-runs.ts'
+import { isSameSink } from '../../base/names/sink-name.ts'
+import { areWritesAttributed, commitOrder, idsOf, plannedOrder, withGaps } from './baseline/commit-order.ts'
+import type { ReferencePace, ReferenceRuns, ReferenceStep } from './baseline/reference-runs.ts'
 import type { Sinks } from '../definition/sinks.ts'
-import type { RunObservation } from '../observation/observation.ts'
+import type { RunObservation } from './observation/observation.ts'
 import type { CheckedStep } from './ids/check-ids.ts'
-import { baselineFor } from '../baseline/shared-steps.ts'
+import { baselineFor } from './baseline/shared-steps.ts'
 
 type Steps = readonly CheckedStep[]
 

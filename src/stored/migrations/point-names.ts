@@ -4,8 +4,8 @@
  */
 import { isSecretName } from '../../base/secrets/env-file.ts'
 import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../config/injection-point.ts'
-import type { ProjectSecrets } from '../../service/secrets/project-secrets.ts'
-import { withEndpoint } from '../../service/injection/call-names.ts'
+import type { ProjectSecrets } from '../../service/hosting/secrets/project-secrets.ts'
+import { withEndpoint } from '../../service/hosting/injection/call-names.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 
 /** Strips suffixes such as ` #2` (the occurrence) and ` for orders` (the feed) from the name of an injection point. */

@@ -1,6 +1,6 @@
 /** Lines of `--reporter jsonl` and of campaign files, in which the first versions wrote fewer fields. */
 import { type Fields, isFields } from '../../base/kinds.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { withMigratedOrigin } from './seed-origin.ts'
 
 const EMPTY = { virtualUs: 0, wallMs: 0, events: 0, digest: '', marks: {}, anomalies: {}, known: [], owed: [] }

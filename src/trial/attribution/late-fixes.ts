@@ -2,7 +2,7 @@
  * Fixes of known issues that are switched on in the middle of a run. Until then the run equals the one without them, so
  * an anomaly that disappears has not just been missed by another interleaving from the start.
  */
-import { type FixSwitch, type Fixes, switchWhileRunning } from '../../config/known-issues/known-issues.ts'
+import { type FixSwitch, type Fixes, switchWhileRunning } from '../../catalogue/known-issues/known-issues.ts'
 import type { LateFix } from '../../plan/plan.ts'
 import { CHECKPOINT_EVERY } from '../../simulator/kernel/digest.ts'
 import type { Simulation } from '../../simulator/kernel/simulation.ts'

@@ -2,7 +2,7 @@
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { leftOutOf } from '../../backend/kafka/fit-plan.ts'
-import { listed } from '../../base/words.ts'
+import { listed } from '../../base/text/words.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { type Hardened, harden } from './harden.ts'
 import { rehearse } from './rehearse.ts'

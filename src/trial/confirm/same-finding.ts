@@ -1,7 +1,7 @@
 /** Decides whether a run on other servers shows the failure that is to be confirmed. */
 import type { Finding } from '../../../checkers/contract.ts'
 import { CHECKERS } from '../../../checkers/index.ts'
-import type { NamedFinding } from '../input/plan-file.ts'
+import type { NamedFinding } from '../../stored/plans/plan-file.ts'
 import type { TrialResult } from '../trial-result.ts'
 
 export type WantedFinding = NamedFinding

@@ -2,7 +2,7 @@
  * Coverage marks: how often important branches were reached. A campaign sums them and prints the counts, because a
  * run that reaches none of them proves nothing.
  */
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import { EPOCH_MS, type Micros, US_PER_SECOND, usToMs } from '../../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 import { LateMessages } from './late-messages.ts'
@@ -11,7 +11,7 @@ import { FencedProducers } from './fenced-producers.ts'
 import type { SituationRecorder } from './situations.ts'
 import { ZOOKEEPER_MARKS, ZooKeeperCoverage } from './zookeeper-coverage.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 
 /** Marks that every campaign prints, whether reached or not. */
 export const CORE_MARKS = [

@@ -4,7 +4,7 @@
  * fault could matter to this service, and was never tried.
  */
 import { fits, type Schema } from '../../base/schema.ts'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 import type { History, Operation } from '../../history/operation.ts'

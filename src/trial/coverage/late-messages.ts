@@ -8,7 +8,7 @@
  *
  * `held-marker-delivered` counts transaction markers that arrive late, whether or not a role has changed hands.
  */
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationOf } from '../../simulator/api/observation.ts'
 import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'

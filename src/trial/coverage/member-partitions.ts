@@ -4,7 +4,7 @@
  *   partition-handed-to-other-member      a member gets a partition that another member has given up
  *   partition-taken-from-living-member    a member gets a partition that another running member still holds
  */
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import type { Observation, ObservationOf } from '../../simulator/api/observation.ts'
 
 interface Owner {

@@ -10,7 +10,7 @@
  *   database-killed-at-commit   the database was killed between a COMMIT and its response
  *   service-got-error ERROR     a statement, call, send or commit has failed with this injected error
  */
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'

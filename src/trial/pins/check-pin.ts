@@ -1,5 +1,5 @@
 /** Decides whether a pin has tested the user's current code, after its plan has run as written and has passed. */
-import { count, listed } from '../../base/words.ts'
+import { count, listed } from '../../base/text/words.ts'
 import { describeFault } from '../../nemesis/describe-fault.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import { describeTrigger } from '../../nemesis/trigger-words.ts'

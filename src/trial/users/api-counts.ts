@@ -1,6 +1,6 @@
 /** Adds up, and puts into words, the calls of a service's API and how stale its reads were. */
 import type { ApiCounts } from '../../../checkers/contract.ts'
-import { count, duration, listed } from '../../base/words.ts'
+import { count, duration, listed } from '../../base/text/words.ts'
 
 export function addApiCounts(sum: ApiCounts, more: ApiCounts): ApiCounts {
   const stale = [sum.staleness ?? [], more.staleness ?? []].flat()

@@ -4,7 +4,7 @@
  * frequent cause of such findings.
  */
 import type { Finding, ObservedEvent, StepFact } from '../../../checkers/contract.ts'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../simulator/api/observation.ts'
 

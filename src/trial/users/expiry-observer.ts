@@ -1,7 +1,7 @@
 /** Notes what retention removes in a run of a service, and lets its input expire during a downtime. */
 import { EXPIRED_SEGMENTS } from '../../../workloads/user/expired-records.ts'
 import { RETENTION_HOST } from '../../backend/reserved-hosts.ts'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import { SESSIONS_END_US } from '../../nemesis/faults/downtime.ts'
 import type { Observer } from '../../simulator/api/observation.ts'

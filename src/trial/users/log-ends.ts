@@ -3,7 +3,7 @@
  * have read all records.
  */
 import type { LogEnd } from '../../../workloads/contract.ts'
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import type { Observation, ObservationKind, Observer } from '../../simulator/api/observation.ts'
 
 const KINDS: readonly ObservationKind[] = ['became-leader', 'log-append', 'topic-deleted']

@@ -2,7 +2,7 @@
  * Finds the batches that a leader has appended and a later leader does not have. It follows the logs themselves, so it
  * also sees the records of users' own producers and of the internal topics, which are in no history.
  */
-import { partitionName } from '../../base/partition-name.ts'
+import { partitionName } from '../../base/names/partition-name.ts'
 import type { BatchSummary } from '../../simulator/api/log-contents.ts'
 import type { Observation, ObservationKind, Observer } from '../../simulator/api/observation.ts'
 

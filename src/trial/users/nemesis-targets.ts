@@ -1,10 +1,10 @@
 /** Finds the hosts that the `nemesis` of a user's workload names, directly or by their role. */
 import type { FaultTarget } from '../../../workloads/user/nemesis-context.ts'
 import type { UserCode } from '../../../workloads/contract.ts'
-import { closest } from '../../base/closest.ts'
+import { closest } from '../../base/text/closest.ts'
 import { partitionForId } from '../../base/java-hash.ts'
 import { below } from '../../base/random.ts'
-import { shownValue } from '../../base/shown-value.ts'
+import { shownValue } from '../../base/text/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClusterView } from '../../nemesis/ports.ts'
 import type { Plan } from '../../plan/plan.ts'

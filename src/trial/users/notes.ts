@@ -1,7 +1,7 @@
 /** Adds up, and puts into words, the notes and warnings about a service. Neither fails a trial. */
 import type { CheckResult, Note } from '../../../checkers/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 
 /** The worst note of its kind and sink in a campaign. */
 export interface CampaignNote extends Note {

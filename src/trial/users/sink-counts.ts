@@ -2,11 +2,11 @@
 import type { CheckResult, SinkCounts } from '../../../checkers/contract.ts'
 import type { AbsenceReason, SinkCoverage } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { count } from '../../base/words.ts'
+import { count } from '../../base/text/words.ts'
 import { coverageLines, mergeCoverage, uncomparedParts } from './sink-coverage.ts'
 import { addApiCounts, apiParts } from './api-counts.ts'
 import { GENERAL_EXEMPTIONS, STEP_EXEMPTIONS } from '../../../checkers/exemptions.ts'
-import { shortList } from '../../base/short-list.ts'
+import { shortList } from '../../base/text/short-list.ts'
 
 type Place = SinkCounts['places'][number]
 

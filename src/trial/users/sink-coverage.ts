@@ -2,7 +2,7 @@
 import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { VALUE_EXEMPTIONS } from '../../../checkers/exemptions.ts'
-import { shortList } from '../../base/short-list.ts'
+import { shortList } from '../../base/text/short-list.ts'
 
 export const COMPARISON_METHODS: Readonly<Record<NonNullable<SinkCoverage['method']>, string>> = {
   rows: 'compared',

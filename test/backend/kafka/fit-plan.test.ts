@@ -12,7 +12,7 @@ import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { encodeFrame } from '../../../src/kafka/protocol/frame-bytes.ts'
-import { planProblem } from '../../../src/trial/input/plan-problems.ts'
+import { planProblem } from '../../../src/stored/plans/plan-problems.ts'
 import { WORKLOADS } from '../../../workloads/index.ts'
 
 const PLANS = WORKLOADS.flatMap(workload =>

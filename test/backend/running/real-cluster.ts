@@ -12,7 +12,7 @@ import { reservePorts } from '../../../src/backend/kafka/jvm/reserve-ports.ts'
 import { BrokerConnection } from '../../../src/backend/running/broker-connection.ts'
 import { ProducerIdAliases } from '../../../src/backend/running/producer-ids.ts'
 import { RequestGuard } from '../../../src/backend/running/request-guard.ts'
-import { cacheFolder } from '../../../src/base/cache-folder.ts'
+import { cacheFolder } from '../../../src/base/files/cache-folder.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 
 const MAX_WAIT_MS = 240_000

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { ClusterReport, ClusterRow } from '../../../reports/cluster/cluster-report.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
-import { readCluster } from '../../../src/config/formats/cluster/read-cluster.ts'
+import { readCluster } from '../../../src/formats/cluster/read-cluster.ts'
 import { emptyFolder, removeFolders, trial } from '../../cli/run-cli.ts'
 import { NIGHTLY } from '../../long.ts'
 import { inShort } from '../../campaign/subjects/cluster-config/described.ts'
-import { doubtsIn, layoutOf } from '../../config/formats/cluster/cluster-files.ts'
+import { doubtsIn, layoutOf } from '../../formats/cluster/cluster-files.ts'
 import { type RealCluster, startRealCluster } from './real-cluster.ts'
 
 afterAll(removeFolders)

@@ -7,11 +7,11 @@ import { LOOPBACK } from '../../../src/backend/kafka/jvm/jvm-group.ts'
 import { KafkaServer } from '../../../src/backend/kafka/jvm/kafka-server.ts'
 import { openKafka } from '../../../src/backend/kafka/jvm/open-kafka.ts'
 import { reservePorts } from '../../../src/backend/kafka/jvm/reserve-ports.ts'
-import { readCluster } from '../../../src/config/formats/cluster/read-cluster.ts'
-import { parseSnapshot } from '../../../src/config/formats/cluster/snapshot-file.ts'
+import { readCluster } from '../../../src/formats/cluster/read-cluster.ts'
+import { parseSnapshot } from '../../../src/formats/cluster/snapshot-file.ts'
 import { trial } from '../../cli/run-cli.ts'
 import { NIGHTLY } from '../../long.ts'
-import { doubtsIn } from '../../config/formats/cluster/cluster-files.ts'
+import { doubtsIn } from '../../formats/cluster/cluster-files.ts'
 
 const BROKERS = [1, 2, 3]
 const VOTERS = [1, 2, 9]

@@ -1,6 +1,6 @@
 /** Settings with which a served cluster does not start. */
 import { expect, it } from 'vitest'
-import { withSetting } from '../../../src/config/server-settings.ts'
+import { withSetting } from '../../../src/config/settings/server-settings.ts'
 import { servedPlan } from '../../../src/backend/served/served-plan.ts'
 import { runServed } from '../../../src/trial/run-plan.ts'
 import { served } from '../../../workloads/served.ts'

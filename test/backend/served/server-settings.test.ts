@@ -1,7 +1,7 @@
 /** Broker settings by the names that Kafka gives them. */
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../../src/config/cluster.ts'
-import { SERVER_SETTINGS, withSetting } from '../../../src/config/server-settings.ts'
+import { SERVER_SETTINGS, withSetting } from '../../../src/config/settings/server-settings.ts'
 
 /** Kafka's defaults, as its documentation lists them. */
 const DEFAULTS: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 /** Tests the lines that `trial serve` gives `cmd.exe`, and paths with backslashes. No test runs on Windows itself. */
 import { expect, it } from 'vitest'
-import { isInPackages } from '../../../src/base/native-path.ts'
+import { isInPackages } from '../../../src/base/files/native-path.ts'
 import { windowsCommandLine } from '../../../src/backend/served/windows-command.ts'
 
 it.each([

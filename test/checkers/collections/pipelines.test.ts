@@ -9,7 +9,7 @@ import { shareGroupChecker } from '../../../checkers/groups/share-group-checker.
 import { transactionalIdsChecker } from '../../../checkers/collections/transactional-ids-checker.ts'
 import type { Checker } from '../../../checkers/contract.ts'
 import { guaranteesFor, withAllowedByFixes } from '../../../checkers/guarantees.ts'
-import { anomaliesAllowedBy } from '../../../src/config/known-issues/fix-costs.ts'
+import { anomaliesAllowedBy } from '../../../src/catalogue/known-issues/fix-costs.ts'
 import { STRICT } from '../history-fixture.ts'
 import { type CollectionCase, h, checkWith } from './recorded-history.ts'
 import { LONG } from '../../long.ts'

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { ANOMALIES } from '../../../checkers/anomalies.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { asKnown, suspectsFor, suspectedIssues } from '../../../checkers/known-issues/known-issues.ts'
-import { KNOWN_ISSUES, type KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import { KNOWN_ISSUES, type KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import {
   accepted,

@@ -3,7 +3,7 @@
  * claims the issue, but only the first run has the precondition. The other runs show what a new bug would publish.
  */
 import { expect, it } from 'vitest'
-import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import { BatchColumns } from '../../../src/simulator/api/batch-columns.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import {

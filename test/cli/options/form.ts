@@ -1,6 +1,6 @@
 /** Describes what each option does in one form of a command, and compares that with what the command line does. */
 import { inspect } from 'node:util'
-import { shellWords } from '../../../src/config/formats/shell-words.ts'
+import { shellWords } from '../../../src/formats/shell-words.ts'
 import { trials } from '../run-cli.ts'
 import { type Conditions, INTERRUPTED, observeProcess } from './own-process.ts'
 import { newProject, observe } from './project.ts'

@@ -2,7 +2,7 @@
 import { deflateRawSync } from 'node:zlib'
 import type { ExperimentFault } from '../../../src/plan/sweep/fault-catalogue.ts'
 import { libraryToken } from '../../../src/campaign/subjects/client/live/library-token.ts'
-import { experimentToken } from '../../../src/campaign/subjects/process/experiment-token.ts'
+import { experimentToken } from '../../../src/stored/tokens/experiment-token.ts'
 import tokens from '../../released/ccbae3c2/tokens.json' with { type: 'json' }
 import type { Form, NightlyComparison } from './form.ts'
 import { CLUSTER_BUG_ACTS, CONFIG_ACTS, NO_REPORT_ACTS, OUT_ACTS, REPORTER_ACTS } from './project.ts'

@@ -10,7 +10,7 @@ import { Command } from 'commander'
 import type { ClusterReport } from '../../../reports/cluster/cluster-report.ts'
 import { check, counts } from '../../../scripts/check-report.ts'
 import type { ComparedAnswers } from '../../../src/campaign/subjects/cluster-config/real-answers.ts'
-import { broker, combined, described } from '../../config/formats/cluster/server-files.ts'
+import { broker, combined, described } from '../../formats/cluster/server-files.ts'
 
 const { parts } = new Command('check-cluster')
   .option('--parts <LIST>', 'real, large', 'real,large')

@@ -9,7 +9,7 @@ import { measureGuarantees, rowsToRun } from '../../../src/campaign/guarantees.t
 import { harmOf } from '../../../src/campaign/harms.ts'
 import type { RowOutcome } from '../../../src/campaign/measure-row.ts'
 import { storedPlans } from '../../../src/campaign/stored-plans.ts'
-import { changedSettingsOf } from '../../../src/config/plan-settings.ts'
+import { changedSettingsOf } from '../../../src/config/settings/plan-settings.ts'
 import { withDefaults } from '../../../src/plan/shrink/shrink-settings.ts'
 import { redrawn } from '../../../src/plan/shrink/slower-plans.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'

@@ -4,7 +4,7 @@
  */
 import { beforeAll, describe, expect, it, test } from 'vitest'
 import { OUTSIDE_CLIENT_SETTINGS } from '../../../src/config/cluster.ts'
-import { resetDurationMs } from '../../../src/config/group-configs.ts'
+import { resetDurationMs } from '../../../src/config/settings/group-configs.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type {

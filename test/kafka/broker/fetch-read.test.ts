@@ -4,7 +4,7 @@ import type { BrokerContext } from '../../../src/kafka/broker/broker-context.ts'
 import { readAndRecord } from '../../../src/kafka/broker/fetch-read.ts'
 import type { FetchResult } from '../../../src/kafka/broker/fetch-read.ts'
 import type { Task } from '../../../src/base/task.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { TOPIC_ID, batch, transactional } from '../storage/log-fixture.ts'
 import { Fixture } from './replication/partition-fixture.ts'
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { ProducerIds } from '../../../src/kafka/broker/producer-ids.ts'
 import type { ControllerReply } from '../../../src/kafka/controller/controller-channel.ts'
 import { Future } from '../../../src/base/task.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { FakeEnv } from '../storage/fake-env.ts'
 
 /**

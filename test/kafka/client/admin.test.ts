@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Admin } from '../../../src/kafka/client/admin.ts'
+import { Admin } from '../../../src/kafka/client/admin/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { Future } from '../../../src/base/task.ts'
-import { CompressionRatio } from '../../../src/kafka/client/compression-ratio.ts'
-import { ProducerBatch } from '../../../src/kafka/client/producer-batch.ts'
-import type { SendResult } from '../../../src/kafka/client/send-result.ts'
+import { CompressionRatio } from '../../../src/kafka/client/producer/compression-ratio.ts'
+import { ProducerBatch } from '../../../src/kafka/client/producer/producer-batch.ts'
+import type { SendResult } from '../../../src/kafka/client/producer/send-result.ts'
 import { COMPRESSION_TYPES } from '../../../src/base/compression-type.ts'
 import {
   baseSequenceOf,

@@ -1,7 +1,7 @@
 /** Tests that a producer gives up its producer id and requests a new one after its last epoch. */
 import { expect, it } from 'vitest'
-import { IdempotentState } from '../../../src/kafka/client/idempotent-state.ts'
-import type { ProducerBatch } from '../../../src/kafka/client/producer-batch.ts'
+import { IdempotentState } from '../../../src/kafka/client/producer/idempotent-state.ts'
+import type { ProducerBatch } from '../../../src/kafka/client/producer/producer-batch.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { FakeEnv } from './fake-env.ts'
 

@@ -3,8 +3,8 @@
  * recorded. Node 2 coordinates transactions, node 3 coordinates groups, and node 1 leads `orders`.
  */
 import type { Future } from '../../../src/base/task.ts'
-import { Producer } from '../../../src/kafka/client/producer.ts'
-import type { SendResult } from '../../../src/kafka/client/send-result.ts'
+import { Producer } from '../../../src/kafka/client/producer/producer.ts'
+import type { SendResult } from '../../../src/kafka/client/producer/send-result.ts'
 import type { GroupMetadata } from '../../../src/kafka/client/group/group-metadata.ts'
 import type { TransactionOutcome } from '../../../src/kafka/client/transaction/transaction-outcome.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../../src/config/client.ts'

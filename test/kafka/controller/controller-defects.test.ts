@@ -3,7 +3,7 @@
  * it.
  */
 import { describe, expect, it } from 'vitest'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { alterPartitionReassignments } from '../../../src/kafka/controller/reassignments.ts'
 import { projectMessage } from '../../../src/kafka/protocol/codec.ts'
 import { ErrorCode, errorName } from '../../../src/kafka/protocol/errors.ts'

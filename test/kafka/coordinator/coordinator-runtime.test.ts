@@ -4,7 +4,7 @@
  */
 import { describe, expect, test, vi } from 'vitest'
 import type { Future } from '../../../src/base/task.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { GROUP_TOPIC } from '../../../src/kafka/coordinator/internal-topics.ts'
 import { coordinatorRecord } from '../../../src/kafka/coordinator/coordinator-record.ts'
 import type { CoordinatorRecord } from '../../../src/kafka/coordinator/coordinator-record.ts'

@@ -1,6 +1,6 @@
 /** Tests that a late request is recognised at a broker that has not seen the later request itself. */
 import { describe, expect, test } from 'vitest'
-import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import { checkLateCommit, checkLateInit, checkLateJoin } from '../../../src/kafka/coordinator/late-requests.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'

@@ -3,7 +3,7 @@ import { Future } from '../../../src/base/task.ts'
 import type { StateAppend, StateLog, StateLogs } from '../../../src/kafka/coordinator/state-logs.ts'
 import { ApiError } from '../../../src/kafka/protocol/api-error.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
-import type { AppendProof } from '../../../src/kafka/storage/verification.ts'
+import type { AppendProof } from '../../../src/kafka/storage/producers/verification.ts'
 import { nextOffsetOf, stampOffsets } from '../../../src/kafka/protocol/records/record-batch.ts'
 
 interface MemoryLog {

@@ -13,8 +13,8 @@ import {
   type ServerConfig,
 } from '../../../src/config/cluster.ts'
 import type { BuggifySite } from '../../../src/config/buggify.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
-import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
+import type { KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import { controllerApiVersions } from '../../../src/kafka/controller/controller-apis.ts'
 import { MetadataImage } from '../../../src/kafka/metadata/metadata-image.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'

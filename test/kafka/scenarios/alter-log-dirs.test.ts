@@ -5,8 +5,8 @@
 import { describe, expect, test } from 'vitest'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
 import type { Task } from '../../../src/base/task.ts'
-import type { LogDirDescription } from '../../../src/kafka/client/cluster-calls.ts'
-import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import type { LogDirDescription } from '../../../src/kafka/client/admin/cluster-calls.ts'
+import type { KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'
 import { LONG } from '../../long.ts'
 

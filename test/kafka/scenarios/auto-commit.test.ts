@@ -1,7 +1,7 @@
 /** Tests auto-commit when a consumer crashes while it processes records: its group must not skip any record. */
 import { expect, it } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { LONG, oneIn } from '../../long.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
 

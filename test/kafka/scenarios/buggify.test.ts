@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { BUGGIFY_SITES, type BuggifySite } from '../../../src/config/buggify.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { LONG, NIGHTLY, oneIn } from '../../long.ts'

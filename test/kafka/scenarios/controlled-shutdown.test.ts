@@ -1,7 +1,7 @@
 /** KAFKA-14296: a leader that shuts down moves its partitions to other brokers, and must apply this change itself. */
 import { expect, test } from 'vitest'
 import { US_PER_SECOND } from '../../../src/base/time.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { World, setUp } from '../broker/simulated-cluster.ts'
 
 function demotions(defects: readonly DefectId[]): number {

@@ -1,6 +1,6 @@
 /** Tests how an admin client describes and changes groups and transactions, in a whole cluster. */
 import { expect, it } from 'vitest'
-import type { AdminResult } from '../../../src/kafka/client/admin-call.ts'
+import type { AdminResult } from '../../../src/kafka/client/admin/admin-call.ts'
 import { SmallCluster } from './small-cluster.ts'
 
 const SERVER = {

@@ -4,10 +4,10 @@
  */
 // @module-tag long
 import { describe, expect, test } from 'vitest'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { expectationOf } from '../../../src/cli/commands/corpus.ts'
 import { runAttributed } from '../../../src/trial/attribution/attribute-findings.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { LONG } from '../../long.ts'
 

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { below, draw32 } from '../../../src/base/random.ts'
 import type { Task } from '../../../src/base/task.ts'
 import type { ConsumerConfig } from '../../../src/config/client.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
 import { LONG, NIGHTLY, oneIn } from '../../long.ts'
 

@@ -7,7 +7,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Fault, FaultAction, Target } from '../../../src/nemesis/fault.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'

@@ -4,12 +4,12 @@
  * generation of plans do not affect it.
  */
 import { expect, test } from 'vitest'
-import { type DefectId, historicalDefects } from '../../../src/config/defects.ts'
+import { type DefectId, historicalDefects } from '../../../src/catalogue/defects.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { expectationOf } from '../../../src/cli/commands/corpus.ts'
 import { runAttributed } from '../../../src/trial/attribution/attribute-findings.ts'
 import { sizeOf } from '../../../src/trial/plan-size.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { LONG, NIGHTLY, oneIn } from '../../long.ts'

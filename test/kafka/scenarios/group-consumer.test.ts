@@ -4,7 +4,7 @@
  * its instances crashes or hangs.
  */
 import { expect, it } from 'vitest'
-import type { TopicPartition } from '../../../src/base/partition-name.ts'
+import type { TopicPartition } from '../../../src/base/names/partition-name.ts'
 import type { Task } from '../../../src/base/task.ts'
 import { nameOf } from '../../../src/kafka/client/topic-partition.ts'
 import type { ConsumerConfig } from '../../../src/config/client.ts'

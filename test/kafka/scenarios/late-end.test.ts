@@ -3,8 +3,8 @@
  * version 1 it ends this transaction; under version 2 its epoch is outdated and the coordinator rejects it.
  */
 import { expect, test } from 'vitest'
-import type { DefectId } from '../../../src/config/defects.ts'
-import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
+import type { KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
 import { SmallCluster } from './small-cluster.ts'
 import { TransactionClient } from './transaction-client.ts'

@@ -4,7 +4,7 @@
  */
 // @module-tag long
 import { describe, expect, test } from 'vitest'
-import type { LogDirDescription } from '../../../src/kafka/client/cluster-calls.ts'
+import type { LogDirDescription } from '../../../src/kafka/client/admin/cluster-calls.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { SmallCluster } from './small-cluster.ts'
 import { LONG } from '../../long.ts'

@@ -4,7 +4,7 @@
  */
 // @module-tag long
 import { expect, test } from 'vitest'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { SmallCluster } from './small-cluster.ts'
 import { TransactionClient } from './transaction-client.ts'
 

@@ -5,7 +5,7 @@
 // @module-tag long
 import { describe, expect, it } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
-import type { Producer } from '../../../src/kafka/client/producer.ts'
+import type { Producer } from '../../../src/kafka/client/producer/producer.ts'
 import type { TransactionOutcome } from '../../../src/kafka/client/transaction/transaction-outcome.ts'
 import { LONG } from '../../long.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'

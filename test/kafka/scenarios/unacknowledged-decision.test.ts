@@ -6,7 +6,7 @@
  */
 import { expect, test } from 'vitest'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
-import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import { SmallCluster } from './small-cluster.ts'
 import { TransactionClient } from './transaction-client.ts'
 

@@ -7,7 +7,7 @@
 // @module-tag long
 import { expect, test } from 'vitest'
 import type { Task } from '../../../src/base/task.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
 
 const SERVER = {

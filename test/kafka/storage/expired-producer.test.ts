@@ -4,7 +4,7 @@
  * ProducerAppendInfo#checkSequence).
  */
 import { expect, it } from 'vitest'
-import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import { buildEndTxnMarker } from '../../../src/kafka/protocol/records/control-records.ts'
 import { FakeEnv } from './fake-env.ts'
 import { openLog, sequenced, transactional } from './log-fixture.ts'

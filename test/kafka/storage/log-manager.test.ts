@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { LogManager } from '../../../src/kafka/storage/log-manager.ts'
 import { FakeDisk, FakeEnv } from './fake-env.ts'
 import { batch, contents, topicConfig } from './log-fixture.ts'

@@ -4,7 +4,7 @@
  * again.
  */
 import { describe, expect, it } from 'vitest'
-import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import type { Log } from '../../../src/kafka/storage/log.ts'
 import { CompactedLog, RETENTION_MS } from './cleaner/compacted-log.ts'
 import { FakeEnv } from './fake-env.ts'

@@ -5,7 +5,7 @@
  * (ProducerStateManager#truncateFullyAndStartAt).
  */
 import { describe, expect, it } from 'vitest'
-import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../../src/catalogue/known-issues/known-issues.ts'
 import type { Log } from '../../../src/kafka/storage/log.ts'
 import { FakeEnv } from './fake-env.ts'
 import { batch, openLog, sequenced } from './log-fixture.ts'

@@ -4,7 +4,7 @@
  * repeated batch of this producer again.
  */
 import { describe, expect, it } from 'vitest'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { FakeEnv } from './fake-env.ts'
 import { batch, openLog, sequenced } from './log-fixture.ts'
 

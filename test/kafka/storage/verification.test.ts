@@ -4,10 +4,10 @@
  */
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { buildEndTxnMarker } from '../../../src/kafka/protocol/records/control-records.ts'
 import type { Log } from '../../../src/kafka/storage/log.ts'
-import type { AppendProof, VerificationGuard } from '../../../src/kafka/storage/verification.ts'
+import type { AppendProof, VerificationGuard } from '../../../src/kafka/storage/producers/verification.ts'
 import { FakeEnv } from './fake-env.ts'
 import { batch, openLog, transactional } from './log-fixture.ts'
 

@@ -1,5 +1,5 @@
 /** Requests of clients, for tests of served sessions. */
-import { encodeUtf8 } from '../../../src/base/utf8.ts'
+import { encodeUtf8 } from '../../../src/base/text/utf8.ts'
 import { encodeAssignment } from '../../../src/kafka/protocol/consumer-protocol.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import type {

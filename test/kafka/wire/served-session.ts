@@ -1,6 +1,6 @@
 /** A served cluster with clients in the test: they send bytes, as real ones do, while virtual time passes. */
 import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../../src/config/cluster.ts'
-import type { DefectId } from '../../../src/config/defects.ts'
+import type { DefectId } from '../../../src/catalogue/defects.ts'
 import { NEWEST_REVISION } from '../../../src/config/revision.ts'
 import type { FaultAction } from '../../../src/nemesis/fault.ts'
 import { PLAN_FORMAT, type Plan } from '../../../src/plan/plan.ts'

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { fits } from '../../../src/base/schema.ts'
 import { serverConfigSchema } from '../../../src/config/server-schema.ts'
-import { SERVER_RANGES, withRoomToLinger } from '../../../src/config/setting-ranges.ts'
+import { SERVER_RANGES, withRoomToLinger } from '../../../src/config/settings/setting-ranges.ts'
 import {
   POINTS_BY_NEED,
   type PointNeed,

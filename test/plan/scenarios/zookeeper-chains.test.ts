@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { servedPlan } from '../../../src/backend/served/served-plan.ts'
 import { stateOf } from '../../../src/backend/served/cluster-state.ts'
-import { checkSettingIn, withSetting } from '../../../src/config/server-settings.ts'
+import { checkSettingIn, withSetting } from '../../../src/config/settings/server-settings.ts'
 import type { Observation } from '../../../src/simulator/api/observation.ts'
 import type { Fault, FaultAction } from '../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'

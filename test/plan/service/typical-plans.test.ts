@@ -5,7 +5,7 @@ import { CLUSTER_KINDS, definitionOf } from '../../../src/nemesis/fault.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
-import { defineService } from '../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { LONG } from '../../long.ts'
 
 const service = defineService({

@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Element, elementsOf, isByItself, keepElements } from '../../../src/plan/shrink/elements.ts'
-import { groupOfSetting } from '../../../src/config/unusual-settings.ts'
+import { groupOfSetting } from '../../../src/config/settings/unusual-settings.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { SMALL, drawnPlans, problemsOf } from '../fixture.ts'
 

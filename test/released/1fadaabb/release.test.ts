@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
 import { releaseOfBuild } from '../../../src/stored/migrations/releases.ts'
 import { removeFolders } from '../../cli/run-cli.ts'

@@ -3,7 +3,7 @@
  * line made all files in `project` but the config, the service and `.env`, whose secret is a dummy.
  */
 import { afterAll, expect, it } from 'vitest'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
 import { releaseOfBuild } from '../../../src/stored/migrations/releases.ts'
 import { removeFolders } from '../../cli/run-cli.ts'

@@ -1,7 +1,7 @@
 /** Tests chains that only resemble a known mistake. A checker would accept each of their predictions. */
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { forgetSecrets } from '../../../src/base/secrets/secrets.ts'
-import { RunCredentials } from '../../../src/service/secrets/run-credentials.ts'
+import { RunCredentials } from '../../../src/service/hosting/secrets/run-credentials.ts'
 import { SuiteTrace } from './suite-trace.ts'
 
 const COUNTER = { name: 'linearizable', model: 'counter' }

@@ -1,7 +1,7 @@
 /** Tests which record a fetch has brought, if several have had its offset. */
 import { expect, it } from 'vitest'
 import { effectsOf, isRequest } from '../../../reports/chain/effects.ts'
-import { leaderAppends } from '../../../reports/story/leader-appends.ts'
+import { leaderAppends } from '../../../reports/story/cluster/leader-appends.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { SuiteTrace } from './suite-trace.ts'
 

@@ -1,5 +1,5 @@
 /** Writes the trace and the history of a property suite by hand, and explains what its checker finds in them. */
-import { chainCauses } from '../../../reports/causes/chain-causes.ts'
+import { chainCauses } from '../../../reports/causes/suites/chain-causes.ts'
 import type { AskControl } from '../../../reports/causes/controls.ts'
 import { suiteQuestion } from '../../../reports/chain/suite-question.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { buildStory } from '../../../reports/story/build-story.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { traceRun } from '../../../src/replay/failure-report.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 
 it('a story shows all buggify actions of a shrunk plan, and otherwise only those on its own hosts', async () => {

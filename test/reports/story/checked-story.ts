@@ -11,7 +11,7 @@ import { followedIds } from '../../../reports/story/finding-fields.ts'
 import assert from 'node:assert/strict'
 import { buildStory as build, type StoryInput } from '../../../reports/story/build-story.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
-import { violationOf } from '../../../reports/story/violation.ts'
+import { violationOf } from '../../../reports/story/cluster/violation.ts'
 import { hasName } from '../../../reports/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../../reports/trace/timeline/timeline.ts'
 

@@ -1,7 +1,7 @@
 /** Tests which step of a story is marked as decisive, in runs whose last event is not the one that did the harm. */
 import { expect, it } from 'vitest'
 import { withOutputs } from '../../../reports/story/output-steps.ts'
-import { sentRecordStorySteps } from '../../../reports/story/sent-record.ts'
+import { sentRecordStorySteps } from '../../../reports/story/cluster/sent-record.ts'
 import { untimedStep } from '../../../reports/story/story.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
 import { buildStory } from '../../../reports/story/build-story.ts'
 import { traceRun } from '../../../src/replay/failure-report.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { textOf } from './story-parts.ts'
 

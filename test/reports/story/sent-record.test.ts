@@ -9,7 +9,7 @@ import type { PageContents } from '../../../reports/page/page-data.ts'
 import { unpackText } from '../../../reports/page/unpack.ts'
 import { failurePage } from '../../../src/replay/run-store/failure-page.ts'
 import { type TracedRun, traceRun } from '../../../src/replay/failure-report.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { LONG } from '../../long.ts'
 

@@ -1,7 +1,7 @@
 /** Tests which offset commit a story attributes to a read of a record. */
 import { expect, it } from 'vitest'
 import type { PartitionOffset } from '../../../reports/story/find-subject.ts'
-import { commitAfter } from '../../../reports/story/service-commits.ts'
+import { commitAfter } from '../../../reports/story/service/service-commits.ts'
 import { observedEvents } from '../../../reports/story/observed-events.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from './service-trace.ts'

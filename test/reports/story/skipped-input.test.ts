@@ -1,7 +1,7 @@
 /** Tests the story of a pipeline that commits its offset before it works on the input. */
 import { expect, it } from 'vitest'
 import { GUARANTEE_PLANS } from '../../../src/campaign/generated/guarantee-plans.ts'
-import { decodeToken } from '../../../src/stored/decode-token.ts'
+import { decodeToken } from '../../../src/stored/tokens/decode-token.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { outboxWorkloads } from '../../../workloads/pipeline-workload.ts'
 import { LONG } from '../../long.ts'

@@ -3,11 +3,11 @@
  * power failure.
  */
 import { expect, it } from 'vitest'
-import { queriesFor } from '../../../reports/story/service-queries.ts'
+import { queriesFor } from '../../../reports/story/service/service-queries.ts'
 import { ColumnarTrace } from '../../../src/simulator/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../reports/trace/timeline/build-timeline.ts'
 import { observeSqlite } from '../../../src/service/databases/observed-sqlite.ts'
-import { trial } from '../../service/runtime/node/programs.ts'
+import { trial } from '../../service/hosting/node/programs.ts'
 import { NIGHTLY } from '../../long.ts'
 
 const IDS = [1_000_001, 1_000_002, 1_000_003, 1_000_004, 1_000_005, 1_000_006]

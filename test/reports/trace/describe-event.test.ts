@@ -6,7 +6,7 @@ import { ColumnarTrace, type TraceEvent } from '../../../src/simulator/trace/col
 import { describeEvent, describeObservation, hostOf, textOf } from '../../../reports/trace/words/describe-event.ts'
 import { eventLine } from '../../../reports/trace/words/event-line.ts'
 import { KnownNames, namesOf } from '../../../reports/trace/words/known-names.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { LONG } from '../../long.ts'

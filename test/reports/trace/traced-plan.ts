@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import type { Finding } from '../../../checkers/contract.ts'
 import { type TracedRun, traceRun } from '../../../src/replay/failure-report.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { sizeOf } from '../../../src/trial/plan-size.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import { careless } from '../../../examples/trial.config.ts'
-import { whatBroke } from '../../../reports/story/what-broke.ts'
+import { whatBroke } from '../../../reports/story/cluster/what-broke.ts'
 import { type TracedRun, traceRun } from '../../../src/replay/failure-report.ts'
 import { chainLines } from '../../../src/cli/commands/why.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'

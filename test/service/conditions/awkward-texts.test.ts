@@ -1,7 +1,7 @@
 /** Tests the condition `awkwardTexts`: which texts it replaces, and that only a service that they block fails. */
 import { expect, it } from 'vitest'
 import { planConditions } from '../../../src/plan/conditions/plan-conditions.ts'
-import { withFreeTexts } from '../../../src/service/feeds/free-texts.ts'
+import { withFreeTexts } from '../../../src/service/definition/feeds/free-texts.ts'
 import { LONG } from '../../long.ts'
 import { collector } from './collector.ts'
 import { runUnder } from './run-under.ts'

@@ -1,6 +1,6 @@
 /** Defines the service of `programs/collector.cjs`, with or without one of its mistakes. */
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
-import { defineService } from '../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 
 export const EVENTS = { name: 'events', value: (id: number) => ({ id, note: 'left at the door' }) }
 

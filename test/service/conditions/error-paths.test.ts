@@ -5,14 +5,14 @@ import { byBrokenKinds } from '../../../src/plan/conditions/broken-kinds.ts'
 import { conditionsOf, conditionsText } from '../../../src/plan/conditions/named-conditions.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
-import { defineService } from '../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { createTrialRunner } from '../../../src/campaign/subjects/simulation/campaign-trial.ts'
 import { ProbeRuns } from '../../../src/campaign/subjects/simulation/probe-runs.ts'
 import { LONG } from '../../long.ts'
 import { reportOf } from '../../reports/planted-mistakes.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { applyConditions } from '../../../src/plan/conditions/apply-conditions.ts'
-import { withBrokenValues } from '../../../src/service/feeds/broken-records.ts'
+import { withBrokenValues } from '../../../src/service/definition/feeds/broken-records.ts'
 
 const FEED = { name: 'orders', value: (id: number) => ({ id }) }
 const SINKS = { 'topic retry': { role: 'bookkeeping' }, 'topic dead': { role: 'dead-letter' } } as const

@@ -4,7 +4,7 @@ import type { ConditionName, Conditions } from '../../../src/config/conditions.t
 import { conditionNamed } from '../../../src/plan/conditions/catalogue.ts'
 import { scenarioOf } from '../../../src/plan/sweep/scenario.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
-import { defineService } from '../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { reducedConditionsOf } from '../../../src/trial/users/unmet-conditions.ts'
 import { runUnder } from './run-under.ts'

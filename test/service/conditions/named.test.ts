@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { amountText, DAY, MINUTE, readAmount } from '../../../src/plan/conditions/units.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
-import { defineService } from '../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { runTrials } from '../../../src/api/vitest/index.ts'
 import { NIGHTLY } from '../../long.ts'
 

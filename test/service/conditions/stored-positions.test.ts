@@ -1,7 +1,7 @@
 /** Tests a service that stores offsets, under the conditions that move its records. */
 import { expect, it } from 'vitest'
 import type { ConditionName } from '../../../src/config/conditions.ts'
-import { defineService } from '../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { runUnder } from './run-under.ts'
 

@@ -11,9 +11,9 @@ import { command, loginPayload, okPayload, OWN_LOGIN, packets } from '../../../s
 import { repeatableSql, secondsOf, statementsOfScript } from '../../../src/service/databases/mysql/sql.ts'
 import { followMysql } from '../../../src/service/databases/mysql/transcript.ts'
 import type { BeginStatement } from '../../../src/service/databases/stores/engine.ts'
-import { missedDocument } from '../../../src/cli/init/records/documents.ts'
-import { changed, valueAt } from '../../../src/cli/init/records/shape.ts'
-import { acceptAnyMongodbUrl } from '../../../src/service/runtime/node/modules/mongodb-options.ts'
+import { missedDocument } from '../../../src/init/records/documents.ts'
+import { changed, valueAt } from '../../../src/init/records/shape.ts'
+import { acceptAnyMongodbUrl } from '../../../src/service/hosting/node/modules/mongodb-options.ts'
 
 function refuse(what: string): never {
   throw Object.assign(new Error('refused'), { what })

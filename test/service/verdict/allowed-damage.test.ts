@@ -1,6 +1,6 @@
 /** Tests the risks and limits for damage that is no violation by itself, such as dead letters and allowed losses. */
 import { describe, expect, it } from 'vitest'
-import { OperationLog } from '../../../src/service/operation-log.ts'
+import { OperationLog } from '../../../src/service/hosting/operation-log.ts'
 import { addSinkCounts, sentParts } from '../../../src/trial/users/sink-counts.ts'
 import { type Handler, idOf, type Model, requestOf, worstReportOf, upTo, verdictOf } from './model-service.ts'
 import {

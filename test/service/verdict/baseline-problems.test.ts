@@ -1,6 +1,6 @@
 /** Tests which problems of the baseline, a run without faults, show that a service does not work at all. */
 import { describe, expect, it } from 'vitest'
-import { OperationLog } from '../../../src/service/operation-log.ts'
+import { OperationLog } from '../../../src/service/hosting/operation-log.ts'
 import { type Handler, type Model, outcomeOf, verdictOf } from './model-service.ts'
 
 const bills: Handler = ({ id }, world) => world.put('bills', { id, copy: id, ttl: 1_800_000 })

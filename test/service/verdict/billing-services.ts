@@ -2,7 +2,7 @@
  * Provides small model services that write one bill for each record, and lists of six deliveries in which record 2 is
  * dropped, meets a fault, or comes twice.
  */
-import type { ObservedStep } from '../../../src/service/observation/observation.ts'
+import type { ObservedStep } from '../../../src/service/verdict/observation/observation.ts'
 import { type Delivery, type Handler, type Model, requestOf, upTo } from './model-service.ts'
 
 export const SIX = upTo(6)

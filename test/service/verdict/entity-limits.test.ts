@@ -1,6 +1,6 @@
 /** Tests that the exceptions for entities let a correct service pass, and hide no other damage to the same entity. */
 import { expect, it } from 'vitest'
-import { likeliestSteps } from '../../../src/service/observation/unnamed-dead-letters.ts'
+import { likeliestSteps } from '../../../src/service/verdict/observation/unnamed-dead-letters.ts'
 import { sideEffectOfSent } from '../../../src/service/side-effects.ts'
 import { encodeRecord } from '../../../workloads/clients/records.ts'
 import { memberOf, needsMember, memberService, OVERTAKEN } from './member-service.ts'

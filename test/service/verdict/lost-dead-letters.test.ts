@@ -1,10 +1,10 @@
 /** Tests that a dead letter which a fault has lost is a violation only if the definition does not accept that loss. */
 import { expect, it } from 'vitest'
-import type { ReferenceRuns } from '../../../src/service/baseline/reference-runs.ts'
+import type { ReferenceRuns } from '../../../src/service/verdict/baseline/reference-runs.ts'
 import type { ResolvedService } from '../../../src/service/definition/resolved-service.ts'
-import { BROKEN_IDS } from '../../../src/service/feeds/broken-records.ts'
-import { SENT_WRITES } from '../../../src/service/injection/sent-writes.ts'
-import type { RunObservation } from '../../../src/service/observation/observation.ts'
+import { BROKEN_IDS } from '../../../src/service/definition/feeds/broken-records.ts'
+import { SENT_WRITES } from '../../../src/service/hosting/injection/sent-writes.ts'
+import type { RunObservation } from '../../../src/service/verdict/observation/observation.ts'
 import { lostDeadLetters } from '../../../src/service/verdict/ids/lost-dead-letters.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 

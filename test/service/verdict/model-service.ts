@@ -3,19 +3,23 @@
  * that handles one record, and a trial is a list of deliveries. The model makes the same observations as the real
  * runtimes, including the baseline and the reference runs, but takes microseconds instead of seconds.
  */
-import { withEntityKeys } from '../../../src/service/observation/entity-keys.ts'
+import { withEntityKeys } from '../../../src/service/verdict/observation/entity-keys.ts'
 import type { StateCheck } from '../../../workloads/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { draw32 } from '../../../src/base/random.ts'
-import { repeatedOrder } from '../../../src/service/baseline/commit-order.ts'
-import type { ReferenceRuns, ReferenceStep } from '../../../src/service/baseline/reference-runs.ts'
+import { repeatedOrder } from '../../../src/service/verdict/baseline/commit-order.ts'
+import type { ReferenceRuns, ReferenceStep } from '../../../src/service/verdict/baseline/reference-runs.ts'
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
 import { resolveService } from '../../../src/service/definition/resolve-service.ts'
-import type { ObservedStep, RunObservation, StepInterval } from '../../../src/service/observation/observation.ts'
-import { intermediateTopics } from '../../../src/service/observation/observe-run.ts'
-import { RowHistory } from '../../../src/service/observation/row-history.ts'
-import type { SinkError, SinkWrite } from '../../../src/service/operation-log.ts'
-import type { LoggedError } from '../../../src/service/service-activity.ts'
+import type {
+  ObservedStep,
+  RunObservation,
+  StepInterval,
+} from '../../../src/service/verdict/observation/observation.ts'
+import { intermediateTopics } from '../../../src/service/verdict/observation/observe-run.ts'
+import { RowHistory } from '../../../src/service/verdict/observation/row-history.ts'
+import type { SinkError, SinkWrite } from '../../../src/service/hosting/operation-log.ts'
+import type { LoggedError } from '../../../src/service/hosting/service-activity.ts'
 import {
   FIRST_ID,
   idsIn,
@@ -27,9 +31,9 @@ import { compareRun, comparisonWithoutReferences } from '../../../src/service/ve
 import type { ServiceComparison } from '../../../src/service/verdict/comparison.ts'
 import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
 import { checkedRunOf } from '../../../src/service/verdict/ids/id-findings.ts'
-import { isFiltered } from '../../../src/service/feeds/filtered.ts'
+import { isFiltered } from '../../../src/service/definition/feeds/filtered.ts'
 import { EPOCH_MS, usToMs } from '../../../src/base/time.ts'
-import type { StepOrigin } from '../../../src/service/feeds/seeds.ts'
+import type { StepOrigin } from '../../../src/service/definition/feeds/seeds.ts'
 
 type Row = Record<string, string | number | null>
 

@@ -1,7 +1,7 @@
 /** Tests when a trial has a verdict although its requests have failed. */
 import { expect, it } from 'vitest'
-import { LOAD_BALANCER } from '../../../src/service/requests/load-balancer.ts'
-import { SENT_REQUESTS } from '../../../src/service/requests/sent-requests.ts'
+import { LOAD_BALANCER } from '../../../src/service/hosting/requests/load-balancer.ts'
+import { SENT_REQUESTS } from '../../../src/service/hosting/requests/sent-requests.ts'
 import { type Delivery, type Model, outcomeOf, requestOf, upTo, worstReportOf } from './model-service.ts'
 import { wholeVerdict } from './whole-verdict.ts'
 

@@ -1,6 +1,6 @@
 /** Tests the check that a consumer group commits offsets again after its faults. */
 import { expect, it } from 'vitest'
-import type { ObservedStep } from '../../../src/service/observation/observation.ts'
+import type { ObservedStep } from '../../../src/service/verdict/observation/observation.ts'
 import {
   stoppedCommitsInRealTime,
   uncommittedSteps,

@@ -1,7 +1,7 @@
 /** Tests that a timer's write does not count for the step during which it happens, and so hides no dropped step. */
 // @module-tag long
 import { describe, expect, it } from 'vitest'
-import { stepWrites } from '../../../src/service/observation/step-writes.ts'
+import { stepWrites } from '../../../src/service/verdict/observation/step-writes.ts'
 import { compareRun } from '../../../src/service/verdict/compare-run.ts'
 import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 

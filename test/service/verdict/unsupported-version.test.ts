@@ -2,7 +2,7 @@
  * Tests the verdict on a service whose client sends a version of a request that the simulated cluster does not serve.
  */
 import { describe, expect, it } from 'vitest'
-import { defineService } from '../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../src/service/hosting/workload/define-service.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { LONG } from '../../long.ts'

@@ -1,10 +1,10 @@
 /** Tests that a finding is attributed to a known issue of Kafka only on evidence. */
 import { describe, expect, it } from 'vitest'
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
-import { decodeToken } from '../../../src/stored/decode-token.ts'
+import { decodeToken } from '../../../src/stored/tokens/decode-token.ts'
 import { runAttributed } from '../../../src/trial/attribution/attribute-findings.ts'
 import { LateFixes } from '../../../src/trial/attribution/late-fixes.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
 import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'

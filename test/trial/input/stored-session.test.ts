@@ -7,9 +7,9 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { RECORDING_FORMAT, type SessionInput } from '../../../src/plan/served-session.ts'
 import { servedPlan } from '../../../src/backend/served/served-plan.ts'
-import { SessionRecorder } from '../../../src/backend/served/session-recorder.ts'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
-import { StoredRecording } from '../../../src/backend/served/stored-session.ts'
+import { SessionRecorder } from '../../../src/stored/recordings/session-recorder.ts'
+import { readPlanFile } from '../../../src/stored/plans/plan-file.ts'
+import { StoredRecording } from '../../../src/stored/recordings/stored-session.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'trial-session-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -3,7 +3,7 @@ import { cpSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type ReplayedPin, replayPin } from '../../../src/replay/replay-pin.ts'
 import { findReproduction } from '../../../src/replay/reproduction.ts'
-import { serviceIn } from '../../../src/service/workload/define-service.ts'
+import { serviceIn } from '../../../src/service/hosting/workload/define-service.ts'
 import { emptyFolder } from '../../cli/run-cli.ts'
 
 const program = (options: string, before = ''): string => `

@@ -1,6 +1,6 @@
 /** Tests the external key-value database: what a traced run says about a row is what the transaction did. */
 import { expect, test } from 'vitest'
-import { type DatabaseTransaction, ExternalDatabase } from '../../../workloads/clients/external-database.ts'
+import { type DatabaseTransaction, ExternalDatabase } from '../../../workloads/clients/databases/external-database.ts'
 import { FakeEnv } from '../../kafka/client/fake-env.ts'
 
 function open() {

@@ -4,7 +4,7 @@
  */
 // @module-tag long
 import { describe, expect, it, test } from 'vitest'
-import { SqlDatabase, type SqlTransaction } from '../../../workloads/clients/sql-database.ts'
+import { SqlDatabase, type SqlTransaction } from '../../../workloads/clients/databases/sql-database.ts'
 import { FakeEnv } from '../../kafka/client/fake-env.ts'
 import { oneIn } from '../../long.ts'
 

@@ -4,7 +4,7 @@ import { permittedLogStart } from '../../../src/backend/plan-guarantees.ts'
 import { brokersOf } from '../../../src/config/cluster.ts'
 import { settingWarnings } from '../../../src/config/given-settings.ts'
 import { resolveTopicConfig } from '../../../src/config/topic.ts'
-import { keepUnusual } from '../../../src/config/unusual-settings.ts'
+import { keepUnusual } from '../../../src/config/settings/unusual-settings.ts'
 import {
   defineService,
   defineWorkload,
@@ -15,8 +15,8 @@ import {
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
-import { processPlan } from '../../../src/campaign/subjects/process/process-plan.ts'
-import type { CommandService } from '../../../src/service/workload/command-workload.ts'
+import { processPlan } from '../../../src/trial/process/process-plan.ts'
+import type { CommandService } from '../../../src/service/hosting/workload/command-workload.ts'
 import { runAttributed } from '../../../src/trial/attribution/attribute-findings.ts'
 import { notesOf } from '../../../src/trial/users/notes.ts'
 import { checkPlan } from '../../../src/trial/check-plan.ts'

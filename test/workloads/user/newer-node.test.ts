@@ -10,7 +10,7 @@ import { SHELL_ENV } from '../../setup/environment.ts'
 
 afterAll(removeFolders)
 
-const FILES = ['test/service/runtime/node/decisions.test.ts', 'test/workloads/user/virtual-globals.test.ts']
+const FILES = ['test/service/hosting/node/decisions.test.ts', 'test/workloads/user/virtual-globals.test.ts']
 
 // The version that gates commits is exact, so that a release of Node fails only the nightly tests.
 variants.each([

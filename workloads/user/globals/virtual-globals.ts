@@ -1,6 +1,6 @@
 /** Runs a client or a nemesis with virtual clocks, timers and randomness, and catches its unhandled rejections. */
 import { AsyncResource, createHook } from 'node:async_hooks'
-import { catchRejections, type RejectionHandler } from '../../../src/base/rejections.ts'
+import { catchRejections, type RejectionHandler } from '../../../src/base/runtime/rejections.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
 import { clocksOf } from '../../../src/simulator/api/node/clock.ts'
 import { type TimerChain, NO_CHAIN } from '../../../src/simulator/api/node/pace.ts'

@@ -1,5 +1,5 @@
 /** The ways in which the input of a trial cannot be generated. */
-import { limitHint, limitText } from '../../../src/base/input-limits.ts'
+import { limitHint, limitText } from '../../../src/base/files/input-limits.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 
 /** A function or an arbitrary of the definition has a mistake. */

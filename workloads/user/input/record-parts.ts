@@ -2,7 +2,7 @@
 import { types } from 'node:util'
 import { rootOf } from '../../../src/base/seeded-random.ts'
 import { chain, constant, generate, isArbitrary, map, type Shrinkable, tuple } from '../../../src/base/shrinkable.ts'
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { bytesOf, loadData, refuseLostContent, showData, storeData } from './stored-data.ts'
 
 /** A key or a value: text, bytes, or data that is sent as JSON or encoded by the topic's schema. */

@@ -1,5 +1,5 @@
 /** Stores generated values in the operations of a plan, and reads them for a run. */
-import { limitOf } from '../../../src/base/input-limits.ts'
+import { limitOf } from '../../../src/base/files/input-limits.ts'
 import { map, type Shrinkable } from '../../../src/base/shrinkable.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { type InputOperation, isInputOperation, storedInputOf, type WorkloadInput } from '../../../src/config/input.ts'

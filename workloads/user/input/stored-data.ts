@@ -3,8 +3,8 @@
  * after the schema of its topic has changed. The tags are part of the plan format.
  */
 import { inspect, types } from 'node:util'
-import { writtenJsonOf } from '../../../src/base/exact-json.ts'
-import { encodeUtf8 } from '../../../src/base/utf8.ts'
+import { writtenJsonOf } from '../../../src/base/files/exact-json.ts'
+import { encodeUtf8 } from '../../../src/base/text/utf8.ts'
 import { masked } from '../../../src/base/secrets/secrets.ts'
 import { isError, isPlainObject } from '../../../src/base/kinds.ts'
 

@@ -1,6 +1,6 @@
 /** Ends a generator that never gives a value, such as an arbitrary whose `filter` rejects everything. */
-import { isInspected } from '../../../src/base/debugging.ts'
-import { runWithin } from '../../../src/base/real-timeout.ts'
+import { isInspected } from '../../../src/base/runtime/debugging.ts'
+import { runWithin } from '../../../src/base/runtime/real-timeout.ts'
 import { GeneratorError } from './input-errors.ts'
 
 const GENERATED_WITHIN_MS = 5_000

@@ -1,8 +1,8 @@
 /** The records that reference producers send in a workload of `defineWorkload`. */
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { isArbitrary } from '../../../src/base/shrinkable.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
-import { decodeUtf8 } from '../../../src/base/utf8.ts'
+import { decodeUtf8 } from '../../../src/base/text/utf8.ts'
 import type { WorkloadInput, SendOperation } from '../../../src/config/input.ts'
 import type { PlanOperation } from '../../../src/config/workload.ts'
 import type { PayloadOf } from '../../clients/records.ts'

@@ -1,5 +1,5 @@
 /** The script of a workload's client that performs generated operations. */
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { ClientContext } from '../../contract.ts'
 import type { Script } from '../scripts/run-script.ts'

@@ -1,6 +1,6 @@
 /** Checks that the final operations of a generator's clients succeed, and keeps earlier ones from standing in for them. */
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
-import { duration } from '../../../src/base/words.ts'
+import { duration } from '../../../src/base/text/words.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import type { ReadonlyOutside } from '../../outside.ts'
 import type { ExplainedFinding } from '../scripts/finished-trial.ts'

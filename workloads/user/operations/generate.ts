@@ -2,7 +2,7 @@
  * Puts generated operations into a plan. It stores them as requests, so they are shrunk and replayed like other input.
  */
 import fc, { type Arbitrary } from 'fast-check'
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { map } from '../../../src/base/shrinkable.ts'
 import { msToUs } from '../../../src/base/time.ts'
 import type { PlanOperation, WorkloadShape, OperationDraft } from '../../../src/config/workload.ts'

@@ -2,7 +2,7 @@
 import type { Note } from '../../../checkers/contract.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
 import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
-import { count, duration, listed } from '../../../src/base/words.ts'
+import { count, duration, listed } from '../../../src/base/text/words.ts'
 import type { ControlRuns, FinishedRun } from '../../contract.ts'
 import type { ReadonlyOutside } from '../../outside.ts'
 import type { ExplainedFinding } from '../scripts/finished-trial.ts'

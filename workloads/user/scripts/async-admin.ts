@@ -2,19 +2,19 @@
  * The reference admin client for users' `async` code, with promises. A call about several items rejects with the error
  * of the first that failed; the others may have succeeded.
  */
-import { partitionName, type TopicPartition } from '../../../src/base/partition-name.ts'
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { partitionName, type TopicPartition } from '../../../src/base/names/partition-name.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import type { Task } from '../../../src/base/task.ts'
-import { Admin } from '../../../src/kafka/client/admin.ts'
-import type { AdminResult } from '../../../src/kafka/client/admin-call.ts'
-import type { GroupDescription } from '../../../src/kafka/client/group-admin.ts'
+import { Admin } from '../../../src/kafka/client/admin/admin.ts'
+import type { AdminResult } from '../../../src/kafka/client/admin/admin-call.ts'
+import type { GroupDescription } from '../../../src/kafka/client/admin/group-admin.ts'
 import type { OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'
 import type {
   ListedOffset,
   OffsetSpec,
   TopicDescription,
   UnknownTopics,
-} from '../../../src/kafka/client/topic-calls.ts'
+} from '../../../src/kafka/client/admin/topic-calls.ts'
 import type { AdminConfig } from '../../../src/config/client.ts'
 import { finish } from '../../clients/finish-operation.ts'
 import type { OpenOperation } from '../../contract.ts'

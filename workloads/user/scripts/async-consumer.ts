@@ -1,5 +1,5 @@
 /** The reference consumer for users' `async` code, with promises, and Buffers instead of Uint8Arrays. */
-import { partitionName, type TopicPartition } from '../../../src/base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../src/base/names/partition-name.ts'
 import { Future, Lock, type Task } from '../../../src/base/task.ts'
 import { Consumer, type PollResult } from '../../../src/kafka/client/consumer.ts'
 import type { CommittedOffset } from '../../../src/kafka/client/group/committed-offsets.ts'

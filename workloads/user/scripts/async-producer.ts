@@ -1,8 +1,8 @@
 /** The reference producer for users' `async` code, with promises, and texts as keys and values. */
 import type { Task } from '../../../src/base/task.ts'
 import type { GroupMetadata, OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'
-import { Producer } from '../../../src/kafka/client/producer.ts'
-import type { SendResult } from '../../../src/kafka/client/send-result.ts'
+import { Producer } from '../../../src/kafka/client/producer/producer.ts'
+import type { SendResult } from '../../../src/kafka/client/producer/send-result.ts'
 import type { TransactionOutcome } from '../../../src/kafka/client/transaction/transaction-outcome.ts'
 import type { ProducerConfig } from '../../../src/config/client.ts'
 import { NOT_OF_PLAN } from '../../clients/records.ts'

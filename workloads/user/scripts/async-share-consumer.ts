@@ -7,7 +7,7 @@ import type {
 import type { ShareRecord } from '../../../src/kafka/client/share/share-record.ts'
 import { ShareConsumer } from '../../../src/kafka/client/share/share-consumer.ts'
 import { Future, Lock, type Task } from '../../../src/base/task.ts'
-import { partitionName } from '../../../src/base/partition-name.ts'
+import { partitionName } from '../../../src/base/names/partition-name.ts'
 import type { ShareConsumerConfig } from '../../../src/config/client.ts'
 import type { ConsumerWatch, RecordHandler } from './async-consumer.ts'
 import { spansOf, spansText } from './call-texts.ts'

@@ -1,7 +1,7 @@
 /** The settings of brokers that a user's workload gives under Kafka's names. */
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { ServerConfig } from '../../../src/config/cluster.ts'
-import { withSetting } from '../../../src/config/server-settings.ts'
+import { withSetting } from '../../../src/config/settings/server-settings.ts'
 
 export type BrokerConfig = Readonly<Record<string, string>>
 

@@ -1,7 +1,7 @@
 /** Arguments and results of calls in short, for the trace. */
-import { partitionName, type TopicPartition } from '../../../src/base/partition-name.ts'
-import { shownValue } from '../../../src/base/shown-value.ts'
-import { decodeUtf8 } from '../../../src/base/utf8.ts'
+import { partitionName, type TopicPartition } from '../../../src/base/names/partition-name.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
+import { decodeUtf8 } from '../../../src/base/text/utf8.ts'
 import type { OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'
 import type { ObservationOf } from '../../../src/simulator/api/observation.ts'
 

@@ -2,7 +2,7 @@
  * Checks what users' code passes to its clients. Config files are not type-checked, and a wrong value would fail deep
  * inside a client, far from the line that is wrong.
  */
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { isRegExp } from '../../../src/base/kinds.ts'
 

@@ -2,7 +2,7 @@
  * Rejects a user's workload that no cluster could run, before the trial begins, and names the wrong field. Names and
  * configurations of topics must follow Kafka's rules; other names and numbers have limits of their own.
  */
-import { shownValue as shown } from '../../../src/base/shown-value.ts'
+import { shownValue as shown } from '../../../src/base/text/shown-value.ts'
 import { clientConfigProblem } from '../../../src/config/client-problems.ts'
 import { topicConfigProblem, topicNameProblem, topicNamesCollide } from '../../../src/config/topic.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'

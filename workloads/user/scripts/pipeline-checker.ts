@@ -1,7 +1,7 @@
 /** The entry of `checkers` that compares two topics: its type, and the mistakes that a definition can make in it. */
 import { DELIVERY_SEMANTICS } from '../../../checkers/collections/exactly-once-checker.ts'
 import { ID_FIELD, ID_FIELDS } from '../../../checkers/pairing/id-field.ts'
-import { shownValue as shown } from '../../../src/base/shown-value.ts'
+import { shownValue as shown } from '../../../src/base/text/shown-value.ts'
 import type { UserTopic } from '../fed-topics.ts'
 import type { Refuse } from '../../../src/definition/refusal.ts'
 

@@ -3,13 +3,13 @@ import { AssertionError } from 'node:assert'
 import { stripVTControlCharacters } from 'node:util'
 import { CHECK_FAILED } from '../../../checkers/check-failed.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
-import { runWithin, withinRealTime } from '../../../src/base/real-timeout.ts'
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { runWithin, withinRealTime } from '../../../src/base/runtime/real-timeout.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { JudgedTrial, UserCheck, UserFinding } from './finished-trial.ts'
 import { ExitCall, withoutExit } from './refuse-exit.ts'
 import { thrownAt } from './thrown-at.ts'
-import { isInspected } from '../../../src/base/debugging.ts'
+import { isInspected } from '../../../src/base/runtime/debugging.ts'
 
 /** Longer than any check needs, even on a busy machine. */
 const CHECKED_WITHIN_MS = 60_000

@@ -9,7 +9,7 @@ import { LINEARIZABLE } from '../../../checkers/linearizability/linearizability-
 import { settingsOf } from '../../../checkers/recorded/check-settings.ts'
 import { CheckedOperations } from '../../../checkers/recorded/checked-operations.ts'
 import { contextOf } from '../../../checkers/recorded/recorded-check.ts'
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { History, Operation } from '../../../src/history/operation.ts'
 import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'

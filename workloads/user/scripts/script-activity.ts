@@ -7,8 +7,8 @@
  * dropped, because the next owner of its partitions begins at the committed offsets. For the same reason, a group
  * member that has closed counts only as far as its group has committed.
  */
-import { closest } from '../../../src/base/closest.ts'
-import { partitionName, type TopicPartition } from '../../../src/base/partition-name.ts'
+import { closest } from '../../../src/base/text/closest.ts'
+import { partitionName, type TopicPartition } from '../../../src/base/names/partition-name.ts'
 import type { ConsumerConfig } from '../../../src/config/client.ts'
 import type { Micros } from '../../../src/base/time.ts'
 import type { OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'

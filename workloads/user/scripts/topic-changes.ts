@@ -3,7 +3,7 @@
  * deleted, and which changes the cluster must not lose.
  */
 import type { Note } from '../../../checkers/contract.ts'
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { topicConfigProblem } from '../../../src/config/topic.ts'
 import type { PlanOperation, TopicSpec } from '../../../src/config/workload.ts'

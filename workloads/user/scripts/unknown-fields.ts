@@ -2,7 +2,7 @@
  * Finds the fields of a workload's definition that nothing reads. Unlike in a service they are not all refused, because
  * released versions accepted them.
  */
-import { closest } from '../../../src/base/closest.ts'
+import { closest } from '../../../src/base/text/closest.ts'
 import type { WorkloadDefinition } from '../define-workload.ts'
 import { hasGenerator } from '../operations/definition.ts'
 import type { Refuse } from '../../../src/definition/refusal.ts'

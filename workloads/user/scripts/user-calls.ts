@@ -2,7 +2,7 @@
  * The calls that a user's code makes in one process. Each returns a promise, which the simulation settles (`Edge`);
  * promises of a killed process never settle. For a trace, each call is observed with its line in the user's file.
  */
-import { shownValue } from '../../../src/base/shown-value.ts'
+import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { Future, type Task } from '../../../src/base/task.ts'
 import type { OperationType } from '../../../src/history/operation.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'

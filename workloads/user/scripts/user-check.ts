@@ -1,5 +1,5 @@
 /** Gives a finished trial to the user's check, and keeps the outcome until the verdict needs it. */
-import { sinkName } from '../../../src/base/sink-name.ts'
+import { sinkName } from '../../../src/base/names/sink-name.ts'
 import { accessOf } from '../../../src/base/sql/classify.ts'
 import type { History } from '../../../src/history/operation.ts'
 import { type Outside, OutsideKey, type ReadonlyOutside } from '../../outside.ts'

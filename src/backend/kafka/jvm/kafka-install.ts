@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { cacheFolder } from '../../../base/cache-folder.ts'
+import { cacheFolder } from '../../../base/files/cache-folder.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 
 /** The release that the simulation follows. */

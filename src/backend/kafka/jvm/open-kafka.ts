@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { cacheFolder } from '../../../base/cache-folder.ts'
+import { cacheFolder } from '../../../base/files/cache-folder.ts'
 import { JvmGroup, LOOPBACK } from './jvm-group.ts'
 import { findKafka, type InstallOptions, type KafkaInstall } from './kafka-install.ts'
 import { KafkaServer } from './kafka-server.ts'

@@ -2,7 +2,7 @@
 import { TrialError } from '../../../base/trial-error.ts'
 import { duration, oneOf, wholeNumber } from '../../../base/setting-values.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
-import { shellWords } from '../../../config/formats/shell-words.ts'
+import { shellWords } from '../../../formats/shell-words.ts'
 import { conditionsOf } from '../../../plan/conditions/named-conditions.ts'
 import { chosenFaults } from '../../../plan/sweep/chosen-faults.ts'
 import { checkedConditions, defaultConditions } from './live/library-conditions.ts'

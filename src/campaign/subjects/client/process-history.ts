@@ -1,10 +1,10 @@
 /** Turns the lines and the requests of one real process into the operations of a history. */
 import type { ClientRecorder, OpenOperation } from '../../../../workloads/contract.ts'
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Future } from '../../../base/task.ts'
-import { decodeUtf8 } from '../../../base/utf8.ts'
+import { decodeUtf8 } from '../../../base/text/utf8.ts'
 import type { Env } from '../../../simulator/api/env.ts'
-import type { SendResult } from '../../../kafka/client/send-result.ts'
+import type { SendResult } from '../../../kafka/client/producer/send-result.ts'
 import type { FetchResponsePartitionData } from '../../../kafka/protocol/generated/types.ts'
 import {
   baseOffsetOf,
@@ -16,7 +16,7 @@ import {
 import { READ_COMMITTED, recordsFrom } from '../../../kafka/wire/tap/fetched-records.ts'
 import type { NamedPartition } from '../../../kafka/wire/tap/log-names.ts'
 import type { Subscriber, TappedExchange } from '../../../kafka/wire/tap/tap.ts'
-import { dataIn } from '../../../service/traffic/seen-records.ts'
+import { dataIn } from '../../../service/hosting/traffic/seen-records.ts'
 import type { TimedPlace, LibraryReports } from './reported.ts'
 import { type Place, readLine, TOPIC, type VerifiableEvent } from './verifiable-protocol.ts'
 

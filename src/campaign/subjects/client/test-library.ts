@@ -1,7 +1,7 @@
 /** Runs the campaign of a client library, and writes the reports of its failures. */
 import { librariesAtFault } from '../../../../checkers/clients/client-causes.ts'
 import { evidenceOf } from '../../../../checkers/evidence/evidence.ts'
-import { count, listed } from '../../../base/words.ts'
+import { count, listed } from '../../../base/text/words.ts'
 import type { CampaignOutput } from '../core/output.ts'
 import { runSubjects } from '../core/run-subjects.ts'
 import { describeConditions } from '../../../plan/conditions/describe-conditions.ts'

@@ -2,7 +2,7 @@
  * The protocol of Kafka's VerifiableProducer and VerifiableConsumer: the flags that such a program gets, and the JSON
  * lines in which it tells what its library has told it.
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 
 export const ROLES = ['producer', 'consumer'] as const
 export type ClientRole = (typeof ROLES)[number]

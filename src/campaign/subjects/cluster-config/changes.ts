@@ -1,5 +1,5 @@
 /** The changes that may help a cluster, the smallest first. Whether one does help is decided by trials. */
-import { count, listed } from '../../../base/words.ts'
+import { count, listed } from '../../../base/text/words.ts'
 import {
   type DescribedCluster,
   type DescribedServer,

@@ -2,11 +2,11 @@
 import type { ClusterAdvice } from '../../../../reports/cluster/cluster-report.ts'
 import { someFiles } from '../../../../reports/cluster/cluster-words.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import { count, listed } from '../../../base/words.ts'
+import { count, listed } from '../../../base/text/words.ts'
 import type { DescribedCluster, DescribedServer, DescribedTopic } from '../../../config/described-cluster.ts'
-import { withSetting } from '../../../config/server-settings.ts'
-import { ELR, MIN_ISR, UNCLEAN } from '../../../config/formats/cluster/setting-names.ts'
-import { clusterDefaultLine, settingLines } from '../../../config/formats/cluster/setting-syntax.ts'
+import { withSetting } from '../../../config/settings/server-settings.ts'
+import { ELR, MIN_ISR, UNCLEAN } from '../../../formats/cluster/setting-names.ts'
+import { clusterDefaultLine, settingLines } from '../../../formats/cluster/setting-syntax.ts'
 import { serverConfigOf, topicsOf } from './topic-classes.ts'
 
 const DYNAMIC = [MIN_ISR, UNCLEAN, 'log.flush.interval.messages']

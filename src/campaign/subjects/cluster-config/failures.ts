@@ -1,6 +1,6 @@
 /** The fixed list of failures, and the servers of a cluster at which each is aimed. */
 import { groupBy } from '../../../base/group-by.ts'
-import { listed } from '../../../base/words.ts'
+import { listed } from '../../../base/text/words.ts'
 import type { DescribedCluster, DescribedServer, FailureGroup } from '../../../config/described-cluster.ts'
 import type { ExposedPartitions, FailingServers } from './exposed-partitions.ts'
 import { LONGEST_FAILURE_US, timesOf } from './failure-faults.ts'

@@ -1,6 +1,6 @@
 /** Compares the answers of real brokers with those of the simulation. */
 import type { TopicAnswer } from '../../../../reports/cluster/cluster-report.ts'
-import { listed } from '../../../base/words.ts'
+import { listed } from '../../../base/text/words.ts'
 import { resolveTopicConfig } from '../../../config/topic.ts'
 import type { Plan } from '../../../plan/plan.ts'
 

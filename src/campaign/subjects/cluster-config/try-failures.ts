@@ -1,6 +1,6 @@
 /** A described cluster as the subject of campaigns. Each failure is a case, with an answer for each class of topics. */
 import type { TopicAnswer } from '../../../../reports/cluster/cluster-report.ts'
-import { count } from '../../../base/words.ts'
+import { count } from '../../../base/text/words.ts'
 import { runAllCases } from '../core/parallel-cases.ts'
 import type { CampaignLimits } from '../core/scheduler.ts'
 import type { CaseProgress } from '../core/subject.ts'

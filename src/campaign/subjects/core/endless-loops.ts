@@ -7,8 +7,8 @@ import { promiseHooks } from 'node:v8'
 import { isMainThread, threadId } from 'node:worker_threads'
 import { VIRTUAL_CONTEXT } from '../../../../workloads/user/globals/replace-globals.ts'
 import { callingStack, userPlace } from '../../../../workloads/user/scripts/user-place.ts'
-import { inspector } from '../../../base/debugging.ts'
-import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../../../base/running-code.ts'
+import { inspector } from '../../../base/runtime/debugging.ts'
+import { RUNNING_CODE, type RunningCode, type RunningCodeListener } from '../../../base/runtime/running-code.ts'
 
 /** This is processor time, so that neither a busy machine nor a wait for a server looks like a loop. */
 const MAX_BUSY_SECONDS = 15

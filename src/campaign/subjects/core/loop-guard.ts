@@ -3,7 +3,7 @@
  * test runner, so another thread watches for one.
  */
 import { threadId, Worker } from 'node:worker_threads'
-import { isInspected } from '../../../base/debugging.ts'
+import { isInspected } from '../../../base/runtime/debugging.ts'
 import { IS_COMPILED, programFile } from '../../../base/package-folder.ts'
 import { allowSamples } from './endless-loops.ts'
 

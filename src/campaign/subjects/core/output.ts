@@ -1,5 +1,5 @@
 /** Where a campaign and its subjects print: the terminal, or the output of a test. */
-import { plainText } from '../../../base/plain-text.ts'
+import { plainText } from '../../../base/text/plain-text.ts'
 
 export interface CampaignOutput {
   readonly verbose?: boolean

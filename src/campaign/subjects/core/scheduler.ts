@@ -1,5 +1,5 @@
 /** Hands out the cases of one subject, counts their results, and decides when the subject has to stop. */
-import { shapeOf } from '../../../base/text-shape.ts'
+import { shapeOf } from '../../../base/text/text-shape.ts'
 import { includesReason } from '../../../trial/same-failure.ts'
 import { type CampaignShard, casesOfShard, indexInCampaign, WHOLE } from './shards.ts'
 import type { Subject, SubjectEnding } from './subject.ts'

@@ -4,7 +4,7 @@
  * campaign come first. The search for risks, which are violations that do not change the verdict, comes last.
  */
 import type { Millis } from '../../../base/time.ts'
-import { count, timeSpan } from '../../../base/words.ts'
+import { count, timeSpan } from '../../../base/text/words.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import type { SweepConditions } from './conditions/sweep-conditions.ts'

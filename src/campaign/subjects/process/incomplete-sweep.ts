@@ -3,7 +3,7 @@
  * faults never reached their injection points. Each function returns its reasons, or an empty list.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { count } from '../../../base/words.ts'
+import { count } from '../../../base/text/words.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import { type InjectionPoint, isOfStart } from '../../../config/injection-point.ts'
 import { aimsAt, type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'

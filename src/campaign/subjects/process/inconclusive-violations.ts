@@ -9,14 +9,14 @@
 import type { Finding } from '../../../../checkers/contract.ts'
 import { builtInEvidence, serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
-import { count } from '../../../base/words.ts'
+import { count } from '../../../base/text/words.ts'
 import { hasStoredInput } from '../../../config/input.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
-import { allInputOf } from './input-batches.ts'
+import { allInputOf } from '../../../trial/process/input-batches.ts'
 import { hasFaults } from './shrink-candidates.ts'
 import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
 import { writersOf } from './run-findings.ts'
-import type { ProcessRun } from './run-processes.ts'
+import type { ProcessRun } from '../../../trial/process/run-processes.ts'
 
 export interface Violation extends RunCandidate {
   readonly run: Pick<ProcessRun, 'plan' | 'relayNotAwaited' | 'crossesWindow'>

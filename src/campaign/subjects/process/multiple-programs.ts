@@ -2,7 +2,7 @@
 import type { InjectionPoint } from '../../../config/injection-point.ts'
 import type { Sweep } from '../../../plan/sweep/sweep.ts'
 import type { Program } from '../../../service/definition/programs.ts'
-import type { ProcessBaseline } from './process-baseline.ts'
+import type { ProcessBaseline } from '../../../trial/process/traffic/process-baseline.ts'
 import type { ExperimentResult } from './sweep-results.ts'
 
 const programsWithPoints = ({ points }: ProcessBaseline): ReadonlySet<string | undefined> =>

@@ -6,15 +6,15 @@
 import { availableParallelism } from 'node:os'
 import type { Millis } from '../../../base/time.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
-import type { NetworkChoice } from '../../../service/runtime/process/network/choose-network.ts'
+import type { NetworkChoice } from '../../../service/hosting/process/network/choose-network.ts'
 import { ResourceMeter, type ResourceUsage, runsThatFit } from './resource-usage.ts'
 import type { Share, ShareResult, ShareRunner } from './run-share.ts'
-import { databasesStartEqual, requestReference } from './parallel-reference.ts'
-import type { ReferenceRunner } from './process-references.ts'
+import { databasesStartEqual, requestReference } from '../../../trial/process/parallel-reference.ts'
+import type { ReferenceRunner } from '../../../trial/process/process-references.ts'
 import type { PlannedSweep } from './planned-sweep.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { passThroughOf } from '../../../service/definition/isolation.ts'
-import type { CommandService } from '../../../service/workload/command-workload.ts'
+import type { CommandService } from '../../../service/hosting/workload/command-workload.ts'
 
 /** The most runs at a time. A sweep has too few experiments to use more. */
 export const MAX_RUNS = 8

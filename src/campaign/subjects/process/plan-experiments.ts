@@ -3,12 +3,12 @@
  * points. The experiments come from a replay token, from the user's scenario, or from all pairs of a fault and an
  * injection point.
  */
-import { count } from '../../../base/words.ts'
+import { count } from '../../../base/text/words.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { planSweep } from '../../../plan/sweep/plan-sweep.ts'
-import type { CommandService } from '../../../service/workload/command-workload.ts'
-import { hasGeneratedValues } from './input-batches.ts'
+import type { CommandService } from '../../../service/hosting/workload/command-workload.ts'
+import { hasGeneratedValues } from '../../../trial/process/input-batches.ts'
 import { PinnedExperiments } from './pinned-experiments.ts'
 import { PlannedSweep } from './planned-sweep.ts'
 import { RunCosts } from './run-costs.ts'

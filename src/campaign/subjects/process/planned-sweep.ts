@@ -4,7 +4,7 @@
  */
 import { below, draw32 } from '../../../base/random.ts'
 import type { Millis } from '../../../base/time.ts'
-import { timeSpan } from '../../../base/words.ts'
+import { timeSpan } from '../../../base/text/words.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import type { CaseProgress } from '../core/subject.ts'
 import { type InjectionPoint, isOfStart } from '../../../config/injection-point.ts'
@@ -16,9 +16,9 @@ import type { Sweep } from '../../../plan/sweep/sweep.ts'
 import { divideExperiments } from './divide-experiments.ts'
 import { RunCosts } from './run-costs.ts'
 import type { ShareResult } from './run-share.ts'
-import type { FinishedExperiment } from './running-experiment.ts'
+import type { FinishedExperiment } from '../../../trial/process/experiments/running-experiment.ts'
 import { asReported, type ExperimentResult } from './sweep-results.ts'
-import { OUTAGE_MS } from './wait-limits.ts'
+import { OUTAGE_MS } from '../../../trial/process/wait-limits.ts'
 
 /** A worker thread's share of the experiments must last as long as this many short ones, to justify its processes. */
 const MIN_SHARE_EXPERIMENTS = 5

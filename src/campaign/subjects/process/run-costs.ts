@@ -5,9 +5,9 @@
  */
 import type { Millis } from '../../../base/time.ts'
 import type { Conditions } from '../../../config/conditions.ts'
-import type { ProcessBaseline } from './process-baseline.ts'
-import type { FinishedExperiment } from './running-experiment.ts'
-import { LATE_WORK_MS, scaledTimeout } from './wait-limits.ts'
+import type { ProcessBaseline } from '../../../trial/process/traffic/process-baseline.ts'
+import type { FinishedExperiment } from '../../../trial/process/experiments/running-experiment.ts'
+import { LATE_WORK_MS, scaledTimeout } from '../../../trial/process/wait-limits.ts'
 
 /** Estimates assume at least this duration, since a few quick experiments say little about those with a restart. */
 const MIN_EXPERIMENT_MS = 500

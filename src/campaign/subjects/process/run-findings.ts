@@ -7,9 +7,9 @@ import { builtInEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { RowWriter } from '../../../../checkers/sinks.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
 import { idsIn } from '../../../service/side-effects.ts'
-import { EXPERIMENT_STATE } from '../../../service/workload/experiment-state.ts'
+import { EXPERIMENT_STATE } from '../../../service/hosting/workload/experiment-state.ts'
 import { type Experiment, isSameExperiment } from '../../../plan/sweep/experiment.ts'
-import type { ProcessRun } from './run-processes.ts'
+import type { ProcessRun } from '../../../trial/process/run-processes.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 
 /** Returns the records that wrote a wrong row, or undefined if the finding is not from the comparison of the state. */

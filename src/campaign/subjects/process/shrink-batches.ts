@@ -6,7 +6,7 @@ import type { InputOperation, WorkloadInput } from '../../../config/input.ts'
 import { type FailingInput, shrinkValues } from '../../../plan/shrink/shrink-values.ts'
 import { removeGroups } from '../../../plan/shrink/shrink-with-input.ts'
 import { FIRST_ID } from '../../../service/side-effects.ts'
-import { BASELINE_BATCHES } from './input-batches.ts'
+import { BASELINE_BATCHES } from '../../../trial/process/input-batches.ts'
 import type { InputBatch } from '../../../plan/sweep/candidate.ts'
 
 const MAX_RUNS = 60

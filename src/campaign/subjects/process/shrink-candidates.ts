@@ -8,10 +8,10 @@
  */
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { RowWriter } from '../../../../checkers/sinks.ts'
-import { BASELINE_BATCHES } from './input-batches.ts'
+import { BASELINE_BATCHES } from '../../../trial/process/input-batches.ts'
 import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
 import { experimentIndexOf, isSharedRow, writersOf } from './run-findings.ts'
-import type { ProcessRun } from './run-processes.ts'
+import type { ProcessRun } from '../../../trial/process/run-processes.ts'
 
 /** At most this many experiments are tried alone. */
 const MAX_SUSPECTS = 3

@@ -6,7 +6,7 @@ import { findingOf } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { stallFinding } from '../../../service/verdict/progress/no-progress.ts'
 import { candidatesOf } from './shrink-candidates.ts'
 import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
-import type { ProcessRun } from './run-processes.ts'
+import type { ProcessRun } from '../../../trial/process/run-processes.ts'
 
 export const hasStalled = ({ finished }: ProcessRun): boolean => finished.at(-1)?.stall !== undefined
 

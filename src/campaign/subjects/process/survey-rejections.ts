@@ -5,7 +5,7 @@
  */
 import { isNamedDeadLetterTopic } from '../../../service/definition/failure-names.ts'
 import { idsIn, type SideEffect } from '../../../service/side-effects.ts'
-import { shortened } from '../../../base/shortened.ts'
+import { shortened } from '../../../base/text/shortened.ts'
 
 const ERROR_COLUMN = /^(?:last_?)?(?:error|exception|stack_?trace)(?:_?(?:message|msg|text|details?))?$/i
 const NO_ERROR = /^(?:\W*|0|ok|none|null|nil|false)$/i

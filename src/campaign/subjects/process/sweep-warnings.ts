@@ -2,9 +2,9 @@
  * Collects the warnings of a finished sweep of real processes, for example about refused connections or a fallback to a
  * single instance. It also returns the sweep's network report and the programs that no fault has hit.
  */
-import { networkReport, networkWarnings } from '../../../service/runtime/process/network/network-report.ts'
-import { commandOf } from '../../../service/workload/command-workload.ts'
-import { singleInstanceWarnings } from './instance-startup.ts'
+import { networkReport, networkWarnings } from '../../../service/hosting/process/network/network-report.ts'
+import { commandOf } from '../../../service/hosting/workload/command-workload.ts'
+import { singleInstanceWarnings } from '../../../trial/process/instance-startup.ts'
 import type { PlannedSweep } from './planned-sweep.ts'
 import { programCoverage, programWarnings } from './multiple-programs.ts'
 import type { ParallelRuns } from './parallel-runs.ts'

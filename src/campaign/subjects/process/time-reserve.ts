@@ -4,11 +4,11 @@
  * input without faults in reference runs, which must also fit into `--time`.
  */
 import type { Millis } from '../../../base/time.ts'
-import { timeSpan } from '../../../base/words.ts'
+import { timeSpan } from '../../../base/text/words.ts'
 import type { RunCosts } from './run-costs.ts'
-import type { FinishedExperiment } from './running-experiment.ts'
+import type { FinishedExperiment } from '../../../trial/process/experiments/running-experiment.ts'
 import type { SweepOptions } from './sweep-options.ts'
-import type { RunPhase } from './run-processes.ts'
+import type { RunPhase } from '../../../trial/process/run-processes.ts'
 
 /** Before any check was measured, a reference run is assumed to need this time for the records of an experiment. */
 const FIRST_CHECK_MS = 1_000

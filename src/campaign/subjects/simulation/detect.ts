@@ -1,7 +1,7 @@
 /** Measures how many trials it takes to find a defect, with the same plans that test the build without defects. */
 import { selectCheckers } from '../../../../checkers/index.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
-import type { DefectId } from '../../../config/defects.ts'
+import type { DefectId } from '../../../catalogue/defects.ts'
 import { belongsTo } from '../../../config/metadata-modes.ts'
 import { DEFAULT_GENERATE_OPTIONS, type FaultRate } from '../../../plan/generate-options.ts'
 import type { Means } from '../../../plan/leave-out.ts'

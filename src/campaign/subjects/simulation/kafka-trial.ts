@@ -18,7 +18,7 @@ import type { TracedRun } from '../../../replay/failure-report.ts'
 import { runOnCluster } from '../../../trial/confirm/run-on-cluster.ts'
 import { planOfJob } from './jobs.ts'
 import type { ClusterSurvey } from '../../../backend/running/survey.ts'
-import { VALID_ON_CLUSTER } from '../../../replay/run-store/prune-runs.ts'
+import { VALID_ON_CLUSTER } from '../../../stored/run-folders/prune-runs.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { reworded } from '../../../../checkers/verdict.ts'
 

@@ -3,7 +3,7 @@
  * dead-letter topic looks the same as an alert about a lost record, so this counts as a loss that needs an unstated
  * line.
  */
-import { count } from '../../../base/words.ts'
+import { count } from '../../../base/text/words.ts'
 import { type TrialResult, whyUnknown } from '../../../trial/trial-result.ts'
 
 export function unexplainedIn(result: TrialResult) {

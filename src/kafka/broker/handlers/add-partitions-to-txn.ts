@@ -6,7 +6,7 @@
  * AddOffsetsToTxn adds the partition that stores a group's offsets in the same way.
  */
 import { partitionForId } from '../../../base/java-hash.ts'
-import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/names/partition-name.ts'
 import { Future, all } from '../../../base/task.ts'
 import type { Task } from '../../../base/task.ts'
 import { GROUP_TOPIC } from '../../coordinator/internal-topics.ts'

@@ -1,7 +1,7 @@
 /** What a broker checks of AlterConfigs and IncrementalAlterConfigs in both modes (ConfigAdminManager#preprocess). */
-import { brokerConfigsProblem } from '../../../config/broker-config-checks.ts'
-import { BROKER_CONFIGS, type BrokerConfigKey } from '../../../config/broker-configs.ts'
-import type { ConfigKey } from '../../../config/config-key.ts'
+import { brokerConfigsProblem } from '../../../config/settings/broker-config-checks.ts'
+import { BROKER_CONFIGS, type BrokerConfigKey } from '../../../config/settings/broker-configs.ts'
+import type { ConfigKey } from '../../../config/settings/config-key.ts'
 import { changedValue, ConfigOperation } from '../../metadata/config-operations.ts'
 import { CLUSTER_DEFAULT } from '../../metadata/effective-config.ts'
 import { RESOURCE_TYPES, resourceKey } from '../../metadata/metadata-image.ts'

@@ -6,7 +6,7 @@
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { DescribeLogDirsRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
-import type { LogDirectory } from '../../storage/log-directory.ts'
+import type { LogDirectory } from '../../storage/directories/log-directory.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
 const UNKNOWN_BYTES = -1

@@ -4,7 +4,7 @@
  */
 import type { Task } from '../../../base/task.ts'
 import type { Millis } from '../../../base/time.ts'
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import { limit } from '../../../simulator/api/limit.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'

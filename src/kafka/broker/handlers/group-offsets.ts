@@ -3,7 +3,7 @@
  * the broker does not know; the group coordinator handles the others. Newer request versions identify topics by id
  * (KIP-848).
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Future, Task } from '../../../base/task.ts'
 import { recordWithoutEffect } from '../../coordinator/coordinator-record.ts'
 import { coordinatorError } from '../../coordinator/coordinator-errors.ts'

@@ -10,7 +10,7 @@
  */
 import type { Task } from '../../../base/task.ts'
 import { COMPRESSION_TYPES } from '../../../base/compression-type.ts'
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Millis } from '../../../base/time.ts'
 import { isInternalTopic } from '../../coordinator/internal-topics.ts'
 import { dropsLateRecords } from '../../coordinator/late-requests.ts'
@@ -31,7 +31,7 @@ import {
 } from '../../protocol/records/record-batch.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { RecordValidationError } from '../../storage/record-validation-error.ts'
-import type { VerificationGuard } from '../../storage/verification.ts'
+import type { VerificationGuard } from '../../storage/producers/verification.ts'
 import type { PartitionOperation } from '../add-partitions-sender.ts'
 import { isExact, namedTopic, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'

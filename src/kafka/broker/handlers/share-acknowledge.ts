@@ -2,7 +2,7 @@
  * ShareAcknowledge (KafkaApis#handleShareAcknowledgeRequest): acknowledges records without fetching. A request with the
  * final epoch also closes the session.
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

@@ -2,7 +2,7 @@
  * ShareFetch (KafkaApis#handleShareFetchRequest): acknowledges records, and acquires new records. The share session
  * determines the partitions.
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import { Future } from '../../../base/task.ts'
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'

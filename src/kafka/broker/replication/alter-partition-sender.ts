@@ -5,7 +5,7 @@
  */
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { ControllerChannel } from '../../controller/controller-channel.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'

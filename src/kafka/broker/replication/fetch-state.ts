@@ -3,7 +3,7 @@
  * if fetch offset and leader epoch have not changed since the request.
  */
 import type { Micros } from '../../../base/time.ts'
-import type { Defects } from '../../../config/defects.ts'
+import type { Defects } from '../../../catalogue/defects.ts'
 import type { HostedLog } from './partition-host.ts'
 import type { Partition } from './partition.ts'
 import { reachesRung } from './truncation-ladder.ts'

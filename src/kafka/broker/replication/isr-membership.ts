@@ -2,7 +2,7 @@
  * The conditions under which a follower may join the ISR or must leave it, as seen by the partition's leader (Kafka:
  * Partition#needsExpandIsr, #needsShrinkIsr). No I/O.
  */
-import type { Defects } from '../../../config/defects.ts'
+import type { Defects } from '../../../catalogue/defects.ts'
 import { mayJoinIsr } from '../../metadata/broker-registration.ts'
 import type { Partition } from './partition.ts'
 import { isCaughtUp } from './remote-replica.ts'

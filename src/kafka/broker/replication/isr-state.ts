@@ -9,7 +9,7 @@
  * Between request and response, leader and controller may disagree about the ISR. Committing records therefore requires
  * the *maximal* ISR, the larger of the two possible sets (KIP-497). `isr` is the last ISR known to be committed.
  */
-import type { Defects } from '../../../config/defects.ts'
+import type { Defects } from '../../../catalogue/defects.ts'
 
 export interface IsrMember {
   readonly brokerId: number

@@ -2,9 +2,9 @@
  * A replica fetcher's connection to one leader broker (Kafka: RemoteLeaderEndPoint). One request at a time.
  */
 import type { Task } from '../../../base/task.ts'
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Millis } from '../../../base/time.ts'
-import type { Defects } from '../../../config/defects.ts'
+import type { Defects } from '../../../catalogue/defects.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import { limit } from '../../../simulator/api/limit.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'

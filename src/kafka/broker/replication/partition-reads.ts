@@ -5,11 +5,11 @@
  * A fetch is checked in this order: leader epoch, leadership, assignment (by the caller), divergence, then the read.
  * Each bound is read only once, because a second read could return another high watermark (KAFKA-9807, KAFKA-9835).
  */
-import type { Defects } from '../../../config/defects.ts'
+import type { Defects } from '../../../catalogue/defects.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { FetchRequestFetchPartition } from '../../protocol/generated/types.ts'
-import type { AbortedTransaction } from '../../storage/abort-index.ts'
+import type { AbortedTransaction } from '../../storage/producers/abort-index.ts'
 import { abortedForFetch } from '../../storage/fetch-extent.ts'
 import { noteBeyondEnd } from './beyond-end.ts'
 import type { HostedLog } from './partition-host.ts'

@@ -12,7 +12,7 @@
  *   every-fetch    | checked at every fetch, not once per leader epoch                  | KIP-320-first-try
  *   fenced         | fetches contain the leader epoch in which they run                 | (none: Kafka since 2.1)
  */
-import type { Defects } from '../../../config/defects.ts'
+import type { Defects } from '../../../catalogue/defects.ts'
 
 const RUNGS = ['high-watermark', 'end-offset', 'epoch-once', 'every-fetch', 'fenced'] as const
 export type TruncationRung = (typeof RUNGS)[number]

@@ -1,5 +1,5 @@
 /** Passes acknowledgements to their share-partitions. Each share-partition has its own error. */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import { Future } from '../../../base/task.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

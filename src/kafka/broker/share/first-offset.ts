@@ -2,7 +2,7 @@
  * Start offset of a new share group in a partition (SharePartition#startOffsetDuringInitialization). It is persisted
  * only with the first decision; until then each new leader determines it again.
  */
-import { resetDurationMs } from '../../../config/group-configs.ts'
+import { resetDurationMs } from '../../../config/settings/group-configs.ts'
 import type { ShareSettings } from '../../../config/share.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

@@ -2,8 +2,8 @@
  * The share-partitions of this broker (Kafka: SharePartitionManager). A share-partition is created at its first fetch,
  * and again in each leader epoch.
  */
-import { partitionName } from '../../../base/partition-name.ts'
-import { withGroupConfigs } from '../../../config/group-configs.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
+import { withGroupConfigs } from '../../../config/settings/group-configs.ts'
 import type { ShareSettings } from '../../../config/share.ts'
 import type { SharePersister } from '../../coordinator/share/share-persister.ts'
 import { sharePartitionKey } from '../../coordinator/share/share-partition-key.ts'

@@ -4,7 +4,7 @@
  *
  * Unlike Kafka, racks are ignored.
  */
-import type { TopicPartition } from '../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../base/names/partition-name.ts'
 
 export type RebalanceProtocol = 'eager' | 'cooperative'
 

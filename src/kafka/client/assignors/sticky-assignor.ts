@@ -8,7 +8,7 @@
  * Kafka's sense (no move helps), but may be a different balanced assignment than Kafka's. The user data is not in the
  * format of Kafka's StickyAssignor: it is a ConsumerProtocolSubscription, which has fields for all that a claim needs.
  */
-import type { TopicPartition } from '../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../base/names/partition-name.ts'
 import { decodeMessage, encodeMessage } from '../../protocol/codec.ts'
 import type { ConsumerProtocolSubscription } from '../../protocol/generated/types.ts'
 import { byTopic, nameOf } from '../topic-partition.ts'

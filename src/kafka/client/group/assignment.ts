@@ -2,7 +2,7 @@
  * The partitions of a consumer, assigned by the application or by its group (the assignment half of
  * SubscriptionState). Partitions in both the old and the new assignment keep their position and buffered records.
  */
-import type { TopicPartition } from '../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../base/names/partition-name.ts'
 import type { OffsetToCommit } from './group-metadata.ts'
 import { FetchState } from '../fetch-state.ts'
 import { nameOf } from '../topic-partition.ts'

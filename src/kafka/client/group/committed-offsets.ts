@@ -7,7 +7,7 @@
  * While the coordinator does not know a topic, the KIP-848 consumer retries. At its deadline it takes the offsets that
  * it got, and the partitions of that topic count as having none (KAFKA-20165).
  */
-import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/names/partition-name.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'

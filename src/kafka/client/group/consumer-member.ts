@@ -15,7 +15,7 @@
  * A topic is left out until the metadata has its name. Unlike Kafka, the member acknowledges the rest only once;
  * Kafka's member repeats that heartbeat without a pause.
  */
-import type { TopicPartition } from '../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../base/names/partition-name.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { Task } from '../../../base/task.ts'

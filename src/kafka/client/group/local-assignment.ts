@@ -3,7 +3,7 @@
  * assignments that it receives. After A, B and A again, the second A thus differs from the first, and is acknowledged:
  * the coordinator waits for this even if the member never took over B.
  */
-import type { TopicPartition } from '../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../base/names/partition-name.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'
 import { sortedPartitions } from '../topic-partition.ts'

@@ -4,7 +4,7 @@
  * the trace. With `--fix offsets-by-name` the consumer uses these ids, and begins a new topic at its first record.
  * Kafka 3.9 has no topic ids in OffsetCommit and OffsetFetch, so there the id goes into the metadata of the offset.
  */
-import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/names/partition-name.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import { ZERO_UUID } from '../../protocol/uuid.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'

@@ -2,7 +2,7 @@
  * The topics of a classic member: those it subscribes to and joined with, and the partition counts on which it based
  * its assignment as leader (ConsumerCoordinator#rejoinNeededOrPending and its MetadataSnapshot).
  */
-import type { TopicPartition } from '../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../base/names/partition-name.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { Subscription } from './subscription.ts'

@@ -1,5 +1,5 @@
 /** A consumer's subscription and its rebalance listener. */
-import type { TopicPartition } from '../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../base/names/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Decodes one partition's part of a share fetch response, and the results of acknowledgements (ShareCompletedFetch).
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { FetchResponsePartitionData, ShareFetchResponsePartitionData } from '../../protocol/generated/types.ts'
 import { batchPositions, lastOffsetOf } from '../../protocol/records/record-batch.ts'

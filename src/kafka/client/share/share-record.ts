@@ -1,5 +1,5 @@
 /** The records of a share consumer, and their acknowledgements (KIP-932). */
-import type { TopicPartition } from '../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../base/names/partition-name.ts'
 import type { ConsumerRecord } from '../completed-fetch.ts'
 
 export type Acknowledgement = 'accept' | 'release' | 'reject'

@@ -5,7 +5,7 @@
  *
  * Records acquired in a session are released when it ends, so a new session cannot acknowledge them.
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Micros } from '../../../base/time.ts'
 import { ACKNOWLEDGE_TYPE } from './share-record.ts'
 import type { Acknowledgement } from './share-record.ts'

@@ -6,7 +6,7 @@
  * TxnOffsetCommit up to 4 and AddPartitionsToTxn up to 3 (later versions are for brokers, which batch). EndTxn 5 and
  * TxnOffsetCommit 5 are TV2 (KIP-890).
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'
 import type { Draft } from '../../protocol/codec.ts'

@@ -8,8 +8,8 @@
  */
 import type { Env } from '../../../simulator/api/env.ts'
 import { ErrorCode, isRetriable } from '../../protocol/errors.ts'
-import type { ProducerBatch } from '../producer-batch.ts'
-import { ProducerSequences } from '../producer-sequences.ts'
+import type { ProducerBatch } from '../producer/producer-batch.ts'
+import { ProducerSequences } from '../producer/producer-sequences.ts'
 import type { ProducerTransactionState } from './transaction-state.ts'
 
 export class TransactionalSequences extends ProducerSequences {

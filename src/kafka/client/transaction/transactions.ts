@@ -15,7 +15,7 @@
  * A call that timed out continues in the background. Until it is repeated and ends, all other calls are rejected.
  */
 import { TrialError } from '../../../base/trial-error.ts'
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Env } from '../../../simulator/api/env.ts'
 import type { ApiKey, ResponseOf } from '../../protocol/api-keys.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'

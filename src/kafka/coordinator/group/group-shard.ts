@@ -4,7 +4,7 @@
  */
 import type { Millis } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
-import { withGroupConfigs } from '../../../config/group-configs.ts'
+import { withGroupConfigs } from '../../../config/settings/group-configs.ts'
 import type { KafkaRelease } from '../../../config/kafka-release.ts'
 import { shareSettings } from '../../../config/share.ts'
 import type { ShareSettings } from '../../../config/share.ts'

@@ -26,7 +26,7 @@
  * first. Version 2 checks nothing before, because the producer may already know an id and epoch that this state has not
  * reached yet (KAFKA-18464). A pending PrepareEpochFence does not count: the abort that follows it must be accepted.
  */
-import type { Defects } from '../../../config/defects.ts'
+import type { Defects } from '../../../catalogue/defects.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { NO_PRODUCER_ID, supportsEpochBump } from './transaction-metadata.ts'

@@ -8,7 +8,7 @@
  *
  * Unlike Kafka, which retries as soon as a response arrives, the channel waits a little after an error.
  */
-import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/names/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'

@@ -3,7 +3,7 @@
  * transaction.version 1 or higher write version 1 of the value. It adds the previous and next producer ids and the
  * client's transaction version.
  */
-import { partitionName, type TopicPartition } from '../../../base/partition-name.ts'
+import { partitionName, type TopicPartition } from '../../../base/names/partition-name.ts'
 import { buildBatch } from '../../protocol/records/record-batch.ts'
 import type { TransactionLogValue } from '../../protocol/generated/types.ts'
 import { coordinatorRecord, encodeCoordinatorKey, encodeCoordinatorValue } from '../coordinator-record.ts'

@@ -9,7 +9,7 @@
  * producer to `nextProducerId` when its markers are written.
  */
 import { invariant } from '../../../base/assert.ts'
-import type { TopicPartition } from '../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../base/names/partition-name.ts'
 import type { Millis } from '../../../base/time.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

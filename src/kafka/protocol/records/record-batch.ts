@@ -10,7 +10,7 @@
  */
 import { allocateBytes } from '../../../base/bytes.ts'
 import { crc32c } from '../../../base/crc32c.ts'
-import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts'
+import { decodeUtf8, encodeUtf8 } from '../../../base/text/utf8.ts'
 import { COMPRESSION_TYPES, type CompressionType } from '../../../base/compression-type.ts'
 import { int16, int32, int64, putInt16, putInt32, putInt64 } from '../big-endian.ts'
 import { compress, expand } from '../compression/compress.ts'

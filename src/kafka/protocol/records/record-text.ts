@@ -1,10 +1,10 @@
 /** Key and value of a record as text, for people. */
-import { showInvisible } from '../../../base/plain-text.ts'
+import { showInvisible } from '../../../base/text/plain-text.ts'
 import { mixBytes } from '../../../base/random.ts'
-import { decodeUtf8 } from '../../../base/utf8.ts'
+import { decodeUtf8 } from '../../../base/text/utf8.ts'
 import { isSecretName } from '../../../base/secrets/env-file.ts'
-import { RECORD_IDS } from '../../../base/record-ids.ts'
-import { shortened } from '../../../base/shortened.ts'
+import { RECORD_IDS } from '../../../base/names/record-ids.ts'
+import { shortened } from '../../../base/text/shortened.ts'
 
 /** Longest text of a record in characters. */
 const LONGEST = 200

@@ -1,6 +1,6 @@
 /** ZooKeeper's messages and files hold JSON values: their bytes, and their hash and size without encoding them. */
 import { mix, mixNumber, mixString } from '../../../base/random.ts'
-import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts'
+import { decodeUtf8, encodeUtf8 } from '../../../base/text/utf8.ts'
 
 export const encodeValue = (value: object): Uint8Array => encodeUtf8(JSON.stringify(value))
 

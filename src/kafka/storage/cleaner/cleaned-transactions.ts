@@ -8,7 +8,7 @@
  */
 import { ControlType, controlTypeOf } from '../../protocol/records/control-records.ts'
 import { isTransactionalOf, lastOffsetOf, producerIdOf, recordCountOf } from '../../protocol/records/record-batch.ts'
-import type { AbortedTransaction, AbortIndex } from '../abort-index.ts'
+import type { AbortedTransaction, AbortIndex } from '../producers/abort-index.ts'
 
 interface Aborted {
   readonly transaction: AbortedTransaction

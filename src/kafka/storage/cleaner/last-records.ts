@@ -3,7 +3,7 @@
  * (UnifiedLog#lastRecordsOfActiveProducers): the batch with its last data offset. If the producer has written no data
  * since its epoch was increased, the markers of that epoch are kept; they fence older instances of the producer.
  */
-import type { ProducerState } from '../producer-state.ts'
+import type { ProducerState } from '../producers/producer-state.ts'
 
 export interface LastRecord {
   /** undefined: no data in this epoch. */

@@ -2,7 +2,7 @@
  * Names of partitions while a session lasts: `orders@<topic id>-0`, because a topic may be deleted and created again,
  * which the tap cannot know in advance. Clients name topics by name or by id, as the version of the API demands.
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import { ZERO_UUID } from '../../protocol/uuid.ts'
 
 export interface TopicIds {

@@ -1,5 +1,5 @@
 /** What the active controller has in memory (ControllerContext). Only its event thread changes it. */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { RegisteredBroker } from '../metadata/kafka-zk-client.ts'
 import type { PartitionState as LeaderAndIsr, ReplicaAssignment } from '../metadata/zk-data.ts'
 

@@ -5,7 +5,7 @@
  * When the session expires, queued events are dropped. Of the requests among them, AlterPartition, AllocateProducerIds
  * and UpdateFeatures get no response, and neither does a request whose handler throws: their futures stay pending.
  */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import { Future, type Task } from '../../../base/task.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
 import type { Env } from '../../../simulator/api/env.ts'

@@ -1,5 +1,5 @@
 /** AlterPartitionReassignments and ListPartitionReassignments (KIP-455). */
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 import type { ApiKey, RequestOf, ResponseOf } from '../../protocol/api-keys.ts'
 import type { Draft } from '../../protocol/codec.ts'

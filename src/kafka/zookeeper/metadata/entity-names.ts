@@ -1,5 +1,5 @@
 /** The names of the znodes that hold the quotas and credentials of users, clients and addresses (Sanitizer). */
-import { asReadBack } from '../../../base/utf8.ts'
+import { asReadBack } from '../../../base/text/utf8.ts'
 import { CLIENT_ID, IP, type QuotaEntityPart, USER } from '../../metadata/client-quota-image.ts'
 import { type ConfigEntityType, DEFAULT_ENTITY } from './paths.ts'
 

@@ -1,7 +1,7 @@
 /**
  * All instances crash before an offset commit and stay down. The input resumes shortly before they restart. The clocks
  * jump forward, so committed offsets and keys with a time to live expire. Expired records are deleted by
- * src/service/workload/expire-input.ts.
+ * src/service/hosting/workload/expire-input.ts.
  */
 import { msToUs } from '../../../base/time.ts'
 import { SESSIONS_END_US } from '../../../nemesis/faults/downtime.ts'

@@ -3,9 +3,9 @@
  * seeds, expires documents in virtual time, and reads documents for the checks.
  */
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
-import { textOfBytes } from '../../feeds/encoded-ids.ts'
+import { textOfBytes } from '../../definition/feeds/encoded-ids.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
-import type { SeedStep } from '../../feeds/seeds.ts'
+import type { SeedStep } from '../../definition/feeds/seeds.ts'
 import { idsIn, type SideEffect, sideEffectOfRow } from '../../side-effects.ts'
 import { StatementRefused } from '../stores/engine.ts'
 import { kindOf } from './commands.ts'

@@ -5,7 +5,7 @@
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../simulator/api/env.ts'
 import type { DependencyOperation } from '../../../simulator/api/injected-errors.ts'
-import { type PendingWrite, tableOf } from '../../row-writes.ts'
+import { type PendingWrite, tableOf } from '../../hosting/row-writes.ts'
 import { idsIn } from '../../side-effects.ts'
 import type { StoreClient, StoreMachine } from '../stores/store-machine.ts'
 import type { Collections } from './collections.ts'

@@ -3,7 +3,7 @@
  * seeds, and reads rows for the checks.
  */
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
-import { columnsOf, type SeedStep } from '../../feeds/seeds.ts'
+import { columnsOf, type SeedStep } from '../../definition/feeds/seeds.ts'
 import { type SideEffect, sideEffectOfRow } from '../../side-effects.ts'
 import { StatementRefused } from '../stores/engine.ts'
 import { advanceCounters, qualified } from './generated-keys.ts'

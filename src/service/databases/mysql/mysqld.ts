@@ -7,7 +7,7 @@ import { COMMAND, command, type Login, loginPayload, OWN_LOGIN, packets, payload
 import { Response } from './response.ts'
 import { TIME_ZONE_TABLES, timeZoneInserts } from './time-zones.ts'
 import type { Row } from './values.ts'
-import { shortened } from '../../../base/shortened.ts'
+import { shortened } from '../../../base/text/shortened.ts'
 
 const SOCKET = 'mysqld.sock'
 /** The real timeout for row locks, in seconds, is never reached. The harness ends such waits in virtual time. */

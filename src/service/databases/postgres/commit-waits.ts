@@ -6,8 +6,8 @@
  * wait. That needs no snapshot of memory. An earlier commit, as within a procedure, sleeps like `pg_sleep` instead.
  */
 import { classifySql } from '../../../base/sql/classify.ts'
-import type { Engine } from './engine.ts'
-import type { PostgresProcess } from './process.ts'
+import type { Engine } from './pglite/engine.ts'
+import type { PostgresProcess } from './pglite/process.ts'
 import { splitMessages } from './protocol.ts'
 import type { SessionState, Unit } from './units.ts'
 

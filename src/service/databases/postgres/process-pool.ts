@@ -5,7 +5,7 @@
  */
 import type { Env, Timer } from '../../../simulator/api/env.ts'
 import type { PostgresDatabase } from './database.ts'
-import type { PostgresProcess } from './process.ts'
+import type { PostgresProcess } from './pglite/process.ts'
 import { message, queryMessage } from './protocol.ts'
 import { rowsOf } from './rows.ts'
 import type { Session } from './session.ts'

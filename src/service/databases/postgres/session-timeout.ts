@@ -4,7 +4,7 @@
  */
 import { msToUs } from '../../../base/time.ts'
 import type { Env, Timer } from '../../../simulator/api/env.ts'
-import type { PostgresProcess } from './process.ts'
+import type { PostgresProcess } from './pglite/process.ts'
 
 /** The error with which a session ends. */
 export interface Fatal {

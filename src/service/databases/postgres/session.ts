@@ -7,7 +7,7 @@ import { type Chunk, chunkFrame, type Connection } from '../../../simulator/api/
 import type { Catalog } from './catalog.ts'
 import { withoutUnits } from './moved-sessions.ts'
 import { type CompletedUnit, PreparedStatements } from './prepared-statements.ts'
-import type { PostgresProcess } from './process.ts'
+import type { PostgresProcess } from './pglite/process.ts'
 import {
   ASKS_FOR_TLS,
   ASKS_TO_ENCRYPT,

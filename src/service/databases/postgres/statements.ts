@@ -7,11 +7,11 @@
 import { defined, invariant } from '../../../base/assert.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { type CommitWaits, PendingCommit } from './commit-waits.ts'
-import { Suspended } from './health.ts'
-import { MemoryCopy } from './memory-copies.ts'
-import { type OwnState, placeOwn } from './own-state.ts'
-import type { Outside, PostgresProcess } from './process.ts'
-import type { Processes, SharedState } from './processes.ts'
+import { Suspended } from './pglite/health.ts'
+import { MemoryCopy } from './pglite/memory-copies.ts'
+import { type OwnState, placeOwn } from './pglite/own-state.ts'
+import type { Outside, PostgresProcess } from './pglite/process.ts'
+import type { Processes, SharedState } from './pglite/processes.ts'
 
 /** `alarm` says that a timer of the process has expired, and `cancel` that the statement is to be cancelled. */
 export type Signal = 'alarm' | 'cancel'

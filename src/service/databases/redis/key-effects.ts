@@ -2,7 +2,7 @@
  * Converts the content of Redis keys to side effects for the checks. The sink of a key is the pattern in the
  * definition's `results` that matches it.
  */
-import { isText } from '../../feeds/encoded-ids.ts'
+import { isText } from '../../definition/feeds/encoded-ids.ts'
 import { idsIn, type SideEffect, sideEffectOfRow } from '../../side-effects.ts'
 import { itemsOf, pairsOf, type Reply, textOf, textsOf, toBytes, toUtf8 } from './resp.ts'
 

@@ -3,7 +3,7 @@
  * definition lists as `results`.
  */
 import type { Millis } from '../../../base/time.ts'
-import type { PendingWrite } from '../../row-writes.ts'
+import type { PendingWrite } from '../../hosting/row-writes.ts'
 import { idsIn, type SideEffect } from '../../side-effects.ts'
 import { effectsOfKey, matchesKey, patternOfKey, rowsOfKey, type StoredKey } from './key-effects.ts'
 import { CONTENTS, DUMP, FAR_MS, SWEEP } from './lua.ts'

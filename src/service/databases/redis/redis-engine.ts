@@ -4,7 +4,7 @@
  */
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import type { RedisDefinition } from '../../definition/definition.ts'
-import type { SeedStep } from '../../feeds/seeds.ts'
+import type { SeedStep } from '../../definition/feeds/seeds.ts'
 import { idsIn, type SideEffect } from '../../side-effects.ts'
 import { StatementRefused, type StoreEngine, type StoreServer } from '../stores/engine.ts'
 import type { FoundProgram } from '../stores/find-program.ts'

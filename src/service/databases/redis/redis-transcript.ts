@@ -1,12 +1,12 @@
 /** Decodes the commands and replies of a service's Redis connection into text for the report of a failure. */
-import { isText, textOfBytes } from '../../feeds/encoded-ids.ts'
+import { isText, textOfBytes } from '../../definition/feeds/encoded-ids.ts'
 import type { BeginStatement, Outcome, Transcript } from '../stores/engine.ts'
 import { patternOfKey } from './key-effects.ts'
 import { shaOf } from './redis-process.ts'
 import * as resp from './resp.ts'
 import type { Command, Reply } from './resp.ts'
 import { isSubscribing } from './subscriptions.ts'
-import { shortened } from '../../../base/shortened.ts'
+import { shortened } from '../../../base/text/shortened.ts'
 
 const SHOWN_SHA = 8
 const MAX_SCRIPT_WORD = 120

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { PACKAGE } from '../../../base/package-folder.ts'
-import { SERVER_WAITS } from '../../../base/server-waits.ts'
+import { SERVER_WAITS } from '../../../base/runtime/server-waits.ts'
 import type { BridgeData, Order, Report } from './bridge-messages.ts'
 
 const THREAD = join(PACKAGE, 'dist/src/service/databases/stores/bridge-thread.js')

@@ -5,11 +5,11 @@
  *
  * A new store also needs its facts in src/service/definition/stores.ts, its field in definition.ts beside that and in
  * src/definition/service-schema.ts, and a line in store-engines.ts. For real processes, add it to databases.ts and
- * secrets/logins.ts in src/service/runtime/process. In test/e2e/stores, add a correct service and one with a mistake.
+ * secrets/logins.ts in src/service/hosting/process. In test/e2e/stores, add a correct service and one with a mistake.
  */
 import type { Millis } from '../../../base/time.ts'
 import type { StoreDefinition } from '../../definition/definition.ts'
-import type { SeedStep } from '../../feeds/seeds.ts'
+import type { SeedStep } from '../../definition/feeds/seeds.ts'
 import type { SideEffect } from '../../side-effects.ts'
 import type { FoundProgram, ServerProgram } from './find-program.ts'
 import type { SizeOf } from './framer.ts'

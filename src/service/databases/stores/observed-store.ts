@@ -4,11 +4,11 @@
  */
 import { accessOf } from '../../../base/sql/classify.ts'
 import type { Env } from '../../../simulator/api/env.ts'
-import type { EndedStatement } from '../../probe.ts'
-import type { ByteTap } from '../../runtime/runtime.ts'
+import type { EndedStatement } from '../../hosting/probe.ts'
+import type { ByteTap } from '../../hosting/runtime.ts'
 import type { BeginStatement, Transcript } from './engine.ts'
 import { Framer } from './framer.ts'
-import { shortened } from '../../../base/shortened.ts'
+import { shortened } from '../../../base/text/shortened.ts'
 import { type OfLine, uncutField } from '../../../simulator/api/observations/service.ts'
 
 const MAX_TEXT = 400

@@ -8,13 +8,13 @@ import type { Env, Timer } from '../../../simulator/api/env.ts'
 import type { DependencyOperation, StoreErrorName } from '../../../simulator/api/injected-errors.ts'
 import { type Chunk, chunkFrame, type Connection } from '../../../simulator/api/network.ts'
 import type { Outside } from '../../../../workloads/outside.ts'
-import { DEPENDENCIES } from '../../dependencies/dependencies.ts'
-import { ROW_WRITES, type RowWrites } from '../../row-writes.ts'
+import { DEPENDENCIES } from '../../hosting/dependencies/dependencies.ts'
+import { ROW_WRITES, type RowWrites } from '../../hosting/row-writes.ts'
 import { type StoreName, STORES } from '../../definition/stores.ts'
 import { idsIn } from '../../side-effects.ts'
-import { TRAFFIC } from '../../traffic/service-traffic.ts'
+import { TRAFFIC } from '../../hosting/traffic/service-traffic.ts'
 import { Framer, type SizeOf } from './framer.ts'
-import { shortened } from '../../../base/shortened.ts'
+import { shortened } from '../../../base/text/shortened.ts'
 
 /** The delay between running a request and sending its response, so that a fault can fall in between. */
 const RESPOND_US = { least: 50, range: 500 }

@@ -3,12 +3,12 @@
  * work (a deficit). Also decides whether `allowed` in the service's definition accepts the difference.
  */
 import { type ChangedValue, type StateEvidence, WRONG_STATE } from '../../../../checkers/sinks.ts'
-import { isSumColumn } from '../../baseline/summed-fields.ts'
+import { isSumColumn } from '../baseline/summed-fields.ts'
 import type { Sink } from '../../definition/sinks.ts'
-import type { SinkChanges } from '../../observation/row-history.ts'
+import type { SinkChanges } from '../observation/row-history.ts'
 import { changedValues, type RowDifference } from '../state/row-differences.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { entityStepsIn } from '../../observation/entity-effects.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { entityStepsIn } from '../observation/entity-effects.ts'
 import { acceptanceOfRepeat, allowsAnomaly } from './sink-accepts.ts'
 
 /**

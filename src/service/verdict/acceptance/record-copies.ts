@@ -4,11 +4,11 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { type Sink, isWithin } from '../../definition/sinks.ts'
-import type { RunObservation, ObservedStep } from '../../observation/observation.ts'
-import { cellsWithout, contentOf, cellsOf, inputFields } from '../../observation/rows.ts'
+import type { RunObservation, ObservedStep } from '../observation/observation.ts'
+import { cellsWithout, contentOf, cellsOf, inputFields } from '../observation/rows.ts'
 import type { SideEffect } from '../../side-effects.ts'
-import { ClockTimes } from '../../baseline/clock-times.ts'
-import { shortList } from '../../../base/short-list.ts'
+import { ClockTimes } from '../baseline/clock-times.ts'
+import { shortList } from '../../../base/text/short-list.ts'
 
 /** Holds the side effects that one input has in a sink, and how many it should have there. */
 export interface RepeatedRecords {

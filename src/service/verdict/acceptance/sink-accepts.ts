@@ -11,7 +11,7 @@
  */
 import { invariant } from '../../../base/assert.ts'
 import type { Sink } from '../../definition/sinks.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import { type RepeatedRecords, whyNotCopies } from './record-copies.ts'
 
 /** Whether the sink's `allowed` lists the anomaly. */

@@ -5,7 +5,7 @@
  * other checks have overlooked therefore cannot pass as valid.
  */
 import type { AbsenceReason } from '../../../../checkers/sinks.ts'
-import { count } from '../../../base/words.ts'
+import { count } from '../../../base/text/words.ts'
 import { withoutCredentials } from '../../definition/sinks.ts'
 import { type CheckedStep, sinkEntryName } from '../ids/check-ids.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'

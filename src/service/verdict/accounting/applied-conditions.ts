@@ -6,7 +6,7 @@ import type { CheckResult } from '../../../../checkers/contract.ts'
 import type { RunToCheck } from '../../../../workloads/contract.ts'
 import { REDUCED_CONDITIONS } from '../../../../workloads/outside.ts'
 import { LONGEST_PAUSE_MS } from '../../../config/conditions.ts'
-import { OPERATIONS } from '../../operation-log.ts'
+import { OPERATIONS } from '../../hosting/operation-log.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 
 /** A write with this many ids counts as a batch. The write of a single record may also name a few other ids. */

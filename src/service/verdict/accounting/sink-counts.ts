@@ -5,7 +5,7 @@
 import type { SinkCounts } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Mutable } from '../../../base/mutable.ts'
-import { hostOf, sinkName } from '../../../base/sink-name.ts'
+import { hostOf, sinkName } from '../../../base/names/sink-name.ts'
 import { isOwnTopic } from '../../definition/sinks.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'

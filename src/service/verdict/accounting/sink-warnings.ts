@@ -3,7 +3,7 @@
  * check as the definition suggests.
  */
 import type { Note } from '../../../../checkers/contract.ts'
-import { hostOf } from '../../../base/sink-name.ts'
+import { hostOf } from '../../../base/names/sink-name.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 
 /** The `amount` of a warning that is not about a number of records or rows. */

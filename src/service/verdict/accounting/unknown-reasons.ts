@@ -1,15 +1,15 @@
 /** Gives the reasons for an unknown verdict: a trial of a service has run to its end, but has proved nothing. */
-import { count } from '../../../base/words.ts'
+import { count } from '../../../base/text/words.ts'
 import { resultTopicsOf } from '../../definition/sinks.ts'
 import { storesOf } from '../../definition/stores.ts'
-import { sinkName } from '../../../base/sink-name.ts'
-import type { ServiceActivity } from '../../service-activity.ts'
-import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
+import { sinkName } from '../../../base/names/sink-name.ts'
+import type { ServiceActivity } from '../../hosting/service-activity.ts'
+import type { ServiceTraffic } from '../../hosting/traffic/service-traffic.ts'
 import type { StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import { undeclaredNote } from '../ids/record-findings.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
 import { coded, type UnknownReason, type UnknownVerdict } from '../../../../checkers/verdict.ts'
 
 /**

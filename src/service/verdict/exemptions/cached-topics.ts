@@ -7,9 +7,9 @@
  * the id 3. The orders 1 and 2 are not lost if that record has the same total as in a run without faults.
  */
 import { WRONG_STATE } from '../../../../checkers/sinks.ts'
-import { parseSink } from '../../../base/sink-name.ts'
-import { isChangelog } from '../../../base/streams-topics.ts'
-import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import { parseSink } from '../../../base/names/sink-name.ts'
+import { isChangelog } from '../../../base/names/streams-topics.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
 import {
   columnsOf,
   learnModel,
@@ -17,11 +17,11 @@ import {
   type RowsPair,
   type SinkModel,
   whyUncompared,
-} from '../../baseline/sink-model.ts'
+} from '../baseline/sink-model.ts'
 import { isWithin, type Sinks } from '../../definition/sinks.ts'
-import { isTopic } from '../../observation/locate-steps.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { stateOf, type StateRow } from '../../observation/rows.ts'
+import { isTopic } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { stateOf, type StateRow } from '../observation/rows.ts'
 import { idsIn } from '../../side-effects.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import type { IdExemptions } from '../comparison.ts'

@@ -4,11 +4,11 @@
  * run is a reference run without the steps of the feed. If it ends in the same state, they have had no effect.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
-import { stepWrites } from '../../observation/step-writes.ts'
-import { resultChanges } from '../../observation/steps-without-effect.ts'
+import { type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
+import { stepWrites } from '../observation/step-writes.ts'
+import { resultChanges } from '../observation/steps-without-effect.ts'
 import type { IdExemptions } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { ControlRuns, hasNoEffect, provesEffect } from './control-runs.ts'

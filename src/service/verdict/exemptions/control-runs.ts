@@ -2,14 +2,14 @@
  * Measures the effect of some steps (input records and requests) of a run without faults. A control run leaves them
  * out, but sends the others at the same times and lasts as long, so that timers and relays fire equally often.
  */
-import { isSameSink } from '../../../base/sink-name.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
-import { repeatedOrder } from '../../baseline/commit-order.ts'
-import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
-import { whyUncompared } from '../../baseline/sink-model.ts'
+import { repeatedOrder } from '../baseline/commit-order.ts'
+import type { ReferenceRuns } from '../baseline/reference-runs.ts'
+import { whyUncompared } from '../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
-import { resultChanges } from '../../observation/steps-without-effect.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import { resultChanges } from '../observation/steps-without-effect.ts'
 import { isStored } from '../../side-effects.ts'
 import { SinkComparer } from '../state/sink-comparer.ts'
 import { isFailedRun } from '../trial-references.ts'

@@ -4,12 +4,12 @@
  * their keys or headers, unless each equal step sends them, or the sink is `optional`.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { comparedRows, learnModel } from '../../baseline/sink-model.ts'
+import { comparedRows, learnModel } from '../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { isTopic } from '../../observation/locate-steps.ts'
-import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
-import { stateOf, type StateRow } from '../../observation/rows.ts'
-import { contentOfStep } from '../../observation/step-writes.ts'
+import { isTopic } from '../observation/locate-steps.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import { stateOf, type StateRow } from '../observation/rows.ts'
+import { contentOfStep } from '../observation/step-writes.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import { signatureOf } from '../state/row-differences.ts'
 import type { TrialReferences } from '../trial-references.ts'

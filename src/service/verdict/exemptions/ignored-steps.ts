@@ -2,12 +2,12 @@
  * Finds the steps (input records and requests) that have no side effect in a trial, and need none. They must have none
  * without faults either. The definition must name them, unless the trial has made them up for an input variant.
  */
-import type { ServiceBaseline } from '../../baseline/baseline.ts'
-import { commitOrder } from '../../baseline/commit-order.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
+import { commitOrder } from '../baseline/commit-order.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { locateSteps } from '../../observation/locate-steps.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { hasErrorDuring, stepsWithoutEffect } from '../../observation/steps-without-effect.ts'
+import { locateSteps } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { hasErrorDuring, stepsWithoutEffect } from '../observation/steps-without-effect.ts'
 import type { IdExemptions } from '../comparison.ts'
 import { type CheckedStep, lacksResult } from '../ids/check-ids.ts'
 import type { TrialReferences } from '../trial-references.ts'

@@ -7,14 +7,14 @@
  * 2. `reordered` sends the device first, and lacks it too. So the order explains the loss, and no fault is needed.
  * 3. `withoutOvertaking` omits the device. An equal row shows that a write of the device, if any, was overwritten.
  */
-import { isSameSink } from '../../../base/sink-name.ts'
-import { entityOrder, queuesOf } from '../../baseline/commit-order.ts'
-import type { ReferenceStep } from '../../baseline/reference-runs.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
+import { entityOrder, queuesOf } from '../baseline/commit-order.ts'
+import type { ReferenceStep } from '../baseline/reference-runs.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { entityStepsIn } from '../../observation/entity-effects.ts'
-import { locateSteps } from '../../observation/locate-steps.ts'
-import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
-import { stepWrites } from '../../observation/step-writes.ts'
+import { entityStepsIn } from '../observation/entity-effects.ts'
+import { locateSteps } from '../observation/locate-steps.ts'
+import { type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
+import { stepWrites } from '../observation/step-writes.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import type { IdExemptions } from '../comparison.ts'
 import { rowsOf, changedValues } from '../state/row-differences.ts'

@@ -3,12 +3,12 @@
  * such as an update of a total. The id check must excuse these steps, and only the state comparison checks them.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { isSameSink } from '../../../base/sink-name.ts'
-import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { locateSteps } from '../../observation/locate-steps.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { stepWrites, writesWithoutId } from '../../observation/step-writes.ts'
+import { locateSteps } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { stepWrites, writesWithoutId } from '../observation/step-writes.ts'
 import { SinkComparer } from '../state/sink-comparer.ts'
 import type { TrialReferences } from '../trial-references.ts'
 

@@ -3,16 +3,16 @@
  * topic is safe, and a record in a topic of alerts is lost. Only the definition can tell the two apart.
  */
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
-import { sinkName } from '../../../base/sink-name.ts'
-import { count } from '../../../base/words.ts'
-import { isRequiredTopic } from '../../baseline/baseline.ts'
+import { sinkName } from '../../../base/names/sink-name.ts'
+import { count } from '../../../base/text/words.ts'
+import { isRequiredTopic } from '../baseline/baseline.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
-import { isTopic } from '../../observation/locate-steps.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import { isTopic } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import type { ServiceComparison } from '../comparison.ts'
 import { type CheckedRun, checkedRunOf, idFindings } from '../ids/id-findings.ts'
-import { entityStepsIn } from '../../observation/entity-effects.ts'
+import { entityStepsIn } from '../observation/entity-effects.ts'
 
 /**
  * Returns the topics that neither `sinks` nor the baseline has, and that hold a step which is lost or repeated. With

@@ -4,12 +4,12 @@
  * unless a timer or a relay writes that sink.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { parseSink } from '../../../base/sink-name.ts'
-import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
+import { parseSink } from '../../../base/names/sink-name.ts'
+import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { type LocatedStep, locateSteps } from '../../observation/locate-steps.ts'
-import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
-import { stepWrites, unnamedWritesDuring } from '../../observation/step-writes.ts'
+import { type LocatedStep, locateSteps } from '../observation/locate-steps.ts'
+import { type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
+import { stepWrites, unnamedWritesDuring } from '../observation/step-writes.ts'
 import { ControlRuns, hasNoEffect, provesEffect } from '../exemptions/control-runs.ts'
 
 export interface StepWithSinks extends LocatedStep {

@@ -1,7 +1,7 @@
 /** Rewords the finding about a lost result if the service did write the result, and Kafka's retention deleted it. */
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import type { CheckedStep } from './check-ids.ts'
 
 /** Returns the reworded finding, or undefined if retention has removed no record that the step lacks. */

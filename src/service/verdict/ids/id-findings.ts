@@ -4,11 +4,11 @@
  */
 import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
-import { isRequiredTopic, type ServiceBaseline } from '../../baseline/baseline.ts'
+import { isRequiredTopic, type ServiceBaseline } from '../baseline/baseline.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { Sinks, type Sink } from '../../definition/sinks.ts'
-import { isTopic } from '../../observation/locate-steps.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import { isTopic } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import { type CheckedStep, checkIds, type RepeatedEffect } from './check-ids.ts'
 import {
   othersHandledText,
@@ -25,7 +25,7 @@ import { asExpired } from './expired-results.ts'
 import { whyNotCopies, differingFields, differingTimes, fieldsOfDifferingCopies } from '../acceptance/record-copies.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { SinkDefinition } from '../../definition/definition.ts'
-import { shortList } from '../../../base/short-list.ts'
+import { shortList } from '../../../base/text/short-list.ts'
 import type { Mutable } from '../../../base/mutable.ts'
 
 /** Holds a run with the result of its id check, and what is needed to interpret that result. */

@@ -1,9 +1,9 @@
 /** Builds the findings, with their titles and evidence, about input records that a service has lost or repeated. */
 import { ON_PURPOSE, type ServiceFinding } from '../../service-finding.ts'
-import { partitionName } from '../../../base/partition-name.ts'
-import { parseSink } from '../../../base/sink-name.ts'
-import { isTopic } from '../../observation/locate-steps.ts'
-import type { LoggedInput, ObservedStep, RunObservation } from '../../observation/observation.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
+import { parseSink } from '../../../base/names/sink-name.ts'
+import { isTopic } from '../observation/locate-steps.ts'
+import type { LoggedInput, ObservedStep, RunObservation } from '../observation/observation.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 import type { CheckedRun } from './id-findings.ts'
 import { invariant } from '../../../base/assert.ts'

@@ -6,12 +6,12 @@
 import type { ServiceFinding } from '../../service-finding.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
 import type { SentRequest } from '../../../../workloads/user/scripts/sent-request.ts'
-import { isTopic } from '../../observation/locate-steps.ts'
+import { isTopic } from '../observation/locate-steps.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 import type { CheckedRun } from './id-findings.ts'
 import { SKIPPED_BY_NEW_GROUP, timesText, undeclaredTopics } from './record-findings.ts'
 import { isStored } from '../../side-effects.ts'
-import { shortened } from '../../../base/shortened.ts'
+import { shortened } from '../../../base/text/shortened.ts'
 
 const MAX_SHOWN_LENGTH = 300
 

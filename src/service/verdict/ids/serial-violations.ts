@@ -10,8 +10,8 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { contentOfStep, sendersOf } from '../../observation/step-writes.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { contentOfStep, sendersOf } from '../observation/step-writes.ts'
 import { isStored } from '../../side-effects.ts'
 import type { SerialViolation } from '../comparison.ts'
 import { signatureOf } from '../state/row-differences.ts'

@@ -5,8 +5,8 @@
  * order, batches and its memory. If `sinks` lists the topic, the state comparison checks it instead.
  */
 import type { Sinks } from '../../definition/sinks.ts'
-import { locateSteps } from '../../observation/locate-steps.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import { locateSteps } from '../observation/locate-steps.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import type { CheckedStep } from './check-ids.ts'
 import type { TopicShortfall } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'

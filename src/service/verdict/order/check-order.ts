@@ -1,5 +1,5 @@
 /** Checks that the steps of each key take effect in order, and that their outputs stay in one partition. */
-import { orderedFeedsOf } from '../../feeds/options.ts'
+import { orderedFeedsOf } from '../../definition/feeds/options.ts'
 import type { Check } from '../check.ts'
 import { checkKeyOrder, OUT_OF_ORDER } from './key-order.ts'
 import { recordSequences } from './ordered-steps.ts'

@@ -25,8 +25,8 @@ import type { UserFinding } from '../../../../workloads/user/scripts/finished-tr
 import type { RunToCheck } from '../../../../workloads/contract.ts'
 import type { Outside, ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { withoutCredentials } from '../../definition/sinks.ts'
-import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/options.ts'
-import { ROW_WRITES, type RowWrite, tableOf } from '../../row-writes.ts'
+import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../definition/feeds/options.ts'
+import { ROW_WRITES, type RowWrite, tableOf } from '../../hosting/row-writes.ts'
 import { idsIn, isStored, type SideEffect, SIDE_EFFECTS } from '../../side-effects.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
 import {

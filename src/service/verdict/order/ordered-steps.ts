@@ -8,13 +8,13 @@ import { DRAINED_LOG } from '../../../../workloads/user/scripts/finished-trial.t
 import type { SentRequest } from '../../../../workloads/user/scripts/sent-request.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { History, Json } from '../../../history/operation.ts'
-import { BROKEN_IDS } from '../../feeds/broken-records.ts'
-import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/options.ts'
-import { fieldsOfSample, SHARED_NUMBERS } from '../../feeds/samples/sample-fields.ts'
-import { loadedSamplesOf } from '../../feeds/samples/sampled-input.ts'
-import { sentRequests } from '../../requests/sent-requests.ts'
+import { BROKEN_IDS } from '../../definition/feeds/broken-records.ts'
+import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../definition/feeds/options.ts'
+import { fieldsOfSample, SHARED_NUMBERS } from '../../definition/feeds/samples/sample-fields.ts'
+import { loadedSamplesOf } from '../../definition/feeds/samples/sampled-input.ts'
+import { sentRequests } from '../../hosting/requests/sent-requests.ts'
 import { FIRST_ID } from '../../side-effects.ts'
-import { FIRST_ENTITY, hasNumber } from '../../variants/field-values.ts'
+import { FIRST_ENTITY, hasNumber } from '../../definition/variants/field-values.ts'
 
 export interface OrderedStep {
   readonly id: number

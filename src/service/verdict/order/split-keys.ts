@@ -5,13 +5,13 @@
  */
 import type { AllowedDamage } from '../../../../checkers/exemptions.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import { count } from '../../../base/words.ts'
-import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/options.ts'
-import { loadedSamplesOf } from '../../feeds/samples/sampled-input.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import { count } from '../../../base/text/words.ts'
+import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../definition/feeds/options.ts'
+import { loadedSamplesOf } from '../../definition/feeds/samples/sampled-input.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
 import { idsIn, type SideEffect } from '../../side-effects.ts'
-import type { VariedFeed } from '../../variants/variation.ts'
+import type { VariedFeed } from '../../definition/variants/variation.ts'
 import type { OrderedStep, Sequence } from './ordered-steps.ts'
 import { spacedWords } from './key-order.ts'
 

@@ -7,9 +7,9 @@ import type { AccountEvidence } from '../../../../checkers/evidence/of-services.
 import type { FinishedTrial, LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { History } from '../../../history/operation.ts'
-import type { SinkWrite } from '../../operation-log.ts'
+import type { SinkWrite } from '../../hosting/operation-log.ts'
 import { FIRST_ID, idsIn } from '../../side-effects.ts'
-import { type ConsumerAccount, endOf, type Reading } from '../../traffic/consumer-account.ts'
+import { type ConsumerAccount, endOf, type Reading } from '../../hosting/traffic/consumer-account.ts'
 
 export interface ConsumerRun {
   /** The fetches and commits of all processes. */

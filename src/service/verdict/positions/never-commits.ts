@@ -5,12 +5,12 @@
  * holds the readings and commits of all processes.
  */
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
-import { partitionName } from '../../../base/partition-name.ts'
-import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { type StoreName, storesOf } from '../../definition/stores.ts'
-import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
-import type { ConsumerAccount, Reading } from '../../traffic/consumer-account.ts'
+import type { ServiceTraffic } from '../../hosting/traffic/service-traffic.ts'
+import type { ConsumerAccount, Reading } from '../../hosting/traffic/consumer-account.ts'
 import type { DefaultVerdict } from '../default-verdict.ts'
 import { withAnomaly } from '../ids/id-findings.ts'
 import { OFFSET_STORE_GRACE_US } from './reread-records.ts'

@@ -4,7 +4,7 @@
  */
 import type { OwnOffsetCommits } from '../../../../checkers/groups/own-offset-commits.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import { withAnomaly } from '../ids/id-findings.ts'
 
 /** Returns the first duplicate that such a commit explains, under the anomaly `commit-off-by-one`. */

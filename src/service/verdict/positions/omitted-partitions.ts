@@ -8,7 +8,7 @@
  * 3. It is killed right after the write. Its handler may not have returned yet, so that is no omission.
  */
 import { type Micros, msToUs } from '../../../base/time.ts'
-import { type Commit, endOf, type Reading } from '../../traffic/consumer-account.ts'
+import { type Commit, endOf, type Reading } from '../../hosting/traffic/consumer-account.ts'
 import {
   type ConsumerRun,
   deliveredAt,

@@ -7,7 +7,7 @@ import type { AccountEvidence } from '../../../../checkers/evidence/of-services.
 import type { LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { msToUs } from '../../../base/time.ts'
-import { endOf, type Reading } from '../../traffic/consumer-account.ts'
+import { endOf, type Reading } from '../../hosting/traffic/consumer-account.ts'
 import {
   type ConsumerRun,
   deliveredAt,

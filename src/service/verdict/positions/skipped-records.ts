@@ -5,7 +5,7 @@
  */
 import type { AccountEvidence } from '../../../../checkers/evidence/of-services.ts'
 import type { Operation } from '../../../history/operation.ts'
-import { endOf, type Reading } from '../../traffic/consumer-account.ts'
+import { endOf, type Reading } from '../../hosting/traffic/consumer-account.ts'
 import {
   type ConsumerRun,
   hasSingleGroup,

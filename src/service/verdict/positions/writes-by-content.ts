@@ -7,7 +7,7 @@ import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { DRAINED_LOG, type LoggedRecord } from '../../../../workloads/user/scripts/finished-trial.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
-import { OPERATIONS } from '../../operation-log.ts'
+import { OPERATIONS } from '../../hosting/operation-log.ts'
 import { SIDE_EFFECTS } from '../../side-effects.ts'
 
 interface Write {

@@ -4,11 +4,11 @@
  * program keeps reading the topic, the trial is repeated with that wait.
  */
 import type { ControlRuns, RunToCheck } from '../../../../workloads/contract.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { SERVICE_ACTIVITY } from '../../service-activity.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { SERVICE_ACTIVITY } from '../../hosting/service-activity.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
-import { MUST_FOLLOW } from '../../traffic/loaded-topics.ts'
-import { TRAFFIC } from '../../traffic/service-traffic.ts'
+import { MUST_FOLLOW } from '../../hosting/traffic/loaded-topics.ts'
+import { TRAFFIC } from '../../hosting/traffic/service-traffic.ts'
 import { noProgress } from './no-progress.ts'
 
 type Stalls = readonly ServiceFinding<'no-progress'>[]

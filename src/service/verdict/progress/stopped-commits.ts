@@ -4,10 +4,10 @@
  * the faults (recovery steps) count.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { partitionName } from '../../../base/partition-name.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
 import type { Millis } from '../../../base/time.ts'
-import { count, timeSpan } from '../../../base/words.ts'
-import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
+import { count, timeSpan } from '../../../base/text/words.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import type { Damage } from '../acceptance/allowed-damage.ts'
 
 type Run = Pick<RunObservation, 'steps' | 'groupOffsets'>

@@ -7,11 +7,11 @@
  * 2. If each batch is also named after its first id, it may have one id more. A second one may be any of its steps.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { RECORD_IDS } from '../../../base/record-ids.ts'
-import { columnsOf, type RowsPair } from '../../baseline/sink-model.ts'
-import { roundedSum } from '../../baseline/summed-fields.ts'
+import { RECORD_IDS } from '../../../base/names/record-ids.ts'
+import { columnsOf, type RowsPair } from '../baseline/sink-model.ts'
+import { roundedSum } from '../baseline/summed-fields.ts'
 import { isWithin } from '../../definition/sinks.ts'
-import type { StateRow } from '../../observation/rows.ts'
+import type { StateRow } from '../observation/rows.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 
 type Rows = readonly StateRow[]

@@ -3,8 +3,8 @@
  * row, record or call for all the records that it polled together. The usual reference run is serial: it sends one step
  * at a time, so it has no batches.
  */
-import type { RunObservation } from '../../observation/observation.ts'
-import { itemsOf } from '../../observation/rows.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { itemsOf } from '../observation/rows.ts'
 import { changedValues, hasNoId, type RowDifference, rowsOf } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 

@@ -5,7 +5,7 @@
  * first reference run gets none of them, and lacks two rows. A run with requests 1 to 8 has these rows, so that half is
  * divided again, until single requests are tried. Requests 2 and 3 each remove a difference, so they stay in.
  */
-import type { RunObservation } from '../../observation/observation.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import {
   isFailedRun,

@@ -10,16 +10,16 @@
  */
 import { differenceKey } from './state-uncertainty.ts'
 import { invariant } from '../../../base/assert.ts'
-import { isSameSink } from '../../../base/sink-name.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
 import {
   areWritesAttributed,
   byTimestamp,
   oppositeOrders,
   ordersFor,
   withTimestamps,
-} from '../../baseline/commit-order.ts'
+} from '../baseline/commit-order.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour, isAllowedLossOfStep } from '../acceptance/allowed-differences.ts'
 import { type MayBeBatched, explainBatches } from './batches.ts'

@@ -4,7 +4,7 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import type { CopiesWithoutId } from '../comparison.ts'
 import { signatureOf } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'

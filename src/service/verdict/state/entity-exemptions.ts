@@ -7,10 +7,10 @@
  * 1. Two concurrent steps set its name. The row may have either name (`racing-steps`).
  * 2. Two credits of 5 and 7 got no response. The balance may have risen by 0 to 12 (`incomplete-entity`).
  */
-import { areWritesAttributed, queuesOf, isDoneBefore } from '../../baseline/commit-order.ts'
-import { entityStepsIn } from '../../observation/entity-effects.ts'
-import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
-import { inputFields } from '../../observation/rows.ts'
+import { areWritesAttributed, queuesOf, isDoneBefore } from '../baseline/commit-order.ts'
+import { entityStepsIn } from '../observation/entity-effects.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import { inputFields } from '../observation/rows.ts'
 import type { EntityExemption, StateUnknown } from '../comparison.ts'
 import { changedValues, type RowDifference, rowsOf } from './row-differences.ts'
 import { type ComparedRuns, differenceKey } from './state-uncertainty.ts'

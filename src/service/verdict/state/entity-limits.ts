@@ -6,9 +6,9 @@
  * 1. They have the seats the other way round than in the reference run. That is excused.
  * 2. Both have seat 1. Each row is right in some order, but no order gives out a seat twice, so that is not excused.
  */
-import { entityStepsIn } from '../../observation/entity-effects.ts'
-import type { ObservedStep } from '../../observation/observation.ts'
-import { inputFields, type StateRow } from '../../observation/rows.ts'
+import { entityStepsIn } from '../observation/entity-effects.ts'
+import type { ObservedStep } from '../observation/observation.ts'
+import { inputFields, type StateRow } from '../observation/rows.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
 import type { ComparedRuns } from './state-uncertainty.ts'
 

@@ -9,11 +9,11 @@
  * 3. No record was sent after the service got the last order (missing-sends.ts).
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { isSameSink } from '../../../base/sink-name.ts'
-import { idsOf } from '../../baseline/commit-order.ts'
-import { columnsOf } from '../../baseline/sink-model.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { contentOf, type StateRow } from '../../observation/rows.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
+import { idsOf } from '../baseline/commit-order.ts'
+import { columnsOf } from '../baseline/sink-model.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { contentOf, type StateRow } from '../observation/rows.ts'
 import { type RowDifference, signatureOf } from './row-differences.ts'
 
 type Rows = readonly StateRow[]

@@ -5,10 +5,10 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { isSecretName } from '../../../base/secrets/env-file.ts'
-import type { RowsPair } from '../../baseline/sink-model.ts'
+import type { RowsPair } from '../baseline/sink-model.ts'
 import { isWithin } from '../../definition/sinks.ts'
-import type { StateRow } from '../../observation/rows.ts'
-import { describesMessage } from '../../shown-headers.ts'
+import type { StateRow } from '../observation/rows.ts'
+import { describesMessage } from '../../hosting/shown-headers.ts'
 import type { RowDifference } from './row-differences.ts'
 
 type Rows = readonly StateRow[]

@@ -5,10 +5,10 @@
  * For example, each record adds 10 to a total. Record 1 does so and is then dead-lettered, and record 6 is lost. A
  * reference run without record 1 has the same total as the trial, but explains nothing.
  */
-import { isSameSink } from '../../../base/sink-name.ts'
-import { areWritesAttributed, idsOf } from '../../baseline/commit-order.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import type { SinkWrite } from '../../operation-log.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
+import { areWritesAttributed, idsOf } from '../baseline/commit-order.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { SinkWrite } from '../../hosting/operation-log.ts'
 import { isStored } from '../../side-effects.ts'
 
 interface Comparison {

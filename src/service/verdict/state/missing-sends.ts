@@ -8,10 +8,10 @@
 import { groupBy } from '../../../base/group-by.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { type LocatedStep, locateSteps } from '../../observation/locate-steps.ts'
-import { byStep, type RunObservation, writesById } from '../../observation/observation.ts'
-import type { StateRow } from '../../observation/rows.ts'
-import { sentAt } from '../../observation/step-writes.ts'
+import { type LocatedStep, locateSteps } from '../observation/locate-steps.ts'
+import { byStep, type RunObservation, writesById } from '../observation/observation.ts'
+import type { StateRow } from '../observation/rows.ts'
+import { sentAt } from '../observation/step-writes.ts'
 import { equalRecords, withCopies } from './equal-records.ts'
 
 /** A run with the compared records or calls of one sink. */

@@ -3,7 +3,7 @@
  * itself, so one may need a reference run with such a request, and another a run without it.
  */
 import { withoutCredentials } from '../../definition/sinks.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import type { StateResult } from '../comparison.ts'
 import type { ComparedState } from './state-result.ts'
 

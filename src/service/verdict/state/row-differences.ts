@@ -4,8 +4,8 @@
  */
 import type { ChangedValue, StateEvidence } from '../../../../checkers/sinks.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import { ANY_VALUE, columnsOf } from '../../baseline/sink-model.ts'
-import type { StateRow } from '../../observation/rows.ts'
+import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
+import type { StateRow } from '../observation/rows.ts'
 import type { RepeatedRecords } from '../acceptance/record-copies.ts'
 
 type Rows = readonly StateRow[]

@@ -7,9 +7,9 @@
  * compared column differs, but the customer's code is not the stored one.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import { columnsOf, whyUncompared } from '../../baseline/sink-model.ts'
+import { columnsOf, whyUncompared } from '../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import type { Mismatch } from '../comparison.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 

@@ -4,7 +4,7 @@
  * sink is that sink's model.
  */
 import type { SinkCoverage, UncomparedReason } from '../../../../checkers/sinks.ts'
-import { isSameSink } from '../../../base/sink-name.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
 import {
   columnsOf,
   comparedRows,
@@ -13,10 +13,10 @@ import {
   type SinkModel,
   uncomparable,
   whyUncompared,
-} from '../../baseline/sink-model.ts'
+} from '../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { type RunState, stateOf, type StateRow } from '../observation/rows.ts'
 import { isStored } from '../../side-effects.ts'
 import { hasOpaqueBatches, lossesInBatches, repeatsInBatches, wrongTotals } from './batch-contents.ts'
 import {
@@ -30,7 +30,7 @@ import {
 import { missingSends } from './missing-sends.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 import { headerDifferences } from './header-differences.ts'
-import { ClockTimes } from '../../baseline/clock-times.ts'
+import { ClockTimes } from '../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
 import { clockColumns, roundedColumns, shiftedTimes, timeDifferences, type TimedPair } from './time-differences.ts'
 import type { Mutable } from '../../../base/mutable.ts'

@@ -3,12 +3,12 @@
  * (input records or requests) that wrote it in the reference run.
  */
 import type { ChangedValue, RowWriter, StateEvidence } from '../../../../checkers/sinks.ts'
-import { isSameSink } from '../../../base/sink-name.ts'
-import { ANY_VALUE, columnsOf } from '../../baseline/sink-model.ts'
+import { isSameSink } from '../../../base/names/sink-name.ts'
+import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
 import type { Sink } from '../../definition/sinks.ts'
-import type { RunObservation } from '../../observation/observation.ts'
-import { cellsOf, inputFields } from '../../observation/rows.ts'
-import { sendersOf } from '../../observation/step-writes.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { cellsOf, inputFields } from '../observation/rows.ts'
+import { sendersOf } from '../observation/step-writes.ts'
 import { isStored } from '../../side-effects.ts'
 import {
   differingTimes,

@@ -4,12 +4,12 @@
  */
 import type { ServiceFinding } from '../../service-finding.ts'
 import { type StateEvidence, WRONG_STATE } from '../../../../checkers/sinks.ts'
-import { parseSink } from '../../../base/sink-name.ts'
+import { parseSink } from '../../../base/names/sink-name.ts'
 import type { SinkDefinition } from '../../definition/definition.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { ANOMALY_OF } from '../acceptance/allowed-differences.ts'
 import type { StateResult } from '../comparison.ts'
-import { shortList } from '../../../base/short-list.ts'
+import { shortList } from '../../../base/text/short-list.ts'
 
 const NOUNS = { table: 'row', collection: 'document', key: 'entry', topic: 'record', call: 'call' }
 const MAX_SHOWN_LENGTH = 200

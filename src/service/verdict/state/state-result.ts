@@ -4,9 +4,9 @@
  */
 import type { SinkCoverage } from '../../../../checkers/sinks.ts'
 import type { Mutable } from '../../../base/mutable.ts'
-import { isSumColumn } from '../../baseline/summed-fields.ts'
+import { isSumColumn } from '../baseline/summed-fields.ts'
 import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
-import type { RunObservation } from '../../observation/observation.ts'
+import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
 import type { ShiftedTime, StateResult } from '../comparison.ts'

@@ -3,16 +3,16 @@
  * verdict is unknown instead if the order of the input, a half-done step or unfinished work may have caused it.
  */
 import type { StateEvidence } from '../../../../checkers/sinks.ts'
-import { areWritesAttributed, idsOf } from '../../baseline/commit-order.ts'
+import { areWritesAttributed, idsOf } from '../baseline/commit-order.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import { type RunObservation, writesById } from '../../observation/observation.ts'
+import { type RunObservation, writesById } from '../observation/observation.ts'
 import type { StateUnknown } from '../comparison.ts'
 import { changedValues, type RowDifference, signatureOf, rowsOf } from './row-differences.ts'
 import { writersOf } from './state-evidence.ts'
 import { differenceText } from './state-findings.ts'
 import type { StepSelection } from '../trial-references.ts'
-import { entityStepsIn } from '../../observation/entity-effects.ts'
-import { likeliestSteps } from '../../observation/unnamed-dead-letters.ts'
+import { entityStepsIn } from '../observation/entity-effects.ts'
+import { likeliestSteps } from '../observation/unnamed-dead-letters.ts'
 import { idsIn } from '../../side-effects.ts'
 
 type Uncertainty = Exclude<StateUnknown, 'reference-failed' | 'unaccounted-record'>

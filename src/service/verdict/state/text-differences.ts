@@ -7,10 +7,10 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { usToMs } from '../../../base/time.ts'
-import { comparedRows, type RowsPair, type SinkModel } from '../../baseline/sink-model.ts'
-import { learnParts, type RowText, wordsOf } from '../../baseline/text-parts.ts'
-import { byStep, type RunObservation } from '../../observation/observation.ts'
-import type { StateRow } from '../../observation/rows.ts'
+import { comparedRows, type RowsPair, type SinkModel } from '../baseline/sink-model.ts'
+import { learnParts, type RowText, wordsOf } from '../baseline/text-parts.ts'
+import { byStep, type RunObservation } from '../observation/observation.ts'
+import type { StateRow } from '../observation/rows.ts'
 import { keyColumns, type RowDifference, signatureOf } from './row-differences.ts'
 
 type Rows = readonly StateRow[]

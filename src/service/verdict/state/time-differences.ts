@@ -6,9 +6,9 @@
  * the reference run, as its clock is. If it is 30 days later, an order was handled twice.
  */
 import { groupBy } from '../../../base/group-by.ts'
-import type { ClockTimes } from '../../baseline/clock-times.ts'
-import { columnsOf, comparedRows, type RowsPair, type SinkModel, whyUncompared } from '../../baseline/sink-model.ts'
-import type { Cells, StateRow } from '../../observation/rows.ts'
+import type { ClockTimes } from '../baseline/clock-times.ts'
+import { columnsOf, comparedRows, type RowsPair, type SinkModel, whyUncompared } from '../baseline/sink-model.ts'
+import type { Cells, StateRow } from '../observation/rows.ts'
 import { keyColumns, type RowDifference, signatureOf } from './row-differences.ts'
 
 /** The rows of one sink in two runs. */

@@ -1,6 +1,6 @@
 /** Observations of a user's service that runs unmodified. All but the first are made only for a trace. */
 import type { SqlAccess } from '../../../base/sql/classify.ts'
-import { shortened } from '../../../base/shortened.ts'
+import { shortened } from '../../../base/text/shortened.ts'
 
 export interface OfLine {
   /**

@@ -4,8 +4,8 @@ import { checkAlternatives } from '../../../../src/campaign/subjects/cluster-con
 import type { ClusterFacts, FailureGroup } from '../../../../src/config/described-cluster.ts'
 import { LONG } from '../../../long.ts'
 import { trialsOf } from './described.ts'
-import { type Files, read } from '../../../config/formats/cluster/cluster-files.ts'
-import { broker, combined, described, VOTERS } from '../../../config/formats/cluster/server-files.ts'
+import { type Files, read } from '../../../formats/cluster/cluster-files.ts'
+import { broker, combined, described, VOTERS } from '../../../formats/cluster/server-files.ts'
 
 const SAFE = ['default.replication.factor=3', 'min.insync.replicas=2']
 const ELR_ON = { 'eligible.leader.replicas.version': '1' }

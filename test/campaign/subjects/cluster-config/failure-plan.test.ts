@@ -10,7 +10,7 @@ import {
 import { brokersIn, classesOf } from '../../../../src/campaign/subjects/cluster-config/topic-classes.ts'
 import { brokersOf } from '../../../../src/config/cluster.ts'
 import type { DescribedCluster } from '../../../../src/config/described-cluster.ts'
-import { planProblem } from '../../../../src/trial/input/plan-problems.ts'
+import { planProblem } from '../../../../src/stored/plans/plan-problems.ts'
 import { LONG } from '../../../long.ts'
 import {
   clusterOf,

@@ -6,7 +6,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
 import { confirm } from '../../../../src/campaign/subjects/process/confirm.ts'
 import { failuresOf } from '../../../../src/campaign/subjects/process/sweep-results.ts'
-import type { ProcessRun } from '../../../../src/campaign/subjects/process/run-processes.ts'
+import type { ProcessRun } from '../../../../src/trial/process/run-processes.ts'
 
 /**
  * Returns a run in which each experiment loses this many records. Like a real result, it lists only the first findings.

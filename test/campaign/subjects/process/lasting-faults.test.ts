@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Repetition, Sweep } from '../../../../src/plan/sweep/sweep.ts'
 import { defineService } from '../../../../src/index.ts'
-import { readExperimentToken } from '../../../../src/campaign/subjects/process/experiment-token.ts'
+import { readExperimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 

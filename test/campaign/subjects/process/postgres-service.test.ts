@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Sweep } from '../../../../src/plan/sweep/sweep.ts'
-import { experimentToken } from '../../../../src/campaign/subjects/process/experiment-token.ts'
+import { experimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
 import { emptyFolder, ENTRY, removeFolders, trial } from '../../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 

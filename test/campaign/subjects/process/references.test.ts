@@ -5,19 +5,15 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { defineService } from '../../../../src/index.ts'
-import { chooseNetwork } from '../../../../src/service/runtime/process/network/choose-network.ts'
+import { chooseNetwork } from '../../../../src/service/hosting/process/network/choose-network.ts'
 import { FIRST_ID } from '../../../../src/service/side-effects.ts'
-import { commandOf } from '../../../../src/service/workload/command-workload.ts'
-import { generateBatches } from '../../../../src/campaign/subjects/process/input-batches.ts'
+import { commandOf } from '../../../../src/service/hosting/workload/command-workload.ts'
+import { generateBatches } from '../../../../src/trial/process/input-batches.ts'
 import type { InputBatch } from '../../../../src/plan/sweep/candidate.ts'
-import type { ProcessBaseline } from '../../../../src/campaign/subjects/process/process-baseline.ts'
-import { ReferenceCache } from '../../../../src/campaign/subjects/process/reference-cache.ts'
-import {
-  type ReferenceInput,
-  type ReferenceRun,
-  runReference,
-} from '../../../../src/campaign/subjects/process/run-reference.ts'
-import type { FinishedExperiment } from '../../../../src/campaign/subjects/process/running-experiment.ts'
+import type { ProcessBaseline } from '../../../../src/trial/process/traffic/process-baseline.ts'
+import { ReferenceCache } from '../../../../src/trial/process/reference-cache.ts'
+import { type ReferenceInput, type ReferenceRun, runReference } from '../../../../src/trial/process/run-reference.ts'
+import type { FinishedExperiment } from '../../../../src/trial/process/experiments/running-experiment.ts'
 import { TimeReserve } from '../../../../src/campaign/subjects/process/time-reserve.ts'
 import { LONG } from '../../../long.ts'
 

@@ -4,7 +4,7 @@
  */
 import { expect, it, vi } from 'vitest'
 import { TrialError } from '../../../../src/base/trial-error.ts'
-import { defineService } from '../../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
 import { Scheduler } from '../../../../src/campaign/subjects/core/scheduler.ts'
 import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects.ts'
 import { INTERRUPTED } from '../../../../src/base/interrupted.ts'
@@ -13,8 +13,8 @@ import { untilDeadline } from '../../../../src/campaign/subjects/core/until-dead
 import { unconfirmedViolation } from '../../../../src/campaign/subjects/process/confirm.ts'
 import { whyIncomplete } from '../../../../src/campaign/subjects/process/incomplete-sweep.ts'
 import { planSweep } from '../../../../src/plan/sweep/plan-sweep.ts'
-import { withUnawaitedFirst } from '../../../../src/campaign/subjects/process/process-baseline.ts'
-import type { ProcessRun } from '../../../../src/campaign/subjects/process/run-processes.ts'
+import { withUnawaitedFirst } from '../../../../src/trial/process/traffic/process-baseline.ts'
+import type { ProcessRun } from '../../../../src/trial/process/run-processes.ts'
 import { SweepFailures } from '../../../../src/campaign/subjects/process/sweep-failures.ts'
 import { failuresOf } from '../../../../src/campaign/subjects/process/sweep-results.ts'
 

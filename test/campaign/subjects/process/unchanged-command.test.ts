@@ -2,7 +2,7 @@
 import { expect, it, vi } from 'vitest'
 import { runSubjects } from '../../../../src/campaign/subjects/core/run-subjects.ts'
 import { ProcessSubject } from '../../../../src/campaign/subjects/process/process-subject.ts'
-import { defineService } from '../../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
 import { TrialError } from '../../../../src/base/trial-error.ts'
 
 const KILL = [{ fault: 'kill', point: 'before Produce copies' }] as const

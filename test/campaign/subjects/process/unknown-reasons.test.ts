@@ -1,7 +1,7 @@
 /** Tests the reasons for which a sweep or survey of real processes without a failure is still not valid. */
 import { expect, it } from 'vitest'
 import { whyMostFaultsMissed, whyWriteUntested } from '../../../../src/campaign/subjects/process/incomplete-sweep.ts'
-import type { ProcessBaseline } from '../../../../src/campaign/subjects/process/process-baseline.ts'
+import type { ProcessBaseline } from '../../../../src/trial/process/traffic/process-baseline.ts'
 import { whyProgramUnchecked } from '../../../../src/campaign/subjects/process/multiple-programs.ts'
 import { type SideEffect, sideEffectOfRow } from '../../../../src/service/side-effects.ts'
 import { rejectedFeeds } from '../../../../src/campaign/subjects/process/survey-rejections.ts'

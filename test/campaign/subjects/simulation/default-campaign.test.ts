@@ -5,7 +5,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../../src/plan/generate-options.
 import { pointOfName } from '../../../../src/plan/sweep/scenario.ts'
 import { planOfOrigin } from '../../../../src/replay/plan-of-origin.ts'
 import type { ServiceOptions } from '../../../../src/service/definition/definition.ts'
-import { defineService } from '../../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
 import { RunList } from '../../../../src/plan/conditions/run-list.ts'
 import { runInputs } from '../../../../src/campaign/subjects/simulation/experiment-inputs.ts'
 import { TRIALS_WITH_PROBES } from '../../../../src/campaign/subjects/simulation/schedule.ts'
@@ -13,7 +13,7 @@ import type { CheckedRun } from '../../../../src/campaign/subjects/simulation/tr
 import { TrialStages } from '../../../../src/campaign/subjects/simulation/trial-stages.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { LONG, oneIn } from '../../../long.ts'
-import { scheduledRuns } from '../../../service/variants/scheduled-runs.ts'
+import { scheduledRuns } from '../../../service/definition/variants/scheduled-runs.ts'
 
 const generate = { ...DEFAULT_GENERATE_OPTIONS, workload: 'orders' }
 const OPTIONS = { generate, baseSeed: 'a', shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1, endsWithSchedule: true }

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { detect, isFaultOfDefects } from '../../../../src/campaign/subjects/simulation/detect.ts'
-import { readPlanFile } from '../../../../src/trial/input/plan-file.ts'
+import { readPlanFile } from '../../../../src/stored/plans/plan-file.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 
 const CLIENTS = { checkers: ['black-box'], jobs: 1, timeMs: 0 } as const

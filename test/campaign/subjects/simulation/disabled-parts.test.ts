@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { generateOptionsOf } from '../../../../src/campaign/request/generate-settings.ts'
-import { defineService } from '../../../../src/service/workload/define-service.ts'
+import { defineService } from '../../../../src/service/hosting/workload/define-service.ts'
 import { disabledParts } from '../../../../src/campaign/subjects/simulation/disabled-parts.ts'
 
 const FIELDS = {

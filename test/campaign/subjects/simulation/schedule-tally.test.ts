@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { CampaignOutcome } from '../../../../src/campaign/campaign-outcome.ts'
 import { warningLines } from '../../../../src/campaign/campaign-warnings.ts'
-import { coveredParts } from '../../../../src/cli/run/service-summary.ts'
+import { coveredParts } from '../../../../src/campaign/summary/service-summary.ts'
 import { SweepTally } from '../../../../src/campaign/subjects/simulation/sweep-trials.ts'
 import { type TrialSummary, withoutResult } from '../../../../src/campaign/subjects/trial-summary.ts'
 

@@ -1,8 +1,8 @@
 /** A partition on broker 1 of three brokers, with a real log. The test sends the controller's responses. */
 import { resolveTopicConfig } from '../../../../src/config/topic.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../../src/config/cluster.ts'
-import type { DefectId } from '../../../../src/config/defects.ts'
-import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
+import type { KnownIssueId } from '../../../../src/catalogue/known-issues/known-issues.ts'
 import type { IsrChange, IsrChangeReply } from '../../../../src/kafka/broker/replication/alter-partition-sender.ts'
 import { maybeShrinkIsr } from '../../../../src/kafka/broker/replication/isr-changes.ts'
 import { Partition } from '../../../../src/kafka/broker/replication/partition.ts'

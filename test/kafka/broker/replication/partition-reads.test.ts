@@ -10,7 +10,7 @@ import {
 } from '../../../../src/kafka/broker/replication/partition-reads.ts'
 import { preferredReadReplica } from '../../../../src/kafka/broker/replication/preferred-read-replica.ts'
 import type { Isolation } from '../../../../src/kafka/broker/replication/partition-reads.ts'
-import type { DefectId } from '../../../../src/config/defects.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
 import { ApiError } from '../../../../src/kafka/protocol/api-error.ts'
 import { errorName } from '../../../../src/kafka/protocol/errors.ts'
 import { Fixture } from './partition-fixture.ts'

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { Future } from '../../../../src/base/task.ts'
 import type { Task } from '../../../../src/base/task.ts'
-import type { DefectId } from '../../../../src/config/defects.ts'
-import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
+import type { KnownIssueId } from '../../../../src/catalogue/known-issues/known-issues.ts'
 import type { ReplicaFetchState } from '../../../../src/kafka/broker/replication/fetch-state.ts'
 import type {
   LeaderEndpoint,

@@ -4,7 +4,7 @@ import { fetchTarget } from '../../../../src/kafka/broker/replication/leader-end
 import { divergence, readPartition } from '../../../../src/kafka/broker/replication/partition-reads.ts'
 import { truncationRung } from '../../../../src/kafka/broker/replication/truncation-ladder.ts'
 import { ApiError } from '../../../../src/kafka/protocol/api-error.ts'
-import type { DefectId } from '../../../../src/config/defects.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
 import { errorName } from '../../../../src/kafka/protocol/errors.ts'
 import { Fixture } from './partition-fixture.ts'
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { TopicPartition } from '../../../../src/base/partition-name.ts'
+import type { TopicPartition } from '../../../../src/base/names/partition-name.ts'
 import type { Assignor, GroupAssignment, AssignableMember } from '../../../../src/kafka/client/assignors/assignor.ts'
 import { assignorsOf, rebalanceProtocolOf } from '../../../../src/kafka/client/assignors/assignors.ts'
 import { cooperativeStickyAssignor } from '../../../../src/kafka/client/assignors/cooperative-sticky-assignor.ts'

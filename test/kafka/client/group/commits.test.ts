@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { DefectId } from '../../../../src/config/defects.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
 import { ApiKey } from '../../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import { GroupBench } from './group-bench.ts'

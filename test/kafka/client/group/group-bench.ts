@@ -2,7 +2,7 @@
  * A group consumer with fake brokers: node 3 coordinates group `g`, and node 1 leads `orders`. Each partition holds the
  * records 0, 1, 2, ... below `logEnd`. The consumer is the only member unless the test adds others.
  */
-import type { TopicPartition } from '../../../../src/base/partition-name.ts'
+import type { TopicPartition } from '../../../../src/base/names/partition-name.ts'
 import { Consumer } from '../../../../src/kafka/client/consumer.ts'
 import type { PollResult } from '../../../../src/kafka/client/consumer.ts'
 import {
@@ -14,7 +14,7 @@ import {
 import type { RebalanceListener } from '../../../../src/kafka/client/group/subscription.ts'
 import { nameOf } from '../../../../src/kafka/client/topic-partition.ts'
 import { DEFAULT_CONSUMER_CONFIG } from '../../../../src/config/client.ts'
-import type { DefectId } from '../../../../src/config/defects.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
 import type { ConsumerConfig } from '../../../../src/config/client.ts'
 import { ApiKey, apiName } from '../../../../src/kafka/protocol/api-keys.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'

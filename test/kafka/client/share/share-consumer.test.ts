@@ -4,7 +4,7 @@
  */
 import { expect, it } from 'vitest'
 import { msToUs } from '../../../../src/base/time.ts'
-import { Admin } from '../../../../src/kafka/client/admin.ts'
+import { Admin } from '../../../../src/kafka/client/admin/admin.ts'
 import type { AcknowledgeOutcome } from '../../../../src/kafka/client/share/share-record.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../../../src/config/client.ts'
 import { pollFor, ShareCluster, TOPIC } from './share-cluster.ts'

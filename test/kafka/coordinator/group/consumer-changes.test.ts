@@ -1,6 +1,6 @@
 /** Tests a KIP-848 group whose subscriptions, patterns, targets or static members change while members reconcile. */
 import { describe, expect, test } from 'vitest'
-import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../../../src/catalogue/known-issues/known-issues.ts'
 import { joined, Member, setUp } from './consumer-fixture.ts'
 
 const byPattern = (subscribedTopicRegex: string) => ({ subscribedTopicNames: null, subscribedTopicRegex })

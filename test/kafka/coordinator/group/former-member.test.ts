@@ -1,6 +1,6 @@
 /** Tests the known issue former-member-commits in each form that a group without members can have. */
 import { describe, expect, test } from 'vitest'
-import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../../../src/catalogue/known-issues/known-issues.ts'
 import { deleteGroups } from '../../../../src/kafka/coordinator/group/offsets/remove.ts'
 import { joined, setUp } from './consumer-fixture.ts'
 import type { Coordinator } from './group-fixture.ts'

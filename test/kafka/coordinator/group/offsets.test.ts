@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest'
 import { deleteGroups, deleteOffsets } from '../../../../src/kafka/coordinator/group/offsets/remove.ts'
-import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
+import type { KnownIssueId } from '../../../../src/catalogue/known-issues/known-issues.ts'
 import { ErrorCode, errorName } from '../../../../src/kafka/protocol/errors.ts'
 import { Coordinator, form, joinNew, settled, topicId } from './group-fixture.ts'
 

@@ -4,8 +4,8 @@
  */
 import type { BuggifySite } from '../../../../src/config/buggify.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../../src/config/cluster.ts'
-import type { DefectId } from '../../../../src/config/defects.ts'
-import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
+import type { KnownIssueId } from '../../../../src/catalogue/known-issues/known-issues.ts'
 import { MetadataImage } from '../../../../src/kafka/metadata/metadata-image.ts'
 import type { ProducerSender } from '../../../../src/kafka/coordinator/late-requests.ts'
 import { TransactionCoordinator } from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts'
@@ -14,7 +14,7 @@ import type {
   ProducerIdAndEpoch,
 } from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts'
 import type { TransactionFields } from '../../../../src/kafka/coordinator/transaction/transaction-metadata.ts'
-import { partitionName } from '../../../../src/base/partition-name.ts'
+import { partitionName } from '../../../../src/base/names/partition-name.ts'
 import type { Task } from '../../../../src/base/task.ts'
 import type { Connection, Frame, Network } from '../../../../src/simulator/api/network.ts'
 import { errorName } from '../../../../src/kafka/protocol/errors.ts'

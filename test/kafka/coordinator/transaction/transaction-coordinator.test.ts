@@ -3,8 +3,8 @@
  * after a failover.
  */
 import { describe, expect, it } from 'vitest'
-import type { DefectId } from '../../../../src/config/defects.ts'
-import type { KnownIssueId } from '../../../../src/config/known-issues/known-issues.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
+import type { KnownIssueId } from '../../../../src/catalogue/known-issues/known-issues.ts'
 import type { Task } from '../../../../src/base/task.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import { CoordinatorFixture, ID, nameOf, PARTITION } from './coordinator-fixture.ts'

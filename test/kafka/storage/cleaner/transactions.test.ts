@@ -3,7 +3,7 @@
  * are needed.
  */
 import { describe, expect, it } from 'vitest'
-import type { DefectId } from '../../../../src/config/defects.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
 import { CompactedLog, keyed, RETENTION_MS } from './compacted-log.ts'
 
 const bare = (texts: readonly string[]): string[] => texts.map(text => text.replace(/\[.*/, ''))

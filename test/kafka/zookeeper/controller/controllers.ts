@@ -4,8 +4,8 @@
  */
 import type { Future, Task } from '../../../../src/base/task.ts'
 import { BROKER_PORT, DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../../../src/config/cluster.ts'
-import type { DefectId } from '../../../../src/config/defects.ts'
-import type { FixSwitch } from '../../../../src/config/known-issues/known-issues.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
+import type { FixSwitch } from '../../../../src/catalogue/known-issues/known-issues.ts'
 import { zookeeperSettings } from '../../../../src/config/zookeeper.ts'
 import type { Env } from '../../../../src/simulator/api/env.ts'
 import { MetadataImage } from '../../../../src/kafka/metadata/metadata-image.ts'

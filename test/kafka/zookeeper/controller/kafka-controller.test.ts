@@ -1,6 +1,6 @@
 /** The controller of ZooKeeper mode: its rules, each known issue with and without its fix, and each defect. */
 import { describe, expect, it } from 'vitest'
-import type { DefectId } from '../../../../src/config/defects.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import * as paths from '../../../../src/kafka/zookeeper/metadata/paths.ts'
 import * as data from '../../../../src/kafka/zookeeper/metadata/zk-data.ts'

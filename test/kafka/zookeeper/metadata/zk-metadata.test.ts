@@ -2,8 +2,8 @@
 // @module-tag long
 import { describe, expect, it } from 'vitest'
 import { Future, type Task } from '../../../../src/base/task.ts'
-import type { DefectId } from '../../../../src/config/defects.ts'
-import type { FixSwitch } from '../../../../src/config/known-issues/known-issues.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
+import type { FixSwitch } from '../../../../src/catalogue/known-issues/known-issues.ts'
 import { zookeeperSettings } from '../../../../src/config/zookeeper.ts'
 import { MetadataImage } from '../../../../src/kafka/metadata/metadata-image.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'

@@ -1,6 +1,6 @@
 /** Each situation that is aimed at readers or members lets clients see a defect of its kind, in a few drawn plans. */
 import { expect, it } from 'vitest'
-import type { DefectId } from '../../../../src/config/defects.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../../workloads/index.ts'

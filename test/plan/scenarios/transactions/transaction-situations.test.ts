@@ -1,6 +1,6 @@
 /** Situations around transactions: which plans have them, what they reach, and what clients then see of defects. */
 import { expect, it } from 'vitest'
-import type { DefectId } from '../../../../src/config/defects.ts'
+import type { DefectId } from '../../../../src/catalogue/defects.ts'
 import type { GenerateOptions } from '../../../../src/plan/generate-options.ts'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { runAttributed } from '../../../../src/trial/attribution/attribute-findings.ts'

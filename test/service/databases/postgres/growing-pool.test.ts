@@ -1,7 +1,7 @@
 /** The pool of processes grows within a trial, so that many sessions behave as on a real server. */
 import { beforeAll, describe, expect, it } from 'vitest'
 import { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
-import { loadPglite } from '../../../../src/service/databases/postgres/pglite-package.ts'
+import { loadPglite } from '../../../../src/service/databases/postgres/pglite/pglite-package.ts'
 import { FIRST_PROCESSES, MAX_PROCESSES } from '../../../../src/service/databases/postgres/process-pool.ts'
 import { LONG, NIGHTLY, variants } from '../../../long.ts'
 import { runWithDatabase, type WorldOptions } from './world.ts'

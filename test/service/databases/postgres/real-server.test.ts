@@ -14,9 +14,9 @@ import { migrate } from '../../../../src/service/databases/postgres/real/migrate
 import { Postmaster } from '../../../../src/service/databases/postgres/real/postmaster.ts'
 import { recordedAnswers, RecordedDatabase } from '../../../../src/service/databases/postgres/real/recorded-database.ts'
 import { startOptions } from '../../../../src/service/definition/programs.ts'
-import { experimentToken } from '../../../../src/campaign/subjects/process/experiment-token.ts'
-import { inProcessNode } from '../../../../src/service/runtime/node/in-process-node.ts'
-import { serviceIn } from '../../../../src/service/workload/define-service.ts'
+import { experimentToken } from '../../../../src/stored/tokens/experiment-token.ts'
+import { inProcessNode } from '../../../../src/service/hosting/node/in-process-node.ts'
+import { serviceIn } from '../../../../src/service/hosting/workload/define-service.ts'
 import { emptyFolder, ENTRY, MAIN, removeFolders, trial } from '../../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../../long.ts'
 

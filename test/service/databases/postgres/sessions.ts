@@ -1,7 +1,7 @@
 /** Sessions of one database, for tests: each runs statements in a process of its own. */
 import { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
-import { loadPglite } from '../../../../src/service/databases/postgres/pglite-package.ts'
-import type { Outside } from '../../../../src/service/databases/postgres/process.ts'
+import { loadPglite } from '../../../../src/service/databases/postgres/pglite/pglite-package.ts'
+import type { Outside } from '../../../../src/service/databases/postgres/pglite/process.ts'
 import { queryMessage } from '../../../../src/service/databases/postgres/protocol.ts'
 import { PostgresError, type PostgresRow, rowsOf } from '../../../../src/service/databases/postgres/rows.ts'
 import type { Signal } from '../../../../src/service/databases/postgres/statements.ts'

@@ -1,9 +1,9 @@
 /** Only the used parts of shared memory are copied between processes, and no process can tell. */
 import { expect, it } from 'vitest'
-import { SharedMemory } from '../../../../src/service/databases/postgres/shared-memory.ts'
+import { SharedMemory } from '../../../../src/service/databases/postgres/pglite/shared-memory.ts'
 import { LONG } from '../../../long.ts'
 import { createDatabase, Sessions } from './sessions.ts'
-import { carry } from '../../../../src/service/databases/postgres/memory-copies.ts'
+import { carry } from '../../../../src/service/databases/postgres/pglite/memory-copies.ts'
 
 it('gives the next process all of shared memory, also after it has grown', LONG, async () => {
   const database = await createDatabase('select 1')

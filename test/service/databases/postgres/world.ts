@@ -4,7 +4,7 @@ import type { Observation, Observer } from '../../../../src/simulator/api/observ
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { EmptyPolls } from '../../../../src/service/databases/postgres/empty-polls.ts'
 import { PostgresServer } from '../../../../src/service/databases/postgres/server.ts'
-import { trial } from '../../runtime/node/programs.ts'
+import { trial } from '../../hosting/node/programs.ts'
 
 export interface Outcome {
   readonly lines: readonly string[]

@@ -8,7 +8,7 @@ import { findProgram } from '../../../../src/service/databases/stores/find-progr
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
 import { type StoreName, STORES } from '../../../../src/service/definition/stores.ts'
 import { LONG } from '../../../long.ts'
-import { trial } from '../../runtime/node/programs.ts'
+import { trial } from '../../hosting/node/programs.ts'
 
 const NUMBERS = Array.from({ length: 20 }, (_, index) => index)
 

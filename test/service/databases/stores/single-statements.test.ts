@@ -6,7 +6,7 @@ import * as mysql from '../../../../src/service/databases/mysql/packets.ts'
 import { findProgram } from '../../../../src/service/databases/stores/find-program.ts'
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
 import { LONG } from '../../../long.ts'
-import { trial } from '../../runtime/node/programs.ts'
+import { trial } from '../../hosting/node/programs.ts'
 
 const repeated = (times: number, ...statements: string[]) => Array.from({ length: times }, () => statements).flat()
 

@@ -3,7 +3,7 @@ import { inProgram } from '../../../../config/injection-point.ts'
 import type { Frame } from '../../../../simulator/api/network.ts'
 import { ApiKey, apiName, type ResponseOf } from '../../../../kafka/protocol/api-keys.ts'
 import { isRequest } from '../../../../kafka/protocol/frame-bytes.ts'
-import type { ServiceMessage, ServiceMessageReader } from '../../../../service/injection/service-message.ts'
+import type { ServiceMessage, ServiceMessageReader } from '../../../../service/hosting/injection/service-message.ts'
 
 /** Reads one connection. */
 export class ApiMessages implements ServiceMessageReader<Frame> {

@@ -10,10 +10,14 @@ import { describeConditions } from '../../../../plan/conditions/describe-conditi
 import { outageOf } from '../../../../plan/conditions/gaps.ts'
 import { type AimedFault, type Experiment, experimentText } from '../../../../plan/sweep/experiment.ts'
 import { killOf } from '../../../../plan/sweep/experiment-faults.ts'
-import { FAULT_PROCEDURES, injectActions, type Reactions } from '../../process/fault-procedures.ts'
-import type { InterceptedMessage } from '../../process/live-cluster.ts'
-import { scaledTimeout } from '../../process/wait-limits.ts'
-import type { Hold } from '../../../../service/runtime/process/contract.ts'
+import {
+  FAULT_PROCEDURES,
+  injectActions,
+  type Reactions,
+} from '../../../../trial/process/experiments/fault-procedures.ts'
+import type { InterceptedMessage } from '../../../../trial/process/live-cluster.ts'
+import { scaledTimeout } from '../../../../trial/process/wait-limits.ts'
+import type { Hold } from '../../../../service/hosting/process/contract.ts'
 import { hasAllLeaders } from '../../../../trial/cluster-health.ts'
 import { needsUpstream, UPSTREAM } from '../upstream.ts'
 import type { LibraryCluster } from './library-cluster.ts'

@@ -1,7 +1,7 @@
 /** A client library as the subject of a campaign: each fault at each API, each condition, and then random faults. */
 import type { Finding } from '../../../../../checkers/contract.ts'
 import type { Sweep } from '../../../../plan/sweep/sweep.ts'
-import { count } from '../../../../base/words.ts'
+import { count } from '../../../../base/text/words.ts'
 import type { Conditions } from '../../../../config/conditions.ts'
 import { experimentText } from '../../../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../../../plan/sweep/fault-catalogue.ts'

@@ -2,7 +2,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import * as z from 'zod/mini'
 import { count, fits, text } from '../../../../base/schema.ts'
-import { isLibraryToken } from '../../../../base/token-form.ts'
+import { isLibraryToken } from '../../../../base/names/token-form.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 import { METADATA_MODES, type MetadataMode } from '../../../../config/cluster.ts'
 import type { Conditions } from '../../../../config/conditions.ts'

@@ -1,7 +1,7 @@
 /** Tells whether the clients of `trial client` work, from what they have reported. */
-import { partitionName } from '../../../../base/partition-name.ts'
+import { partitionName } from '../../../../base/names/partition-name.ts'
 import type { Millis } from '../../../../base/time.ts'
-import { timeSpan } from '../../../../base/words.ts'
+import { timeSpan } from '../../../../base/text/words.ts'
 import { type ClientRole, PARTITIONS, TOPIC } from '../verifiable-protocol.ts'
 import type { LibraryCluster } from './library-cluster.ts'
 

@@ -4,8 +4,8 @@ import type { RunningCluster } from '../../../../backend/running/running-cluster
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../../config/described-cluster.ts'
 import { ApiKey, type ResponseOf } from '../../../../kafka/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../../../kafka/protocol/errors.ts'
-import { type ClusterSnapshot, STORED, type StoredSettings } from '../../../../config/formats/cluster/snapshot-file.ts'
-import { lagsOf } from '../../../../config/formats/cluster/voter-lags.ts'
+import { type ClusterSnapshot, STORED, type StoredSettings } from '../../../../formats/cluster/snapshot-file.ts'
+import { lagsOf } from '../../../../formats/cluster/voter-lags.ts'
 
 const RESOURCE_TYPES = { topic: 2, broker: 4 }
 /** The values of ConfigSource for a setting of the brokers, and for Kafka's default. */

@@ -4,8 +4,8 @@
  */
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { IS_COMPILED, programFile } from '../../../../base/package-folder.ts'
-import type { ReferenceRequest, ReferenceThread } from '../parallel-reference.ts'
-import type { ReferenceRun } from '../run-reference.ts'
+import type { ReferenceRequest, ReferenceThread } from '../../../../trial/process/parallel-reference.ts'
+import type { ReferenceRun } from '../../../../trial/process/run-reference.ts'
 import type { Share, ShareResult, ShareRunner } from '../run-share.ts'
 import { MAX_RUNS } from '../parallel-runs.ts'
 import type { SweepWorkerData } from './sweep-worker.ts'

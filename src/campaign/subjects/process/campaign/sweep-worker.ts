@@ -5,7 +5,7 @@
  */
 import '../../../../register.ts'
 import { parentPort, workerData } from 'node:worker_threads'
-import { type ReferenceRequest, runRequestedReference } from '../parallel-reference.ts'
+import { type ReferenceRequest, runRequestedReference } from '../../../../trial/process/parallel-reference.ts'
 import { type Share, type ShareRunner, shareRunner } from '../run-share.ts'
 import { loadConfiguredWorkloads } from '../../../../trial/input/load-config.ts'
 

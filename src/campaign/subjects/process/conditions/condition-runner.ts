@@ -8,7 +8,7 @@ import { describeConditions } from '../../../../plan/conditions/describe-conditi
 import type { ConditionCase } from '../../../../plan/conditions/plan-conditions.ts'
 import type { RunResult } from '../../../../plan/conditions/run-list.ts'
 import { REJECTED_LARGE } from '../../../../service/verdict/exemptions/large-records.ts'
-import type { ProcessRun } from '../run-processes.ts'
+import type { ProcessRun } from '../../../../trial/process/run-processes.ts'
 import type { RunCandidate } from '../../../../plan/sweep/candidate.ts'
 import { requestFor, type RunRequest } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'

@@ -1,8 +1,8 @@
 /** The worker thread of campaigns: receives the options of the campaign first, then its jobs, one at a time. */
 import '../../../../register.ts'
 import { getEnvironmentData, parentPort } from 'node:worker_threads'
-import { reload } from '../../../../base/reload.ts'
-import { SERVER_WAITS } from '../../../../base/server-waits.ts'
+import { reload } from '../../../../base/runtime/reload.ts'
+import { SERVER_WAITS } from '../../../../base/runtime/server-waits.ts'
 import type { Plan } from '../../../../plan/plan.ts'
 import type { WorkerOptions } from '../options.ts'
 import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
@@ -11,10 +11,10 @@ import type { TrialHost } from '../trial-context.ts'
 import { reportFileUses, WATCHED_THREADS } from './file-uses.ts'
 import { callingStack, pathBelow, userPlace } from '../../../../../workloads/user/scripts/user-place.ts'
 import type { Workload } from '../../../../../workloads/contract.ts'
-import type { PortableService } from '../../../../service/workload/portable-service.ts'
+import type { PortableService } from '../../../../service/hosting/workload/portable-service.ts'
 import { allowSamples } from '../../core/endless-loops.ts'
 import { callBlocking, type CallLine } from './blocking-calls.ts'
-import type { SeedOrigin } from '../../../../replay/seed-origin.ts'
+import type { SeedOrigin } from '../../../../stored/seeds/seed-origin.ts'
 
 /** A service that a test has defined, and the line to its closures. */
 interface OwnService {
@@ -74,7 +74,7 @@ const host: TrialHost = {
 }
 
 async function workloadOf(own: OwnService): Promise<Workload> {
-  const { copyOfService } = await import('../../../../service/workload/portable-service.ts')
+  const { copyOfService } = await import('../../../../service/hosting/workload/portable-service.ts')
   return copyOfService(own.service, call => callBlocking(own.line, call))
 }
 

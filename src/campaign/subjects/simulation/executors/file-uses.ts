@@ -7,9 +7,9 @@ import fs from 'node:fs'
 import nodeModule from 'node:module'
 import { join, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { isInPackages } from '../../../../base/native-path.ts'
+import { isInPackages } from '../../../../base/files/native-path.ts'
 import { PACKAGE } from '../../../../base/package-folder.ts'
-import { SEARCHED_FOLDERS } from '../../../../base/searched-folders.ts'
+import { SEARCHED_FOLDERS } from '../../../../base/runtime/searched-folders.ts'
 
 /**
  * What a run depends on: the content of a file, the entries of a folder, or only whether a path exists. `checksum` is

@@ -1,6 +1,6 @@
 /** Runs the trials of a campaign in this thread, one at a time. */
 import type { Workload } from '../../../../../workloads/contract.ts'
-import type { SeedOrigin } from '../../../../replay/seed-origin.ts'
+import type { SeedOrigin } from '../../../../stored/seeds/seed-origin.ts'
 import type { CampaignJob } from '../../trial-summary.ts'
 import type { Executor } from './executor.ts'
 

@@ -3,7 +3,7 @@
  * (Kafka: KafkaApis, ZkBrokerEpochManager, the replicaStateChangeLock of ReplicaManager).
  */
 import { Lock, type Task } from '../../../../base/task.ts'
-import type { Defects } from '../../../../config/defects.ts'
+import type { Defects } from '../../../../catalogue/defects.ts'
 import type { ControlledPartition } from '../../../../simulator/api/observations/control-requests.ts'
 import { MetadataDelta } from '../../../metadata/metadata-delta.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'

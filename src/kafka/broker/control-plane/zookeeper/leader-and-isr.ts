@@ -2,7 +2,7 @@
  * Gives replicas the roles that a LeaderAndIsr request names (Kafka: ReplicaManager#becomeLeaderOrFollower). Only a
  * greater leader epoch counts, so a leader learns of an ISR change only from the response to its own AlterPartition.
  */
-import { partitionName } from '../../../../base/partition-name.ts'
+import { partitionName } from '../../../../base/names/partition-name.ts'
 import type { Task } from '../../../../base/task.ts'
 import { recoveryStateOf } from '../../../metadata/partition-image.ts'
 import { DirectoryId } from '../../../protocol/directory-id.ts'

@@ -2,9 +2,9 @@
  * Stops or deletes the replicas that a StopReplica request names (Kafka: ReplicaManager#stopReplicas). The request has
  * no topic ids. Without deletion only the fetcher stops: a leader stays leader.
  */
-import { partitionName } from '../../../../base/partition-name.ts'
+import { partitionName } from '../../../../base/names/partition-name.ts'
 import type { Task } from '../../../../base/task.ts'
-import type { Defects } from '../../../../config/defects.ts'
+import type { Defects } from '../../../../catalogue/defects.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type {
   StopReplicaRequest,

@@ -5,7 +5,7 @@
  * until the controller sends LeaderAndIsr. A broker that loses its session serves on with the roles that it has.
  * Shutdown: ask the controller to move the leaderships, close the logs, close the session.
  */
-import { partitionName } from '../../../../base/partition-name.ts'
+import { partitionName } from '../../../../base/names/partition-name.ts'
 import type { Task } from '../../../../base/task.ts'
 import { BROKER_PORT, ensembleOf } from '../../../../config/cluster.ts'
 import { KAFKA_3_9 } from '../../../../config/kafka-release.ts'
@@ -16,7 +16,7 @@ import type { MetadataImage, PartitionImage, TopicImage } from '../../../metadat
 import { DirectoryId } from '../../../protocol/directory-id.ts'
 import type { HighestVersions } from '../../../rpc/rpc-client.ts'
 import type { RpcRequest } from '../../../rpc/rpc-server.ts'
-import type { LogDirectory } from '../../../storage/log-directory.ts'
+import type { LogDirectory } from '../../../storage/directories/log-directory.ts'
 import { KafkaController } from '../../../zookeeper/controller/kafka-controller.ts'
 import { KafkaZkClient } from '../../../zookeeper/metadata/kafka-zk-client.ts'
 import type { ConfigEntityType } from '../../../zookeeper/metadata/paths.ts'

@@ -5,7 +5,7 @@
  * Skips the version number, and reads only the fields of version 0, with which every version begins (Kafka:
  * ClassicGroup#computeSubscribedTopics).
  */
-import { partitionName } from '../../../../base/partition-name.ts'
+import { partitionName } from '../../../../base/names/partition-name.ts'
 import { compiledMessage } from '../../../protocol/codec.ts'
 import type { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../../../protocol/generated/types.ts'
 import { DecodeError, Reader } from '../../../protocol/wire.ts'

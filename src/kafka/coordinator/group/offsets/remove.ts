@@ -7,7 +7,7 @@
  * while a transaction that commits the same partition is open. A group without members and offsets is removed, except
  * for a share group.
  */
-import { partitionName } from '../../../../base/partition-name.ts'
+import { partitionName } from '../../../../base/names/partition-name.ts'
 import { ApiError } from '../../../protocol/api-error.ts'
 import type { Draft } from '../../../protocol/codec.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'

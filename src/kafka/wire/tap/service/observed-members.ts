@@ -1,5 +1,5 @@
 /** Which partitions the consumers of a service own in their groups, under both protocols. */
-import type { TopicPartition } from '../../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../../base/names/partition-name.ts'
 import { decodeSubscription } from '../../../protocol/consumer-protocol.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'

@@ -1,5 +1,5 @@
 /** What a service reads, and where its consumers begin or go on when their group has no offset for them. */
-import { partitionName } from '../../../../base/partition-name.ts'
+import { partitionName } from '../../../../base/names/partition-name.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { FetchRequest } from '../../../protocol/generated/types.ts'
 import { baseOffsetOf, batchPositions, isControlOf, lastOffsetOf } from '../../../protocol/records/record-batch.ts'

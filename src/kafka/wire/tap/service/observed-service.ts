@@ -3,7 +3,7 @@
  * offsets that it commits, its transactions and its membership. These are the observations that our own clients make
  * themselves. Findings, triggers of faults and the story of a failure are built from them.
  */
-import type { TopicPartition } from '../../../../base/partition-name.ts'
+import type { TopicPartition } from '../../../../base/names/partition-name.ts'
 import type { Env } from '../../../../simulator/api/env.ts'
 import type { Decoded } from '../../../protocol/records/record-text.ts'
 import { ZERO_UUID } from '../../../protocol/uuid.ts'

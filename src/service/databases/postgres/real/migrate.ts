@@ -1,7 +1,7 @@
 /** Runs a service's migrations on a real PostgreSQL server, to produce the data with which each run begins. */
 import { TrialError } from '../../../../base/trial-error.ts'
 import type { Env } from '../../../../simulator/api/env.ts'
-import { POSTGRES } from '../../../runtime/routes.ts'
+import { POSTGRES } from '../../../hosting/routes.ts'
 import type { AfterMigrations, MigratedStore } from '../../migration-program.ts'
 import type { OwnMigration as Migration } from '../../own-migrations.ts'
 import type { Wire } from '../../stores/real-server.ts'

@@ -5,8 +5,8 @@
  */
 import { classifySql } from '../../../../base/sql/classify.ts'
 import type { Env, Timer } from '../../../../simulator/api/env.ts'
-import { Dependencies } from '../../../dependencies/dependencies.ts'
-import { POSTGRES } from '../../../runtime/routes.ts'
+import { Dependencies } from '../../../hosting/dependencies/dependencies.ts'
+import { POSTGRES } from '../../../hosting/routes.ts'
 import { commandTags, errorMessage, type Message, splitMessages } from '../protocol.ts'
 import type { Fatal } from '../session-timeout.ts'
 import { StatementErrors, TERMINATED } from '../statement-errors.ts'

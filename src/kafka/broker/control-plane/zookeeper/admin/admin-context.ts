@@ -1,7 +1,7 @@
 /** What the handlers of admin requests in ZooKeeper mode use, and how they report errors. */
 import type { Task } from '../../../../../base/task.ts'
 import { topicNameProblem } from '../../../../../config/topic.ts'
-import { topicConfigsProblem } from '../../../../../config/zookeeper-mode-configs.ts'
+import { topicConfigsProblem } from '../../../../../config/settings/zookeeper-mode-configs.ts'
 import { ApiError } from '../../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { MutationQuotas } from '../../../../quota/mutation-quotas.ts'

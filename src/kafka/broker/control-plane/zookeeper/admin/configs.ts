@@ -3,9 +3,9 @@
  * Every broker serves them from ZooKeeper. A change succeeds before any broker has applied it.
  */
 import type { Task } from '../../../../../base/task.ts'
-import type { ConfigKey } from '../../../../../config/config-key.ts'
+import type { ConfigKey } from '../../../../../config/settings/config-key.ts'
 import { topicNameProblem } from '../../../../../config/topic.ts'
-import { ZOOKEEPER_MODE_CONFIGS } from '../../../../../config/zookeeper-mode-configs.ts'
+import { ZOOKEEPER_MODE_CONFIGS } from '../../../../../config/settings/zookeeper-mode-configs.ts'
 import { ConfigOperation } from '../../../../metadata/config-operations.ts'
 import { CLUSTER_DEFAULT } from '../../../../metadata/effective-config.ts'
 import { BROKER_RESOURCE, GROUP_RESOURCE, RESOURCE_TYPES, TOPIC_RESOURCE } from '../../../../metadata/metadata-image.ts'

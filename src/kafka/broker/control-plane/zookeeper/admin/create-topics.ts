@@ -1,7 +1,7 @@
 /** CreateTopics in ZooKeeper mode (KafkaApis#handleCreateTopicsRequest, ZkAdminManager#createTopics). */
 import { below } from '../../../../../base/random.ts'
 import type { Task } from '../../../../../base/task.ts'
-import { ZOOKEEPER_MODE_CONFIGS } from '../../../../../config/zookeeper-mode-configs.ts'
+import { ZOOKEEPER_MODE_CONFIGS } from '../../../../../config/settings/zookeeper-mode-configs.ts'
 import { describeNewConfigs, duplicatesOf, METADATA_TOPIC } from '../../../../metadata/new-topics.ts'
 import { ApiError } from '../../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'

@@ -1,0 +1,211 @@
+/**
+ * Prints a pass in a few lines and in a beginner's words: what was checked, what was not tested, and each risk.
+ * `--verbose` and the page of the campaign have the rest.
+ */
+import type { Note } from '../../../checkers/contract.ts'
+import { sourceOf } from '../../../checkers/known-source.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { shortList } from '../../base/text/short-list.ts'
+import { count, listed } from '../../base/text/words.ts'
+import { type CampaignOutcome, clusterBugLines } from '../campaign-outcome.ts'
+import { type CampaignRisk, distinctRisks } from '../campaign-risks.ts'
+import { campaignWarnings, scheduleRemedy } from '../campaign-warnings.ts'
+import { notesIn } from '../subjects/totals.ts'
+import { statsLines } from '../../history/operation-stats.ts'
+import { NOTE_LEVELS, noteText } from '../../trial/users/notes.ts'
+import { checkedParts } from '../../trial/users/sink-counts.ts'
+import { allowedLines, lossLines } from './allowed-lines.ts'
+import { triedConditions } from './condition-tables.ts'
+import { type Fact, fact, type Field, fieldOf, fitFields, heightOf } from './fit-fields.ts'
+import { knownLines } from './known-lines.ts'
+import { gapsOf } from './service-gaps.ts'
+import { isService, printField } from './service-summary.ts'
+import type { SummaryOutput } from './summary-output.ts'
+import { firedFaults, sweepTablesOf } from './sweep-lines.ts'
+import { countsOf, untriedExperiments } from './totals-line.ts'
+import { defectLines, faultCounts } from './workload-table.ts'
+
+/** On a terminal of 120 columns, with the lines above the trials. Only very many risks take more. */
+const MAX_LINES = 8
+const MAX_NAMED = 3
+
+export interface PassOptions {
+  /** The path of the HTML page that has the details. */
+  readonly page?: string | undefined
+  /** How many lines the command has printed before its trials. */
+  readonly linesAbove?: number
+  /** What the options of this run have left out. */
+  readonly switchedOff?: readonly string[]
+}
+
+const BRIEF_NOTES: Readonly<Record<Exclude<Note['kind'], 'race'>, string>> = {
+  wait: 'a long wait without a fault',
+  crash: 'crashes without a fault',
+  call: 'a call without a timeout',
+  setting: 'an unused topic setting',
+  sink: 'a sink that was not fully checked',
+  version: 'an unsupported version',
+  recovery: 'recovery that was not shown',
+  unsimulated: 'code that ran outside the simulation',
+  error: 'errors without a fault',
+  exit: 'crashes of your process',
+}
+
+export function printPass(outcome: CampaignOutcome, options: PassOptions, output: SummaryOutput): void {
+  const { page, linesAbove = 0, switchedOff = [] } = options
+  const names = Object.keys(outcome.workloads).sort()
+  const ofEach = (factsOf: (name: string) => readonly Fact[]): Fact[] =>
+    names.flatMap(name =>
+      factsOf(name).map(one =>
+        names.length === 1 ? one : { full: `${name}: ${one.full}`, brief: `${name}: ${one.brief}` },
+      ),
+    )
+  const risks = distinctRisks(outcome)
+  const checked = fieldOf(
+    'checked',
+    ofEach(name => checkedFacts(name, outcome)),
+  )
+  const untested = fieldOf('not tested', [
+    ...trialsLeftOut(outcome),
+    ...ofEach(name => [...faultsLeftOut(name, outcome), ...gapsOf(name, outcome)]),
+    ...absentFaults(outcome),
+    ...(switchedOff.length === 0 ? [] : [fact(switchedOff.join(', '), 'switched off by your options')]),
+  ])
+  const risky = riskField(risks, names.length > 1)
+  const warnings = fieldOf('warning', [...ofEach(name => noteFacts(name, outcome)), ...campaignFacts(outcome)])
+
+  const title = `PASS ${names.length > MAX_NAMED ? count(names.length, 'workload') : names.join(', ')}`
+  const under = circumstancesOf(names, outcome)
+  const ending = under.find(text => heightOf(`${title} ${text}`) === 1) ?? under.at(-1)!
+  const last = [
+    countsOf(outcome),
+    ...(risks.length === 0 ? [] : [`${count(risks.length, 'risk')}, not counted as failing`]),
+    `details: --verbose${page === undefined ? '' : ` or ${page}`}`,
+  ].join('; ')
+  const room = MAX_LINES - linesAbove - heightOf(`${title} ${ending}`) - heightOf(last)
+  const texts = fitFields([untested, warnings], [risky, checked, warnings, untested], room)
+  output.line(`${output.style('green', title)} ${ending}`)
+  for (const field of [checked, untested, risky, warnings])
+    for (const text of texts.get(field)!) printField(field.label, [text], output)
+  output.line(last)
+}
+
+/** The faults of a service have the names of `--faults`. Those of other workloads are counted. Longest first. */
+function circumstancesOf(names: readonly string[], outcome: CampaignOutcome): string[] {
+  const tables = sweepTablesOf(outcome)
+  const kindsOf = (name: string): string[] => [
+    ...firedFaults(tables.get(name)),
+    ...Object.entries(outcome.workloads[name]!.faultsAtWork ?? {}).flatMap(([kind, times]) => (times > 0 ? kind : [])),
+  ]
+  const kinds = [...new Set(names.flatMap(kindsOf))]
+  const others = names.filter(name => kindsOf(name).length === 0)
+  const counted = faultCounts(others, outcome).flatMap(({ times, text }) => (times > 0 ? text : []))
+  const conditions = new Set(names.flatMap(name => triedConditions(outcome.workloads[name]!.conditions))).size
+  const ofConditions = conditions === 0 ? [] : [count(conditions, 'condition')]
+  const text = (ofKinds: string): string => {
+    const faults = [...(kinds.length === 0 ? [] : [ofKinds]), ...counted]
+    if (faults.length > 0) return `under ${listed([...faults, ...ofConditions])}`
+    return ['without faults', ...ofConditions].join(', under ')
+  }
+  const brief = `${count(kinds.length, 'kind')} of fault`
+  return [...kinds.map((_, at) => `${brief} (${shortList(kinds, Math.max(2, kinds.length - at))})`), brief].map(text)
+}
+
+function checkedFacts(name: string, outcome: CampaignOutcome): Fact[] {
+  const { sideEffects, stats } = outcome.workloads[name]!
+  const property = outcome.properties?.[name]
+  const outcomes = Object.values(stats ?? {})
+  const ok = outcomes.reduce((sum, one) => sum + one.ok, 0)
+  const all = outcomes.reduce((sum, one) => sum + one.fail + one.info, ok)
+  const history = `the history of ${count(all, 'operation')}`
+  return [
+    ...(property === undefined ? [] : [fact(property)]),
+    ...(sideEffects === undefined ? [] : checkedParts(sideEffects).checked.map(text => fact(text))),
+    ...(all === 0 ? [] : [{ full: `${history} (${statsLines(stats).join('; ')})`, brief: `${history} (${ok} ok)` }]),
+  ]
+}
+
+function trialsLeftOut({ workloads, properties = {}, withoutTrial = [], totals }: CampaignOutcome): Fact[] {
+  const idle = [...withoutTrial, ...Object.keys(properties).filter(name => !Object.hasOwn(workloads, name))]
+  return [
+    ...(idle.length === 0 ? [] : [fact(`${shortList(idle, MAX_NAMED)}, without a trial`, 'raise --seeds')]),
+    ...(totals.unknown === 0 ? [] : [fact(`${count(totals.unknown, 'trial')} without a verdict`)]),
+  ]
+}
+
+/** The remedy stays in the brief wording, because it closes most other gaps as well. */
+function faultsLeftOut(name: string, outcome: CampaignOutcome): Fact[] {
+  if (outcome.withoutExperiment?.includes(name)) return [fact('all planned faults (raise --seeds)')]
+  const { passes = [], campaign } = outcome
+  return passes
+    .filter(({ workload }) => workload === name)
+    .flatMap(sweep => {
+      const untried = untriedExperiments(sweep, campaign.shard !== null)
+      const unknown = sweep.tried.filter(({ verdict }) => verdict === 'unknown').length
+      const { trialsLeft } = sweep
+      const why = campaign.shard === null ? scheduleRemedy(outcome) : '--shard'
+      return [
+        untried && `${untried.left === 0 ? 'some planned faults' : count(untried.left, 'planned fault')}${untried.why}`,
+        !untried && trialsLeft !== undefined && `${count(trialsLeft, 'planned trial')} (${why})`,
+        unknown > 0 && sweep.network !== undefined && `${count(unknown, 'run')} without a verdict`,
+      ].flatMap(text => (text ? fact(text) : []))
+    })
+}
+
+/** A service lists its own untried faults. */
+function absentFaults(outcome: CampaignOutcome): Fact[] {
+  const names = Object.keys(outcome.workloads).filter(name => !isService(name, outcome))
+  const absent = faultCounts(names, outcome).filter(({ times }) => times === 0)
+  return names.length === 0 || absent.length === 0 ? [] : [fact(absent.map(({ plural }) => plural).join(', '))]
+}
+
+/** Even the shortest wording names every risk. */
+function riskField(risks: readonly CampaignRisk[], hasSeveral: boolean): Field {
+  if (risks.length === 0) return fieldOf('risk', [])
+  const owned = ({ workload }: CampaignRisk, text: string): string => (hasSeveral ? `${workload}: ${text}` : text)
+  const circumstance = ({ conditions, variant, faults, limit }: CampaignRisk): string =>
+    [...Object.keys(conditions), variant].filter(Boolean).join(' with ') || (limit ?? faults ?? 'any input')
+  const briefs = [...groupBy(risks, risk => owned(risk, risk.anomaly))].map(
+    ([anomaly, same]) => `${anomaly} (${same.map(circumstance).join(', ')})`,
+  )
+  return {
+    label: 'risk',
+    whole: [
+      risks.map(risk => owned(risk, `${risk.text}: ${risk.command}`)),
+      risks.map(risk => owned(risk, risk.report === null ? risk.text : `${risk.text}: ${risk.report}`)),
+      [risks.map(risk => owned(risk, risk.text)).join('; ')],
+      [briefs.join('; ')],
+    ],
+    cut: [],
+  }
+}
+
+/** Warnings come before notes. A race that cannot occur is a gap. */
+function noteFacts(name: string, outcome: CampaignOutcome): Fact[] {
+  const isNote = ({ kind }: Note): number => Number(NOTE_LEVELS[kind] === 'note')
+  const notes = notesIn(outcome.workloads[name]!).toSorted((a, b) => isNote(a) - isNote(b))
+  return [...groupBy(notes, ({ kind }) => kind)].flatMap(([kind, same]) => {
+    if (kind === 'race') return []
+    // Crashes and errors have their message in place of a sink.
+    const sinks = kind === 'exit' || kind === 'error' ? [] : same.flatMap(({ sink }) => sink ?? [])
+    const where = sinks.length === 0 ? '' : ` (${shortList(sinks, MAX_NAMED)})`
+    return { full: same.map(noteText).join('; '), brief: BRIEF_NOTES[kind] + where }
+  })
+}
+
+function campaignFacts(outcome: CampaignOutcome): Fact[] {
+  const { totals, known, unlistedKnown = {} } = outcome
+  const briefly = (lines: readonly string[], brief: string): Fact[] => lines.map(full => ({ full, brief }))
+  return [
+    ...briefly(campaignWarnings(totals), "a producer's deliveryTimeoutMs was raised"),
+    ...briefly(lossLines(totals), 'acknowledged writes were lost where the settings allow it'),
+    ...allowedLines(totals, false).map(line => fact(line)),
+    ...briefly(clusterBugLines(outcome), 'the simulated cluster broke a rule'),
+    ...defectLines(outcome).map(full => ({ full, brief: full.split(';')[0]! })),
+    ...[...groupBy(known, sourceOf)].map(([source, findings]) => {
+      const [heading, ...issues] = knownLines({ known: findings, unlistedKnown }, false).map(line => line.trim())
+      const ids = findings.map(({ mend }) => mend)
+      return { full: `${heading} ${issues.join('; ')}`, brief: `${source}: ${shortList(ids, MAX_NAMED)}` }
+    }),
+  ]
+}

@@ -1,0 +1,22 @@
+/** This is the worker thread that `diagnoseInThread` starts. It examines one simulated service and posts the result. */
+import '../../register.ts'
+import { parentPort, workerData } from 'node:worker_threads'
+import { allowSamples } from '../../campaign/subjects/core/endless-loops.ts'
+import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
+import { diagnosed } from './diagnose.ts'
+import { examine } from './examine.ts'
+import type { Switches } from '../../config/switches.ts'
+import type { MetadataMode } from '../../config/cluster.ts'
+
+export interface DoctorRequest {
+  readonly configFile: string
+  readonly name: string
+  readonly switches: Switches
+  readonly metadata?: MetadataMode | undefined
+}
+
+const { configFile, name, ...options } = workerData as DoctorRequest
+allowSamples()
+
+const workload = (await loadConfiguredWorkloads(configFile)).find(one => one.name === name)!
+parentPort!.postMessage(diagnosed(name, await examine(workload, options)))

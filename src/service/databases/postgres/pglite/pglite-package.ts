@@ -1,0 +1,76 @@
+/**
+ * Finds and loads PGlite, which is PostgreSQL compiled to WebAssembly. The package is optional. This folder depends on
+ * its internals, so only the tested version is accepted.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { PACKAGE } from '../../../../base/package-folder.ts'
+import { TrialError } from '../../../../base/trial-error.ts'
+import type { EngineModule } from './engine-module.ts'
+import type { Program } from './web-assembly.ts'
+
+const NAME = '@electric-sql/pglite'
+const TRIED = '0.6.3'
+
+/** The options of `PGlite.create` that are used here. */
+interface PgliteOptions {
+  readonly fs?: object
+  /** Archives with the files of extensions. */
+  readonly extensions?: Readonly<Record<string, URL>>
+  readonly pgliteWasmModule?: Program
+  readonly fsBundle?: { arrayBuffer(): Promise<ArrayBuffer> }
+  readonly initDbStartParams?: readonly string[]
+  readonly startParams?: readonly string[]
+  readonly onStderr?: (line: string) => boolean
+}
+
+interface Pglite {
+  readonly Module: EngineModule
+  close(): Promise<void>
+}
+
+export interface PglitePackage {
+  /** Folder with the program and its data. */
+  readonly folder: string
+  readonly version: string
+  readonly PGlite: {
+    create(options: PgliteOptions): Promise<Pglite>
+    readonly defaultStartParams: readonly string[]
+  }
+}
+
+/**
+ * @param project the folder of the project that uses the database
+ * @throws TrialError('config') when the package is missing, or has another version
+ */
+export async function loadPglite(project: string): Promise<PglitePackage> {
+  const found = [project, PACKAGE].flatMap(from => {
+    const folder = folderSeenFrom(join(from, 'package.json'))
+    return folder === undefined ? [] : [{ folder, version: versionIn(folder) }]
+  })
+  const hint = `run: npm install --save-dev ${NAME}@${TRIED}`
+  if (found.length === 0) throw new TrialError('config', `'postgres' needs the package ${NAME}`, hint)
+  const fitting = found.find(({ version }) => version === TRIED)
+  if (fitting === undefined)
+    throw new TrialError('config', `'postgres' needs ${NAME} ${TRIED}, not ${found[0]!.version}`, hint)
+  const loaded = (await import(pathToFileURL(join(fitting.folder, 'index.js')).href)) as Pick<PglitePackage, 'PGlite'>
+  return { ...fitting, PGlite: loaded.PGlite }
+}
+
+function folderSeenFrom(file: string): string | undefined {
+  try {
+    return dirname(createRequire(file).resolve(NAME))
+  } catch {
+    return undefined
+  }
+}
+
+function versionIn(folder: string): string {
+  const file = join(folder, '..', 'package.json')
+  const { version = 'of an unknown version' } = existsSync(file)
+    ? (JSON.parse(readFileSync(file, 'utf8')) as { readonly version?: string })
+    : {}
+  return version
+}

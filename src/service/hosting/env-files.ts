@@ -1,0 +1,144 @@
+/** Reads the variables that a service gets from `.env` files, and registers their secrets for masking in all output. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { LimitError } from '../../base/files/input-limits.ts'
+import { readWithin } from '../../base/files/read-file.ts'
+import { isEnvFile, isExampleFile, isHarmless } from '../../base/secrets/env-file.ts'
+import { decodeLeniently } from '../../base/files/file-text.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { assignmentsIn, readEnvFile, readingsOfEnvFile } from '../../formats/env-file.ts'
+import type { VariableLookup } from '../../formats/interpolation.ts'
+import { isRandom } from '../../base/secrets/secret-forms.ts'
+import { addSecret } from '../../base/secrets/secrets.ts'
+import { declaredCredentialsIn } from '../../base/secrets/credentials.ts'
+import type { ProgramDefinition } from '../definition/definition.ts'
+
+type Variables = Readonly<Record<string, string>>
+type Pair = readonly [name: string, value: string]
+
+/** The files that services have read, which may be `.env` files. Most are data, so they are parsed on demand. */
+const read = new Map<string, { readonly bytes: Buffer; names?: ReadonlySet<string>; isMasked?: true }>()
+
+/** Returns each value as each known `.env` parser would read it. A service may use any of them, so all are masked. */
+function readingsIn(file: string, text: string, earlier?: VariableLookup): readonly Pair[] {
+  const readings = readingsOfEnvFile(file, text, earlier).flatMap(({ name, value }): Pair[] => {
+    // A shell expands `$$` and the like to unknown values, so the parts between them are masked separately.
+    const parts = value.split(/\$(?:[$\d]|\{[^{}]{0,200}\})/).filter(isRandom)
+    return [value, ...(value.includes('://') ? [] : parts)].map(one => [name, one])
+  })
+  return [...new Map(readings.map(pair => [pair.join('='), pair])).values()]
+}
+
+export const readingsAt = (path: string): readonly Pair[] => readingsIn(path, envTextAt(path) ?? '')
+
+function addSecrets(readings: readonly Pair[]): void {
+  for (const [name, value] of readings) if (!isHarmless(name, value)) addSecret(name, value)
+}
+
+/**
+ * Reads a real file on behalf of a service.
+ * @param setsVariables true if it is a `.env` file, whatever its name
+ */
+export function readForService(path: string, setsVariables = isEnvFile(path)): Buffer {
+  const bytes = setsVariables ? readWithin('file-size', path) : readFileSync(path)
+  const maySet = setsVariables || !/[/\\]node_modules[/\\]|\.[cm]?[jt]s(?:on)?$/.test(path)
+  if (!maySet || isExampleFile(path) || (read.has(path) && !setsVariables)) return bytes
+  // The bytes are copied, because the service may change its buffer.
+  read.set(path, { bytes: Buffer.from(bytes) })
+  if (setsVariables) addSecrets(readingsIn(path, decodeLeniently(bytes)))
+  return bytes
+}
+
+/**
+ * Call this when the service assigns to `process.env`. If a file that it has read sets the variable, that file's
+ * secrets are masked. This catches `.env` files with unusual names, and values that a library has expanded or
+ * decrypted.
+ */
+export function noteVariable(name: string, value: string): void {
+  for (const [path, file] of read) {
+    // The second search finds the name in a UTF-16 file.
+    if (!file.bytes.includes(name) && !file.bytes.includes(Buffer.from([...name].join('\0')))) continue
+    file.names ??= new Set(assignmentsIn(decodeLeniently(file.bytes)).map(one => one.name))
+    if (!file.names.has(name)) continue
+    addSecrets([...(file.isMasked ? [] : readingsIn(path, decodeLeniently(file.bytes))), [name, value]])
+    file.isMasked = true
+  }
+}
+
+/** Masks the secrets of `.env` files that a definition passes on, as in `env: { KEY: process.env.KEY }`. */
+export function noteGiven(values: readonly string[], folder: string): void {
+  const readings = filesFor(folder).flatMap(readingsAt)
+  addSecrets(readings.filter(([, value]) => values.some(given => given.includes(value))))
+}
+
+/**
+ * Returns the variables of a folder's `.env` files and masks their secrets, for a process whose reads are invisible.
+ */
+export function variablesOfFolder(folder: string): Variables {
+  const names = namesIn(folder).filter(name => isEnvFile(name) && !isExampleFile(name))
+  // The plain `.env` comes last, and wins.
+  const paths = names.sort((a, b) => b.length - a.length).map(name => join(folder, name))
+  addSecrets(paths.flatMap(readingsAt))
+  return Object.assign({}, ...paths.map(variablesAt)) as Variables
+}
+
+/**
+ * Reads the `envFile` of a program. Its secrets are masked, also those that a later line or file overrides.
+ * @param folder the folder of the file that holds the definition
+ */
+export function envFilesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'envFile'>, folder: string) {
+  const variables = new Map<string, string>()
+  const earlier: VariableLookup = name => variables.get(name)
+  const readings = [envFile].flat().flatMap(file => {
+    const text = envTextAt(resolve(folder, file))
+    if (text === undefined) throw new TrialError('config', `cannot read the envFile ${file}`, 'check its permissions')
+    const own = readingsIn(file, text, earlier)
+    for (const { name, value } of readEnvFile(file, text, earlier)) variables.set(name, value)
+    return own
+  })
+  addSecrets([...variables, ...readings])
+  return { variables: Object.fromEntries(variables) as Variables, readings }
+}
+
+export const variablesOfProgram = (program: Pick<ProgramDefinition, 'envFile'>, folder: string): Variables =>
+  envFilesOfProgram(program, folder).variables
+
+/** Lists the files that this process was given with `node --env-file`. */
+export const flaggedEnvFiles = (): string[] =>
+  [...process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)].map(([, path]) => path!)
+
+/** The passwords, keys and tokens in the `.env` files of a project, each with the name of its variable. */
+export const credentialsOfFolder = (folder: string): readonly Pair[] =>
+  filesFor(folder)
+    .flatMap(readingsAt)
+    .flatMap(([name, value]) => declaredCredentialsIn(name, value).map(one => [name, one] as const))
+
+function filesFor(folder: string): readonly string[] {
+  const near = [folder, process.cwd()].flatMap(place => namesIn(place).map(name => join(place, name)))
+  return [...near.filter(isEnvFile), ...flaggedEnvFiles()].filter(path => !isExampleFile(path))
+}
+
+function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder, { withFileTypes: true }).flatMap(entry => (entry.isFIFO() ? [] : entry.name))
+  } catch {
+    return []
+  }
+}
+
+/** @returns undefined if the file cannot be read */
+export function variablesAt(path: string): Variables | undefined {
+  const text = envTextAt(path)
+  return text === undefined ? text : Object.fromEntries(readEnvFile(path, text).map(one => [one.name, one.value]))
+}
+
+export function envTextAt(path: string): string | undefined {
+  try {
+    return decodeLeniently(readWithin('file-size', path))
+  } catch (error) {
+    // Skipping the file would leave its secrets unmasked.
+    if (error instanceof LimitError) throw error
+    // The path may be a folder: Python's virtual environments are often named `.env`.
+    return undefined
+  }
+}

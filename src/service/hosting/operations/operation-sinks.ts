@@ -1,0 +1,42 @@
+/**
+ * Adapts the default check to a service that has both feeds and generated operations. Reference runs get only the
+ * records, so they cannot tell the final state of a sink that operations write.
+ */
+import type { Note } from '../../../../checkers/contract.ts'
+import type { ControlRuns } from '../../../../workloads/contract.ts'
+import { RECORDED_INVOCATIONS } from '../../../../workloads/user/scripts/run-checkers.ts'
+import { learnEndpoints } from '../../verdict/baseline/endpoints.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import { observeRun } from '../../verdict/observation/observe-run.ts'
+import { DEFERS_OPERATIONS } from './module-client.ts'
+
+export interface AdaptedCheck {
+  readonly definition: ResolvedService
+  readonly notes: readonly Note[]
+}
+
+/** Learns the sinks of operations from a run without faults in which they follow all other input. */
+export async function adaptDefaultCheck(definition: ResolvedService, runs: ControlRuns): Promise<AdaptedCheck> {
+  if (!definition.defaultCheck) return { definition, notes: [] }
+  const run = await runs.baseline(0, DEFERS_OPERATIONS.given(true))
+  const beganAt = run.history.find(({ index }) => RECORDED_INVOCATIONS.in(run.outside).has(index))?.time ?? Infinity
+  const observed = observeRun(definition, run)
+  const known = new Sinks(definition, { used: [], endpoints: learnEndpoints([observed]) })
+  const writes = observed.writes.map(({ sink, time }) => ({ sink: known.endpointOf(sink), isEarly: time < beganAt }))
+  const sinks = { ...definition.sinks }
+  const notes: Note[] = []
+  for (const sink of new Set(writes.filter(({ isEarly }) => !isEarly).map(write => write.sink))) {
+    const { entry = sink, allowed } = known.of(sink)
+    const given = sinks[entry] ?? { role: 'result' }
+    if (!(entry in sinks) && !writes.some(write => write.sink === sink && write.isEarly))
+      sinks[entry] = { role: 'bookkeeping' }
+    else if (given.role === 'result' && !allowed.includes('wrong-state')) {
+      sinks[entry] = { ...given, allowed: [...allowed, 'wrong-state'] }
+      const shown = withoutCredentials(sink)
+      const text = `generated operations also write ${shown}, so it is checked for the ids of records, but not its state`
+      notes.push({ kind: 'sink', sink: shown, amount: 1, text, isOfBaseline: true })
+    }
+  }
+  return { definition: { ...definition, sinks }, notes }
+}

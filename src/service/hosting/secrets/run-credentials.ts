@@ -1,0 +1,91 @@
+/**
+ * Registers each credential that the HTTP traffic of one run reveals, so that all later output masks it. Calls and
+ * injection points are masked only by the credentials of their own run, because those of the thread depend on its
+ * earlier trials.
+ */
+import type { ClientContext } from '../../../../workloads/contract.ts'
+import { POINT_SURVEY } from '../../../../workloads/injection/point-survey.ts'
+import { optionalKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { addCredential } from '../../../base/secrets/secrets.ts'
+import { Masks } from './masks.ts'
+import type { HttpRequest } from '../runtime.ts'
+import { type Credential, declaredIn, issuedBy, mayLogIn, type Message, presentedIn } from './http-credentials.ts'
+
+const RUN_CREDENTIALS = optionalKey<RunCredentials>('service-run-credentials')
+
+/** The credentials of a simulated run, or of the simulation beside real processes. */
+export function credentialsOfRun({ env, outside }: Pick<ClientContext, 'env' | 'outside'>): RunCredentials {
+  if (RUN_CREDENTIALS.in(outside) === undefined) {
+    const survey = POINT_SURVEY.in(outside)
+    // Later trials quote the baseline, which is the run with the survey.
+    RUN_CREDENTIALS.set(outside, new RunCredentials(env.isTraced || survey !== undefined))
+    if (survey !== undefined) survey.hideObtained = text => withoutObtained(text, outside)
+  }
+  return RUN_CREDENTIALS.in(outside)!
+}
+
+/** Masks the credentials that the logins of this run have returned, for the name of an injection point. */
+export const withoutObtained = (text: string, outside: ReadonlyOutside): string =>
+  RUN_CREDENTIALS.in(outside)?.ofLogins.hideAlike(text) ?? text
+
+export class RunCredentials {
+  private readonly isKept: boolean
+  /** The name of each credential, by its value. */
+  private readonly names = new Map<string, string>()
+  private readonly masks = new Masks([])
+  /** Most runs never need the masks, so they are made on demand. */
+  private readonly withoutMask: Credential[] = []
+
+  /** @param isKept false for one of the many simulated trials of a campaign, of which only the result is shown */
+  constructor(isKept = true) {
+    this.isKept = isKept
+  }
+
+  /** The service makes a call. */
+  calls(call: HttpRequest): void {
+    this.add(presentedIn(call))
+  }
+
+  /** The service gets the response to its call. */
+  gets(call: HttpRequest, response: Message): void {
+    const issued = issuedBy(call, response)
+    if (mayLogIn(call)) this.withoutMask.push(...issued.filter(([, value]) => !this.names.has(value)))
+    this.add(issued)
+  }
+
+  /** The service responds to a request. */
+  responds(response: Message): void {
+    this.add(declaredIn(response))
+  }
+
+  /** The masks for what the logins of this run have returned so far. */
+  get ofLogins(): Masks {
+    for (const [name, value] of this.withoutMask.splice(0)) this.masks.add(name, value)
+    return this.masks
+  }
+
+  /** The credentials of this run that stand in these texts, in any spelling that a report would mask. */
+  heldBy(texts: Iterable<Buffer>): readonly Credential[] {
+    if (this.names.size === 0) return []
+    const all = [...this.names].map(([value, name]): Credential => [name, value])
+    const masks = new Masks(all.map(([, value], index) => [String(index), value]))
+    const held = new Set<string>()
+    for (const text of texts) masks.hide(text.toString('latin1'), (secret, index) => (held.add(index), secret))
+    return all.filter((_, index) => held.has(String(index)))
+  }
+
+  private add(credentials: readonly Credential[]): void {
+    for (const [name, value] of credentials) {
+      if (!this.names.has(value)) addCredential(name, value, this.isKept)
+      this.names.set(value, this.names.get(value) ?? name)
+    }
+  }
+}
+
+const ofSessions = new WeakMap<object, RunCredentials>()
+
+/** The credentials of a run of real processes, which see the traffic before it is masked for the simulation. */
+export function credentialsOfSession(session: object): RunCredentials {
+  if (!ofSessions.has(session)) ofSessions.set(session, new RunCredentials())
+  return ofSessions.get(session)!
+}

@@ -1,0 +1,228 @@
+/**
+ * The account of a trial's consumers: where each process began to read each partition, what it got, and what it
+ * committed. It only records. verdict/positions asks of each skip and each redelivery in it whether it has a reason.
+ * Partitions are named `topic-partition`.
+ */
+import type { Micros } from '../../../base/time.ts'
+import type { Env } from '../../../simulator/api/env.ts'
+
+/** One process of a program. */
+export interface Reader {
+  readonly program: string
+  readonly host: string
+  /** When it last sent a request to a broker. */
+  activeAt: Micros
+  readonly commits: Commit[]
+  /** By partition, the groups that have assigned it to the process. A fetch does not say for which group it is. */
+  readonly owners: Map<string, Set<string>>
+  /** By partition, the committed offset as the process last learned it. It is negative if the group has none. */
+  readonly known: Map<string, { readonly group: string; readonly offset: number }>
+  /** The partitions for which it has got no committed offset, and which it has not fetched since. */
+  readonly resetting: Set<string>
+  /** The latest reading of each partition. */
+  readonly readings: Map<string, Reading>
+  /** The latest line of the user's code for each `ConsumerCall` and name, if the runtime sees such calls. */
+  readonly sourceLocations: Map<`${ConsumerCall} ${string}`, string>
+}
+
+/** `subscribe` has the name of a topic that begins at its end. The others have the name of a group. */
+export type ConsumerCall = 'create' | 'subscribe' | 'commit'
+
+export interface Commit {
+  readonly group: string
+  readonly offsets: ReadonlyMap<string, number>
+  readonly time: Micros
+  readonly source: string | null
+  isStored: boolean
+}
+
+/** What a process reads of one partition, until its position jumps. */
+export interface Reading {
+  readonly reader: Reader
+  readonly partition: string
+  readonly group: string | undefined
+  readonly from: number
+  readonly beganAt: Micros
+  readonly isAtLogStart: boolean
+  /** The committed offset that the process knew at the start. Undefined if it had not asked. */
+  readonly committed: number | undefined
+  /** Set if the group had no offset. `lost` is the one that it had before. */
+  readonly reset: { readonly lost: LostOffset | undefined } | undefined
+  /** The offsets from which it has fetched, each with the first time. */
+  readonly positions: { readonly offset: number; readonly time: Micros }[]
+  /** Each entry has the offset after the records that a response has added. */
+  readonly deliveries: { readonly next: number; readonly time: Micros }[]
+  fetchedAt: Micros
+}
+
+export interface LostOffset {
+  readonly offset: number
+  readonly isOutOfRange: boolean
+}
+
+/** The offset after the records that the reading has got. */
+export const endOf = ({ deliveries, from }: Reading): number => deliveries.at(-1)?.next ?? from
+
+export class ConsumerAccount {
+  private readonly now: () => Micros
+  private readonly readers = new Map<Env, Reader>()
+  private readonly byPartition = new Map<string, Reading[]>()
+  /** The processes that have joined each group, or have asked to commit for it. */
+  private readonly members = new Map<string, Set<Reader>>()
+  /** By group and partition, the end of the log when the group first assigned the partition. */
+  private readonly endsAtJoin = new Map<string, number>()
+  /** By group and partition, the processes to which the group has assigned it, in the order of the times. */
+  private readonly assignments = new Map<string, { readonly reader: Reader; readonly time: Micros }[]>()
+  /** By group and partition, the latest real offset that was stored or refused. kafkajs commits -1 to reset one. */
+  private readonly lastOffsets = new Map<string, LostOffset>()
+
+  constructor(now: () => Micros) {
+    this.now = now
+  }
+
+  readerOf(env: Env, program: string): Reader {
+    const reader = this.readers.get(env) ?? newReader(program, env.node)
+    this.readers.set(env, reader)
+    return reader
+  }
+
+  joins(reader: Reader, group: string): void {
+    this.members.set(group, (this.members.get(group) ?? new Set<Reader>()).add(reader))
+  }
+
+  /** @param end the offset at which the log ends now */
+  assigned(reader: Reader, group: string, partition: string, end: number): void {
+    this.joins(reader, group)
+    reader.owners.set(partition, (reader.owners.get(partition) ?? new Set<string>()).add(group))
+    const key = `${group} ${partition}`
+    const assignment = { reader, time: this.now() }
+    if (!this.endsAtJoin.has(key)) this.endsAtJoin.set(key, end)
+    if (this.assignments.get(key)?.push(assignment) === undefined) this.assignments.set(key, [assignment])
+  }
+
+  /** The coordinator has responded to a request for the committed offset. */
+  told(reader: Reader, group: string, partition: string, offset: number): void {
+    if (offset < 0) reader.resetting.add(partition)
+    // A process may also look at the offsets of other groups, to measure their lag.
+    if (reader.owners.get(partition)?.has(group) !== false) reader.known.set(partition, { group, offset })
+  }
+
+  fetches(reader: Reader, partition: string, offset: number, logStart: number): void {
+    const time = this.now()
+    const current = reader.readings.get(partition)
+    const isReset = reader.resetting.delete(partition)
+    const position = current?.positions.at(-1)!.offset ?? Infinity
+    if (current !== undefined && !isReset && offset >= position && offset <= Math.max(position, endOf(current))) {
+      if (offset > position) current.positions.push({ offset, time })
+      current.fetchedAt = time
+      return
+    }
+    const known = reader.known.get(partition)
+    const group = [...(reader.owners.get(partition) ?? [])].at(-1) ?? known?.group
+    const reading: Reading = {
+      reader,
+      partition,
+      group,
+      from: offset,
+      beganAt: time,
+      isAtLogStart: offset <= logStart,
+      committed: known?.group === group ? known?.offset : undefined,
+      reset: isReset ? { lost: this.lastOffsets.get(`${group} ${partition}`) } : undefined,
+      positions: [{ offset, time }],
+      deliveries: [],
+      fetchedAt: time,
+    }
+    reader.readings.set(partition, reading)
+    if (this.byPartition.get(partition)?.push(reading) === undefined) this.byPartition.set(partition, [reading])
+  }
+
+  /** @param next the offset after the last batch of the response to a fetch from `from` */
+  got(reader: Reader, partition: string, from: number, next: number): void {
+    const reading = reader.readings.get(partition)
+    // The response to a fetch from before a jump is dropped by the client.
+    if (reading?.positions.at(-1)!.offset === from && next > endOf(reading))
+      reading.deliveries.push({ next, time: this.now() })
+  }
+
+  isOutOfRange(reader: Reader, partition: string, offset: number): void {
+    this.lastOffsets.set(`${reader.readings.get(partition)?.group} ${partition}`, { offset, isOutOfRange: true })
+  }
+
+  /** @returns a function to call for each offset that the coordinator stores */
+  commits(reader: Reader, group: string, offsets: ReadonlyMap<string, number>, isInTransaction: boolean) {
+    const source = reader.sourceLocations.get(`commit ${group}`) ?? null
+    const commit: Commit = { group, offsets, time: this.now(), source, isStored: false }
+    reader.commits.push(commit)
+    this.joins(reader, group)
+    return (partition: string, offset: number): void => {
+      commit.isStored = true
+      if (offset >= 0) this.lastOffsets.set(`${group} ${partition}`, { offset, isOutOfRange: false })
+      // A transaction may still be aborted.
+      if (!isInTransaction) reader.known.set(partition, { group, offset })
+    }
+  }
+
+  get readings(): readonly Reading[] {
+    return [...this.byPartition.values()].flat()
+  }
+
+  /** In the order of their beginnings. */
+  readingsOf(partition: string): readonly Reading[] {
+    return this.byPartition.get(partition) ?? []
+  }
+
+  membersOf(group: string | undefined): readonly Reader[] {
+    return [...((group !== undefined && this.members.get(group)) || [])]
+  }
+
+  /** Whether the group had given the partition of this reading to another process at that time. */
+  isReassigned({ reader, group, partition }: Reading, at: Micros): boolean {
+    const latest = this.assignments.get(`${group} ${partition}`)?.findLast(({ time }) => time <= at)
+    return latest !== undefined && latest.reader !== reader
+  }
+
+  endAtJoin({ group, partition }: Reading): number | undefined {
+    return this.endsAtJoin.get(`${group} ${partition}`)
+  }
+
+  /** Whether any process has asked to commit an offset. */
+  get hasCommits(): boolean {
+    return [...this.readers.values()].some(({ commits }) => commits.some(({ offsets }) => offsets.size > 0))
+  }
+
+  /** For each program that has read the partition, the smallest offset that it has asked for. */
+  beginningsOf(partition: string): readonly number[] {
+    const first = new Map<string, number>()
+    for (const { reader, from } of this.readingsOf(partition))
+      if (from >= 0 && from < (first.get(reader.program) ?? Infinity)) first.set(reader.program, from)
+    return [...first.values()]
+  }
+
+  /** For each of these partitions that was read, the one among all programs' beginnings that `choose` picks. */
+  beginnings(partitions: readonly { readonly name: string }[], choose: (...offsets: number[]) => number) {
+    const all = partitions.map(({ name }) => [name, this.beginningsOf(name)] as const)
+    return new Map(
+      all.flatMap(([name, offsets]) => (offsets.length === 0 ? [] : [[name, choose(...offsets)] as const])),
+    )
+  }
+
+  /** By partition, the largest offset at which a group without a committed offset has begun to read. */
+  get resets(): ReadonlyMap<string, number> {
+    const resets = new Map<string, number>()
+    for (const { partition, from, reset } of this.readings)
+      if (reset !== undefined) resets.set(partition, Math.max(from, resets.get(partition) ?? 0))
+    return resets
+  }
+}
+
+const newReader = (program: string, host: string): Reader => ({
+  program,
+  host,
+  activeAt: 0,
+  commits: [],
+  owners: new Map(),
+  known: new Map(),
+  resetting: new Set(),
+  readings: new Map(),
+  sourceLocations: new Map(),
+})

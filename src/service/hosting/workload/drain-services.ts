@@ -1,0 +1,101 @@
+/**
+ * The drain of a trial with services: reads all topics after the faults, and collects the final state for the verdict.
+ * Records that services have written are side effects. They are left out of the history, which is about the records of
+ * the reference producers.
+ */
+import type { Task } from '../../../base/task.ts'
+import { openTransactions } from '../../../../workloads/clients/end-transactions.ts'
+import { type PayloadOf, type ReadRecord, valueOf } from '../../../../workloads/clients/records.ts'
+import type { DrainContext, DrainResult } from '../../../../workloads/contract.ts'
+import { drainForUser } from '../../../../workloads/user/fed-topics.ts'
+import { sinkName } from '../../../base/names/sink-name.ts'
+import type { TopicSpec } from '../../../config/workload.ts'
+import { databaseRows, undeclaredKeys } from '../../databases/database-state.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { isOwnTopic } from '../../definition/sinks.ts'
+import type { TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
+import { FINAL_STATE, ROW_HISTORY } from '../../verdict/observation/observation.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
+import { FIRST_ID, isStored, type SideEffect, sideEffectOf, SIDE_EFFECTS } from '../../side-effects.ts'
+import { BROKEN_IDS, brokenIn } from '../../definition/feeds/broken-records.ts'
+import { addOverwrittenEffects } from '../../verdict/order/key-order.ts'
+import { doubtUnplannedAborts } from '../traffic/unplanned-aborts.ts'
+
+export function* drainServices(
+  context: DrainContext,
+  definition: ResolvedService,
+  surroundings: TrialFeeds,
+): Task<DrainResult> {
+  const { outside, clients } = context
+  const { payload } = surroundings
+  const { feeds, writes } = definition
+  BROKEN_IDS.set(outside, new Set(brokenIn(context.operations).keys()))
+  const traffic = TRAFFIC.in(outside)
+  const fed = new Set(feeds.map(({ name }) => name))
+  const outputs = traffic === undefined ? [] : outputTopics(traffic)
+  const { readTopics = new Set<string>(), writtenTopics = [] } = traffic ?? {}
+  const unlisted = outputs.filter(({ name }) => !readTopics.has(name))
+  const written = new Set([...writes, ...unlisted].map(({ name }) => name))
+  const topics = [...context.topics, ...unlisted.filter(one => !context.topics.some(({ name }) => name === one.name))]
+  const intermediate = definition.defaultCheck ? outputs.filter(({ name }) => readTopics.has(name)) : []
+  const compacted = topics.filter(({ configs }) => configs['cleanup.policy']?.includes('compact'))
+  traffic?.concludes(fed)
+  doubtUnplannedAborts(outside)
+  SERVICE_ACTIVITY.of(outside).concludes(context.env.now())
+  const rows = databaseRows(outside)
+  const otherKeys = undeclaredKeys(outside)
+  ROW_HISTORY.in(outside)?.update(rows, undefined)
+  const producerIds = traffic?.producerIds ?? new Set()
+  const areFeedersIdempotent = clients.every(
+    ({ kind, config }) => kind !== 'producer' || !('enableIdempotence' in config) || config.enableIdempotence !== false,
+  )
+  /** A service may copy an input record, with its headers, into a feed. Only the producer id tells the two apart. */
+  const isOfService = ({ producerId = -1 }: ReadRecord): boolean =>
+    producerIds.has(producerId) && (producerId >= 0 || areFeedersIdempotent)
+  const traces = SIDE_EFFECTS.of(outside)
+  const forwarded: SideEffect[] = []
+  const texts = (record: ReadRecord) => {
+    const id = fed.has(record.topic!) ? valueOf(record, payload) : undefined
+    return surroundings.logged(record, typeof id === 'number' ? FIRST_ID + id : undefined)
+  }
+  const isDrained = (topic: string): boolean => written.has(topic) || intermediate.some(({ name }) => name === topic)
+  const decoding: PayloadOf = Object.assign(payload.bind(undefined), { texts })
+  const result = yield* drainForUser({ ...context, topics }, decoding, yield* openTransactions(context), {
+    isFed: record => fed.has(record.topic!) && !isOfService(record),
+    isolationLevel: 'read_committed',
+    furtherTopics: intermediate.filter(one => !topics.some(({ name }) => name === one.name)),
+    onRecord: record => {
+      if (!isDrained(record.topic) || (fed.has(record.topic) && !isOfService(record))) return
+      const trace = sideEffectOf(record, surroundings.decoded(record))
+      const isCompacted = compacted.some(({ name }) => name === record.topic)
+      if (!written.has(record.topic)) forwarded.push(trace)
+      else traces.push(isCompacted ? { ...trace, replaces: String(trace.fields!['key']) } : trace)
+    },
+  })
+  const unread = [...writtenTopics].filter(topic => !written.has(topic) && !fed.has(topic))
+  const isCheckable = (topic: string): boolean =>
+    isDrained(topic) &&
+    outputs.some(({ name }) => name === topic) &&
+    (!fed.has(topic) || areFeedersIdempotent || !producerIds.has(-1))
+  FINAL_STATE.set(outside, {
+    state: surroundings.withAllIds([...rows, ...traces.filter(({ sink }) => !isStored(sink))], outside),
+    undeclared: [...unread.map(topic => sinkName('topic', topic)), ...otherKeys],
+    // A record may have only a UUID, which the other side effects connect with a request.
+    forwarded:
+      forwarded.length === 0 ? [] : surroundings.withAllIds([...traces, ...forwarded], outside).slice(traces.length),
+    uncheckable: [...writtenTopics].flatMap(topic => (isCheckable(topic) ? [] : sinkName('topic', topic))),
+  })
+  surroundings.conclude(outside)
+  addOverwrittenEffects(definition, outside)
+  return result
+}
+
+/** The topics that the services write, without internal ones. The drain only needs their names and partitions. */
+function outputTopics(traffic: ServiceTraffic): readonly TopicSpec[] {
+  const partitionsOf = (name: string): number =>
+    1 + Math.max(...[...traffic.ends()].flatMap(({ topic, partition }) => (topic === name ? partition : [])))
+  return [...traffic.writtenTopics]
+    .filter(name => !isOwnTopic(name, traffic.operations.groups))
+    .map(name => ({ name, partitions: partitionsOf(name), replicationFactor: 1, configs: {} }))
+}

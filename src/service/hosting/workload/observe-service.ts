@@ -1,0 +1,147 @@
+/**
+ * Observes one process of a user's service for traces, reports and `trial init`: what it logs, and what it exchanges
+ * with brokers and databases, each with the line of the user's code that caused it.
+ */
+import { POSTGRES_PORT } from '../../databases/postgres/server.ts'
+import { ObservedService } from '../../../kafka/wire/tap/service/observed-service.ts'
+import type { ConnectionTap } from '../../../kafka/wire/tap/tap.ts'
+import type { ClientContext } from '../../../../workloads/contract.ts'
+import { pathBelow } from '../../../../workloads/user/scripts/user-place.ts'
+import { observeSqlite } from '../../databases/observed-sqlite.ts'
+import { ObservedStatements } from '../../databases/observed-statements.ts'
+import { STORE_TRIALS } from '../../databases/store-host.ts'
+import { type EndedStatement, SERVICE_PROBE } from '../probe.ts'
+import { noteProduced, probeSqlite } from './probed-effects.ts'
+import { TRIAL_FEEDS } from '../../definition/feeds/trial-feeds.ts'
+import { noteTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
+import type { Address, ByteTap, CodeLine, ServiceRuntime, Surroundings } from '../runtime.ts'
+import { SERVICE_WATCH, type ServiceWatch, type WatchedConnection, type WatchedProcess } from '../watch.ts'
+import { topicLookup } from '../../../../workloads/injection/topic-lookup.ts'
+import { shortened } from '../../../base/text/shortened.ts'
+import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
+import { isInspected } from '../../../base/runtime/debugging.ts'
+import { accessOf } from '../../../base/sql/classify.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
+import type { Reader } from '../traffic/consumer-account.ts'
+import { OPERATIONS } from '../operation-log.ts'
+import { type FetchControl, NO_LINE, type OfLine } from '../../../simulator/api/observations/service.ts'
+import { count } from '../../../base/text/words.ts'
+
+/** The most characters of an error message that a trace keeps. */
+const LONGEST = 1_000
+
+/** @param folder the folder to which the shown paths are relative */
+export function observeService(
+  runtime: ServiceRuntime,
+  { env, logEnds, outside }: Pick<ClientContext, 'env' | 'logEnds' | 'outside'>,
+  folder: string,
+  { sourceLocations }: Pick<Reader, 'sourceLocations'>,
+) {
+  const surroundings = TRIAL_FEEDS.in(outside)!
+  const topicOf = topicLookup(logEnds).nameOf
+  const shown = ({ path, line }: CodeLine): string => `${pathBelow(folder, path)}:${line}`
+  const line = (call?: RegExp): OfLine => {
+    const at = runtime.currentLine(call)
+    return at === undefined ? NO_LINE : { source: shown(at), ...(at.callers && { callers: at.callers.map(shown) }) }
+  }
+  const subscriptionOf = (topic: string) => sourceLocations.get(`subscribe ${topic}`)
+  const decoderOf = (topic: string) => surroundings.decoderOf(env, topic)
+  const service = new ObservedService({ env, topicOf, line, subscriptionOf, decoderOf })
+  const requested = REQUESTED_TOPICS.in(outside)
+  const watch = SERVICE_WATCH.in(outside)
+  const probe = SERVICE_PROBE.in(outside)
+  const process: WatchedProcess = { host: env.node, output: [] }
+  watch?.processes.push(process)
+  const ended = (statement: EndedStatement): void => {
+    if (watch !== undefined) noteStatement(watch, statement)
+    probe?.queried(statement)
+  }
+  const coverage = RUN_COVERAGE.of(outside)
+  // Coverage rewrites the code, which would confuse a debugger. The baseline always has it, because variants need it.
+  const isCounted = probe === undefined && (coverage.isSurveyed || !(env.isTraced || isInspected()))
+  const watched: Partial<Surroundings> = {
+    ...(isCounted && { coverage }),
+    ...(watch && watching(watch, process)),
+    ...(env.isTraced && tracing(env, folder, line)),
+    callsConsumer: (call, name, at) => void (at && sourceLocations.set(`${call} ${name}`, shown(at))),
+    controlsFetch: control => noteControl(control, { env, outside }, line),
+  }
+  let statements = 0
+  return {
+    watched,
+    line,
+    follow(broker: string, tap: ConnectionTap): ConnectionTap {
+      service.follow(broker, tap)
+      if (probe !== undefined) tap.subscribe(undefined, noteProduced(probe, topicOf))
+      return requested === undefined ? tap : tap.subscribe(undefined, noteTopics(requested, topicOf))
+    },
+    followBytes({ host, port }: Address): ByteTap | undefined {
+      if (!env.isTraced && watch === undefined) return undefined
+      const own = {
+        env,
+        line: () => (env.isTraced ? line() : NO_LINE),
+        number: () => ++statements,
+        onEnd: watch && ended,
+      }
+      if (port === POSTGRES_PORT) return new ObservedStatements(env, own.line, own.number, own.onEnd)
+      return STORE_TRIALS.in(outside).get(host)?.follow(own)
+    },
+    followSqlite: () => (env.isTraced ? observeSqlite(env, line, () => ++statements) : probe && probeSqlite(probe)),
+    wrote(text: string): void {
+      if (watch !== undefined) for (const log of [watch.log, process.output]) log.push(text)
+      env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line().source : null })
+    },
+  }
+}
+
+function tracing(env: ClientContext['env'], folder: string, line: () => OfLine): Partial<Surroundings> {
+  return {
+    threw: (error, at, caughtBy) =>
+      void env.observe({
+        kind: 'service-threw',
+        error: shortened(error.split('\n', 1)[0]!, LONGEST),
+        source: `${pathBelow(folder, at.path)}:${at.line}`,
+        ...(caughtBy && { caughtBy }),
+      }),
+    usedFile(use, path, given) {
+      const detail = typeof given === 'string' ? given && pathBelow(folder, given) : contentText(given)
+      env.observe({ kind: 'service-used-file', use, path: pathBelow(folder, path), detail, ...line() })
+    },
+  }
+}
+
+function contentText(bytes: Uint8Array): string {
+  const text = Buffer.from(bytes.subarray(0, LONGEST)).toString()
+  return text.includes('\0') ? count(bytes.length, 'byte') : `\`${text.trim()}${bytes.length > LONGEST ? '…' : ''}\``
+}
+
+function noteStatement(watch: ServiceWatch, statement: EndedStatement): void {
+  if (statement.error !== undefined) watch.failedStatements.push({ sql: statement.sql, fields: statement.error })
+  if (statement.rows === 0) watch.emptyStatements.push(statement)
+  for (const table of statement.place === undefined ? accessOf(statement.sql).reads : [])
+    watch.readTables.add(table.toLowerCase())
+  if (statement.isClaim === true && statement.place) watch.claims.add(statement.place)
+}
+
+function noteControl(control: FetchControl, context: Pick<ClientContext, 'env' | 'outside'>, line: () => OfLine): void {
+  const { env, outside } = context
+  if (env.isTraced) env.observe({ kind: 'service-controls-fetch', ...control, ...line() })
+  if (control.call !== 'seek') return
+  // A rewind is a risk of a valid trial, which has no trace.
+  const { groupId, topic, partitions, offset } = control
+  OPERATIONS.of(outside).seeks(groupId, partitionName(topic, partitions[0]), { offset, source: line().source })
+}
+
+const watching = ({ ends, connections, variables }: ServiceWatch, process: WatchedProcess): Partial<Surroundings> => ({
+  ended: reason => void ends.push((process.end = reason)),
+  connects(host, port) {
+    const connection: WatchedConnection = { host, port, greeting: undefined }
+    connections.push(connection)
+    return bytes => void (connection.greeting = Uint8Array.from(bytes))
+  },
+  readsVariable(name, isSet) {
+    // The latest read counts, because a library may set the variable from a file later.
+    variables.delete(name)
+    variables.set(name, isSet)
+  },
+})

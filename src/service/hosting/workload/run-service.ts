@@ -1,0 +1,238 @@
+/**
+ * Runs one process of a user's service in a trial, and connects its runtime to the simulated brokers, databases and
+ * observers. When the faults have healed and the services have nothing left to do, the process gets SIGTERM, as from an
+ * orchestrator, and is killed after a grace period.
+ */
+import { noteCrash } from '../../../../workloads/user/operations/crashes.ts'
+import type { Task } from '../../../base/task.ts'
+import { msToUs } from '../../../base/time.ts'
+import { BROKER_PORT } from '../../../config/cluster.ts'
+import type { ClientContext } from '../../../../workloads/contract.ts'
+import { pathBelow } from '../../../../workloads/user/scripts/user-place.ts'
+import { showsAbortMarker, showsTimeout } from '../traffic/client-libraries.ts'
+import { observeService } from './observe-service.ts'
+import { Termination } from './termination.ts'
+import type { HostNames, StartOptions } from '../../definition/programs.ts'
+import { runProbe, SERVICE_PROBE } from '../probe.ts'
+import { observeRequests } from '../requests/observe-requests.ts'
+import { routeOf } from '../routes.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { ServiceTraffic } from '../traffic/service-traffic.ts'
+import { SentWrites } from '../../databases/postgres/sent-writes.ts'
+import { POSTGRES_PORT } from '../../databases/postgres/server.ts'
+import { POSTGRES_SEEDS } from '../../databases/postgres-host.ts'
+import { STORE_TRIALS } from '../../databases/store-host.ts'
+import type { StoreName } from '../../definition/stores.ts'
+import { TRIAL_FEEDS, type TrialFeeds } from '../../definition/feeds/trial-feeds.ts'
+import type { Subscriber } from '../../../kafka/wire/tap/tap.ts'
+import { SQLITE_DATABASES } from '../../databases/sqlite-databases.ts'
+import type { SqliteStart } from '../../databases/sqlite-start.ts'
+import { sqliteErrors } from '../../databases/sqlite-errors.ts'
+import { DELAYED_CALLS } from '../dependencies/delayed-calls.ts'
+import { DEPENDENCIES } from '../dependencies/dependencies.ts'
+import { brokerErrors } from '../traffic/broker-errors.ts'
+import { followCalls } from './follow-calls.ts'
+import type { Address, ByteTap, ServiceProcess, ServiceRuntime, Surroundings } from '../runtime.ts'
+import { noteSqliteRefusals, noteSqliteWrites } from '../../databases/written-rows.ts'
+import type { ProcessPoints } from '../injection/process-points.ts'
+import type { Expectations } from '../traffic/expectations.ts'
+import { unsupportedVersionText } from '../../../kafka/wire/unsupported-version.ts'
+import { SERVICE_WATCH } from '../watch.ts'
+import { withoutFillers } from '../traffic/without-fillers.ts'
+import { hasGaps, SERIAL_INPUT } from '../../verdict/baseline/reference-runs.ts'
+import { addedLatency } from './added-latency.ts'
+import { noteUncommittedReads } from '../traffic/unplanned-aborts.ts'
+import { OPERATION_PROGRESS } from '../../../../workloads/user/operations/progress.ts'
+import type { ModuleClient } from '../operations/module-client.ts'
+
+const GRACE_MS = 10_000
+const LOOK_EVERY_MS = 500
+
+export interface ServiceProgram extends StartOptions {
+  readonly name: string
+  /** The folder of the definition. Reports name files relative to it. */
+  readonly root: string
+  readonly hosts: HostNames
+  readonly gracePeriodMs: number | undefined
+  /** The hosts that send input or change topics. The service keeps running while one of them is busy. */
+  readonly feeders: readonly string[]
+  /** Topics that the trial fills. */
+  readonly reads: ReadonlySet<string>
+  readonly stores: readonly StoreName[]
+  readonly sqlite: SqliteStart | undefined
+  /** The `latency` that the definition states, or 0. */
+  readonly latencyBoundMs: number
+  readonly expected: Expectations
+  /** Undefined if the run does not use injection points. */
+  readonly points: ProcessPoints | undefined
+  /** Only of a program that performs generated operations. */
+  readonly client: ModuleClient | undefined
+  /** Nothing but the history of generated operations is checked, so no further work is awaited. */
+  readonly endsWithOperations: boolean
+  /** Is called when the services are done, and returns true if they are to get further input. */
+  awaitsInput(): boolean
+}
+
+/** A service may create its tables when it starts. Their seeded rows are then inserted before it gets a record. */
+const seeding = ({ outside }: ClientContext, surroundings: TrialFeeds): Subscriber<undefined> => ({
+  read({ onResponse }) {
+    const seeds = POSTGRES_SEEDS.in(outside)
+    const stores = [...STORE_TRIALS.in(outside).values()].filter(store => store.awaitsSeeds && !store.wasLate)
+    if ((seeds === undefined || seeds.isInserted) && stores.length === 0) return
+    onResponse(({ fetched }) => {
+      if (!fetched.some(({ data }) => (data.records?.length ?? 0) > 0)) return
+      for (const store of stores) {
+        store.insertSeeds(true)
+        store.wasLate ||= store.awaitsSeeds
+      }
+      if (seeds === undefined || seeds.wasLate) return
+      surroundings.guarded(() => seeds.insert(true))
+      seeds.wasLate = !seeds.isInserted
+    })
+  },
+})
+
+function dependencySubscribers(context: ClientContext): readonly Subscriber[] {
+  const { env, facts, outside } = context
+  const dependencies = DEPENDENCIES.of(outside)
+  return [
+    dependencies.follow(env),
+    brokerErrors(env, dependencies),
+    withoutFillers(facts, hasGaps(SERIAL_INPUT.in(outside)?.steps)),
+    noteUncommittedReads(context),
+  ]
+}
+
+function awaitQueues({ lateWork }: ServiceTraffic, { outside }: ClientContext): void {
+  if (lateWork !== undefined)
+    lateWork.isQueued = () => [...STORE_TRIALS.in(outside).values()].some(store => store.hasUnfinishedWork)
+}
+
+function hasFailedStore({ outside }: ClientContext): boolean {
+  return [...STORE_TRIALS.in(outside).values()].some(({ host }) => host.failure)
+}
+
+function noteUnsupported({ outside }: ClientContext, sentence: string): void {
+  SERVICE_ACTIVITY.of(outside).unsupported ??= sentence
+  // `trial init` explains a failed try by the last error in this log.
+  SERVICE_WATCH.in(outside)?.log.push(`Error: ${sentence}`)
+}
+
+export function* runService(runtime: ServiceRuntime, context: ClientContext, program: ServiceProgram): Task<void> {
+  const { env, edge, spec, stop, outside } = context
+  const traffic = ServiceTraffic.of(context, () => env.now(), program.expected)
+  const activity = SERVICE_ACTIVITY.of(outside)
+  /** Ends the process at a livelock, which would otherwise use minutes of real time until the faults are over. */
+  const endAtLivelock = (): void => {
+    if (traffic.livelock === undefined) return
+    activity.concludes(env.now())
+    env.timer(0, () => env.halt('shutdown'))
+  }
+  if (traffic.livelock !== undefined) return
+  awaitQueues(traffic, context)
+  activity.starts(env.node, program.name, env.now())
+  const surroundings = TRIAL_FEEDS.in(outside)!
+  const observed = observeService(runtime, context, program.root, traffic.account.readerOf(env, program.name))
+  const subscribers = [seeding(context, surroundings), ...dependencySubscribers(context), { read: endAtLivelock }]
+  const calls = followCalls(context, program, traffic, observed.line)
+  const requests = observeRequests(runtime, context, program, id => program.points?.requested(id))
+  const brokers = spec.config.bootstrapServers ?? []
+  const termination = new Termination(runtime, context, program)
+  const process = runtime.start(
+    {
+      ...observed.watched,
+      ...requests,
+      rewriterOf: SERVICE_PROBE.in(outside)?.rewriterOf,
+      loaded: program.client?.open,
+      env,
+      trial: outside,
+      touched: drained => edge.touched(drained),
+      hold: work => edge.hold(work),
+      route: (name, port) =>
+        surroundings.serves(name, port)
+          ? undefined
+          : routeOf(name, port, { node: env.node, programs: program.hosts, brokers, stores: program.stores }),
+      hasOldVersions: context.metadata === 'zookeeper',
+      followBroker: (host, port) =>
+        port === BROKER_PORT && brokers.includes(host)
+          ? observed.follow(host, traffic.follow(program.name, env, host).subscribe(undefined, ...subscribers))
+          : undefined,
+      delaysOf: (name, target) => addedLatency(context, traffic, { name, target }, program.latencyBoundMs),
+      gate: address => program.points?.gate(address),
+      followBytes: address => withStatements(observed.followBytes(address), address, traffic),
+      followSqlite: sqliteFollower(context, program, traffic, observed),
+      wrote: line => {
+        activity.writes(env.node, line, program.root, env.now())
+        if (showsAbortMarker(line)) traffic.failsAtAbortMarker(program.name)
+        if (showsTimeout(line) && traffic.isJoining(env)) traffic.saw(program.name, 'join timed out')
+        observed.wrote(line)
+      },
+      stopped: termination.stopped,
+      crashed: (...how) => noteCrash(context, ...how),
+      refused: sentence => void (activity.refusal ??= sentence),
+      sentUnsupported: request => noteUnsupported(context, unsupportedVersionText(program.name, request)),
+      ...calls.surroundings,
+      followAccepted: connection => requests.followAccepted?.(connection) ?? calls.followAccepted(connection),
+    },
+    program,
+  )
+  termination.expect(process)
+  program.sqlite?.provide(process, env.disk, outside)
+  yield* runProbe({ env, outside, enter: process.enter })
+  yield* stop.wait()
+  yield* stopWhenDone(process, context, program, traffic)
+}
+
+function* stopWhenDone(
+  process: ServiceProcess,
+  context: ClientContext,
+  program: ServiceProgram,
+  traffic: ServiceTraffic,
+): Task<void> {
+  const { env, settleUs, outside, isBusy, orchestrator } = context
+  const activity = SERVICE_ACTIVITY.of(outside)
+  if (program.endsWithOperations) traffic.finishes()
+  const mustGoOn = (): boolean =>
+    program.feeders.some(isBusy) || orchestrator.inDeploy.length > 0 || !OPERATION_PROGRESS.in(outside).isDone
+  const mayResume = (): boolean => activity.isRecovering(env.now()) || DELAYED_CALLS.in(outside).areAwaited
+  const isLost = (): boolean => traffic.livelock !== undefined || hasFailedStore(context)
+  while (!isLost() && (mustGoOn() || !traffic.isDone(program.reads, settleUs, mayResume()) || program.awaitsInput()))
+    yield* env.sleep(msToUs(LOOK_EVERY_MS)).wait()
+  activity.concludes(env.now())
+  process.stop('SIGTERM')
+  yield* env.sleep(msToUs(program.gracePeriodMs ?? GRACE_MS)).wait()
+  env.halt('shutdown')
+}
+
+const withStatements = (tap: ByteTap | undefined, { port }: Address, { lateWork }: ServiceTraffic) =>
+  port === POSTGRES_PORT ? (lateWork?.followStatements(tap, new SentWrites()) ?? tap) : tap
+
+function sqliteFollower(
+  { env, outside }: ClientContext,
+  program: ServiceProgram,
+  traffic: ServiceTraffic,
+  observed: ReturnType<typeof observeService>,
+): NonNullable<Surroundings['followSqlite']> {
+  return ({ path, storage }) => {
+    const { name, folder } = program
+    const opened = (file: string): void =>
+      SQLITE_DATABASES.of(outside).add({
+        program: name,
+        host: env.node,
+        file: pathBelow(folder, file),
+        path: file,
+        storage,
+      })
+    if (path !== undefined) opened(path)
+    return {
+      attached: opened,
+      fails: sqliteErrors(env, DEPENDENCIES.of(outside), (...write) => program.points?.writesToSqlite(...write)),
+      refused: noteSqliteRefusals(env, outside),
+      runs: noteSqliteWrites(env, outside, observed.followSqlite()),
+      wrote(phase) {
+        traffic.works()
+        env.observe({ kind: 'database-commit', phase, client: env.node })
+      },
+    }
+  }
+}

@@ -1,0 +1,238 @@
+/**
+ * Makes and caches the baseline and the reference runs of a simulated service. These are the runs without faults with
+ * which the verdict compares a trial. Each is a separate simulation.
+ */
+import { lateTopicsOf } from '../../definition/feeds/options.ts'
+import type { ControlRuns, FinishedRun } from '../../../../workloads/contract.ts'
+import { type Micros, msToUs } from '../../../base/time.ts'
+import { commitOrder, idsOf, repeatedOrder } from '../../verdict/baseline/commit-order.ts'
+import {
+  longestDelayOf,
+  type ReferencePace,
+  type ReferenceRuns,
+  SERIAL_INPUT,
+  type SerialInput,
+  timingOf,
+} from '../../verdict/baseline/reference-runs.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import type { RunObservation } from '../../verdict/observation/observation.ts'
+import { observeRun } from '../../verdict/observation/observe-run.ts'
+import { CALLER_HOST } from '../requests/sent-requests.ts'
+import { WAITS_LONG } from '../traffic/expectations.ts'
+import { IS_INPUT_SENT, type ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { type StepPoint, type SurveyedPoints, withViews } from '../../../config/injection-point.ts'
+import { type HideSecrets, POINT_SURVEY, PointSurvey } from '../../../../workloads/injection/point-survey.ts'
+import { endpointsOf, withEndpoint } from '../injection/call-names.ts'
+import { loadOf } from './baseline-load.ts'
+import { RUN_COVERAGE, RunCoverage } from '../coverage/run-coverage.ts'
+import { closedGuards } from '../coverage/closed-guards.ts'
+import { KnownWrites } from '../coverage/known-writes.ts'
+import { COMPARISON } from '../../verdict/comparison.ts'
+import type { CheckResult } from '../../../../checkers/contract.ts'
+import type { InputOperation } from '../../../config/input.ts'
+import { withAims } from '../injection/aimed-input.ts'
+import { withFailureResponses } from '../../definition/failure-responses.ts'
+import { FIRST_ID } from '../../side-effects.ts'
+
+/** The cache is limited by steps, because the runs that trials share are small, and must outlast many others. */
+const MAX_RECENT_STEPS = 5_000
+/** A run takes about as much memory as this many steps, even if it has none. */
+const STEPS_PER_RUN = 15
+const MIN_RECENT_RUNS = 16
+const MIN_BASELINE_STEPS = 60
+/** A campaign may try many variants to find those that the service accepts, and each changes just one thing. */
+export const SHORT_BASELINE_STEPS = 30
+const BASELINE_STEPS_PER_FEED = 10
+/** The repeated baseline begins in another second, and lasts beyond the end of a window of one minute. */
+const REPEATED = { fromUs: msToUs(7_300), lastsUs: msToUs(75_000) }
+/** A write later than this after the delivery may be the work of a timer, which the last step must wait for. */
+const PROMPT_US = msToUs(100)
+
+/** A short reference run waits at least this long for late work. Beyond the maximum, it waits as any other run does. */
+const IDLE_US = { min: msToUs(3_000), max: msToUs(20_000) }
+
+const PATIENT: SerialInput = {
+  steps: undefined,
+  stepUs: msToUs(250),
+  commitUs: msToUs(2_000),
+  quietUs: msToUs(10),
+  followsRows: false,
+  skipsGeneratedKeys: false,
+  endsAt: 0,
+  stopsAtOnce: false,
+}
+
+export class SimulatedReferences {
+  private readonly definition: ResolvedService
+  /** These runs depend on the definition alone, so every worker and every replay gets the same ones. */
+  private readonly shared: Partial<Record<'baseline' | 'repeated' | 'idle', RunObservation>> = {}
+  /**
+   * Caches recent serial runs, because experiments share their input, and the report of a failure repeats its trial.
+   */
+  private readonly recent = new Map<string, RunObservation>()
+  private coverage: RunCoverage | undefined = undefined
+  private survey: PointSurvey | undefined = undefined
+
+  /** The feeds that the service loads at its start. The first baseline shows them, and each later run fills them. */
+  loadedFeeds: readonly string[] = []
+
+  private readonly minSteps: number
+
+  constructor(definition: ResolvedService, minSteps = MIN_BASELINE_STEPS) {
+    this.minSteps = minSteps
+    this.definition = definition
+  }
+
+  /** Returns the injection points that the baseline has shown, so they cost no extra run. */
+  async injectionPoints(runs: ControlRuns, hide: HideSecrets, folder: string): Promise<SurveyedPoints> {
+    const baseline = await this.baseline(runs)
+    const namerOf = (calls: readonly string[]) => {
+      const endpoints = endpointsOf(calls)
+      return (name: string) => withEndpoint(name, endpoints)
+    }
+    const bySteps = new Map<InputOperation, StepPoint[]>()
+    const { points: surveyed, commitsByTimer } = this.survey!.result(hide, namerOf, bySteps)
+    const points = withFailureResponses(surveyed, this.definition, ({ name, scope }) => {
+      // A surveyed point lacks its scope if the host is a secret.
+      const origin = scope ?? [...bySteps.values()].flat().find(point => point.name === name)?.scope
+      return baseline.outsideOrigins?.find(outside => outside === origin)
+    })
+    return {
+      ...withAims(this.definition, this.definition.api ? withViews(points) : points, bySteps),
+      commitsByTimer,
+      guards: closedGuards(this.coverage!, folder, hide),
+      load: loadOf(baseline),
+      tokenLifetimesMs: baseline.tokenLifetimesMs,
+    }
+  }
+
+  /**
+   * Counts the covered code. A trial that was not compared ignores the baseline, which only some workers would have.
+   */
+  codeCounts(outside: ReadonlyOutside, folder: string): Pick<CheckResult, 'code'> {
+    const code = new KnownWrites(COMPARISON.in(outside) && this.coverage).countsOf(RUN_COVERAGE.in(outside), folder)
+    return code === undefined ? {} : { code }
+  }
+
+  of(trial: RunObservation, runs: ControlRuns): ReferenceRuns {
+    const { definition, shared, recent } = this
+    const observed = async (run: Promise<FinishedRun>) => observeRun(definition, await run)
+    const serial = (input: 'baseline' | 'trial', changes: Partial<SerialInput>) => this.serial(runs, input, changes)
+    const cached: typeof serial = async (input, changes) => {
+      const key = JSON.stringify([input === 'trial' && runs.inputKey(), changes])
+      const run = recent.get(key) ?? (await serial(input, changes))
+      recent.delete(key)
+      recent.set(key, run)
+      while (recent.size > MIN_RECENT_RUNS && sizeOf(recent) > MAX_RECENT_STEPS)
+        recent.delete(recent.keys().next().value!)
+      return run
+    }
+    const baseline = () => this.baseline(runs)
+    return {
+      baseline,
+      plannedIds: runs.plannedOrder?.map(id => FIRST_ID + id),
+      async repeatedBaseline() {
+        const first = await baseline()
+        const gapUs = Math.ceil(REPEATED.lastsUs / Math.max(1, first.intervals.length - 1))
+        const steps = repeatedOrder(first, REPEATED.fromUs, gapUs)
+        return (shared.repeated ??= await serial('baseline', { steps, skipsGeneratedKeys: true }))
+      },
+      async serial(order, pace, move) {
+        if (order.length === 0 && pace === 'patient') return (shared.idle ??= await serial('baseline', { steps: [] }))
+        const steps = pace === 'as-trial' ? order : order.map(step => ({ ...step, at: 0 }))
+        const idleUs = pace === 'quick' && runs.hasShortReferences ? idleTimeOf(await baseline()) : undefined
+        return cached('trial', { steps, move, idleUs, ...settingsOf(pace, await baseline(), trial) })
+      },
+      control: (whole, steps, endsAt) => cached(whole === shared.baseline ? 'baseline' : 'trial', { steps, endsAt }),
+      longer: () => observed(runs.again(WAITS_LONG.given(true))),
+      withoutFaults: () => observed(runs.withoutFaults()),
+    }
+  }
+
+  /** Runs the trial's input serially twice, with different timing. No cache is used, since the caller wants traces. */
+  async repeat({ steps, writes, endedAt }: RunObservation, runs: ControlRuns): Promise<void> {
+    const written = new Set(writes.flatMap(idsOf))
+    const taken = steps.filter(({ id, record, isAcknowledged }) => record || isAcknowledged || written.has(id))
+    const order = commitOrder(taken, writes)
+    await this.serial(runs, 'trial', { steps: order.map(step => ({ ...step, at: 0 })) })
+    await this.serial(runs, 'trial', { steps: order, skipsGeneratedKeys: true, endsAt: endedAt })
+  }
+
+  private get operations(): number {
+    const { records, feeds } = this.definition
+    return records?.[1] ?? Math.max(this.minSteps, BASELINE_STEPS_PER_FEED * feeds.length)
+  }
+
+  get knownBaseline(): RunObservation | undefined {
+    return this.shared.baseline
+  }
+
+  async baseline(runs: ControlRuns): Promise<RunObservation> {
+    if (this.shared.baseline !== undefined) return this.shared.baseline
+    const survey = new PointSurvey()
+    const coverage = new RunCoverage(true)
+    const given = new Map([...POINT_SURVEY.given(survey), ...RUN_COVERAGE.given(coverage)])
+    const run = await this.serial(runs, 'baseline', { followsRows: true }, given)
+    const loaded = this.loadableFeeds.filter(name => run.leftTopics?.includes(name) && !this.loadedFeeds.includes(name))
+    if (loaded.length > 0) {
+      this.loadedFeeds = [...this.loadedFeeds, ...loaded]
+      return this.baseline(runs)
+    }
+    this.survey = survey
+    this.coverage = coverage
+    return (this.shared.baseline = run)
+  }
+
+  async findLoadedFeeds(runs: ControlRuns): Promise<void> {
+    if (this.loadableFeeds.length > 0) await this.baseline(runs)
+  }
+
+  private get loadableFeeds(): readonly string[] {
+    const late = lateTopicsOf(this.definition)
+    return this.definition.feeds.flatMap(({ name, checked }) => (checked === false && !late.includes(name) ? name : []))
+  }
+
+  /** A baseline with few steps, which only shows whether the service accepts its input. */
+  briefBaseline(runs: ControlRuns, steps: number): Promise<RunObservation> {
+    return this.serial(runs, 'baseline', { followsRows: true }, new Map(), steps)
+  }
+
+  private async serial(
+    runs: ControlRuns,
+    input: 'baseline' | 'trial',
+    changes: Partial<SerialInput>,
+    more: ReadonlyOutside = new Map(),
+    operations = this.operations,
+  ): Promise<RunObservation> {
+    const { definition } = this
+    const given = { ...PATIENT, ...changes }
+    const lastsUs = Math.max(given.endsAt, given.steps?.at(-1)?.at ?? 0)
+    const variant = (input === 'trial' ? 2 : 0) + (given.skipsGeneratedKeys ? 1 : 0)
+    const outside = new Map([...SERIAL_INPUT.given(given), ...IS_INPUT_SENT.given(false), ...more])
+    const options = { operations, input, sender: CALLER_HOST, variant, lastsUs, move: given.move }
+    return observeRun(definition, await runs.serial(options, outside))
+  }
+}
+
+const sizeOf = (runs: ReadonlyMap<string, RunObservation>): number =>
+  [...runs.values()].reduce((sum, { steps }) => sum + STEPS_PER_RUN + steps.length, 0)
+
+/** The baseline has waited for a minute, and so has shown how late the work of the service can come. */
+function idleTimeOf(baseline: RunObservation): Micros | undefined {
+  const us = IDLE_US.min + 2 * longestDelayOf(baseline)
+  return us < IDLE_US.max ? us : undefined
+}
+
+function settingsOf(pace: ReferencePace, baseline: RunObservation, trial: RunObservation): Partial<SerialInput> {
+  const { stepUs, hasLateWork } = timingOf(baseline)
+  switch (pace) {
+    case 'patient':
+      return {}
+    case 'at-once':
+      return { stepUs: undefined }
+    case 'as-trial':
+      return { followsRows: true, skipsGeneratedKeys: true, endsAt: trial.endedAt }
+    case 'quick':
+      return { stepUs, commitUs: PROMPT_US, stopsAtOnce: !hasLateWork && stepUs < PROMPT_US }
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * Lists the inputs (steps) of a finished run for the checks. For each record it finds the offset in Kafka and the times
+ * of delivery, and for each HTTP request the response. It also marks the inputs that a service need not process.
+ */
+import type { RunToCheck } from '../../../../workloads/contract.ts'
+import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { DRAINED_LOG, type FinishedTrial } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { partitionName } from '../../../base/names/partition-name.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { BROKEN_IDS } from '../../definition/feeds/broken-records.ts'
+import { isFiltered } from '../../definition/feeds/filtered.ts'
+import { TRIAL_FEEDS } from '../../definition/feeds/trial-feeds.ts'
+import { OPERATIONS } from '../../hosting/operation-log.ts'
+import { isAccepted, routeNames } from '../../hosting/requests/http-messages.ts'
+import { REPEATED_REQUESTS, SENT_REQUESTS } from '../../hosting/requests/sent-requests.ts'
+import { FIRST_ID, idsIn } from '../../side-effects.ts'
+import type { ObservedStep } from './observation.ts'
+import { EXPIRED_INPUT } from '../../../../workloads/user/expired-records.ts'
+import { REPEATED_EVENTS } from '../../../../workloads/clients/repeated-events.ts'
+import { FIRST_FINAL_ID } from '../../hosting/api/service-api.ts'
+import type { SeededDefinition } from '../../definition/feeds/seeds.ts'
+import { loadedSamplesOf } from '../../definition/feeds/samples/sampled-input.ts'
+import type { FedTopicDefinition } from '../../definition/feeds/definition.ts'
+
+/** Offsets by `topic-partition`. */
+type Offsets = ReadonlyMap<string, number>
+type Log = FinishedTrial['log']
+
+/** Where the services began to read, and where they stopped. */
+export interface ReadPositions {
+  /** The first offsets that any program asked for. */
+  readonly beginnings: Offsets
+  /** The first offsets of the program that began furthest into each partition. */
+  readonly latestBeginnings: Offsets
+  /** Where groups without a committed offset began. */
+  readonly resets: Offsets
+  /** The committed offsets of services that are stuck. */
+  readonly stuckAt: Offsets | undefined
+}
+
+export function observeSteps(
+  definition: ResolvedService & SeededDefinition,
+  run: RunToCheck,
+  positions: ReadPositions,
+): readonly ObservedStep[] {
+  const { outside } = run
+  const log = DRAINED_LOG.in(outside).records
+  const feeds = TRIAL_FEEDS.in(outside)
+  const unchecked = new Set([...BROKEN_IDS.in(outside), ...(feeds?.uncheckedSteps ?? [])])
+  const before = (offsets: Offsets) => idsBefore(offsets, log, id => feeds?.origins.get(id)?.follows !== undefined)
+  const byAll = before(positions.beginnings)
+  const bySome = before(positions.latestBeginnings)
+  const steps = [
+    ...recordSteps(definition, run, log, positions),
+    ...requestSteps(definition, run, before(positions.resets)),
+  ]
+  const all = steps.map((step): ObservedStep => ({
+    ...step,
+    ...(feeds?.origins.get(step.id) ?? definition.originOf?.(step.source, step.id)),
+    kind: step.request === undefined ? feeds?.stepKinds.get(step.id) : undefined,
+    checks: unchecked.has(step.id) ? 'none' : step.checks,
+    ...(feeds?.largeSteps.has(step.id) && { isLarge: true }),
+    repeatedBy: repeaterOf(step, outside),
+    missedBy: byAll.has(step.id) ? 'all' : bySome.has(step.id) ? 'some' : undefined,
+  }))
+  return all.map(step => ({
+    ...step,
+    ...(step.isUnnamed && { missedBy: missedByOffset(step, positions) }),
+    ...(definition.feeds.some(feed => feed.name === step.source && isFiltered(feed, step)) && { mayBeFiltered: true }),
+  }))
+}
+
+function missedByOffset({ record }: ObservedStep, positions: ReadPositions): ObservedStep['missedBy'] {
+  const isBefore = (offsets: Offsets): boolean =>
+    record !== undefined && record.offset < (offsets.get(partitionName(record.topic, record.partition)) ?? 0)
+  return isBefore(positions.beginnings) ? 'all' : isBefore(positions.latestBeginnings) ? 'some' : undefined
+}
+
+function repeaterOf({ id, record, deliveries }: ObservedStep, outside: ReadonlyOutside): ObservedStep['repeatedBy'] {
+  if (record === undefined)
+    return [...REPEATED_REQUESTS.in(outside).values()].some(one => one.id === id) ? 'caller' : undefined
+  if (REPEATED_EVENTS.in(outside).hasCopy(id - FIRST_ID)) return 'upstream'
+  const rewoundAt = OPERATIONS.in(outside).rewoundAt.get(partitionName(record.topic, record.partition)) ?? Infinity
+  return deliveries.some(time => time > rewoundAt) ? 'operator' : undefined
+}
+
+function recordSteps(
+  { feeds }: ResolvedService,
+  { history, facts, outside }: RunToCheck,
+  log: Log,
+  { resets, stuckAt }: ReadPositions,
+): readonly ObservedStep[] {
+  const sent = new Map<number, string>()
+  const acknowledged = new Set<number>()
+  const aborted = new Set<unknown>()
+  for (const { type, f, value, error } of history) {
+    if (f !== 'send') continue
+    for (const [, topic, id] of value as readonly (readonly [string, string, number | readonly [number, number]])[]) {
+      if (error === 'TRANSACTION_ABORTED') aborted.add(id)
+      if (typeof id === 'number') sent.set(FIRST_ID + id, topic)
+      else if (type === 'ok') acknowledged.add(FIRST_ID + id[1])
+    }
+  }
+  // A fault may abort an input transaction, but a service must skip aborted records only under `abortedRecords`.
+  const mayReadAborted = facts.usesTransactions && facts.conditions.abortedRecords === undefined
+  const logged = loggedInput(log, new Set(feeds.map(({ name }) => name)))
+  return [...new Set([...logged.keys(), ...sent.keys()])].map((id): ObservedStep => {
+    const { record, key, headers, timestamp } = logged.get(id) ?? {}
+    const source = record?.topic ?? sent.get(id)!
+    const feed: Partial<FedTopicDefinition> = feeds.find(({ name }) => name === source) ?? {}
+    const { checked = true, times = {} } = feed
+    const step = {
+      id,
+      source,
+      isAcknowledged: acknowledged.has(id),
+      ...(aborted.has(id - FIRST_ID) && { isAborted: true }),
+      checks: checked ? 'all' : 'repeats',
+      times,
+      sample: loadedSamplesOf(feed)?.sampleOf(id).number,
+    } as const
+    if (record === undefined)
+      return { ...step, deliveries: [], checks: mayReadAborted && !step.isAcknowledged ? 'none' : step.checks }
+    const partition = partitionName(record.topic, record.partition)
+    const deliveries = OPERATIONS.in(outside).deliveriesOf(partition, record.offset)
+    // A group whose offsets have expired begins after the records that it had handled, but has not skipped them.
+    const isDone =
+      deliveries.length > 0 && record.offset <= (EXPIRED_INPUT.in(outside).get(partition)?.at(-1)?.offset ?? -1)
+    return {
+      ...step,
+      record,
+      key,
+      headers,
+      timestamp,
+      deliveries,
+      committedAt: OPERATIONS.in(outside).committedAt(partition, record.offset),
+      resetTo: !isDone && record.offset < (resets.get(partition) ?? 0) ? resets.get(partition) : undefined,
+      isWaiting: stuckAt !== undefined && record.offset >= (stuckAt.get(partition) ?? 0),
+    }
+  })
+}
+
+/** @param resets by id, the offset to which a group was reset past a record that one service wrote for another */
+function requestSteps(
+  { requests = [], api }: ResolvedService,
+  { history, outside }: RunToCheck,
+  resets: ReadonlyMap<number, number>,
+): readonly ObservedStep[] {
+  const routes = routeNames(requests)
+  const invoked = history.filter(({ type, f }) => type === 'invoke' && f === 'request')
+  const sentAt = new Map(invoked.map(({ value, time }) => [(value as readonly [string, number])[1], time]))
+  const planned = [...SENT_REQUESTS.in(outside).values()].filter(({ id }) => id < FIRST_FINAL_ID)
+  return planned.map(request => {
+    const { id, route, key, response } = request
+    const { checked = true, times = {} } = (key === undefined && requests[routes.indexOf(route)]) || {}
+    return {
+      id,
+      source: route,
+      request,
+      isAcknowledged: isAccepted(response?.status),
+      checks: checked && api?.operations[route] === undefined ? 'all' : 'none',
+      times,
+      deliveries: [sentAt.get(id) ?? 0],
+      resetTo: resets.get(id),
+    }
+  })
+}
+
+function loggedInput(log: Log, fed: ReadonlySet<string>) {
+  const records = new Map<number, Pick<ObservedStep, 'record' | 'key' | 'headers' | 'timestamp'>>()
+  for (const [name, content] of Object.entries(log)) {
+    const dash = name.lastIndexOf('-')
+    const topic = name.slice(0, dash)
+    const partition = Number(name.slice(dash + 1))
+    for (const { id, offset, key, value = null, headers, record } of fed.has(topic) ? content : [])
+      if (typeof id === 'number' && !records.has(FIRST_ID + id))
+        records.set(FIRST_ID + id, {
+          record: { topic, partition, offset, value },
+          key,
+          headers,
+          timestamp: record?.timestamp,
+        })
+  }
+  return records
+}
+
+/**
+ * Maps each id in a record before these offsets to the offset. The record may be input, or written by a service.
+ * @param isLaterStep tells the records that may also contain the id of an earlier step of their entity
+ */
+function idsBefore(offsets: Offsets, log: Log, isLaterStep: (id: number) => boolean): ReadonlyMap<number, number> {
+  const ids = new Map<number, number>()
+  for (const [partition, first] of offsets)
+    for (const { id: sent, offset, key, value, headers = {} } of log[partition] ?? []) {
+      const own = typeof sent === 'number' && isLaterStep(FIRST_ID + sent) ? [FIRST_ID + sent] : undefined
+      if (offset < first)
+        for (const id of own ?? idsIn([key, value, ...Object.values(headers)].join(' '))) ids.set(id, first)
+    }
+  return ids
+}

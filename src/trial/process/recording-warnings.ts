@@ -1,0 +1,38 @@
+/**
+ * Finds warnings for the user in the recording of a run of real processes, whatever its verdict is: features that the
+ * trial does not support, and secrets that the recording contains.
+ */
+import { distinctiveCredentialsIn } from '../../base/secrets/credentials.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { NO_HTTP2 } from '../../service/hosting/process/calls.ts'
+import type { RecordedEvent } from '../../service/hosting/process/events.ts'
+import { projectSecrets } from '../../service/hosting/secrets/project-secrets.ts'
+import type { CommandService } from '../../service/hosting/workload/command-workload.ts'
+
+const eventsOf = ({ served }: Plan): readonly RecordedEvent[] =>
+  [...served!.inputs].flatMap(input => (input[1] === 'service' ? [input[3] as RecordedEvent] : []))
+
+/** Lists the unsupported features that the processes have used, such as HTTP/2. Later output may hide those lines. */
+export const harnessLimitsHit = (plan: Plan): readonly string[] =>
+  eventsOf(plan).some(event => event.kind === 'line' && event.text === NO_HTTP2) ? [NO_HTTP2] : []
+
+/**
+ * Warns of secrets in Kafka records and database statements. Those stay unmasked, since the service reads them back.
+ */
+export function secretsInData(plan: Plan, service: Pick<CommandService, 'definition' | 'folder'>): readonly string[] {
+  const { settings, ofSamples } = projectSecrets(service.definition, service.folder)
+  const data = Buffer.concat(
+    eventsOf(plan).flatMap(event => (event.kind === 'data' ? Buffer.from(event.bytes, 'base64') : [])),
+  )
+  const sent = [
+    ...settings.flatMap(({ name, value }) => distinctiveCredentialsIn(name, value).map(one => [name, one] as const)),
+    ...ofSamples,
+    ...eventsOf(plan).flatMap(({ credentials = [] }) => credentials),
+  ].filter(([, credential]) => data.includes(credential))
+  if (sent.length === 0) return []
+  const names = [...new Set(sent.map(([name]) => name))].join(', ')
+  return [
+    `the service has sent the secret of ${names} to Kafka or a database, ` +
+      'so the recording in the run folder holds it. Share only the report, or put a dummy into `env` or the sample',
+  ]
+}

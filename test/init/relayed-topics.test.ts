@@ -1,0 +1,44 @@
+/** Tests which orders of statements and sends `trial init` takes for the relay of an outbox. */
+import { expect, it } from 'vitest'
+import { relayedTopics } from '../../src/init/relayed-topics.ts'
+import { OPERATIONS } from '../../src/service/hosting/operation-log.ts'
+import { ROW_WRITES } from '../../src/service/hosting/row-writes.ts'
+import { FIRST_ID, idsIn } from '../../src/service/side-effects.ts'
+import { classifyStatement } from '../../src/base/sql/classify.ts'
+
+const SQL: Readonly<Record<string, string>> = {
+  store: `INSERT INTO events VALUES (${FIRST_ID})`,
+  poll: 'SELECT * FROM events WHERE NOT sent',
+  lookup: `SELECT * FROM events WHERE id = ${FIRST_ID}`,
+  mark: 'UPDATE events SET sent = true WHERE serial = 1',
+  delete: 'DELETE FROM events WHERE serial = 1',
+}
+
+it.each([
+  ['store poll send mark poll', true],
+  ['store poll send delete poll', true],
+  ['poll store poll send mark', true],
+  ['store send mark poll', false],
+  ['store lookup send mark poll', false],
+  ['store poll send mark', false],
+  ['store poll send poll', false],
+  ['poll send store mark poll', false],
+  ['store poll sendWithoutId mark poll', true],
+  ['store poll sendWithoutId mark poll store sendWithoutId mark poll', false],
+])('%s is a relay: %s', (events, isRelay) => {
+  const outside = new Map()
+  const rows = ROW_WRITES.of(outside)
+  const { writes } = OPERATIONS.of(outside)
+  for (const [time, event] of events.split(' ').entries()) {
+    const sql = SQL[event]
+    const ids = new Set(event === 'send' ? [FIRST_ID] : [])
+    if (sql === undefined) writes.push({ sink: 'topic out', ids, hasChanged: true, time })
+    else {
+      const statement = classifyStatement(sql, 'postgres')
+      rows.ran(outside, { statement, ids: () => idsIn(sql), error: undefined, hasChanged: true }, time)
+      rows.end(outside, true, time)
+    }
+  }
+  const records = [{ id: FIRST_ID, topic: 'in', sideEffects: [] }]
+  expect(relayedTopics({ outside, records })).toEqual(isRelay ? ['topic out'] : [])
+})
