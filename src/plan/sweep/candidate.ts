@@ -20,7 +20,7 @@ export interface InputBatch {
 }
 
 /** Everything that is needed to run some experiments again. */
-export interface RunCandidate {
+export interface ProcessCandidate {
   readonly experiments: readonly Experiment[]
   readonly instances: number
   readonly conditions?: Conditions | undefined

@@ -11,14 +11,14 @@ import { EXPERIMENT_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
 import { METADATA_MODES } from '../../config/cluster.ts'
 import { operationSchema } from '../plans/plan-schema.ts'
 import { conditionsSchema } from '../../plan/conditions/named-conditions.ts'
-import type { RunCandidate, InputBatch } from '../../plan/sweep/candidate.ts'
+import type { ProcessCandidate, InputBatch } from '../../plan/sweep/candidate.ts'
 import { hasConditions } from '../../config/conditions.ts'
 import { injectedResponseSchema } from '../../base/failure-response.ts'
 import type { AimedFault } from '../../plan/sweep/experiment.ts'
 import { migratedBatch } from '../migrations/token-r2.ts'
 
 /** The content of a token. */
-export interface PinnedFailure extends RunCandidate {
+export interface PinnedFailure extends ProcessCandidate {
   readonly workload: string
   readonly anomaly: string
 }

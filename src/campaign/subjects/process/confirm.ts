@@ -10,7 +10,7 @@ import { hasStoredInput, type WorkloadInput } from '../../../config/input.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { allInputOf, RECORD_ADDING_CONDITIONS } from '../../../trial/process/input-batches.ts'
 import { candidatesOf, halvesOf, hasFaults, suspectedFault } from './shrink-candidates.ts'
-import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
+import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import { INTERRUPTED } from '../../../base/interrupted.ts'
 import {
@@ -73,7 +73,7 @@ export interface ConfirmOptions {
   /** Whether the violation is only a risk, which does not change the verdict and needs to recur just once. */
   readonly isRisk?: boolean
   /** @throws INTERRUPTED at the deadline */
-  run(candidate: RunCandidate, shortcuts: Shortcuts): Promise<ProcessRun>
+  run(candidate: ProcessCandidate, shortcuts: Shortcuts): Promise<ProcessRun>
   /** Receives the failure of each smaller run, at once. */
   onRecurred?(failure: ReportableViolation): Promise<void>
   /** Receives the smallest failure once it has recurred, if further runs follow. Those runs change only its counts. */
@@ -117,7 +117,7 @@ class Confirmation {
   /** Whether a run has ruled out an outbox relay, so that later runs need not wait for one. */
   private hasNoRelay = false
   private readonly firstRun: ProcessRun
-  private readonly candidates: readonly RunCandidate[]
+  private readonly candidates: readonly ProcessCandidate[]
   private readonly options: ConfirmOptions
   /** Whether the finding is about a row that has no single writer, such as a total. */
   private readonly isAboutSharedRow: boolean
@@ -155,7 +155,7 @@ class Confirmation {
       this.smallest = { ...this.smallest, runs: 1 }
   }
 
-  private async run(candidate: RunCandidate, comparison?: Shortcuts['comparison']): Promise<ProcessRun> {
+  private async run(candidate: ProcessCandidate, comparison?: Shortcuts['comparison']): Promise<ProcessRun> {
     const { deadline } = this
     if (Date.now() >= deadline) throw INTERRUPTED
     this.hasNoRelay ||= this.smallest.run.missingRelay === 'ruled-out' && !mayBeRelayed(this.smallest)
@@ -198,7 +198,7 @@ class Confirmation {
     const { loweringDeadline } = this.options
     const failsUntil =
       (end: number) =>
-      async ({ conditions }: Pick<RunCandidate, 'conditions'>) =>
+      async ({ conditions }: Pick<ProcessCandidate, 'conditions'>) =>
         Date.now() < end && this.failsUnder(conditions)
     const fails = failsUntil(Infinity)
     // Each condition is first tried alone, because most stalls need only one, and a stalling run takes very long.
@@ -281,7 +281,7 @@ class Confirmation {
    * Whether the candidate counts as a repetition. One with fewer instances, or with a part of an experiment, may be
    * unable to show the failure.
    */
-  private isRepetition({ instances, experiments }: RunCandidate): boolean {
+  private isRepetition({ instances, experiments }: ProcessCandidate): boolean {
     const { firstRun } = this
     return (
       instances === firstRun.instances && firstRun.finished.some(({ experiment }) => experiments.includes(experiment))
@@ -300,7 +300,7 @@ class Confirmation {
   }
 
   /** Runs the candidates until one shows the same failure, and keeps that one as the smallest run. */
-  private async failsWithOneOf(candidates: readonly RunCandidate[]): Promise<boolean> {
+  private async failsWithOneOf(candidates: readonly ProcessCandidate[]): Promise<boolean> {
     for (const candidate of candidates) {
       const run = await this.run(candidate, this.isPlainLoss ? reusableComparisonOf(this.firstRun) : undefined)
       const finding = this.sameFailureIn(run)
@@ -316,7 +316,7 @@ class Confirmation {
     return false
   }
 
-  private async failsWithInput(input: NonNullable<RunCandidate['input']>): Promise<boolean> {
+  private async failsWithInput(input: NonNullable<ProcessCandidate['input']>): Promise<boolean> {
     if (this.canStop) return false
     const { smallest } = this
     const { experiments } = smallest

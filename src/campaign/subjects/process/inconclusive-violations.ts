@@ -14,11 +14,11 @@ import { hasStoredInput } from '../../../config/input.ts'
 import { isDuplicate } from '../../../trial/duplicates.ts'
 import { allInputOf } from '../../../trial/process/input-batches.ts'
 import { hasFaults } from './shrink-candidates.ts'
-import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
+import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
 import { writersOf } from './run-findings.ts'
 import type { ProcessRun } from '../../../trial/process/run-processes.ts'
 
-export interface Violation extends RunCandidate {
+export interface Violation extends ProcessCandidate {
   readonly run: Pick<ProcessRun, 'plan' | 'relayNotAwaited' | 'crossesWindow'>
   readonly finding: Finding
   /** How many of the repetitions have failed again. */

@@ -5,7 +5,7 @@
  * at every point of a record instead.
  */
 import type { ExperimentResult } from './sweep-results.ts'
-import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
+import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
 import { type InjectionPoint, isOfStart } from '../../../config/injection-point.ts'
 import { recordPointsFor } from '../../../plan/sweep/plan-sweep.ts'
 import { type AimedFault, type Experiment, experimentText, isSameExperiment } from '../../../plan/sweep/experiment.ts'
@@ -20,7 +20,7 @@ export class PinnedExperiments {
 
   /** @param points the injection points of the baseline */
   constructor(
-    { experiments, input }: Pick<RunCandidate, 'experiments' | 'input'>,
+    { experiments, input }: Pick<ProcessCandidate, 'experiments' | 'input'>,
     points: readonly InjectionPoint[],
     warn?: (sentence: string) => void,
   ) {

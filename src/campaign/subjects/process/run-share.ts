@@ -21,7 +21,7 @@ import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts
 import type { Conditions } from '../../../config/conditions.ts'
 import type { Switches } from '../../../config/switches.ts'
 import { wholeRunCandidate } from './shrink-candidates.ts'
-import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
+import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
 import { coded, reworded, type UnknownReason } from '../../../../checkers/verdict.ts'
 
 /** A share is plain data, so that it can be sent to a thread. */
@@ -47,7 +47,7 @@ export interface ShareResult {
   readonly tried: readonly ExperimentResult[]
   readonly result?: TrialResult
   /** The experiments and input that repeat the run of `result`. */
-  readonly candidate?: RunCandidate
+  readonly candidate?: ProcessCandidate
   readonly connections?: Connections
   /** What was wrong with the run. This keeps the sweep from being valid, even if the problem does not recur. */
   readonly unknownReason?: UnknownReason

@@ -9,7 +9,7 @@
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { RowWriter } from '../../../../checkers/sinks.ts'
 import { BASELINE_BATCHES } from '../../../trial/process/input-batches.ts'
-import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
+import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
 import { experimentIndexOf, isSharedRow, writersOf } from './run-findings.ts'
 import type { ProcessRun } from '../../../trial/process/run-processes.ts'
 
@@ -33,9 +33,9 @@ function byEvidence(finished: ProcessRun['finished'], writers: readonly RowWrite
 }
 
 /** Splits the experiments into two candidates. Generated records stay with their experiments. */
-export function halvesOf({ experiments, instances, conditions, input }: RunCandidate): readonly RunCandidate[] {
+export function halvesOf({ experiments, instances, conditions, input }: ProcessCandidate): readonly ProcessCandidate[] {
   const middle = Math.ceil(experiments.length / 2)
-  const part = (from: number, to: number): RunCandidate => ({
+  const part = (from: number, to: number): ProcessCandidate => ({
     instances,
     conditions,
     experiments: experiments.slice(from, to),
@@ -47,7 +47,7 @@ export function halvesOf({ experiments, instances, conditions, input }: RunCandi
 }
 
 /** Returns the candidate that repeats all experiments of a run, with their input. */
-export const wholeRunCandidate = ({ finished, input, instances, plan }: ProcessRun): RunCandidate => ({
+export const wholeRunCandidate = ({ finished, input, instances, plan }: ProcessRun): ProcessCandidate => ({
   experiments: finished.map(({ experiment }) => experiment),
   instances,
   conditions: plan.conditions,
@@ -57,13 +57,13 @@ export const wholeRunCandidate = ({ finished, input, instances, plan }: ProcessR
 })
 
 /** Lists the candidates for a finding, smallest first. The last one is reported if none of them fails again. */
-export function candidatesOf(failedRun: ProcessRun, finding: Finding, shrinks: boolean): readonly RunCandidate[] {
+export function candidatesOf(failedRun: ProcessRun, finding: Finding, shrinks: boolean): readonly ProcessCandidate[] {
   const { finished, input, instances } = failedRun
   const { conditions } = failedRun.plan
   const candidate = (
     indices: readonly number[],
     experiments = indices.map(index => finished[index]!.experiment),
-  ): RunCandidate => ({
+  ): ProcessCandidate => ({
     experiments,
     instances,
     conditions,
@@ -92,7 +92,7 @@ export function candidatesOf(failedRun: ProcessRun, finding: Finding, shrinks: b
   const mainSuspect = suspects.slice(0, 1)
   const { experiment } = finished[mainSuspect[0]!]!
 
-  const withoutFaults: RunCandidate[] = []
+  const withoutFaults: ProcessCandidate[] = []
   if (isInBaseline || (input && !isLocated)) withoutFaults.push(candidate([]))
   // The cause may need no fault: the input values, the conditions, or a race between the instances.
   if (input || conditions || (isUnlocatedRow && instances > 1)) {
@@ -101,7 +101,7 @@ export function candidatesOf(failedRun: ProcessRun, finding: Finding, shrinks: b
     withoutFaults.push(candidate(indices, noFaults))
   }
 
-  const smaller: RunCandidate[] = []
+  const smaller: ProcessCandidate[] = []
   // Without the pause, the records of a variant race only by accident, and such a token would often pass. So the run
   // without faults gets a single instance, which cannot race.
   const pauseWidensRace = failedRun.plan.variant !== undefined && experiment[0]?.fault === 'pause'
@@ -116,13 +116,13 @@ export function candidatesOf(failedRun: ProcessRun, finding: Finding, shrinks: b
   return all.length === 1 ? smaller : [...smaller, candidate(upToFailure)]
 }
 
-export const hasFaults = ({ experiments }: RunCandidate): boolean => experiments.flat().length > 0
+export const hasFaults = ({ experiments }: ProcessCandidate): boolean => experiments.flat().length > 0
 
 /**
  * Returns the candidate with the fault that has probably caused the finding. There is none if the finding is in the
  * baseline, or if the run has added conditions or an input variant, which are then the likelier cause.
  */
-export function suspectedFault(failedRun: ProcessRun, finding: Finding, candidates: readonly RunCandidate[]) {
+export function suspectedFault(failedRun: ProcessRun, finding: Finding, candidates: readonly ProcessCandidate[]) {
   if (candidates.length === 1 || (failedRun.plan.conditions ?? failedRun.plan.variant) !== undefined) return undefined
   return experimentIndexOf(failedRun, finding) === -1 ? undefined : candidates.find(hasFaults)
 }

@@ -19,7 +19,7 @@ import type { ShareResult } from './run-share.ts'
 import { hasStalled } from './stalled-run.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
-import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
+import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
 import { mayBeRelayed, needsAnotherRun, whyInconclusive } from './inconclusive-violations.ts'
 
 /** A finding that is not confirmed yet. */
@@ -47,7 +47,7 @@ type Start = (request: RunRequest) => Promise<ProcessRun>
  * @param until after this wall-clock time, no experiment but the first begins
  */
 export const requestFor = (
-  { experiments, instances, conditions, input }: RunCandidate,
+  { experiments, instances, conditions, input }: ProcessCandidate,
   until = Infinity,
 ): RunRequest => ({
   instances,

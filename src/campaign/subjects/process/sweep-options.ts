@@ -6,7 +6,7 @@ import type { Finding } from '../../../../checkers/contract.ts'
 import type { MetadataMode } from '../../../config/cluster.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
-import type { RunCandidate } from '../../../plan/sweep/candidate.ts'
+import type { ProcessCandidate } from '../../../plan/sweep/candidate.ts'
 import type { Failure } from './sweep-failures.ts'
 import type { ReferenceThread } from '../../../trial/process/parallel-reference.ts'
 import type { ProcessRun } from '../../../trial/process/run-processes.ts'
@@ -49,7 +49,7 @@ export interface SweepOptions {
   /** The most candidates to try when shrinking generated input. */
   readonly shrinkBudget?: number
   /** Runs only these experiments, as for a token. A fault that misses its injection point is moved to other points. */
-  readonly only?: RunCandidate | undefined
+  readonly only?: ProcessCandidate | undefined
   readonly signal?: AbortSignal | undefined
   /** Receives each line that a process writes. Secrets are not masked. */
   readonly onOutput?: (line: string) => void

@@ -40,7 +40,8 @@ function shardOf(index: number, points: readonly InjectionPoint[], maxExperiment
 function missingIn(shards: readonly Sweep[], changes: object = {}): readonly string[] {
   const path = join(emptyFolder(), 'shards.jsonl')
   const lines = shards.flatMap((pass, at) => {
-    const campaign = { trials: 1, shard: `${at + 1}/2`, sweeps: ['a'], hasOnlySweeps: true, ...changes }
+    const name = { baseSeed: 'a', settings: 'settings', build: 'build' }
+    const campaign = { ...name, trials: 1, shard: `${at + 1}/2`, sweeps: ['a'], hasOnlySweeps: true, ...changes }
     return [
       { index: -1, seed: 'a', workload: 'a', verdict: 'valid', pass, campaign },
       { ended: 'time', campaign },

@@ -15,7 +15,7 @@ import { masked } from '../../../../base/secrets/secrets.ts'
 import type { Sweep } from '../../../../plan/sweep/sweep.ts'
 import { count } from '../../../../base/text/words.ts'
 import { hasFaults } from '../shrink-candidates.ts'
-import type { RunCandidate } from '../../../../plan/sweep/candidate.ts'
+import type { ProcessCandidate } from '../../../../plan/sweep/candidate.ts'
 import type { ReportableViolation } from '../confirm.ts'
 import { experimentText } from '../../../../plan/sweep/experiment.ts'
 import { experimentToken } from '../../../../stored/tokens/experiment-token.ts'
@@ -45,7 +45,7 @@ export interface SweepReports {
   readonly words?: readonly string[] | undefined
 }
 
-const describeExperiments = ({ experiments }: RunCandidate): string =>
+const describeExperiments = ({ experiments }: ProcessCandidate): string =>
   experiments.flat().length === 0 ? experimentText([]) : experiments.map(experimentText).join('; ')
 
 /** If the report cannot be written, the error is printed and the failure is returned without one. */
@@ -198,7 +198,7 @@ export async function reportStall(
 
 /** Returns the token that repeats these experiments, and the command that replays the token. */
 export function replayOf(
-  { experiments, instances, input, metadata, conditions, variant }: RunCandidate,
+  { experiments, instances, input, metadata, conditions, variant }: ProcessCandidate,
   anomaly: string,
   workload: Workload,
   { configFile, test, words, switches: { isolate = false } }: SweepReports,
@@ -225,7 +225,7 @@ export function replayOf(
 
 /** Builds the part of a report that names the faults, says how often they failed, and shows how to replay them. */
 function reproductionOf(
-  candidate: RunCandidate & Pick<Failure, 'run'>,
+  candidate: ProcessCandidate & Pick<Failure, 'run'>,
   anomaly: string,
   howOften: string,
   workload: Workload,

@@ -9,7 +9,7 @@ import type { ConditionCase } from '../../../../plan/conditions/plan-conditions.
 import type { RunResult } from '../../../../plan/conditions/run-list.ts'
 import { REJECTED_LARGE } from '../../../../service/verdict/exemptions/large-records.ts'
 import type { ProcessRun } from '../../../../trial/process/run-processes.ts'
-import type { RunCandidate } from '../../../../plan/sweep/candidate.ts'
+import type { ProcessCandidate } from '../../../../plan/sweep/candidate.ts'
 import { requestFor, type RunRequest } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import {
@@ -80,7 +80,7 @@ export class ConditionRunner {
     }))
   }
 
-  start(candidate: RunCandidate, purpose: RunPurpose, more?: Partial<RunRequest>): Promise<ProcessRun> {
+  start(candidate: ProcessCandidate, purpose: RunPurpose, more?: Partial<RunRequest>): Promise<ProcessRun> {
     const isRiskSearch = purpose === 'risk'
     let when = 'without conditions'
     if (hasConditions(candidate.conditions)) when = `when ${describeConditions(candidate.conditions)}`
@@ -99,7 +99,7 @@ export class ConditionRunner {
     return hasConditions(conditions) ? [{ ...planned, conditions }] : []
   }
 
-  addToList({ conditions = {} }: Pick<RunCandidate, 'conditions'>, result: RunResult, reason?: string): void {
+  addToList({ conditions = {} }: Pick<ProcessCandidate, 'conditions'>, result: RunResult, reason?: string): void {
     this.sweep.list.add({ kind: 'conditions', choice: { conditions }, result, reason })
   }
 }
