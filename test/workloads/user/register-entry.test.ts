@@ -38,6 +38,8 @@ const WATCHES_GLOBALS = `
   import { createRequire } from 'node:module'
   import * as timers from 'node:timers'
   import * as promises from 'node:timers/promises'
+  // Node 20 itself replaces process.chdir when it loads this module.
+  import 'node:worker_threads'
   const require = createRequire(process.cwd() + '/')
   const holders = { globalThis, Date, dates: Date.prototype, Math, performance, process, hrtime: process.hrtime, Error,
     AbortSignal, crypto, webCrypto: globalThis.crypto, timers, promises, scheduler: promises.scheduler }

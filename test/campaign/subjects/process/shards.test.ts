@@ -44,7 +44,7 @@ function missingIn(shards: readonly Sweep[], changes: object = {}): readonly str
     const campaign = { ...name, trials: 1, shard: `${at + 1}/2`, sweeps: ['a'], hasOnlySweeps: true, ...changes }
     return [
       { index: -1, seed: 'a', workload: 'a', verdict: 'valid', pass, campaign },
-      { ended: 'time', campaign },
+      { ended: 'time', trials: 1, planned: 1, campaign },
     ]
   })
   writeFileSync(path, lines.map(line => JSON.stringify(line)).join('\n'))
