@@ -123,3 +123,21 @@ it('the phrases that a pass quotes have no term of ours', () => {
   ]
   expect(phrases.filter(text => OUR_TERMS.test(text))).toEqual(['offsets have gaps'])
 })
+
+it('what limits the verdict most is named first, whichever workload has it', () => {
+  const notesOf = (...some: Note['kind'][]) => CROWDED.notes!.filter(({ kind }) => some.includes(kind))
+  const billing = { ...ONE_TRIAL, ...CROWDED, notes: notesOf('wait', 'call') }
+  const shipping = { ...ONE_TRIAL, faultsAtWork: { kill: 3 }, notes: notesOf('unsimulated', 'race') }
+  const totals = { ...ONE_TRIAL, anomalies: { 'lost-write:allowed': 2 } }
+  const text = textOf(screenOf({}, { totals, workloads: { billing, shipping } }))
+  expect(text).toMatch(/not tested billing: [^;]+; shipping: lost updates/)
+  expect(text).toMatch(/warning acknowledged writes were lost[^;]+; shipping: code that ran outside/)
+})
+
+it('a suite names the faults that it never had, also beside a service', () => {
+  const suite = { ...ONE_TRIAL, stats: { read: { ok: 1, fail: 0, info: 0 } }, marks: { 'fault crash': 2 } }
+  const billing = { ...ONE_TRIAL, faultsAtWork: { kill: 3 } }
+  expect(textOf(screenOf(suite))).toContain('not tested network partitions, clock faults, other faults')
+  const beside = screenOf({}, { workloads: { billing, suite } })
+  expect(textOf(beside)).toContain('not tested suite: network partitions, clock faults, other faults')
+})

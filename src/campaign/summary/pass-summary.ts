@@ -5,6 +5,7 @@
 import type { Note } from '../../../checkers/contract.ts'
 import { sourceOf } from '../../../checkers/known-source.ts'
 import { groupBy } from '../../base/group-by.ts'
+import { inTurns } from '../../base/in-turns.ts'
 import { shortList } from '../../base/text/short-list.ts'
 import { count, listed } from '../../base/text/words.ts'
 import { type CampaignOutcome, clusterBugLines } from '../campaign-outcome.ts'
@@ -19,7 +20,7 @@ import { triedConditions } from './condition-tables.ts'
 import { type Fact, fact, type Field, fieldOf, fitFields, heightOf } from './fit-fields.ts'
 import { knownLines } from './known-lines.ts'
 import { gapsOf } from './service-gaps.ts'
-import { isService, printField } from './service-summary.ts'
+import { printField } from './service-summary.ts'
 import type { SummaryOutput } from './summary-output.ts'
 import { firedFaults, sweepTablesOf } from './sweep-lines.ts'
 import { countsOf, untriedExperiments } from './totals-line.ts'
@@ -54,12 +55,11 @@ const BRIEF_NOTES: Readonly<Record<Exclude<Note['kind'], 'race'>, string>> = {
 export function printPass(outcome: CampaignOutcome, options: PassOptions, output: SummaryOutput): void {
   const { page, linesAbove = 0, switchedOff = [] } = options
   const names = Object.keys(outcome.workloads).sort()
+  const named = (name: string, one: Fact): Fact =>
+    names.length === 1 ? one : { full: `${name}: ${one.full}`, brief: `${name}: ${one.brief}` }
+  // The last facts are the first to be cut, so no workload's minor facts may stand before another's main ones.
   const ofEach = (factsOf: (name: string) => readonly Fact[]): Fact[] =>
-    names.flatMap(name =>
-      factsOf(name).map(one =>
-        names.length === 1 ? one : { full: `${name}: ${one.full}`, brief: `${name}: ${one.brief}` },
-      ),
-    )
+    inTurns(names.map(name => factsOf(name).map(one => named(name, one))))
   const risks = distinctRisks(outcome)
   const checked = fieldOf(
     'checked',
@@ -67,12 +67,17 @@ export function printPass(outcome: CampaignOutcome, options: PassOptions, output
   )
   const untested = fieldOf('not tested', [
     ...trialsLeftOut(outcome),
-    ...ofEach(name => [...faultsLeftOut(name, outcome), ...gapsOf(name, outcome)]),
-    ...absentFaults(outcome),
     ...(switchedOff.length === 0 ? [] : [fact(switchedOff.join(', '), 'switched off by your options')]),
+    ...absentFaults(outcome),
+    ...ofEach(name => [...faultsLeftOut(name, outcome), ...gapsOf(name, outcome)]),
   ])
   const risky = riskField(risks, names.length > 1)
-  const warnings = fieldOf('warning', [...ofEach(name => noteFacts(name, outcome)), ...campaignFacts(outcome)])
+  const warnings = fieldOf('warning', [
+    ...acceptedAnomalies(outcome),
+    ...ofEach(name => noteFacts(name, 'warning', outcome)),
+    ...campaignFacts(outcome),
+    ...ofEach(name => noteFacts(name, 'note', outcome)),
+  ])
 
   const title = `PASS ${names.length > MAX_NAMED ? count(names.length, 'workload') : names.join(', ')}`
   const under = circumstancesOf(names, outcome)
@@ -154,9 +159,13 @@ function faultsLeftOut(name: string, outcome: CampaignOutcome): Fact[] {
 
 /** A service lists its own untried faults. */
 function absentFaults(outcome: CampaignOutcome): Fact[] {
-  const names = Object.keys(outcome.workloads).filter(name => !isService(name, outcome))
-  const absent = faultCounts(names, outcome).filter(({ times }) => times === 0)
-  return names.length === 0 || absent.length === 0 ? [] : [fact(absent.map(({ plural }) => plural).join(', '))]
+  const tables = sweepTablesOf(outcome)
+  const all = Object.keys(outcome.workloads)
+  const names = all.filter(name => outcome.workloads[name]!.faultsAtWork === undefined && !tables.has(name))
+  const absent = faultCounts(names, outcome).flatMap(({ times, plural }) => (times === 0 ? plural : []))
+  if (names.length === 0 || absent.length === 0) return []
+  const owners = names.length < all.length ? `${shortList(names, MAX_NAMED)}: ` : ''
+  return [fact(owners + absent.join(', '))]
 }
 
 /** Even the shortest wording names every risk. */
@@ -180,10 +189,9 @@ function riskField(risks: readonly CampaignRisk[], hasSeveral: boolean): Field {
   }
 }
 
-/** Warnings come before notes. A race that cannot occur is a gap. */
-function noteFacts(name: string, outcome: CampaignOutcome): Fact[] {
-  const isNote = ({ kind }: Note): number => Number(NOTE_LEVELS[kind] === 'note')
-  const notes = notesIn(outcome.workloads[name]!).toSorted((a, b) => isNote(a) - isNote(b))
+/** A race that cannot occur is left out here, because it is a gap. */
+function noteFacts(name: string, level: 'warning' | 'note', outcome: CampaignOutcome): Fact[] {
+  const notes = notesIn(outcome.workloads[name]!).filter(({ kind }) => NOTE_LEVELS[kind] === level)
   return [...groupBy(notes, ({ kind }) => kind)].flatMap(([kind, same]) => {
     if (kind === 'race') return []
     // Crashes and errors have their message in place of a sink.
@@ -193,14 +201,20 @@ function noteFacts(name: string, outcome: CampaignOutcome): Fact[] {
   })
 }
 
+const briefly = (lines: readonly string[], brief: string): Fact[] => lines.map(full => ({ full, brief }))
+
+function acceptedAnomalies(outcome: CampaignOutcome): Fact[] {
+  return [
+    ...briefly(lossLines(outcome.totals), 'acknowledged writes were lost where the settings allow it'),
+    ...allowedLines(outcome.totals, false).map(line => fact(line)),
+    ...briefly(clusterBugLines(outcome), 'the simulated cluster broke a rule'),
+  ]
+}
+
 function campaignFacts(outcome: CampaignOutcome): Fact[] {
   const { totals, known, unlistedKnown = {} } = outcome
-  const briefly = (lines: readonly string[], brief: string): Fact[] => lines.map(full => ({ full, brief }))
   return [
     ...briefly(campaignWarnings(totals), "a producer's deliveryTimeoutMs was raised"),
-    ...briefly(lossLines(totals), 'acknowledged writes were lost where the settings allow it'),
-    ...allowedLines(totals, false).map(line => fact(line)),
-    ...briefly(clusterBugLines(outcome), 'the simulated cluster broke a rule'),
     ...defectLines(outcome).map(full => ({ full, brief: full.split(';')[0]! })),
     ...[...groupBy(known, sourceOf)].map(([source, findings]) => {
       const [heading, ...issues] = knownLines({ known: findings, unlistedKnown }, false).map(line => line.trim())

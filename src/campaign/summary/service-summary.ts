@@ -33,7 +33,7 @@ export function printDetails(lines: readonly string[], output: SummaryOutput): v
 }
 
 /** Whether the trials of this workload have recorded more than their verdicts. */
-export function isService(name: string, outcome: CampaignOutcome): boolean {
+function isService(name: string, outcome: CampaignOutcome): boolean {
   const { sideEffects, faultsAtWork, notes, conditions, stats } = outcome.workloads[name]!
   return (sideEffects ?? faultsAtWork ?? notes ?? conditions ?? stats ?? sweepTablesOf(outcome).get(name)) !== undefined
 }

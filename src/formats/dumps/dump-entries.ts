@@ -82,7 +82,7 @@ export const incomplete = (path: string, line: number): TrialError =>
   new TrialError(
     'input',
     `the record in line ${line} of '${path}' is cut off or damaged`,
-    'dump the topic again with `kcat -C -J -e`, and keep standard error out of the file',
+    'unpack the file if it is packed, or dump the topic again with `kcat -C -J -e` and keep standard error out of it',
   )
 
 /** How many brackets of JSON are open after the line. NaN: it ends within a string, which JSON does not allow. */

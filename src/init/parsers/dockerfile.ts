@@ -14,6 +14,7 @@ export interface Instruction {
 
 export const isDockerfile = (file: string): boolean => /(?:^|\/)(?:Dockerfile[\w.-]*|[\w-]+\.Dockerfile)$/.test(file)
 
+/** The parser reads no further after `<<` within quotes, or after `<<EOF>file`, which both are rare. */
 export function instructionsIn(text: string): readonly Instruction[] {
   // The parser takes 30 ms to load, and many projects have no Dockerfile.
   const { DockerfileParser } = createRequire(import.meta.url)('dockerfile-ast') as typeof DockerfileAst

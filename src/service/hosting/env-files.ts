@@ -92,6 +92,7 @@ export function envFilesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'env
   const readings = [envFile].flat().flatMap(file => {
     const text = envTextAt(resolve(folder, file))
     if (text === undefined) throw new TrialError('config', `cannot read the envFile ${file}`, 'check its permissions')
+    if (text.includes('\0')) throw new TrialError('config', `the envFile ${file} is not UTF-8 text`, 'save it as UTF-8')
     const own = readingsIn(file, text, earlier)
     for (const { name, value } of readEnvFile(file, text, earlier)) variables.set(name, value)
     return own

@@ -26,6 +26,8 @@ export class MessageParser {
       const headers = Object.fromEntries(
         namesAndValues.flatMap((name, at) => (at % 2 === 0 ? [[name.toLowerCase(), namesAndValues[at + 1]!]] : [])),
       )
+      // The parser knows `chunked` only as the sole transfer coding.
+      if (/,\s*chunked$/i.test(headers['transfer-encoding'] ?? '')) Object.assign(this.parser, { isChunked: true })
       this.messages.push({ method: String(method), url, status: statusCode, headers, body: [], isComplete: false })
     }
     this.parser.onBody = piece => this.messages.at(-1)!.body.push(piece)

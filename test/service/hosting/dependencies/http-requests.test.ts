@@ -21,6 +21,13 @@ it.each([1, 7, REQUESTS.length])('reads requests that come %i bytes at a time', 
   expect(requests[0]!.headers).toEqual({ host: 'crm:80' })
 })
 
+it('reads a chunked body that has a further transfer coding, and goes on', () => {
+  const packed = 'POST /a HTTP/1.1\r\nTransfer-Encoding: gzip, chunked\r\n\r\n2\r\nab\r\n0\r\n\r\n'
+  const [request, ...others] = new RequestReader().read(Buffer.from(packed + REQUESTS))
+  expect(request!.bytes.toString()).toBe('ab')
+  expect(others).toHaveLength(4)
+})
+
 it('reads a large body, any method and a header in Latin-1, and goes on', () => {
   const reader = new RequestReader()
   const large = `QUERY /a HTTP/1.1\r\nName: Zoë\r\nContent-Length: 200000\r\n\r\n${'x'.repeat(200_000)}`
