@@ -15,7 +15,7 @@ import { CheckedOperations } from './checked-operations.ts'
 import { beginCheck, type RunningCheck } from './running-check.ts'
 import { selectCheckers } from './select-checkers.ts'
 import { checkAsTrial, isTrialHeader } from './trial-header.ts'
-import { coded, unknownResult } from '../verdict.ts'
+import { coded, unknownResult, withReason } from '../verdict.ts'
 
 export interface CheckedHistory {
   readonly verdict: Verdict
@@ -55,7 +55,7 @@ export class RecordedCheck {
   /** The history says itself how it is checked, and the user has chosen no other checker. */
   private isOfTrial = false
   /** `isWhole`: false if the check had to stop before the end of the history. */
-  private seen = { operations: 0, notes: [] as readonly string[], isWhole: false }
+  private seen = { operations: 0, notes: [] as readonly string[], isWhole: false, isCutOff: false }
 
   /** `expired` returns true when the check must stop. @throws TrialError('usage') */
   constructor(settings: CheckSettings, expired: () => boolean, report: (progress: CheckProgress) => void = () => {}) {
@@ -90,7 +90,8 @@ export class RecordedCheck {
       this.report({ operations: reader.operations, doing: 'reading the history', results: [] })
       if (this.expired()) break
     }
-    this.seen = { operations: reader.operations, notes: reader.notes, isWhole: operation === undefined }
+    const { operations, notes, isCutOff } = reader
+    this.seen = { operations, notes, isWhole: operation === undefined, isCutOff }
   }
 
   /** @throws TrialError('input') */
@@ -108,13 +109,14 @@ export class RecordedCheck {
   }
 
   private finishWith(hasKeys: boolean): CheckedHistory {
-    const { operations, isWhole } = this.seen
+    const { operations, isWhole, isCutOff } = this.seen
     const notes = [...this.seen.notes, ...(this.isOfTrial ? [] : this.checked.notes)]
     const independent = isWhole && this.usesKeys && hasKeys
     const results: CheckResult[] = []
     const withVerdict = (...more: Verdict[]): CheckedHistory => {
-      const verdict = mergeVerdicts([...results.map(one => one.verdict), ...more])
-      return { verdict, operations, notes, independent, results }
+      const all = isCutOff ? results.map(ofCutFile) : results
+      const verdict = mergeVerdicts([...all.map(one => one.verdict), ...more])
+      return { verdict, operations, notes, independent, results: all }
     }
     const cutShort = (doing: string): CheckedHistory => ({ ...withVerdict('unknown'), cut: { why: 'time', doing } })
     if (!isWhole) return cutShort(`reading the history: ${count(operations, 'operation')} so far`)
@@ -165,6 +167,11 @@ function isolationNotes({ checker, bad, owed }: CheckResult): string[] {
 }
 
 /** An empty file, or a recorder that recorded nothing, proves nothing: the verdict is `unknown`. */
+function ofCutFile(result: CheckResult): CheckResult {
+  const reason = coded('incomplete-history', 'The file is cut off, and its missing end may hold a violation.')
+  return result.verdict === 'valid' ? withReason(result, reason) : result
+}
+
 function nothingToCheck(checker: string): CheckResult {
   return { ...unknownResult(checker, coded('nothing-checked', 'The history has no operations of clients.')), bad: {} }
 }

@@ -74,6 +74,11 @@ export class HistoryReader implements Iterable<Operation> {
     this.completes = options.invocations === undefined
   }
 
+  /** The file ends within an operation, or within its list of operations. */
+  get isCutOff(): boolean {
+    return this.parser.missing !== undefined
+  }
+
   /** What the reader had to leave out or to assume, in sentences. */
   get notes(): string[] {
     const { skipped } = this.log ?? { skipped: 0 }

@@ -6,7 +6,7 @@ import { checkStored } from './check-stored.ts'
 import { migratedReport } from './migrations/report.ts'
 import { reportSchema } from './report-schema.ts'
 
-const HINT = 'give the folder of a run below reports/runs; `trial replay` writes its report again'
+const HINT = 'give the folder of a run below reports/runs; `trial replay` writes a new report beside a damaged one'
 
 /** @throws TrialError('input') if the file is damaged, and the system's error if it cannot be read */
 export function readReportFile(path: string): ReportModel {

@@ -21,7 +21,7 @@ export const binaryError = (file: string): TrialError =>
   new TrialError(
     'input',
     `'${file}' has a binary value or key, such as Avro or protobuf`,
-    'decode the records to JSON, as with `kcat -C -J -e -s value=avro -r REGISTRY_URL` or ' +
+    'unpack the file if it is packed, or decode the records to JSON, as with `kcat -C -J -e -s value=avro -r REGISTRY_URL` or ' +
       "`kafka-protobuf-console-consumer`; the feed's `schema` encodes them again",
   )
 

@@ -11,7 +11,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { RecordPlan } from '../records/record-plan.ts'
 import { mayBeOpenApi, openApiRoutes } from './openapi.ts'
 import { samplePlans } from './sample-plans.ts'
-import { variablesAt } from '../../service/hosting/env-files.ts'
+import { envTextAt, refuseBinary, variablesAt } from '../../service/hosting/env-files.ts'
 import { credentialsIn, distinctiveCredentialsIn } from '../../base/secrets/credentials.ts'
 import { valuesOfCommand } from '../written-values.ts'
 import type { SampleSource } from './related-samples.ts'
@@ -141,6 +141,7 @@ export function givenEnvFile(file: string): Readonly<Record<string, string>> {
   const variables = variablesAt(file)
   if (variables === undefined)
     throw new TrialError('input', `cannot read '${file}'`, 'give --env-file a file like .env')
+  refuseBinary(envTextAt(file)!, file)
   return variables
 }
 

@@ -92,13 +92,19 @@ export function envFilesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'env
   const readings = [envFile].flat().flatMap(file => {
     const text = envTextAt(resolve(folder, file))
     if (text === undefined) throw new TrialError('config', `cannot read the envFile ${file}`, 'check its permissions')
-    if (text.includes('\0')) throw new TrialError('config', `the envFile ${file} is not UTF-8 text`, 'save it as UTF-8')
+    refuseBinary(text, file)
     const own = readingsIn(file, text, earlier)
     for (const { name, value } of readEnvFile(file, text, earlier)) variables.set(name, value)
     return own
   })
   addSecrets([...variables, ...readings])
   return { variables: Object.fromEntries(variables) as Variables, readings }
+}
+
+/** A packed file would set no variables, and UTF-16 without its byte order mark wrong ones. */
+export function refuseBinary(text: string, file: string): void {
+  if (text.includes('\0'))
+    throw new TrialError('config', `the envFile ${file} is not UTF-8 text`, 'unpack it, or save it as UTF-8')
 }
 
 export const variablesOfProgram = (program: Pick<ProgramDefinition, 'envFile'>, folder: string): Variables =>

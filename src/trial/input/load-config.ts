@@ -136,7 +136,7 @@ async function importDefault(path: string): Promise<unknown> {
     throw new TrialError(
       'config',
       `config file '${path}' failed to load: ${what}${place === undefined ? '' : ` (${place})`}`,
-      own?.hint ?? 'it must `export default defineConfig({ ... })`',
+      own?.hint ?? 'correct that error; the file must load, and `export default defineConfig({ ... })`',
     )
   }
 }

@@ -151,7 +151,7 @@ const CASES: Readonly<Record<string, Case>> = {
     code: 64,
     says: /line 5: not UTF-8/,
   },
-  'zero bytes': { file: Buffer.alloc(1000), args: ['--model', 'register'], code: 64, says: /line 1: not JSON/ },
+  'zero bytes': { file: Buffer.alloc(1000), args: ['--model', 'register'], code: 64, says: /not a text file/ },
   'acknowledged records that nobody read': {
     file: UNREAD,
     args: [],
@@ -214,8 +214,8 @@ const CASES: Readonly<Record<string, Case>> = {
   'EDN cut off': {
     file: KNOSSOS.replace('READ', '4').slice(0, -5),
     args: ['--model', 'cas-register'],
-    code: 0,
-    says: /note: Line 7 holds only the beginning/,
+    code: 2,
+    says: /note: Line 7 holds only the beginning[^]*The file is cut off[^]*incomplete-history/,
   },
   'an operation that the model does not know': {
     file: jsonl(...did(0, 'frobnicate', 1, 1)),
