@@ -113,19 +113,19 @@ export class RecordedCheck {
     const notes = [...this.seen.notes, ...(this.isOfTrial ? [] : this.checked.notes)]
     const independent = isWhole && this.usesKeys && hasKeys
     const results: CheckResult[] = []
+    const add = (...some: CheckResult[]) => results.push(...(isCutOff ? some.map(ofCutFile) : some))
     const withVerdict = (...more: Verdict[]): CheckedHistory => {
-      const all = isCutOff ? results.map(ofCutFile) : results
-      const verdict = mergeVerdicts([...all.map(one => one.verdict), ...more])
-      return { verdict, operations, notes, independent, results: all }
+      const verdict = mergeVerdicts([...results.map(one => one.verdict), ...more])
+      return { verdict, operations, notes, independent, results }
     }
     const cutShort = (doing: string): CheckedHistory => ({ ...withVerdict('unknown'), cut: { why: 'time', doing } })
     if (!isWhole) return cutShort(`reading the history: ${count(operations, 'operation')} so far`)
-    if (this.isOfTrial) results.push(...checkAsTrial(this.history))
+    if (this.isOfTrial) add(...checkAsTrial(this.history))
     for (const check of this.isOfTrial ? [] : this.checks) {
       const doing = `${check.name}: checking ${count(operations, 'operation')}`
       this.report({ operations, doing, results })
       if (this.expired()) return cutShort(doing)
-      results.push(
+      add(
         this.hasClients
           ? this.checked.resultOf(check, check.finish(independent, this.history), independent)
           : nothingToCheck(check.name),
@@ -166,12 +166,12 @@ function isolationNotes({ checker, bad, owed }: CheckResult): string[] {
   ]
 }
 
-/** An empty file, or a recorder that recorded nothing, proves nothing: the verdict is `unknown`. */
 function ofCutFile(result: CheckResult): CheckResult {
   const reason = coded('incomplete-history', 'The file is cut off, and its missing end may hold a violation.')
   return result.verdict === 'valid' ? withReason(result, reason) : result
 }
 
+/** An empty file, or a recorder that recorded nothing, proves nothing: the verdict is `unknown`. */
 function nothingToCheck(checker: string): CheckResult {
   return { ...unknownResult(checker, coded('nothing-checked', 'The history has no operations of clients.')), bad: {} }
 }

@@ -76,7 +76,11 @@ export class HistoryReader implements Iterable<Operation> {
 
   /** The file ends within an operation, or within its list of operations. */
   get isCutOff(): boolean {
-    return this.parser.missing !== undefined
+    return this.missing !== undefined
+  }
+
+  private get missing(): string | undefined {
+    return this.parser.missing ?? this.log?.missing
   }
 
   /** What the reader had to leave out or to assume, in sentences. */
@@ -84,7 +88,7 @@ export class HistoryReader implements Iterable<Operation> {
     const { skipped } = this.log ?? { skipped: 0 }
     return [
       ...(this.note === undefined ? [] : [this.note]),
-      ...(this.parser.missing === undefined ? [] : [this.parser.missing]),
+      ...(this.missing === undefined ? [] : [this.missing]),
       ...this.validator.notes,
       ...(this.completed === undefined
         ? []

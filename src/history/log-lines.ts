@@ -6,6 +6,8 @@
 import { type ByteSource, piecesSource } from './byte-source.ts'
 
 const OPERATION = /(?:^|\s)(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+(:\S+)(?:\s(.*))?$/
+/** An operation that ends before its value. Jepsen logs a value for each, if only `nil`. */
+const UNFINISHED = /(?:^|\s)(?:\d+|:nemesis)\s+:[a-z]*(?:\s+:\S*)?\s*$/
 const LEVEL = /^(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\s/
 const DATE = /^\d{4}-\d\d-\d\d[T ]/
 const CHUNK = 1 << 18
@@ -19,11 +21,17 @@ export function isLogHead(text: string, ended: boolean): 'log' | 'jsonl' | undef
   return ended || line.length < text.length || line.length > LONGEST_HEAD ? 'jsonl' : undefined
 }
 
+/** `line`: what follows the last line break. An editor may drop that break, so its absence alone proves nothing. */
+const isUnfinished = (line: string): boolean =>
+  UNFINISHED.test(line) && OPERATION.exec(line.trimEnd())?.[4] === undefined
+
 export class LogLines {
   /** The operations as EDN. */
   readonly source: ByteSource
   /** Lines without an operation. */
   skipped = 0
+  /** What is missing at the end of the log, in a sentence. Undefined: nothing. */
+  missing: string | undefined = undefined
 
   constructor(log: ByteSource) {
     const chunk = Buffer.alloc(CHUNK)
@@ -33,6 +41,10 @@ export class LogLines {
       if (ended) return undefined
       const got = log.read(chunk, 0, chunk.length)
       ended = got === 0
+      if (ended && isUnfinished(rest)) {
+        this.missing = 'The last line holds only the beginning of an operation. It was left out.'
+        return undefined
+      }
       // Latin-1 turns each byte into one character and back, so no byte is lost, whatever the encoding is.
       const lines = (rest + chunk.toString('latin1', 0, got)).split('\n')
       rest = ended ? '' : lines.pop()!

@@ -217,6 +217,17 @@ const CASES: Readonly<Record<string, Case>> = {
     code: 2,
     says: /note: Line 7 holds only the beginning[^]*The file is cut off[^]*incomplete-history/,
   },
+  ...Object.fromEntries(
+    ['0 :o', '0 :ok ', '0 :ok :re', '0 :ok :read '].map(end => [
+      `a log cut off after '${end}'`,
+      {
+        file: `0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1\n0 :invoke :read nil\n${end}`,
+        args: ['--model', 'register'],
+        code: 2,
+        says: /note: The last line holds only the beginning[^]*The file is cut off/,
+      },
+    ]),
+  ),
   'an operation that the model does not know': {
     file: jsonl(...did(0, 'frobnicate', 1, 1)),
     args: ['--model', 'register'],
