@@ -15,6 +15,7 @@ const REAL = [
   'replay',
   'cli',
   'api',
+  'init',
   'backend/kafka',
   'backend/processes',
   'backend/running',
@@ -22,6 +23,10 @@ const REAL = [
   'campaign/subjects/core',
   'campaign/subjects/process',
   'campaign/subjects/simulation',
+  'trial/process',
+  'stored/recordings',
+  'stored/run-folders',
+  'formats/dumps',
 ].map(name => `src/${name}/`)
 
 function isSimulated(path: string): boolean {

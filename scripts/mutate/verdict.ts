@@ -12,7 +12,7 @@ import { draw, type Site, sitesOf } from './mutants.ts'
 import { Source } from './syntax.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const FOLDERS = ['observation', 'baseline', 'verdict', 'variants'].map(name => `src/service/${name}`)
+const FOLDERS = ['src/service/verdict', 'src/service/definition/variants']
 const TESTS = ['test/service/verdict', 'test/service/definition/variants']
 const COPIED =
   'bin src checkers workloads reports compat scripts test package.json tsconfig.json vitest.config.ts'.split(' ')

@@ -16,12 +16,12 @@ import { LONG } from '../long.ts'
 import { drawn, drawnPlans } from '../plan/fixture.ts'
 
 const CLIENTS = {
-  'producer.ts': Producer,
+  'producer/producer.ts': Producer,
   'consumer.ts': Consumer,
   'share/share-consumer.ts': ShareConsumer,
-  'admin.ts': Admin,
-  'group-admin.ts': GroupAdmin,
-  'transaction-admin.ts': TransactionAdmin,
+  'admin/admin.ts': Admin,
+  'admin/group-admin.ts': GroupAdmin,
+  'admin/transaction-admin.ts': TransactionAdmin,
 }
 
 /** The calls that no plan generates, each with the reason. */
