@@ -14,6 +14,8 @@ export interface CampaignOutcome {
   readonly workloads: { readonly [workload: string]: CampaignTotals }
   /** What each workload checks, in words. Services have no entry. */
   readonly properties?: { readonly [workload: string]: string }
+  /** The services whose definitions have a `check`. */
+  readonly withOwnCheck?: readonly string[]
   /** The user's own workloads that `--seeds` has left without a trial. */
   readonly withoutTrial?: readonly string[]
   /** The simulated services that have passed their trials, of which none was an experiment of their sweep. */

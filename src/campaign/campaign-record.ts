@@ -206,6 +206,7 @@ export class CampaignRecord {
       ...result,
       ...(!isInterrupted && { unknownTrials: await withUnknownReports(result, request, this.output) }),
       properties: Object.fromEntries(this.properties),
+      withOwnCheck: request.workloads.filter(({ facts }) => facts?.hasCheck).map(({ name }) => name),
       withoutTrial: ended === 'time' ? [] : untried,
       withoutExperiment: request.workloads
         .filter(one => request.kafka === undefined && hasSweep(request, one))

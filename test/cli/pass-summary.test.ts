@@ -141,3 +141,8 @@ it('a suite names the faults that it never had, also beside a service', () => {
   const beside = screenOf({}, { workloads: { billing, suite } })
   expect(textOf(beside)).toContain('not tested suite: network partitions, clock faults, other faults')
 })
+
+it("names a service's own `check`, which may be all that was checked", () => {
+  expect(textOf(screenOf({}, { withOwnCheck: ['shop'] }))).toContain('checked your `check`')
+  expect(textOf(screenOf({}))).not.toContain('your `check`')
+})

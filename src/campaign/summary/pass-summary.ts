@@ -126,6 +126,7 @@ function checkedFacts(name: string, outcome: CampaignOutcome): Fact[] {
   return [
     ...(property === undefined ? [] : [fact(property)]),
     ...(sideEffects === undefined ? [] : checkedParts(sideEffects).checked.map(text => fact(text))),
+    ...(outcome.withOwnCheck?.includes(name) ? [fact('your `check`')] : []),
     ...(all === 0 ? [] : [{ full: `${history} (${statsLines(stats).join('; ')})`, brief: `${history} (${ok} ok)` }]),
   ]
 }

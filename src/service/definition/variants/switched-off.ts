@@ -26,8 +26,9 @@ export function switchedOff({
   return [
     ...(isReplaced ? [REPLACED] : []),
     ...fixed.map(({ name }) => ({
-      name: `input variants of ${name}`,
-      reason: 'they cannot change what has an arbitrary or bytes. Generate such input yourself, and set `vary: false`',
+      name: `varied input for ${name}`,
+      reason:
+        'trials cannot change what has an arbitrary or bytes. Generate such input yourself, and set `vary: false`',
     })),
     ...dated.map(({ name }) => ({
       name: `old dates within the records of ${name}`,
@@ -37,6 +38,6 @@ export function switchedOff({
 }
 
 const REPLACED = {
-  name: 'the default check and its input variants',
+  name: 'the search for lost and repeated results, and varied input',
   reason: '`check` replaces them. To run both, remove `defaultCheck: false`',
 }

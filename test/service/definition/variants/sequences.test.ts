@@ -41,8 +41,8 @@ const check = () => true
 
 it.each<[Partial<ServiceOptions>, readonly string[]]>([
   [{ check }, []],
-  [{ check, defaultCheck: false }, ['the default check and its input variants']],
-  [{ feeds: [{ name: 'a', vary: true, value: id => fc.constant({ id }) }] }, ['input variants of a']],
+  [{ check, defaultCheck: false }, ['the search for lost and repeated results, and varied input']],
+  [{ feeds: [{ name: 'a', vary: true, value: id => fc.constant({ id }) }] }, ['varied input for a']],
   [{ check, feeds: [{ name: 'a', value: id => ({ id, at: EPOCH_MS }) }] }, ['old dates within the records of a']],
 ])('names what a definition switches off (%#)', (more, names) => {
   expect(mirror(more).facts!.switchedOff!().map(({ name }) => name)).toEqual(names)
