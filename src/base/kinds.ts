@@ -1,11 +1,4 @@
-/**
- * Recognises built-in objects of any realm. Jest runs a test in a context with its own `Error`, `Date` and `Object`, so
- * `instanceof` is false for the values of a user's definition.
- */
-import { types } from 'node:util'
-
-export const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value)
-export const { isDate, isPromise, isRegExp } = types
+/** Tells plain data from lists and from instances of classes, in any realm. */
 
 export type Fields = Readonly<Record<string, unknown>>
 

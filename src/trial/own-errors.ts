@@ -12,7 +12,7 @@ import { sourceStack } from '../base/runtime/source-stack.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { CommittedTruncation } from '../kafka/raft/metadata-log.ts'
 import type { ProcessCrash } from '../simulator/kernel/options.ts'
-import { isError } from '../base/kinds.ts'
+import { isError } from '../base/runtime/built-ins.ts'
 import { withVerdict } from '../../checkers/verdict.ts'
 
 const textOf = (error: unknown): string => (isError(error) ? error.message : String(error))

@@ -3,7 +3,7 @@
  * and its database transactions arrive, and before their responses do. It reports each to the nemesis, which may inject
  * a fault there, and in the baseline to the `PointSurvey`.
  */
-import { isRegExp } from '../../src/base/kinds.ts'
+import { isRegExp } from '../../src/base/runtime/built-ins.ts'
 import { Future } from '../../src/base/task.ts'
 import { type InjectionPoint, isOfStart, MAX_OCCURRENCES, pointName } from '../../src/config/injection-point.ts'
 import { ApiKey, apiName } from '../../src/kafka/protocol/api-keys.ts'

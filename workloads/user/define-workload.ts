@@ -50,7 +50,7 @@ import { recordedStats, withoutRecorded } from './scripts/run-checkers.ts'
 import { compareResults, runUserCheck, runUserCheckers } from './scripts/user-check.ts'
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
-import { isError } from '../../src/base/kinds.ts'
+import { isError } from '../../src/base/runtime/built-ins.ts'
 import {
   clientNames,
   type GeneratedClients,

@@ -30,7 +30,7 @@ import type { CommitOutcome } from './group/offset-commits.ts'
 import type { RebalanceListener } from './group/subscription.ts'
 import { PositionResolver } from './position-resolver.ts'
 import { Wakeup } from './wakeup.ts'
-import { isRegExp } from '../../base/kinds.ts'
+import { isRegExp } from '../../base/runtime/built-ins.ts'
 import { cutShort } from '../../simulator/api/force.ts'
 
 export interface PollResult {

@@ -19,7 +19,7 @@ import { readMigrations } from './migrations.ts'
 import { runMigrationProgram } from './migration-program.ts'
 import { type StartOptions, startOptions } from '../definition/programs.ts'
 import type { ServiceProcess, ServiceRuntime } from '../hosting/runtime.ts'
-import { isDate } from '../../base/kinds.ts'
+import { isDate } from '../../base/runtime/built-ins.ts'
 
 export class SqliteStart {
   private readonly definition: SqliteDefinition

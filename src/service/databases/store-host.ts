@@ -28,7 +28,7 @@ import { observeStore, type StatementObserver } from './stores/observed-store.ts
 import { serversFolder } from './stores/real-server.ts'
 import { StoreMachine } from './stores/store-machine.ts'
 import { usesDefaultCheck } from '../definition/resolve-service.ts'
-import { isError } from '../../base/kinds.ts'
+import { isError } from '../../base/runtime/built-ins.ts'
 
 /** The stores of the trial that have started, by their hosts. */
 export const STORE_TRIALS = new OutsideKey('service-stores', () => new Map<string, StoreTrial>())

@@ -1,7 +1,7 @@
 /** Lists the input variants of a simulated service, and finds out which of them it rejects and which it gets mixed. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
-import { isError } from '../../base/kinds.ts'
+import { isError } from '../../base/runtime/built-ins.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { ExceededLimit } from '../../../workloads/outside.ts'

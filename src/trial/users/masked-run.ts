@@ -5,7 +5,7 @@ import type { Observer } from '../../simulator/api/observation.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { RunOptions } from '../running-trial.ts'
 import type { TrialResult } from '../trial-result.ts'
-import { isError } from '../../base/kinds.ts'
+import { isError } from '../../base/runtime/built-ins.ts'
 
 export async function runMasked<Options extends RunOptions>(
   plan: Plan,

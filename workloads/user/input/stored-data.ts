@@ -6,7 +6,8 @@ import { inspect, types } from 'node:util'
 import { writtenJsonOf } from '../../../src/base/files/exact-json.ts'
 import { encodeUtf8 } from '../../../src/base/text/utf8.ts'
 import { masked } from '../../../src/base/secrets/secrets.ts'
-import { isError, isPlainObject } from '../../../src/base/kinds.ts'
+import { isPlainObject } from '../../../src/base/kinds.ts'
+import { isError } from '../../../src/base/runtime/built-ins.ts'
 
 const TAGS: Readonly<Record<string, (text: string) => unknown>> = {
   $bytes: text => Buffer.from(text, 'base64'),

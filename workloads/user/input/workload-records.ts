@@ -20,7 +20,7 @@ import {
 } from './record-parts.ts'
 import { singleInput, storedParts, storedPartsIn } from './store-input.ts'
 import { bytesOf } from './stored-data.ts'
-import { isError } from '../../../src/base/kinds.ts'
+import { isError } from '../../../src/base/runtime/built-ins.ts'
 import type { GeneratedClients } from '../operations/definition.ts'
 import { describeOperation, finalLinesOf, generateOperation } from '../operations/generate.ts'
 

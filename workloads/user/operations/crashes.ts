@@ -5,7 +5,7 @@
 import type { Note } from '../../../checkers/contract.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
 import { groupBy } from '../../../src/base/group-by.ts'
-import { isError } from '../../../src/base/kinds.ts'
+import { isError } from '../../../src/base/runtime/built-ins.ts'
 import { shortened } from '../../../src/base/text/shortened.ts'
 import { shownValue } from '../../../src/base/text/shown-value.ts'
 import type { Micros } from '../../../src/base/time.ts'

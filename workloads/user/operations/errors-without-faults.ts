@@ -3,7 +3,7 @@
  * `info`, so a mistake such as wrong SQL in one branch would otherwise pass unseen.
  */
 import type { Note } from '../../../checkers/contract.ts'
-import { isError } from '../../../src/base/kinds.ts'
+import { isError } from '../../../src/base/runtime/built-ins.ts'
 import { type Outside, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import type { UserCalls } from '../scripts/user-calls.ts'
 

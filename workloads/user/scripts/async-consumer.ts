@@ -15,7 +15,7 @@ import { KafkaError } from './kafka-errors.ts'
 import type { Positions } from './script-activity.ts'
 import type { TopicChanges } from './topic-changes.ts'
 import type { MethodCall, UserCalls } from './user-calls.ts'
-import { isRegExp } from '../../../src/base/kinds.ts'
+import { isRegExp } from '../../../src/base/runtime/built-ins.ts'
 
 /**
  * Called for rebalances inside `poll`, `unsubscribe` and `shutDown`, which wait until the callback is done, for

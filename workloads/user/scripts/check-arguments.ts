@@ -4,7 +4,7 @@
  */
 import { shownValue } from '../../../src/base/text/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
-import { isRegExp } from '../../../src/base/kinds.ts'
+import { isRegExp } from '../../../src/base/runtime/built-ins.ts'
 
 const refuse = (call: string, value: unknown, hint: string): never => {
   throw new TrialError('config', `${call} was given ${shownValue(value)}`, hint)

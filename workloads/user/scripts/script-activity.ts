@@ -14,7 +14,7 @@ import type { Micros } from '../../../src/base/time.ts'
 import type { OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'
 import type { LogEnd } from '../../contract.ts'
 import { OutsideKey } from '../../outside.ts'
-import { isRegExp } from '../../../src/base/kinds.ts'
+import { isRegExp } from '../../../src/base/runtime/built-ins.ts'
 
 /** The activity that all scripts of a trial share. */
 export const SCRIPT_ACTIVITY = new OutsideKey('script-activity', () => new ScriptActivity())

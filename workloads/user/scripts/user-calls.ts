@@ -8,7 +8,7 @@ import type { OperationType } from '../../../src/history/operation.ts'
 import type { Env } from '../../../src/simulator/api/env.ts'
 import type { Edge, OpenOperation } from '../../contract.ts'
 import { callingLine, callingStack } from './user-place.ts'
-import { isError } from '../../../src/base/kinds.ts'
+import { isError } from '../../../src/base/runtime/built-ins.ts'
 
 export interface MethodCall<T> {
   /** Name of the method. */

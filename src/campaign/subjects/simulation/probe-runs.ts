@@ -1,7 +1,7 @@
 /** Runs the plans of a trial's probes, and describes the risks that they show. */
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
-import { isError } from '../../../base/kinds.ts'
+import { isError } from '../../../base/runtime/built-ins.ts'
 import type { Plan } from '../../../plan/plan.ts'
 import { trialSeed } from '../../../plan/seed-random.ts'
 import { experimentText } from '../../../plan/sweep/experiment.ts'

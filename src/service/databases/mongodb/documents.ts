@@ -1,6 +1,7 @@
 /** Converts MongoDB documents between BSON, the values that users write in seeds and checks, and text for reports. */
 import { createRequire } from 'node:module'
-import { isDate, isPlainObject } from '../../../base/kinds.ts'
+import { isPlainObject } from '../../../base/kinds.ts'
+import { isDate } from '../../../base/runtime/built-ins.ts'
 import type * as Bson from 'bson'
 
 /** Numbers keep their BSON wrapper types, so read them with `Number`. */

@@ -1,7 +1,7 @@
 /** Decodes MySQL's column definitions and values, in the text and binary protocols, and formats SQL literals. */
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
 import { Reader } from './packets.ts'
-import { isDate } from '../../../base/kinds.ts'
+import { isDate } from '../../../base/runtime/built-ins.ts'
 
 export type Value = string | number | Uint8Array | null
 export type Row = Record<string, Value>

@@ -7,7 +7,7 @@ import { plainName, portOf } from '../../hosting/registry/addresses.ts'
 import type { HttpRequest, OutsideAnswer, OutsideCall } from '../../hosting/runtime.ts'
 import type { HttpCall, HttpResponse, ResponseDefinition } from './definition.ts'
 import { bytesOf } from '../../../../workloads/user/input/stored-data.ts'
-import { isPromise } from '../../../base/kinds.ts'
+import { isPromise } from '../../../base/runtime/built-ins.ts'
 
 /** `[METHOD] [scheme://]host[:port][/path]` */
 export const RESPONSE_PATTERN = /^(?:([A-Z]+) +)?(?:https?:\/\/)?([\w.*-]+)(?::(\d+))?(\/[^\s?#]*)?$/

@@ -21,7 +21,7 @@ import {
 } from '../../../../workloads/user/input/record-parts.ts'
 import { isArbitrary } from '../../../base/shrinkable.ts'
 import { followsIds } from '../../definition/resolve-service.ts'
-import { isPromise } from '../../../base/kinds.ts'
+import { isPromise } from '../../../base/runtime/built-ins.ts'
 import type { Refuse } from '../../../definition/refusal.ts'
 
 const isHeaders = (value: unknown): boolean =>

@@ -1,6 +1,6 @@
 /** Lets a worker thread call a function of the thread that has started it, and wait for the result without yielding. */
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
-import { isError } from '../../../../base/kinds.ts'
+import { isError } from '../../../../base/runtime/built-ins.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
 
 /** The worker's end. Its port has to be transferred. */
