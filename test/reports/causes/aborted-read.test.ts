@@ -6,7 +6,7 @@ import { reportOf, service } from '../planted-mistakes.ts'
 
 it('names the isolation level of a consumer that asks for uncommitted records', LONG, async () => {
   const workload = service({
-    entry: '../../service/programs/log-reader.mjs',
+    entry: '../service/programs/log-reader.mjs',
     env: { MISTAKE: 'reads-uncommitted' },
     feeds: [{ name: 'payments' }],
     writes: [],

@@ -10,7 +10,7 @@ import { KILL, run, SERVICE, service } from '../planted-mistakes.ts'
 
 const stock = (MISTAKE: string, more: Partial<ServiceDefinition> = {}) =>
   service({
-    entry: '../../service/programs/stock.cjs',
+    entry: '../service/programs/stock.cjs',
     env: { MISTAKE },
     postgres: { migrations: 'CREATE TABLE seen (id int PRIMARY KEY)' },
     ...more,

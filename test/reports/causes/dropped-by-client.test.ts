@@ -8,7 +8,7 @@ import { run, sent, service } from '../planted-mistakes.ts'
 /** After the first record, the leader of the second partition also gets the first one. */
 function afterLeaderChange(MODE: string) {
   const writes = [{ name: 'bills', partitions: 2 }]
-  const workload = service({ entry: '../../service/programs/batch-send.cjs', env: { MODE }, writes })
+  const workload = service({ entry: '../service/programs/batch-send.cjs', env: { MODE }, writes })
   const target = { role: 'leader', pick: 0, topic: 'bills', partition: 1 } as const
   const action = { kind: 'move-leader', target, scope: 'all' } as const
   // The revision decides on which brokers the partitions lie.

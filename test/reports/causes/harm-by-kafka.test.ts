@@ -88,7 +88,7 @@ describe('a service', LONG, () => {
   it('is not blamed for a result that acks=1 has lost', async () => {
     const workload = service({
       name: 'relay',
-      entry: '../../service/programs/relay.cjs',
+      entry: '../service/programs/relay.cjs',
       instances: 2,
       feeds: [{ name: 'orders', value: id => ({ orderId: id }) }],
       writes: [{ name: 'shipments' }],
@@ -105,7 +105,7 @@ describe('a service', LONG, () => {
 
   it('gets the cause that acks=0 has lost an awaited send on its way', NIGHTLY, async () => {
     const writes = [{ name: 'shipments', partitions: 1 }]
-    const workload = service({ entry: '../../service/programs/relay.cjs', env: { ACKS: '0' }, writes })
+    const workload = service({ entry: '../service/programs/relay.cjs', env: { ACKS: '0' }, writes })
     const target = { role: 'leader', pick: 0, topic: 'shipments', partition: 0 } as const
     const faults = [{ when: sent(ApiKey.Produce, 2, 0), action: { ...KILL, target } }]
     const { anomaly, causes, model } = await run('a', faults, workload)

@@ -4,7 +4,7 @@ import { LONG } from '../../long.ts'
 import { KILL, run, sent, service } from '../planted-mistakes.ts'
 
 it('names the program that has lost a record without an id, and not the writer of the wrong value', LONG, async () => {
-  const program = (ROLE: string) => ({ entry: '../../service/programs/two-steps.cjs', env: { ROLE }, instances: 1 })
+  const program = (ROLE: string) => ({ entry: '../service/programs/two-steps.cjs', env: { ROLE }, instances: 1 })
   const workload = service({
     name: 'payments',
     ...program('payments'),

@@ -5,7 +5,7 @@ import { run, service } from '../planted-mistakes.ts'
 
 const billing = (MODE: string) =>
   service({
-    entry: '../../service/programs/batch-send.cjs',
+    entry: '../service/programs/batch-send.cjs',
     env: { MODE, IDEMPOTENT: 'true' },
     writes: [{ name: 'bills', partitions: 2 }],
   })

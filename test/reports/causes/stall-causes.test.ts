@@ -29,7 +29,7 @@ async function causesOf(fields: Partial<ServiceDefinition>, faults: readonly Omi
 
 describe('a simulated service', LONG, () => {
   const stock = (MISTAKE: string, MESSAGE: string) => ({
-    entry: '../../service/programs/stock.cjs',
+    entry: '../service/programs/stock.cjs',
     env: { MISTAKE, MESSAGE },
     postgres: { migrations: 'CREATE TABLE seen (id int PRIMARY KEY)' },
   })

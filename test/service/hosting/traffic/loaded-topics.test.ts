@@ -74,7 +74,7 @@ it.each([
   ['none', 'valid'],
 ])('the state shows whether a restart has needed the table, with the mistake %s: %s', LONG, async (one, result) => {
   const workload = collector(one, {
-    entry: '../../programs/numberer.cjs',
+    entry: '../programs/numberer.cjs',
     feeds: [{ ...EVENTS, partitions: 1 }],
     writes: [{ name: 'numbers', partitions: 1 }],
     sinks: { 'host api.test': {} },
