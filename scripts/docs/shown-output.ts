@@ -28,7 +28,8 @@ function linesOf(text: string): string[] {
   let previous = GAP
   for (const row of rowsOf(text)) {
     const joined = `${lines.at(-1)} ${row.trim()}`
-    const mayContinue = row.startsWith(' ') && !isGap(row) && !previous.endsWith(GAP)
+    const hasLabel = /^ {2}[a-z][a-z ]*? {2}/.test(row)
+    const mayContinue = row.startsWith(' ') && !hasLabel && !isGap(row) && !previous.endsWith(GAP)
     if (mayContinue && wrappedLine(joined).slice(-2).join('\n') === `${previous}\n${row}`)
       lines[lines.length - 1] = joined
     else lines.push(row)
