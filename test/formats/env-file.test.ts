@@ -7,7 +7,7 @@ import { expand } from 'dotenv-expand'
 import fc from 'fast-check'
 import { afterAll, afterEach, expect, it } from 'vitest'
 import { forgetSecrets, masked } from '../../src/base/secrets/secrets.ts'
-import { variablesOfProgram } from '../../src/service/hosting/env-files.ts'
+import { readForService, variablesOfProgram } from '../../src/service/hosting/env-files.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 
@@ -113,10 +113,16 @@ it.each([
   ['A=a$$hidden42', 'a3117hidden42'],
   ['A=hid\\den"word"', 'hiddenword'],
   ['A="x\\n\\"hidden"', 'x\\n\\"hidden'],
-  [Buffer.from('A=hidden\r\n', 'utf16le').toString(), 'hidden'],
 ])('of %j, the reading %j is masked', (text, reading) => {
   read(text)
   expect(masked(`it is ${reading}`)).not.toContain('hidden')
+})
+
+it('a file in UTF-16 without its mark is masked if the service reads it', () => {
+  const path = join(emptyFolder(), '.env')
+  writeFileSync(path, Buffer.from('A=hidden\r\n', 'utf16le'))
+  readForService(path)
+  expect(masked('it is hidden')).toBe('it is [A]')
 })
 
 it('a PIN is masked under a name without separators, and in an inspected Buffer', () => {
