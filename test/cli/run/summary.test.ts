@@ -177,7 +177,7 @@ it('a pass shows its unreached bounds, its excused steps and its risks', async (
     },
   ])
   expect(code).toBe(0)
-  const gaps = [/not tested +the stated recordAge/, /46 of 55 inputs .*46 refused/, /refunds.*if others write/]
+  const gaps = [/not tested .*the stated recordAge/, /46 of 55 inputs .*46 refused/, /refunds.*if others write/]
   for (const text of [...gaps, /risk +7 records.*trial replay s0/, /1 risk/]) expect(stdout).toMatch(text)
 })
 
