@@ -9,11 +9,12 @@ const EMPTY = { virtualUs: 0, wallMs: 0, events: 0, digest: '', marks: {}, anoma
 export function migratedLine(line: unknown, replayCommand: (token: string) => string): unknown {
   if (!isFields(line)) return line
   const trial: Fields = { ...EMPTY, ...withMigratedOrigin(line) }
-  const { campaign = campaignOfOne(trial), failure, notes } = trial
+  const { campaign = campaignOfOne(trial), failure, clusterBug, notes } = trial
   return {
     ...trial,
     campaign,
     ...(isFields(failure) && { failure: wholeFailure(failure, trial, replayCommand) }),
+    ...(isFields(clusterBug) && { clusterBug: wholeFailure(clusterBug, trial, replayCommand) }),
     ...(Array.isArray(notes) && { notes: notes.map(migratedNote) }),
   }
 }

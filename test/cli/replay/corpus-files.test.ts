@@ -51,8 +51,8 @@ describe('trial corpus run', () => {
     )
     expect([met!.code, missed!.code]).toEqual([0, 1])
     expect(missed!.stdout).toContain('valid, expected invalid')
-    expect(noList!.stderr).toMatch(/^error: expect\.known in '2\.json' must be a list\nhint: /)
-    expect(noObject!.stderr).toMatch(/^error: expect in '3\.json' must be an object\nhint: /)
+    expect(noList!.stderr).toMatch(/^error: '2\.json' has a damaged field expect\.known\nhint: it must be a list/)
+    expect(noObject!.stderr).toMatch(/^error: '3\.json' has a damaged field expect\nhint: it must be an object/)
   })
 })
 
