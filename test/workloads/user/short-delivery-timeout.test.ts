@@ -26,6 +26,6 @@ variants.each([
     const mine = defineWorkload({ name: 'mine', records: [3, 3], producerConfig, clients: { reader } })
     export default { workloads: [mine] }`,
   )
-  const { code, stderr } = await trial(cwd, 'run', 'mine', '--seed', 'a', '--seeds', '1', '--jobs', '1')
-  expect([code, stderr.includes('deliveryTimeoutMs is below lingerMs plus requestTimeoutMs')]).toEqual([0, warns])
+  const { code, stdout } = await trial(cwd, 'run', 'mine', '--seed', 'a', '--seeds', '1', '--jobs', '1')
+  expect([code, /warning .*deliveryTimeoutMs/.test(stdout)]).toEqual([0, warns])
 })
