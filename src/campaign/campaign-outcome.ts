@@ -1,6 +1,7 @@
 /** The result of a finished campaign, as the summary on the terminal and the reporters receive it. */
 import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
 import type { Sweep } from '../plan/sweep/sweep.ts'
+import { asFlag, type NameSetting, namingOf } from './setting-names.ts'
 import type { CampaignTotals } from './subjects/totals.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
 import { count } from '../base/text/words.ts'
@@ -14,12 +15,14 @@ export interface CampaignOutcome {
   readonly workloads: { readonly [workload: string]: CampaignTotals }
   /** What each workload checks, in words. Services have no entry. */
   readonly properties?: { readonly [workload: string]: string }
-  /** The services whose definitions have a `check`. */
+  /** The services whose own `check` has run. */
   readonly withOwnCheck?: readonly string[]
   /** The user's own workloads that `--seeds` has left without a trial. */
   readonly withoutTrial?: readonly string[]
   /** The simulated services that have passed their trials, of which none was an experiment of their sweep. */
   readonly withoutExperiment?: readonly string[]
+  /** Whether remedies name the options of `runTrials`, and not flags. */
+  readonly isOfRunTrials?: boolean
   /** The settings in words; absent for merged shards. */
   readonly settings?: readonly string[]
   /** Each failure once, whatever number of trials showed it. */
@@ -68,13 +71,17 @@ export const allFound = ({ failures, clusterBugs }: CampaignOutcome): readonly D
 export const trialsWith = (found: readonly DistinctFailure[]): number =>
   found.reduce((sum, { others, unlisted = 0 }) => sum + 1 + others.length + unlisted, 0)
 
-export const NOT_FAILING = 'a cluster bug fails a run only with --fail-on-cluster-bug'
+const notFailing = (named: NameSetting): string =>
+  `a cluster bug fails a run only with ${named('fail-on-cluster-bug', true)}`
+
+export const NOT_FAILING = notFailing(asFlag)
 
 /** One sentence about the cluster bugs of a campaign, if it has any. */
-export function clusterBugLines({ clusterBugs, totals }: CampaignOutcome): readonly string[] {
+export function clusterBugLines(outcome: CampaignOutcome): readonly string[] {
+  const { clusterBugs, totals } = outcome
   if (clusterBugs.length === 0) return []
   const share = `${trialsWith(clusterBugs)} of ${count(totals.trials, 'trial')}`
-  return [`not your code: the simulated cluster broke a rule in ${share}; ${NOT_FAILING}`]
+  return [`not your code: the simulated cluster broke a rule in ${share}; ${notFailing(namingOf(outcome))}`]
 }
 
 export interface DistinctFailure extends ReportedFailure {

@@ -29,7 +29,7 @@ import { unknownPrinter } from './print-unknown.ts'
 import { hasSweep } from './subjects/simulation/sweep-trials.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { SubjectResult } from './subjects/core/subject.ts'
-import { checkedProperties } from './checked-properties.ts'
+import { checkedProperties, servicesWithOwnCheck } from './checked-properties.ts'
 import { withUnknownReports } from './unknown-reports.ts'
 import { seedOf } from '../stored/seeds/portable-seed.ts'
 import { CampaignLength } from './subjects/simulation/campaign-length.ts'
@@ -206,7 +206,7 @@ export class CampaignRecord {
       ...result,
       ...(!isInterrupted && { unknownTrials: await withUnknownReports(result, request, this.output) }),
       properties: Object.fromEntries(this.properties),
-      withOwnCheck: request.workloads.filter(({ facts }) => facts?.hasCheck).map(({ name }) => name),
+      withOwnCheck: servicesWithOwnCheck(request),
       withoutTrial: ended === 'time' ? [] : untried,
       withoutExperiment: request.workloads
         .filter(one => request.kafka === undefined && hasSweep(request, one))

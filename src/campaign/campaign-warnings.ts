@@ -5,10 +5,13 @@ import { DELIVERY_TIMEOUT_RAISED } from '../config/client-problems.ts'
 import { warningsOn } from '../trial/users/notes.ts'
 import type { CampaignTotals } from './subjects/totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
+import { namingOf } from './setting-names.ts'
 
 /** The warnings that limit the verdict on a service. Every reporter shows them. */
 export const warningLines = (outcome: CampaignOutcome): readonly string[] => [
-  ...(outcome.withoutTrial ?? []).map(name => `warning: ${name} got no trial, so it was not tested: raise --seeds`),
+  ...(outcome.withoutTrial ?? []).map(
+    name => `warning: ${name} got no trial, so it was not tested: raise ${namingOf(outcome)('seeds')}`,
+  ),
   ...scheduleWarnings(outcome),
   ...Object.entries(outcome.workloads).flatMap(([name, { notes }]) => warningsOn(name, notes)),
 ]
@@ -28,8 +31,11 @@ function scheduleWarnings(outcome: CampaignOutcome): readonly string[] {
   )
 }
 
-export const scheduleRemedy = ({ ended, campaign }: CampaignOutcome): string =>
-  ended === 'time' || campaign.trials === null ? 'raise --time' : 'run without --seeds'
+export function scheduleRemedy(outcome: CampaignOutcome): string {
+  const named = namingOf(outcome)
+  const hasNoCount = outcome.ended === 'time' || outcome.campaign.trials === null
+  return hasNoCount ? `raise ${named('time')}` : `run without ${named('seeds')}`
+}
 
 export function campaignWarnings({ marks }: CampaignTotals): readonly string[] {
   if ((marks[DELIVERY_TIMEOUT_RAISED] ?? 0) === 0) return []

@@ -2,6 +2,8 @@
 import { selectCheckers } from '../../checkers/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { listed } from '../base/text/words.ts'
+import { supports } from '../config/service-runtimes.ts'
+import type { CampaignRequest } from './campaign-request.ts'
 
 /**
  * By the name of the workload. Services have a summary of their own, and no entry.
@@ -21,4 +23,13 @@ export function checkedProperties(
     return listed([...(hasOwnChecks ? ['your checks pass'] : []), 'Kafka keeps its guarantees'])
   }
   return new Map(workloads.filter(({ isService }) => isService !== true).map(one => [one.name, propertyOf(one)]))
+}
+
+/** The services whose own `check` runs. It gets no input variant, and `--checkers` applies only to simulated trials. */
+export function servicesWithOwnCheck({ workloads, generate, checkers = ['all'] }: CampaignRequest): readonly string[] {
+  if (generate.variant !== undefined) return []
+  const hasCheckers = selectCheckers(checkers).names.size > 0
+  return workloads
+    .filter(one => one.facts?.hasCheck === true && (hasCheckers || !supports(one, 'deterministic')))
+    .map(({ name }) => name)
 }

@@ -46,3 +46,17 @@ it.each([
   expect([...warningLines(outcome), ...outcome.problems]).toEqual([expect.stringContaining('refunds')])
   expect(record.exitCode()).toBe(code)
 })
+
+it.each([
+  [{}, ['orders']],
+  [{ checkers: ['kafka-log'] }, ['orders']],
+  [{ checkers: [] }, []],
+  [{ variant: 'distinct' }, []],
+])("names a service's own check only if it runs: %j", async ({ checkers, variant }, expected) => {
+  const output = new TestOutput()
+  const request = await testRequestOf({ workload: 'produce-consume', seeds: 1, report: false }, output)
+  const workloads = [{ ...request.workloads[0]!, name: 'orders', facts: { hasCheck: true } }]
+  const generate = { ...request.generate, variant }
+  const record = new CampaignRecord({ ...request, workloads, checkers, generate }, [], output, false)
+  expect((await record.finish(false, [])).withOwnCheck).toEqual(expected)
+})

@@ -32,6 +32,7 @@ function screenOf(shop: Partial<CampaignTotals>, more: Partial<CampaignOutcome> 
     known: [],
     problems: [],
     mistake: null,
+    isOfRunTrials: true,
     wallSeconds: 1,
     planned: 1,
     ended: 'complete',
@@ -83,6 +84,19 @@ it('no risk is left out for the sake of the limit', () => {
   const names = CATALOGUE.map(({ name }) => name)
   const text = textOf(screenOf({ ...CROWDED, ...risksUnder(names, 'trial replay a') }))
   expect(names.filter(name => !text.includes(name))).toEqual([])
+})
+
+it("names each setting of a remedy as its reader writes it, and leaves a user's text as it is", () => {
+  const notes = [{ kind: 'exit', amount: 1, trials: 1, text: 'Error: start me with --port' }] as const
+  const conditions = { ...NO_CONDITIONS, stated: { backlog: 100 }, untriedVariants: ['shared:value.sku'] }
+  const textFor = (isOfRunTrials: boolean) => textOf(screenOf({ notes, conditions }, { isOfRunTrials }, true))
+  const ofOptions = textFor(true)
+  const ofFlags = textFor(false)
+  expect(ofOptions).toContain("run with `conditions: 'backlog=100'`")
+  expect(ofOptions).toContain("run with `variant: 'shared:value.sku'`")
+  expect(ofOptions.match(/--[a-z]+/g)).toEqual(['--port'])
+  expect(ofFlags).toContain('run with --conditions backlog=100')
+  expect(ofFlags).toContain('run with --variant shared:value.sku')
 })
 
 it('a risk has its command if there is room', () => {

@@ -5,6 +5,7 @@ import { closest } from '../../base/text/closest.ts'
 import { expectedBy, type Schema } from '../../base/schema.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignSettings } from '../../campaign/request/campaign-settings.ts'
+import { asOption } from '../../campaign/setting-names.ts'
 import { RUN_OPTIONS } from '../../definition/run-options-schema.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
 
@@ -53,10 +54,7 @@ export function settingsOf(options: RunTrialsOptions): OptionSettings {
 
 /** Names options in a sentence about flags: `--sim-time` becomes `simTime`. */
 export function inOptionNames(text: string): string {
-  return text.replace(/(?<=^| )--(?:no-)?([a-z-]+)/g, (_, flag: string) => {
-    const name = flag.replace(/-(\w)/g, (_dash, letter: string) => letter.toUpperCase())
-    return `\`${name}\``
-  })
+  return text.replace(/(?<=^| )--(?:no-)?([a-z-]+)/g, (_, flag: string) => asOption(flag))
 }
 
 export function withOptionNames(error: TrialError): TrialError {

@@ -71,7 +71,7 @@ async function runUntilFailure(
   const request = scenarios === undefined ? asked : withScenarios(asked, scenarios, options)
   const record = new CampaignRecord(request, [], output, true)
   output.showProgress(request.workloads[0]!.name, whyInTestThread(options))
-  const outcome = await runRequest(request, record, output, {
+  const ran = await runRequest(request, record, output, {
     ...AT_LEAST_ONE_TRIAL,
     stopsAtOnce: true,
     skipsWhatIf: true,
@@ -79,6 +79,7 @@ async function runUntilFailure(
     ...(scenarios && { scenarios }),
     ...threadsOf(options, request),
   })
+  const outcome = { ...ran, isOfRunTrials: true }
   for (const bug of outcome.clusterBugs) output.warn(failureText(bug))
   if (outcome.failures.length === 0) signal?.throwIfAborted()
   record.printMistake()

@@ -4,14 +4,10 @@ import { maskedOutput } from '../../base/secrets/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignOutput } from '../../campaign/subjects/core/output.ts'
 import type { SummaryOutput } from '../../campaign/summary/summary-output.ts'
-import { inOptionNames } from './option-settings.ts'
 import { progressPrinter } from './test-progress.ts'
 
 /** Enough for the last output of a process that did not start. */
 const MAX_LINES = 40
-
-/** A flag in a remedy, unlike one in a command. */
-const ADVISED_FLAG = /(?<=\b(?:raise|with|without|set|use) )--[a-z-]+/g
 
 const shown = (text: string): string => plainText(maskedOutput(text))
 
@@ -43,10 +39,8 @@ export class TestOutput implements CampaignOutput {
     process.stderr.write(`${shown(text)}\n`)
   }
 
-  /** Prints the summary of `trial run`, with the names of options in place of flags. */
   forSummary(verbose: boolean): SummaryOutput {
-    const print = (text = ''): void =>
-      this.print(text.replace('details: --verbose', 'details: `verbose: true`').replace(ADVISED_FLAG, inOptionNames))
+    const print = (text = ''): void => this.print(text)
     return { verbose, columns: undefined, style: (_, text) => text, line: print, row: print, note: print, warn: print }
   }
 

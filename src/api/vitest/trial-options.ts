@@ -166,7 +166,7 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly report?: boolean | 'on-failure' | 'never'
   /**
-   * Whether a pass prints all its details, and not at most eight lines.
+   * Whether a pass prints all its details, and not only a summary.
    * @default false
    */
   readonly verbose?: boolean

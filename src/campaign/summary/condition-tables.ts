@@ -1,6 +1,7 @@
 /** For each service, the table of its conditions: the largest value that passed, and the smallest that failed. */
 import type { ConditionTable } from '../../../reports/html/conditions-html.ts'
 import type { CampaignOutcome } from '../campaign-outcome.ts'
+import { type NameSetting, namingOf } from '../setting-names.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import type { Condition } from '../../plan/conditions/condition.ts'
 import { describeConditions } from '../../plan/conditions/describe-conditions.ts'
@@ -8,10 +9,12 @@ import { boundsOf } from '../../plan/conditions/stated-conditions.ts'
 import { amountText } from '../../plan/conditions/units.ts'
 import { type ConditionTotals, unreachedBounds } from '../../plan/conditions/condition-totals.ts'
 
-export const conditionTablesOf = ({ workloads }: CampaignOutcome): readonly ConditionTable[] =>
-  Object.entries(workloads).flatMap(([name, { conditions }]) => (conditions ? tableOf(name, conditions) : []))
+export const conditionTablesOf = (outcome: CampaignOutcome): readonly ConditionTable[] =>
+  Object.entries(outcome.workloads).flatMap(([name, { conditions }]) =>
+    conditions ? tableOf(name, conditions, namingOf(outcome)) : [],
+  )
 
-function tableOf(service: string, totals: ConditionTotals): ConditionTable {
+function tableOf(service: string, totals: ConditionTotals, named: NameSetting): ConditionTable {
   const { variants, droppedVariants = {}, untriedVariants = [], gaps = [] } = totals
   return {
     title: `${service}: conditions`,
@@ -20,7 +23,7 @@ function tableOf(service: string, totals: ConditionTotals): ConditionTable {
     notes: [
       ...(variants.length === 0 ? [] : [`input variants: ${variants.join(', ')}`]),
       ...Object.entries(droppedVariants).map(([name, why]) => `the input variant ${name} was dropped: ${why}`),
-      ...untriedVariants.map(name => `the input variant ${name} was not tried; --variant runs it`),
+      ...untriedVariants.map(name => `the input variant ${name} was not tried; ${named('variant')} runs it`),
       ...gaps.flatMap(({ kind, name, reason }) => (kind === 'combination' ? `no verdict for ${name}: ${reason}` : [])),
     ],
   }

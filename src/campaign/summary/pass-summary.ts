@@ -11,6 +11,7 @@ import { count, listed } from '../../base/text/words.ts'
 import { type CampaignOutcome, clusterBugLines } from '../campaign-outcome.ts'
 import { type CampaignRisk, distinctRisks } from '../campaign-risks.ts'
 import { campaignWarnings, scheduleRemedy } from '../campaign-warnings.ts'
+import { namingOf } from '../setting-names.ts'
 import { notesIn } from '../subjects/totals.ts'
 import { statsLines } from '../../history/operation-stats.ts'
 import { NOTE_LEVELS, noteText } from '../../trial/users/notes.ts'
@@ -85,7 +86,7 @@ export function printPass(outcome: CampaignOutcome, options: PassOptions, output
   const last = [
     countsOf(outcome),
     ...(risks.length === 0 ? [] : [`${count(risks.length, 'risk')}, not counted as failing`]),
-    `details: --verbose${page === undefined ? '' : ` or ${page}`}`,
+    `details: ${namingOf(outcome)('verbose', true)}${page === undefined ? '' : ` or ${page}`}`,
   ].join('; ')
   const room = MAX_LINES - linesAbove - heightOf(`${title} ${ending}`) - heightOf(last)
   const texts = fitFields([untested, warnings], [risky, checked, warnings, untested], room)
@@ -131,25 +132,28 @@ function checkedFacts(name: string, outcome: CampaignOutcome): Fact[] {
   ]
 }
 
-function trialsLeftOut({ workloads, properties = {}, withoutTrial = [], totals }: CampaignOutcome): Fact[] {
+function trialsLeftOut(outcome: CampaignOutcome): Fact[] {
+  const { workloads, properties = {}, withoutTrial = [], totals } = outcome
+  const remedy = `raise ${namingOf(outcome)('seeds')}`
   const idle = [...withoutTrial, ...Object.keys(properties).filter(name => !Object.hasOwn(workloads, name))]
   return [
-    ...(idle.length === 0 ? [] : [fact(`${shortList(idle, MAX_NAMED)}, without a trial`, 'raise --seeds')]),
+    ...(idle.length === 0 ? [] : [fact(`${shortList(idle, MAX_NAMED)}, without a trial`, remedy)]),
     ...(totals.unknown === 0 ? [] : [fact(`${count(totals.unknown, 'trial')} without a verdict`)]),
   ]
 }
 
 /** The remedy stays in the brief wording, because it closes most other gaps as well. */
 function faultsLeftOut(name: string, outcome: CampaignOutcome): Fact[] {
-  if (outcome.withoutExperiment?.includes(name)) return [fact('all planned faults (raise --seeds)')]
+  const named = namingOf(outcome)
+  if (outcome.withoutExperiment?.includes(name)) return [fact(`all planned faults (raise ${named('seeds')})`)]
   const { passes = [], campaign } = outcome
   return passes
     .filter(({ workload }) => workload === name)
     .flatMap(sweep => {
-      const untried = untriedExperiments(sweep, campaign.shard !== null)
+      const untried = untriedExperiments(sweep, campaign.shard !== null, named)
       const unknown = sweep.tried.filter(({ verdict }) => verdict === 'unknown').length
       const { trialsLeft } = sweep
-      const why = campaign.shard === null ? scheduleRemedy(outcome) : '--shard'
+      const why = campaign.shard === null ? scheduleRemedy(outcome) : named('shard')
       return [
         untried && `${untried.left === 0 ? 'some planned faults' : count(untried.left, 'planned fault')}${untried.why}`,
         !untried && trialsLeft !== undefined && `${count(trialsLeft, 'planned trial')} (${why})`,

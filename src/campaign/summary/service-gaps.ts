@@ -5,13 +5,13 @@ import { shortList } from '../../base/text/short-list.ts'
 import { count } from '../../base/text/words.ts'
 import type { SinkCounts } from '../../../checkers/contract.ts'
 import type { CampaignOutcome } from '../campaign-outcome.ts'
+import { asFlag, type NameSetting, namingOf } from '../setting-names.ts'
 import { notesIn, shownFaults } from '../subjects/totals.ts'
 import { describeVariant, isCollisions, SEQUENCES, statedUpdatesLine, variantOffLine } from '../../config/variants.ts'
 import { type ConditionTotals, unreachedBounds } from '../../plan/conditions/condition-totals.ts'
 import { conditionsText } from '../../plan/conditions/named-conditions.ts'
 import { joinShards } from '../../plan/sweep/join-shards.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
-import { quote } from '../../replay/shell-command.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { checkedParts, sentParts } from '../../trial/users/sink-counts.ts'
 import { untriedConditions } from './condition-tables.ts'
@@ -35,6 +35,7 @@ function gap(names: readonly string[], text: (list: string) => string, remedy: s
 export function gapsOf(name: string, outcome: CampaignOutcome): readonly Fact[] {
   const totals = outcome.workloads[name]!
   const { sideEffects, code, conditions } = totals
+  const named = namingOf(outcome)
   const sweeps = processSweeps(outcome).filter(({ workload }) => workload === name)
   const isReal = sweeps.length > 0
   const isWhole = outcome.passes?.find(({ workload }) => workload === name)?.otherTrials !== undefined
@@ -42,7 +43,7 @@ export function gapsOf(name: string, outcome: CampaignOutcome): readonly Fact[] 
   const spared = isReal ? (joinShards(sweeps).programsWithoutFaults ?? []) : []
   const writes = writesThatNeverRan(code).map(describeWrite)
   return [
-    ...(conditions === undefined ? [] : statedConditions(conditions)),
+    ...(conditions === undefined ? [] : statedConditions(conditions, named)),
     ...(sideEffects === undefined ? [] : uncheckedResults(sideEffects)),
     ...(notesIn(totals).some(({ kind }) => kind === 'race') ? [fact('lost updates', noRace)] : []),
     ...gap(writes, list => `writes that never ran: ${list}`, 'add such input', MAX_WRITES),
@@ -51,19 +52,21 @@ export function gapsOf(name: string, outcome: CampaignOutcome): readonly Fact[] 
       sweepTablesOf(outcome).get(name),
       isReal ? undefined : shownFaults(totals),
       isWhole ? outcome.totals.trials : undefined,
+      named,
     ),
-    ...(conditions === undefined ? [] : furtherGaps(conditions, isReal)),
+    ...(conditions === undefined ? [] : furtherGaps(conditions, isReal, named)),
   ]
 }
 
 /** More seeds do not reach a bound that other options have left out, and no flag reaches one that does not apply. */
-function statedConditions(totals: ConditionTotals): Fact[] {
+function statedConditions(totals: ConditionTotals, named: NameSetting): Fact[] {
   const { stated = {}, inapplicable = {} } = totals
   const reachable = unreachedBounds(totals).filter(name => !(name in inapplicable))
   const words = reachable.map(name => (stated[name] === true ? name : conditionsText({ [name]: stated[name] })))
+  const runs = words.map(word => named('conditions', word))
   return [
     // Some conditions restart the service, which could hide the failure under another.
-    ...gap(reachable, list => `the stated ${list}`, `run with --conditions ${words.join(', then ')}`),
+    ...gap(reachable, list => `the stated ${list}`, `run with ${runs.join(', then ')}`),
     ...Object.entries(inapplicable).map(([name, why]) =>
       fact(`the stated ${name}`, `${why}: remove ${name} from \`conditions\``),
     ),
@@ -87,7 +90,12 @@ function uncheckedResults(counts: SinkCounts): Fact[] {
  * @param atWork the faults of a simulated service, which has random trials beside its sweep
  * @param trials the length of a campaign that has run its whole schedule
  */
-export function untriedFaults(table: SweepTable | undefined, atWork?: MarkCounts, trials?: number): Fact[] {
+export function untriedFaults(
+  table: SweepTable | undefined,
+  atWork?: MarkCounts,
+  trials?: number,
+  named = asFlag,
+): Fact[] {
   const { faults = [], rows = [], cutShort } = table ?? {}
   const fired = firedFaults(table)
   const never = Object.keys(atWork ?? {}).filter(kind => atWork![kind] === 0)
@@ -96,9 +104,11 @@ export function untriedFaults(table: SweepTable | undefined, atWork?: MarkCounts
     ...never.sort().map(kind => (fired.includes(kind) ? `${kind} while the service is busy` : kind)),
   ]
   const longer =
-    trials === undefined ? 'run all trials, with the default faults' : `for more faults, set --seeds above ${trials}`
+    trials === undefined
+      ? 'run all trials, with the default faults'
+      : `for more faults, set ${named('seeds')} above ${trials}`
   const isLimited = cutShort === 'time' || cutShort === 'rounds' || cutShort === 'seeds'
-  const remedy = atWork ? longer : isLimited ? `raise --${cutShort}` : 'choose them with --faults'
+  const remedy = atWork ? longer : isLimited ? `raise ${named(cutShort)}` : `choose them with ${named('faults')}`
   const withOutcome = (outcome: SweepCell['outcome']): string[] =>
     rows.flatMap(({ point, cells }) =>
       faults.flatMap((fault, at) => (cells[at]?.outcome === outcome ? `${fault} ${point}` : [])),
@@ -117,7 +127,7 @@ function inputOf([first, ...others]: readonly string[]): string {
 }
 
 /** The conditions, inputs and error paths that a campaign tries beyond what the definition states. */
-function furtherGaps(totals: ConditionTotals, isReal: boolean): Fact[] {
+function furtherGaps(totals: ConditionTotals, isReal: boolean, named: NameSetting): Fact[] {
   const { unstatedUpdates = [], untriedVariants = [], droppedVariants = {}, undecided = {}, gaps = [] } = totals
   // A service is right to reject an invented sequence or pair, so only the table of conditions lists that.
   const dropped = Object.keys(droppedVariants).filter(name => name !== SEQUENCES && !isCollisions(name))
@@ -131,24 +141,25 @@ function furtherGaps(totals: ConditionTotals, isReal: boolean): Fact[] {
   const open = Object.keys(undecided)
   const namesOf = (some: typeof gaps): string[] => some.map(({ name }) => name)
   const withoutVerdict = (list: string): string => `${list}, without a verdict`
+  const forConditions = isReal ? `use ${named('conditions')}` : `raise ${named('seeds')}`
   return [
-    ...gap(untriedConditions(totals), list => `conditions ${list}`, isReal ? 'use --conditions' : 'raise --seeds'),
+    ...gap(untriedConditions(totals), list => `conditions ${list}`, forConditions),
     // Under `--conditions`, such a run is a trial of its own, which prints the code of its reason and a replay.
-    ...gap(open, withoutVerdict, `run with --conditions ${open[0]} to see what to correct`),
+    ...gap(open, withoutVerdict, `run with ${named('conditions', open[0])} to see what to correct`),
     ...gap(namesOf(unknown), withoutVerdict, `${unknown[0]?.command ?? unknown[0]?.reason}`, MAX_NAMED),
     ...(paths.length === 0 ? [] : [fact(withoutVerdict(`${count(paths.length, 'fault')} in error handling`))]),
     ...[...groupBy(skipped, ({ reason }) => reason)].flatMap(([reason, all]) =>
       gap(namesOf(all), String, `${reason}`, MAX_NAMED),
     ),
     ...unstatedUpdates.map(name => fact(inputOf([name]), `if production sends it, add \`${statedUpdatesLine(name)}\``)),
-    ...untriedVariants.slice(0, 1).map(name => fact(inputOf(untriedVariants), `run with --variant ${quote(name)}`)),
+    ...untriedVariants.slice(0, 1).map(name => fact(inputOf(untriedVariants), `run with ${named('variant', name)}`)),
     ...dropped
       .slice(0, 1)
       .map(name =>
         fact(
           inputOf(dropped),
           `${droppedVariants[name]!.replace(/\.$/, '')}. If production sends it, correct that and run with ` +
-            `--variant ${quote(name)}. Otherwise add \`${variantOffLine(name)}\``,
+            `${named('variant', name)}. Otherwise add \`${variantOffLine(name)}\``,
         ),
       ),
   ]

@@ -3,16 +3,17 @@ import { count, timeSpan } from '../../base/text/words.ts'
 import type { CampaignOutcome } from '../campaign-outcome.ts'
 import type { Sweep, TriedExperiment } from '../../plan/sweep/sweep.ts'
 import { distinctRisks } from '../campaign-risks.ts'
+import { asFlag, type NameSetting, namingOf } from '../setting-names.ts'
 
-const LIMITS: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
-  time: 'raise --time',
-  rounds: 'raise --rounds',
-  seeds: 'raise --seeds',
-  shard: '--shard',
+const limitsOf = (named: NameSetting): Readonly<Record<NonNullable<Sweep['cutShort']>, string>> => ({
+  time: `raise ${named('time')}`,
+  rounds: `raise ${named('rounds')}`,
+  seeds: `raise ${named('seeds')}`,
+  shard: named('shard'),
   failures: 'stopped after a failure',
   interrupt: 'interrupted',
   unknown: 'stopped without a verdict',
-}
+})
 
 export const processSweeps = ({ passes = [] }: CampaignOutcome) => passes.filter(({ network }) => network !== undefined)
 
@@ -42,18 +43,19 @@ function experimentTotals(tried: readonly TriedExperiment[]): string {
 /** How many experiments did not run, and why. Undefined for a complete sweep. */
 export function untriedExperiments(
   { isComplete, cutShort, planned, tried, untried = [], seedsNeeded }: Sweep,
-  isShard = false,
+  isShard: boolean,
+  named: NameSetting,
 ) {
   if (isComplete && cutShort === undefined) return undefined
   const limit = cutShort === 'seeds' && isShard ? 'shard' : cutShort
   const enough = limit === 'seeds' && seedsNeeded !== undefined ? ` to ${seedsNeeded}` : ''
   const left = Math.max(untried.length, planned - tried.length)
-  return { left, why: limit === undefined ? '' : ` (${LIMITS[limit]}${enough})` }
+  return { left, why: limit === undefined ? '' : ` (${limitsOf(named)[limit]}${enough})` }
 }
 
 /** Empty for a complete sweep. */
-export function incompleteSweep(sweep: Sweep, name = 'the sweep', isShard = false): string[] {
-  const untried = untriedExperiments(sweep, isShard)
+export function incompleteSweep(sweep: Sweep, name = 'the sweep', isShard = false, named = asFlag): string[] {
+  const untried = untriedExperiments(sweep, isShard, named)
   if (untried === undefined) return []
   const rest = untried.left === 0 ? '' : `: ${count(untried.left, 'experiment')} did not run`
   return [`${name} is incomplete${rest}${untried.why}`]
@@ -74,7 +76,7 @@ function sweepRemarks(outcome: CampaignOutcome): string[] {
         return sweep.network === undefined
           ? []
           : `${nameOf(workload)} stopped after a failure (-x N looks for N different ones)`
-      return incompleteSweep(sweep, nameOf(workload), campaign.shard !== null)
+      return incompleteSweep(sweep, nameOf(workload), campaign.shard !== null, namingOf(outcome))
     }),
     ...withoutExperiment.map(workload => `${nameOf(workload)} is incomplete: no experiment ran`),
   ]

@@ -2,6 +2,7 @@
 import type { WorkloadRow } from '../../../reports/html/campaign-html.ts'
 import { count, listed } from '../../base/text/words.ts'
 import { allProblems, type CampaignOutcome } from '../campaign-outcome.ts'
+import { namingOf } from '../setting-names.ts'
 import { FAULT_FAMILIES, FAULT_KINDS, type FaultKind } from '../../nemesis/fault.ts'
 import { firedMark } from '../../trial/coverage/fault-coverage.ts'
 import type { SummaryOutput } from './summary-output.ts'
@@ -58,10 +59,13 @@ export function faultLines(outcome: CampaignOutcome): readonly string[] {
 }
 
 /** A campaign that misses its defect passes, which a reader must not take for proof that the defect is harmless. */
-export function defectLines({ campaign: { defects = [] }, totals, clusterBugs }: CampaignOutcome): readonly string[] {
+export function defectLines(outcome: CampaignOutcome): readonly string[] {
+  const { totals, clusterBugs } = outcome
+  const { defects = [] } = outcome.campaign
   if (defects.length === 0 || totals.trials === 0 || totals.invalid > 0 || clusterBugs.length > 0) return []
   const subject = defects.length === 1 ? `defect ${defects[0]} was` : `defects ${listed(defects)} were`
-  return [`${subject} not found in ${count(totals.trials, 'trial')}; a longer run may be needed (--seeds, --time)`]
+  const limits = ['seeds', 'time'].map(flag => namingOf(outcome)(flag)).join(', ')
+  return [`${subject} not found in ${count(totals.trials, 'trial')}; a longer run may be needed (${limits})`]
 }
 
 export function printWorkloads(

@@ -247,7 +247,7 @@ export class ProcessReferences {
   }
 
   private run(source: ReferenceSource, input: ReferenceInput): Promise<ReferenceRun> {
-    source.note?.(`reference run with ${count(input.steps.length, 'record')}, without faults`)
+    source.note?.(`running ${count(input.steps.length, 'record')} without faults, to compare the results`)
     return runReference(this.workload, source, input)
   }
 

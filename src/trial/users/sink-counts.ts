@@ -180,7 +180,7 @@ export function checkedParts(counts: SinkCounts): { checked: string[]; notChecke
       ...apiParts(counts.api),
       ...part('', full, `: ${records === 1 || !areAll ? '' : 'all '}${inputsOf(counts)}`),
       ...partial.map(place => {
-        const why = place.isRequired ? absenceText(place, records).slice('; '.length) : 'not required'
+        const why = place.isRequired ? absenceText(place, records).slice('; '.length) : 'not every input must reach it'
         return `${place.place}: ${place.reached} of ${inputsOf(counts)} (${why})`
       }),
       ...part('', further, ': some of them'),

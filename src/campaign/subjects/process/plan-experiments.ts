@@ -42,6 +42,6 @@ export function planExperiments(
   const { planned: total, moments: pointNames } = planned.coverage()
   if (total > 0) warnIfTooShort(planned.costs, scheduler.deadline - Date.now(), warn)
   if (total > 0 && given === undefined)
-    note?.(`${count(total, 'experiment')}; a record has these injection points: ${pointNames.join(', ')}`)
+    note?.(`${count(total, 'run')} will inject faults at these points of a record: ${pointNames.join(', ')}`)
   return { planned, pinned }
 }

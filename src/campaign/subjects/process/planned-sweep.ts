@@ -199,7 +199,7 @@ export class PlannedSweep {
     const { delegated } = this
     // Other threads report only when they end, so their time is not known.
     const estimate = this.costs.measured < MIN_FOR_ESTIMATE ? '' : `, about ${timeSpan(Math.round(leftMs))} left`
-    const rest = delegated > 0 ? `, and ${delegated} in other runs` : estimate
+    const rest = delegated > 0 ? `, and ${delegated} in other threads` : estimate
     return `run ${number - delegated} of ${total}${rest}: ${experimentText(experiment)}`
   }
 

@@ -106,7 +106,7 @@ export class ProcessSubject implements Subject<Experiment> {
     else if (!canContinue && scheduler.limit === undefined) scheduler.giveUp()
     // Other threads may still return experiments. They are awaited after the time limit too, as they began in time.
     while (scheduler.ended !== undefined && this.parallelRuns.isBusy) {
-      this.options.note?.(`waiting for ${count(this.planned!.delegated, 'experiment')} in other runs`)
+      this.options.note?.(`waiting for ${count(this.planned!.delegated, 'run')} in other threads`)
       await (scheduler.isStopped ? this.parallelRuns.stop() : this.parallelRuns.nextResult())
       await this.failures.reportWorkerFailures(this.parallelRuns.results, scheduler)
     }
