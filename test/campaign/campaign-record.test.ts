@@ -4,6 +4,7 @@ import { ExitCode } from '../../src/base/exit-code.ts'
 import { CampaignRecord } from '../../src/campaign/campaign-record.ts'
 import { warningLines } from '../../src/campaign/campaign-warnings.ts'
 import { lostTrial } from '../../src/campaign/subjects/simulation/executors/thread-executor.ts'
+import type { ServiceFacts } from '../../src/config/conditions.ts'
 import { TestOutput } from '../../src/api/vitest/test-output.ts'
 import { testRequestOf } from '../../src/api/vitest/test-request.ts'
 
@@ -47,7 +48,7 @@ it.each([
   expect(record.exitCode()).toBe(code)
 })
 
-it.each([
+it.each<[{ checkers?: string[]; variant?: string }, string[]]>([
   [{}, ['orders']],
   [{ checkers: ['kafka-log'] }, ['orders']],
   [{ checkers: [] }, []],
@@ -55,8 +56,8 @@ it.each([
 ])("names a service's own check only if it runs: %j", async ({ checkers, variant }, expected) => {
   const output = new TestOutput()
   const request = await testRequestOf({ workload: 'produce-consume', seeds: 1, report: false }, output)
-  const workloads = [{ ...request.workloads[0]!, name: 'orders', facts: { hasCheck: true } }]
-  const generate = { ...request.generate, variant }
+  const workloads = [{ ...request.workloads[0]!, name: 'orders', facts: { hasCheck: true } as ServiceFacts }]
+  const generate = { ...request.generate, ...(variant && { variant }) }
   const record = new CampaignRecord({ ...request, workloads, checkers, generate }, [], output, false)
   expect((await record.finish(false, [])).withOwnCheck).toEqual(expected)
 })
