@@ -29,7 +29,7 @@ import { unknownPrinter } from './print-unknown.ts'
 import { hasSweep } from './subjects/simulation/sweep-trials.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { SubjectResult } from './subjects/core/subject.ts'
-import { checkedProperties, servicesWithOwnCheck } from './checked-properties.ts'
+import { checkedProperties, hasRunOwnCheck } from './checked-properties.ts'
 import { withUnknownReports } from './unknown-reports.ts'
 import { seedOf } from '../stored/seeds/portable-seed.ts'
 import { CampaignLength } from './subjects/simulation/campaign-length.ts'
@@ -74,9 +74,10 @@ export class CampaignRecord {
   private readonly state: TrialKeeper | undefined
   private readonly pendingReports: Promise<void>[] = []
   private readonly progress: CampaignProgress
-  /** Why the campaign has given up after its first trials. */
+  private readonly withOwnCheck = new Set<string>()
   /** Those that have not worked even without faults. */
   readonly hopelessWorkloads = new Set<string>()
+  /** Why the campaign has given up after its first trials. */
   private hopeless: string | undefined
   private readonly toldEarly: ReportedFailure[] = []
   /** The reasons of the reported failures, by their mistakes. */
@@ -206,7 +207,7 @@ export class CampaignRecord {
       ...result,
       ...(!isInterrupted && { unknownTrials: await withUnknownReports(result, request, this.output) }),
       properties: Object.fromEntries(this.properties),
-      withOwnCheck: servicesWithOwnCheck(request),
+      withOwnCheck: [...this.withOwnCheck],
       withoutTrial: ended === 'time' ? [] : untried,
       withoutExperiment: request.workloads
         .filter(one => request.kafka === undefined && hasSweep(request, one))
@@ -269,6 +270,7 @@ export class CampaignRecord {
       ...(property !== undefined && { property }),
     }
     this.tally.add(trial)
+    if (hasRunOwnCheck(record, this.request)) this.withOwnCheck.add(record.workload)
     if (trial.hasProbes === true) this.progress.awaitsProbes = false
     for (const reporter of this.reporters) reporter.onResult?.(trial, this.campaign)
   }

@@ -4,6 +4,7 @@ import type { Workload } from '../../workloads/contract.ts'
 import { listed } from '../base/text/words.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { CampaignRequest } from './campaign-request.ts'
+import type { TrialRecord } from './trial-record.ts'
 
 /**
  * By the name of the workload. Services have a summary of their own, and no entry.
@@ -16,8 +17,8 @@ export function checkedProperties(
   const all = selectCheckers(['all']).names
   const chosen = selectCheckers(checkers).names
   const propertyOf = ({ property, definition, describes, checkers: own }: Workload): string => {
-    if (chosen.size === 0 || own.some(name => all.has(name) && !chosen.has(name)))
-      return `limited by --checkers ${checkers.join(',')}`
+    if (chosen.size === 0) return 'nothing, because no checker is selected'
+    if (own.some(name => all.has(name) && !chosen.has(name))) return `limited to the checkers ${checkers.join(', ')}`
     if (definition === undefined || definition.describes !== undefined) return property ?? describes
     const hasOwnChecks = definition.check !== undefined || (definition.checkers ?? []).length > 0
     return listed([...(hasOwnChecks ? ['your checks pass'] : []), 'Kafka keeps its guarantees'])
@@ -25,11 +26,12 @@ export function checkedProperties(
   return new Map(workloads.filter(({ isService }) => isService !== true).map(one => [one.name, propertyOf(one)]))
 }
 
-/** The services whose own `check` runs. It gets no input variant, and `--checkers` applies only to simulated trials. */
-export function servicesWithOwnCheck({ workloads, generate, checkers = ['all'] }: CampaignRequest): readonly string[] {
-  if (generate.variant !== undefined) return []
-  const hasCheckers = selectCheckers(checkers).names.size > 0
-  return workloads
-    .filter(one => one.facts?.hasCheck === true && (hasCheckers || !supports(one, 'deterministic')))
-    .map(({ name }) => name)
+/** A service's own `check` gets no input variant, and `--checkers` applies only to simulated trials. */
+export function hasRunOwnCheck(trial: TrialRecord, { workloads, generate, checkers }: CampaignRequest): boolean {
+  const workload = workloads.find(({ name }) => name === trial.workload)
+  if (workload?.facts?.hasCheck !== true || trial.verdict !== 'valid' || generate.variant !== undefined) return false
+  if (!supports(workload, 'deterministic')) return true
+  const { runs = [] } = trial.conditions ?? {}
+  const hasGivenInput = runs.length === 0 || runs.some(({ variant }) => variant === undefined)
+  return hasGivenInput && selectCheckers(checkers ?? ['all']).names.size > 0
 }

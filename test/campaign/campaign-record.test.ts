@@ -48,16 +48,20 @@ it.each([
   expect(record.exitCode()).toBe(code)
 })
 
-it.each<[{ checkers?: string[]; variant?: string }, string[]]>([
+it.each<[{ checkers?: string[]; variant?: string; ofTrial?: string }, string[]]>([
   [{}, ['orders']],
   [{ checkers: ['kafka-log'] }, ['orders']],
   [{ checkers: [] }, []],
   [{ variant: 'distinct' }, []],
-])("names a service's own check only if it runs: %j", async ({ checkers, variant }, expected) => {
+  [{ ofTrial: 'distinct' }, []],
+])("names a service's own check only if it runs: %j", async ({ checkers, variant, ofTrial }, expected) => {
   const output = new TestOutput()
   const request = await testRequestOf({ workload: 'produce-consume', seeds: 1, report: false }, output)
   const workloads = [{ ...request.workloads[0]!, name: 'orders', facts: { hasCheck: true } as ServiceFacts }]
   const generate = { ...request.generate, ...(variant && { variant }) }
   const record = new CampaignRecord({ ...request, workloads, checkers, generate }, [], output, false)
+  const runs = [{ conditions: {}, isValid: true, ...(ofTrial && { variant: ofTrial }) }]
+  const trial = lostTrial({ index: 0, seed: 's', workload: 'orders' }, '')
+  record.add({ ...trial, verdict: 'valid', conditions: { runs, risks: [] } })
   expect((await record.finish(false, [])).withOwnCheck).toEqual(expected)
 })

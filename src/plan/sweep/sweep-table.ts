@@ -29,10 +29,10 @@ interface SweepFailure {
 }
 
 const CUT_SHORT: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
-  time: '--time has ended the sweep',
-  rounds: '--rounds has limited the sweep',
-  seeds: '--seeds or --shard has limited the sweep',
-  shard: '--shard has limited the sweep',
+  time: 'the time limit has ended the sweep',
+  rounds: 'the number of rounds has limited the sweep',
+  seeds: 'the number of trials has limited the sweep',
+  shard: 'other shards have the rest of the sweep',
   failures: 'failures have ended the sweep',
   interrupt: 'the sweep was interrupted',
   unknown: 'the sweep has ended without a verdict',

@@ -130,7 +130,7 @@ function furtherLines(state: readonly SinkCoverage[]): string[] {
   const lines = groups.map(same => `${shortList(same.map(({ sink }) => sink))}: ${same[0]!.text}`)
   if (rest.length === 0) return lines
   const covered = rest.filter(({ isCovered }) => isCovered).length
-  return [...lines, `and ${count(rest.length, 'more sink')}, ${covered} compared; --reporter json lists all`]
+  return [...lines, `and ${count(rest.length, 'more sink')}, ${covered} compared; the JSON reporter lists all`]
 }
 
 /** Accounts for all steps that were sent. Empty if none of them needed an exception beside a user's check. */

@@ -37,6 +37,7 @@ it('names a defect that no trial has found', async () => {
 
 it('claims the property of a workload only if its checkers run', () => {
   expect([...checkedProperties(BUILT_IN_WORKLOADS).values()]).toEqual(BUILT_IN_WORKLOADS.map(one => one.property))
-  expect(checkedProperties([bank], ['kafka-log']).get('bank')).toContain('--checkers')
+  expect(checkedProperties([bank], ['kafka-log']).get('bank')).toBe('limited to the checkers kafka-log')
+  expect(checkedProperties([bank], []).get('bank')).toMatch(/^nothing/)
   expect(checkedProperties([{ ...bank, isService: true }]).size).toBe(0)
 })

@@ -65,7 +65,7 @@ export interface ApiOperation<Argument = any> {
   /**
    * Says whether the call took effect: `ok`, `fail` (certainly not) or `unknown`. Undefined keeps the default. The
    * response is undefined after a timeout or a broken connection.
-   * @default a 2xx is ok, a 4xx fails, and all else is unknown. A 404 for the `read` of a register or set reads null
+   * @default a 2xx is ok, a 4xx but 408 fails, and all else is unknown. A 404 for a register's or set's `read` is null
    */
   outcome?(response: ApiResponse | undefined): 'ok' | 'fail' | 'unknown' | undefined
   /**
