@@ -217,7 +217,7 @@ it('--verbose has the flag or setting for each gap, and counts the error paths w
   const { stdout } = await merged([record], '--verbose')
   for (const part of [
     'instances: 1',
-    '--conditions backlog=100, then fullBatches',
+    '--conditions backlog=100, then --conditions fullBatches',
     'remove lateTopics',
     '--conditions rewind',
     '--variant large-amounts',
